@@ -1,4 +1,4 @@
-/** Tokens of answer pages: what they say comes back, on every member, and nothing else opens anything. */
+/** Acknowledgement link tokens decode on every member, and forged tokens are rejected. */
 
 import { expect, test } from "bun:test";
 import fc from "fast-check";
@@ -26,7 +26,7 @@ const claim = {
   time: { ms: 1_699_999_999_000, ns: 5 },
 };
 
-test("a token says what was told to whom, in letters that fit a text message and show no name", () => {
+test("a token encodes the alert and the recipient, fits a text message and reveals no name", () => {
   const { made } = links(1);
   const url = made.urlOf(claim);
   expect(url).toMatch(/^https:\/\/kapacitor\.example\/monitoring\/ack\/[0-9A-Za-z]+$/);
@@ -39,7 +39,7 @@ test("a token says what was told to whom, in letters that fit a text message and
   expect(laterMs).toBeLessThanOrEqual(60_000);
 });
 
-test("whatever alerts are called, a token brings their names back", () => {
+test("any alert name survives a round trip", () => {
   const { made } = links(2);
   const text = fc.string({ unit: "grapheme", maxLength: 60 });
   fc.assert(
@@ -53,7 +53,7 @@ test("whatever alerts are called, a token brings their names back", () => {
   );
 });
 
-test("a changed, cut or longer token opens nothing, and neither does one of another cluster", () => {
+test("a modified, truncated or extended token is rejected, as is one from another cluster", () => {
   const { made } = links(3);
   const token = tokenOf(made.urlOf(claim));
   for (let i = 0; i < token.length; i++) {
@@ -67,7 +67,7 @@ test("a changed, cut or longer token opens nothing, and neither does one of anot
   expect(links(4).made.open(token)).toBeUndefined();
 });
 
-test("two members that make a key at the same time accept both, and go on with one", async () => {
+test("two members that generate a key concurrently accept both keys and converge on one", async () => {
   const [a, b] = [links(5), links(6)];
   const early = [a, b].map(({ made }) => tokenOf(made.urlOf(claim)));
   await quiet();
@@ -84,7 +84,7 @@ test("two members that make a key at the same time accept both, and go on with o
   for (const { made } of [a, b]) expect(third.open(tokenOf(made.urlOf(claim)))).toBeDefined();
 });
 
-test("a member that joins takes over the key, and makes none", () => {
+test("a joining member adopts the existing key", () => {
   const { made, table } = links(8);
   const token = tokenOf(made.urlOf(claim));
   const { made: joined } = links(9, table);
@@ -93,7 +93,7 @@ test("a member that joins takes over the key, and makes none", () => {
   expect(table.size).toBe(1);
 });
 
-test("names that are too long for an address have none", () => {
+test("names that are too long for a URL get no link", () => {
   const id = Array.from({ length: 900 }, (_, i) => (i * 7919).toString(36)).join("");
   expect(links(10).made.urlOf({ ...claim, id })).toBe("");
 });

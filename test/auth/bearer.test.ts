@@ -1,4 +1,4 @@
-/** Bearer tokens: every refusal with its text, and both sides of every limit in time. */
+/** Bearer tokens: every error message, and both sides of every time limit. */
 
 import { describe, expect, test } from "bun:test";
 import { createHmac, generateKeyPairSync, sign } from "node:crypto";
@@ -31,7 +31,7 @@ async function read(text: string, secret = SECRET): Promise<string> {
   return result.ok ? `user ${result.username}` : result.error;
 }
 
-test.each(["HS256", "HS384", "HS512"])("a token signed with %s is read", async (alg) => {
+test.each(["HS256", "HS384", "HS512"])("a token signed with %s is accepted", async (alg) => {
   expect(await read(token(GOOD, alg))).toBe("user bob");
 });
 
@@ -66,22 +66,22 @@ describe("refusals", () => {
     expect(await read(text)).toBe(error);
   });
 
-  test("an empty secret reads no token, not even one signed with it", async () => {
+  test("an empty secret accepts no token, not even one signed with it", async () => {
     const text = `${part({ alg: "HS256" })}.${part(GOOD)}`;
     const signed = createHmac("sha256", "").update(text).digest("base64url");
     expect(await read(`${text}.${signed}`, "")).toBe("invalid token: signature is invalid");
   });
 
-  test("a token at the end of its second is still good", async () => {
+  test("a token is valid until the end of its expiry second", async () => {
     expect(await read(token({ ...GOOD, exp: NOW_S, iat: NOW_S, nbf: NOW_S }))).toBe("user bob");
   });
 
-  test("one that is too long is not even read", async () => {
+  test("an oversized token is rejected without parsing", async () => {
     const long = token({ ...GOOD, pad: "x".repeat(BEARER_LENGTH_MAX) });
     expect(await read(long)).toBe(`${bad}token contains an invalid number of segments`);
   });
 
-  test("any text, and any change of a good token, is refused with a text", async () => {
+  test("arbitrary text and any change to a valid token are rejected with a message", async () => {
     const good = token(GOOD);
     const changed = fc
       .tuple(fc.nat(good.length - 1), fc.string({ minLength: 1, maxLength: 2 }))

@@ -1,4 +1,4 @@
-/** From nobody to the first administrator: what is open, and that it closes. Also the ways to say who one is. */
+/** Bootstrapping the first administrator, and the supported ways to send credentials. */
 
 import { expect, test } from "bun:test";
 import { UserService } from "#auth/user-service.ts";
@@ -46,7 +46,7 @@ test("with no administrator, only creating a user needs no credentials", async (
   ]);
 });
 
-test("credentials in the query count, when both are there", async () => {
+test("credentials in the query take precedence", async () => {
   const ask = world();
   await ask("POST", USERS, { body: ROOT });
   expect((await ask("GET", "/kapacitor/v1/tasks?u=root&p=secret"))[0]).toBe(200);
@@ -56,7 +56,7 @@ test("credentials in the query count, when both are there", async () => {
   );
 });
 
-test("a user store whose passwords cannot all be checked says so with 503", async () => {
+test("an overloaded password check returns 503", async () => {
   const ask = world();
   await ask("POST", USERS, { body: ROOT });
   await ask("GET", "/kapacitor/v1/ping", { user: "root:first guess" });
@@ -68,7 +68,7 @@ test("a user store whose passwords cannot all be checked says so with 503", asyn
   expect(outcomes.at(-1)).toEqual([503, "too many passwords are being verified, try again later"]);
 });
 
-test("the first administrator is made on the daemon's machine only", async () => {
+test("the first administrator can be created only from the daemon's host", async () => {
   const services = fakeServices({ authEnabled: true });
   const app = createApp({ ...services, users: new UserService(services, 4) });
   const create = async (peer: Peer, headers: Record<string, string> = {}) => {
@@ -86,7 +86,7 @@ test("the first administrator is made on the daemon's machine only", async () =>
   expect(entry?.fields).toMatchObject({ from: "127.0.0.1" });
 });
 
-test("without a user store names count for this machine alone, and only while nothing proves more", async () => {
+test("without a user store, user names are trusted only from localhost and only without a stronger method", async () => {
   const peer = { address: "10.0.0.66", isLocal: false, keepOpen: () => {} };
   const ask = async (settings: object, path: string, from?: Peer) => {
     const app = createApp(fakeServices({ authEnabled: true, ...settings }));
@@ -103,7 +103,7 @@ test("without a user store names count for this machine alone, and only while no
   expect(await ask({ sharedSecret: "s" }, "/write?db=d", peer)).toBe(204);
 });
 
-test("without a user store everybody on this machine who names himself is let in", async () => {
+test("without a user store, any local client that sends a user name is accepted", async () => {
   const app = createApp(fakeServices({ authEnabled: true }));
   const status = async (authorization: string) => {
     const headers = { Authorization: authorization };

@@ -1,4 +1,4 @@
-/** As many users and tokens as are kept, and one more. */
+/** The limits on the number of users and tokens. */
 
 import { expect, test } from "bun:test";
 import { SUBSCRIPTION_TOKENS_MAX, USERS_MAX } from "#auth/limits.ts";

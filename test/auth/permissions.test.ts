@@ -105,7 +105,7 @@ test.each<[Permission, boolean, boolean]>([
   ["write_points:telegra", false, false],
   ["write_points:telegraf/autogen", false, false],
   ["api", false, false],
-])("%s lets write to telegraf: %p, to other: %p", (permission, telegraf, other) => {
+])("%s allows writing to telegraf: %p, to other: %p", (permission, telegraf, other) => {
   const bob = user(permission);
   expect([mayWriteTo(bob, "telegraf"), mayWriteTo(bob, "other")]).toEqual([telegraf, other]);
   expect(mayWriteTo(administrator("root"), "other")).toBe(true);

@@ -19,20 +19,20 @@ test("a granted token is valid, also after a restart, until it is revoked", asyn
   expect(new SubscriptionTokenStore(store).list()).toEqual(["b"]);
 });
 
-test("a token from before databases were kept opens them all", async () => {
+test("a legacy token without a database allows all databases", async () => {
   const store = new MemoryStore();
   await store.commit([put(subscriptionTokenKind, "old", true)]);
   expect(new SubscriptionTokenStore(store).permission("old")).toBe("write_points");
 });
 
-test("a stored token of another form is refused", () => {
+test("a stored token of another form is rejected", () => {
   for (const bad of [{}, { database: 5 }, false, null, "x"])
     expect(() => subscriptionTokenKind.decode(subscriptionTokenKind.encode(bad as never))).toThrow(
       "stored subscription token of unknown form",
     );
 });
 
-test("is what subscriptions ask for", () => {
+test("implements the interface that subscriptions use", () => {
   const tokens: SubscriptionTokens = new SubscriptionTokenStore(new MemoryStore());
   expect(tokens.list()).toEqual([]);
 });
@@ -45,7 +45,7 @@ test("a token that could not be stored is not valid", async () => {
   expect(tokens.permission("a")).toBeUndefined();
 });
 
-test("the longest token is taken, a longer and an empty one are refused", async () => {
+test("the longest token is accepted, a longer and an empty one are rejected", async () => {
   const tokens = new SubscriptionTokenStore(new MemoryStore());
   await tokens.grant("t".repeat(SUBSCRIPTION_TOKEN_LENGTH_MAX), "d");
   for (const bad of ["", "t".repeat(SUBSCRIPTION_TOKEN_LENGTH_MAX + 1)])

@@ -1,4 +1,4 @@
-/** Users: who may be changed, what is stored, and what checking passwords costs. */
+/** Users: allowed changes, storage, and the cost of password checks. */
 
 import { beforeEach, describe, expect, spyOn, test } from "bun:test";
 import {
@@ -43,7 +43,7 @@ describe("the last administrator", () => {
     expect(users.get("root")?.isAdmin).toBe(true);
   });
 
-  test("can go when there is another", async () => {
+  test("can be deleted when there is another", async () => {
     await users.create("root", LAST);
     await users.create("second", LAST);
     await users.delete("root");
@@ -51,7 +51,7 @@ describe("the last administrator", () => {
     expect(users.hasAdmin()).toBe(true);
   });
 
-  test("stays when two requests take both away at once", async () => {
+  test("remains when two concurrent requests remove both administrators", async () => {
     await users.create("a", LAST);
     await users.create("b", LAST);
     const outcomes = await Promise.all([
@@ -63,7 +63,7 @@ describe("the last administrator", () => {
 });
 
 describe("changes", () => {
-  test("of one name at once: the first wins, the second is refused", async () => {
+  test("of the same name concurrently: the first succeeds, the second is rejected", async () => {
     const outcomes = await Promise.all([
       reasonOf(users.create("bob", { password: "one" })),
       reasonOf(users.create("bob", { password: "two" })),
@@ -73,7 +73,7 @@ describe("changes", () => {
     expect(await users.verify("bob", "two")).toBeUndefined();
   });
 
-  test("beyond the bound are refused", async () => {
+  test("above the limit are rejected", async () => {
     const all = Array.from({ length: USER_CHANGES_WAITING_MAX + 1 }, () =>
       reasonOf(users.delete("nobody")),
     );
@@ -82,7 +82,7 @@ describe("changes", () => {
     expect(outcomes.at(-1)).toContain("too many user changes are queued");
   });
 
-  test("of names: the longest is taken, a longer one is refused", async () => {
+  test("of names: the longest is accepted, a longer one is rejected", async () => {
     const name = "n".repeat(USER_NAME_LENGTH_MAX);
     expect(await reasonOf(users.create(name, { password: "p" }))).toBe("done");
     expect(await reasonOf(users.create(`${name}n`, { password: "p" }))).toContain(
@@ -129,7 +129,7 @@ describe("checking a password", () => {
     }
   });
 
-  test("runs one bcrypt at a time, and refuses no right password however many come at once", async () => {
+  test("runs one bcrypt at a time, and accepts every correct password under load", async () => {
     let running = 0;
     let most = 0;
     const verify = Bun.password.verify;
@@ -152,7 +152,7 @@ describe("checking a password", () => {
     }
   });
 
-  test("of somebody who guesses waits behind all others, and few guesses may wait", async () => {
+  test("from a client that keeps failing has the lowest priority and a short queue", async () => {
     await users.create("root", { password: "p" });
     await users.create("agent", { password: "p" });
     await users.verify("root", "first guess", "10.0.0.66");
@@ -166,7 +166,7 @@ describe("checking a password", () => {
     const agent = users.verify("agent", "p", "10.0.0.1").then(() => void order.push("agent"));
     const outcomes = await Promise.all(guesses);
     await agent;
-    // One was at work already, and the guesser's next turn had come.
+    // One check was already running, and the failing client was next.
     expect(order.indexOf("agent")).toBeLessThanOrEqual(2);
     expect(outcomes.filter((text) => text === undefined).length).toBe(GUESSES_WAITING_MAX + 1);
     expect(outcomes.at(-1)).toBe("too many passwords are being verified, try again later");

@@ -22,7 +22,7 @@ async function run(...args: string[]): Promise<string> {
   return `${out}${err}${code}`;
 }
 
-test("list topic-handlers says in its last column whether receivers can be told", async () => {
+test("list topic-handlers shows in its last column whether receivers are reachable", async () => {
   const { app, alerts, fake } = alertWorld();
   const api = listen(app, { host: "127.0.0.1", port: 0 });
   const url = `http://127.0.0.1:${api.port}`;
@@ -47,7 +47,7 @@ test("list topic-handlers says in its last column whether receivers can be told"
 });
 
 describe("alert", () => {
-  test("list tells what is wrong and who was told; test tries a handler", async () => {
+  test("list shows firing alerts and who was notified; test sends through a handler", async () => {
     const { app, alerts, fake } = alertWorld();
     const api = listen(app, { host: "127.0.0.1", port: 0 });
     const command = async (...args: string[]): Promise<readonly string[]> => {
@@ -89,7 +89,7 @@ describe("alert", () => {
     await api.close(0, () => Promise.resolve());
   });
 
-  test("trace and queue tell what became of an event", async () => {
+  test("trace and queue show what happened to an event", async () => {
     const { service } = world.alerts;
     service.handlers.set(spec({ id: "ok_only", match: "level() == OK" }));
     service.handlers.set(spec({ id: "slack" }));
@@ -139,7 +139,7 @@ describe("alert", () => {
     expect(JSON.parse(json.slice(0, -1))).toMatchObject({ handler: "slack", failed: 1 });
   });
 
-  test("list says that nobody has an alert beside one that somebody has", async () => {
+  test("list shows unacknowledged alerts next to acknowledged ones", async () => {
     const { service } = world.alerts;
     service.publish(event({ topic: "two", id: "a" }), "cluster");
     service.publish(event({ topic: "two", id: "b" }), "cluster");
@@ -151,7 +151,7 @@ describe("alert", () => {
     await run("alert", "end", "two", "*", "-force");
   });
 
-  test("a star acknowledges alerts whose IDs contain slashes", async () => {
+  test("a wildcard acknowledges alerts whose IDs contain slashes", async () => {
     const ids = ["load", "disk:path=/var", "probe:url=https://shop.example/"];
     const { service } = world.alerts;
     for (const id of ids) service.publish(event({ topic: "paths", id }), "cluster");
@@ -160,7 +160,7 @@ describe("alert", () => {
     await run("alert", "end", "paths", "*", "-force");
   });
 
-  test("a note stands beside who has the alert, who keeps it", async () => {
+  test("a note appears next to the assignee and does not change the assignee", async () => {
     const { service } = world.alerts;
     service.publish(event(), "cluster");
     await quiet();
@@ -195,7 +195,7 @@ describe("alert", () => {
   });
 });
 
-test("history tells what happened, with marks, for all or one event", async () => {
+test("history shows changes and marks, for all events or one", async () => {
   const { app, alerts, fake } = alertWorld();
   const api = listen(app, { host: "127.0.0.1", port: 0 });
   const alert = async (...args: string[]): Promise<readonly string[]> => {
@@ -221,7 +221,7 @@ test("history tells what happened, with marks, for all or one event", async () =
   expect((await alert("history", "t", "b", "-since", "1970-01-01T00:16:40.3Z")).length).toBe(2);
   expect((await alert("history", "t", "-limit", "1")).length).toBe(2);
   expect((await alert("history", "t", "-level", "ok,info")).length).toBe(2);
-  // Heads, and the mark, which belongs to no event.
+  // The header row, and the mark, which belongs to no event.
   expect((await alert("history", "-text", "CPU:host=h1 is")).length).toBe(4);
   expect((await alert("history", "-text", "disk")).length).toBe(2);
   const json = await alert("history", "-match", "changed()", "-output", "json");

@@ -30,7 +30,7 @@ async function opened(members: number): Promise<readonly [TaskCluster, ...Kapaci
 }
 
 describe("cluster tasks on the command line", () => {
-  test("are defined with -cluster, wherever it stands among the options", async () => {
+  test("are defined with -cluster at any position among the options", async () => {
     const [cluster, kapacitor] = await opened(1);
     if (kapacitor === undefined) throw new Error("no member");
     expect(await kapacitor("define", "t1", "-cluster", "-tick", "x.tick")).toBe("0");
@@ -65,7 +65,7 @@ describe("cluster tasks on the command line", () => {
     expect(await second("show", "mine")).not.toContain("Members");
   });
 
-  test("tell where the cluster's runs when a member's own stands before it", async () => {
+  test("show where the cluster task runs when a local task shadows it", async () => {
     const [cluster, first, second] = await opened(2);
     if (first === undefined || second === undefined) throw new Error("no members");
     await cluster.kill(2);

@@ -1,6 +1,5 @@
 /**
- * Completion scripts in the shells they are for: bash always, zsh's and fish's syntax and answers where those
- * shells are installed.
+ * Runs the completion scripts in their shells: bash always, zsh and fish where they are installed.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -67,7 +66,7 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-/** Runs a shell's program text with the test's program first on the path. */
+/** Runs a shell script with the program under test first in PATH. */
 async function shell(name: string, args: readonly string[], script: string): Promise<string> {
   const child = Bun.spawn([name, ...args, script], {
     cwd: home,
@@ -86,7 +85,10 @@ async function shell(name: string, args: readonly string[], script: string): Pro
 
 const quote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
-/** Words as bash hands them to a completion: broken at its COMP_WORDBREAKS. The cursor is at the end. */
+/**
+ * Splits words at COMP_WORDBREAKS, as bash does for a completion function. The cursor is at the
+ * end.
+ */
 function bashWords(line: string): string[] {
   const words = line.split(" ");
   return words.flatMap((word) => word.match(/[:=]+|[^:=]+/g) ?? [""]);
@@ -112,7 +114,7 @@ printf '%s\\n' "\${COMPREPLY[@]}"`,
 
 const ALL = [...COMMANDS.filter(({ hidden }) => hidden !== true).map(({ name }) => name), "help"];
 
-test("bash knows the program after the script is read", async () => {
+test("bash completes the program after sourcing the script", async () => {
   for (const name of ["kapacitor", "kapacitorctl", "kapacitord"]) {
     const out = await shell("bash", ["--norc", "-c"], `. ./bash && complete -p ${name}`);
     expect(out).toBe(`complete -F _${name} ${name}\n`);
@@ -124,7 +126,7 @@ const DEFINE_FLAGS =
     " ",
   );
 
-/** Line, what bash adds to its last piece. */
+/** The command line, and what bash appends to its last word. */
 const BASH_CASES: readonly (readonly [string, readonly string[]])[] = [
   ["kapacitor ", [...ALL].sort()],
   ["kapacitor show-t", ["show-template", "show-topic", "show-topic-handler"]],
@@ -184,7 +186,7 @@ describe("bash", () => {
     expect(existsSync(join(home, "pwned"))).toBe(false);
   });
 
-  test("a server given on the line is the one that is asked", async () => {
+  test("completion queries the server given on the command line", async () => {
     const asked = `kapacitor -url ${url} show `;
     const words = bashWords(asked);
     const out = await shell(
@@ -202,7 +204,7 @@ printf '%s\\n' "none: \${#COMPREPLY[@]}"`,
     expect(out).toBe("cpu_alert\ncpu_load\ndisk\nnone: 0\n");
   });
 
-  test("a server given behind the command of kapacitorctl is the one that is asked", async () => {
+  test("completion queries the server given after the kapacitorctl command", async () => {
     const out = await shell(
       "bash",
       ["--norc", "-c"],
@@ -216,7 +218,7 @@ printf '%s\\n' "\${COMPREPLY[@]}"`,
     expect(out).toBe("5d1f0d0a-3c52-4a86-8e5c-9a0f6f2b7c01\n");
   });
 
-  test("words that bash does not break are completed whole", async () => {
+  test("words that bash does not split are completed whole", async () => {
     const out = await shell(
       "bash",
       ["--norc", "-c"],
@@ -246,12 +248,12 @@ describe("IDs for the scripts", () => {
     expect(ran).toEqual({ out: wanted, err: "", code: 0 });
   });
 
-  test("a kind that is none is refused", async () => {
+  test("an unknown kind is rejected", async () => {
     const ran = await runCli(["kapacitor", "__complete", "wishes", ""], { url });
     expect([ran.code, ran.out]).toEqual([2, ""]);
   });
 
-  test("a server that does not answer is given up", async () => {
+  test("a request to an unresponsive server times out", async () => {
     const silent = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
     const ran = await runCli(["kapacitor", "__complete", "tasks", ""], {
       url: `http://127.0.0.1:${silent.port}`,
@@ -268,7 +270,7 @@ test("every command has a rule, every verb too, and hidden ones have none", () =
   expect(paths).not.toContain("__complete");
 });
 
-/** Shells that this machine may lack: where they are, the scripts run in them too. */
+/** These shells may not be installed. The tests run where they are. */
 const OTHERS: readonly (readonly [string, string, string])[] = [
   ["zsh", "zsh -n", "zsh -n ./zsh"],
   ["fish", "fish -n", "fish -n ./fish"],

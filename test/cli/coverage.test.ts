@@ -1,6 +1,6 @@
 /**
- * No command without a transcript: every command of both clients, and everything that clients of the
- * original rely on (`coverage.txt`).
+ * Every command of both clients has a transcript, as does everything that upstream's clients rely
+ * on (`coverage.txt`).
  */
 
 import { expect, test } from "bun:test";
@@ -24,7 +24,7 @@ const pinned: readonly Pinned[] = readdirSync(folder)
     return { line: line.slice(2), code: Number(rest.at(-1)?.slice(2)), printed: shown.join("\n") };
   });
 
-/** Commands whose transcripts would need more than a server, and the tests that have them. */
+/** Commands that need more than a server, and the tests that cover them. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["alert", "alert.test.ts"],
   ["silence", "alert.test.ts"],
@@ -70,6 +70,6 @@ test("commands that only change something print nothing", () => {
       !/-output|-dry-run/.test(line) &&
       printed.replace(/warning: no .*/g, "").trim() !== "",
   );
-  // Help goes to standard error and ends well.
+  // Help goes to standard error and exits with 0.
   expect(loud.map(({ line }) => line)).toEqual(["kapacitor level -help"]);
 });

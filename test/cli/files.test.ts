@@ -42,20 +42,20 @@ describe("fmt", () => {
     expect(readdirSync(folder).sort()).toEqual(["link.tick", "real.tick"]);
   });
 
-  test("-w -l names what it rewrites; a second time there is nothing", async () => {
+  test("-w -l lists the files it rewrites, and nothing on a second run", async () => {
     writeFileSync(join(folder, "a.tick"), UGLY);
     const words = ["kapacitor", "fmt", "-w", "-l", "a.tick"];
     expect(await runCli(words, { folder })).toEqual({ out: "a.tick\n", err: "", code: 0 });
     expect(await runCli(words, { folder })).toEqual({ out: "", err: "", code: 0 });
   });
 
-  test("-w leaves a script that does not parse", async () => {
+  test("-w does not change a script that does not parse", async () => {
     writeFileSync(join(folder, "a.tick"), "stream|\n");
     expect((await runCli(["kapacitor", "fmt", "-w", "a.tick"], { folder })).code).toBe(1);
     expect(readFileSync(join(folder, "a.tick"), "utf8")).toBe("stream|\n");
   });
 
-  test("-w fails on what cannot be written, and the text stays", async () => {
+  test("-w fails on an unwritable file and leaves it unchanged", async () => {
     writeFileSync(join(folder, "a.tick"), UGLY);
     const ran = await runCli(["kapacitor", "fmt", "-w", "a.tick"], {
       folder,
@@ -81,7 +81,7 @@ describe("fmt", () => {
     expect(ran).toEqual({ out: "var x = 5\n", err: "", code: 0 });
   });
 
-  test("what it prints it can read, and comes to rest on; any text is answered", async () => {
+  test("formatting is idempotent, and no input crashes it", async () => {
     const word = fc.constantFrom(
       ..."stream |from() . ( ) [ ] , 'a' \"b\" lambda: var x = 5 10s /r/ * // c\n ''' é \0".split(
         " ",
@@ -126,7 +126,7 @@ describe("backup", () => {
     expect(new Uint8Array(readFileSync(join(folder, "copy.db")))).toEqual(bytes);
   });
 
-  test("as JSON it says where the copy is and how large", async () => {
+  test("the JSON output has the path and size of the backup", async () => {
     const { out, code } = await backup(() => new Response(bytes), "copy.db", "-output", "json");
     expect([JSON.parse(out), code]).toEqual([{ path: "copy.db", bytes: bytes.length }, 0]);
   });
@@ -136,20 +136,20 @@ describe("backup", () => {
     expect(readFileSync(join(folder, "copy.db")).length).toBe(0);
   });
 
-  test("a refusal leaves an older copy", async () => {
+  test("a rejected request keeps the previous backup", async () => {
     writeFileSync(join(folder, "copy.db"), "old");
     const ran = await backup(() => Response.json({ error: "no" }, { status: 500 }));
     expect(ran).toEqual({ out: "", err: "Error: no\n", code: 3 });
     expect(readFileSync(join(folder, "copy.db"), "utf8")).toBe("old");
   });
 
-  test("a path that cannot be written is told", async () => {
+  test("an unwritable path is reported", async () => {
     const ran = await backup(() => new Response(bytes), "no/such/copy.db");
     expect(ran.err).toMatch(/^Error: open .*no\/such\/copy\.db: no such file or directory\n$/);
     expect(ran.code).toBe(3);
   });
 
-  test("a copy that breaks off is told with its length", async () => {
+  test("a truncated download is reported with its length", async () => {
     const server = Bun.listen({
       hostname: "127.0.0.1",
       port: 0,
@@ -164,7 +164,7 @@ describe("backup", () => {
     const url = `http://127.0.0.1:${server.port}`;
     const ran = await runCli(["kapacitor", "backup", "copy.db"], { url, folder });
     server.stop(true);
-    // A close may overtake the bytes before it.
+    // The close can arrive before the preceding bytes.
     expect(ran.err).toMatch(
       /^Error: failed to download entire backup, only wrote [09] bytes out of a total 100 bytes\.\n$/,
     );
@@ -191,7 +191,7 @@ describe("progress", () => {
     };
   }
 
-  test("short work shows nothing, not even at its end", () => {
+  test("a short operation shows no progress", () => {
     const { line, at, written } = progress(true);
     line.showBytes(1, 2);
     at(299);
@@ -200,7 +200,7 @@ describe("progress", () => {
     expect(written()).toEqual([]);
   });
 
-  test("long work rewrites one line, ten times a second, and takes it away", () => {
+  test("a long operation redraws one line ten times a second, then clears it", () => {
     const { line, at, written } = progress(true);
     at(300);
     line.showBytes(1_500_000, 3_000_000);
@@ -223,7 +223,7 @@ describe("progress", () => {
     ]);
   });
 
-  test("where nobody looks nothing is shown", () => {
+  test("no progress is shown without a terminal", () => {
     const { line, at, written } = progress(false);
     at(1000);
     line.showFraction(0.5);
@@ -235,7 +235,7 @@ describe("progress", () => {
 describe("install-links", () => {
   const executable = "/opt/kapacitor/bin/kapacitor";
 
-  test("links are made, turned and kept", async () => {
+  test("links are created, retargeted and kept", async () => {
     symlinkSync("/somewhere/else", join(folder, "kapacitord"));
     const wanted = {
       out: `${folder}/kapacitord -> ${executable}\n${folder}/kapacitorctl -> ${executable}\n`,
@@ -251,7 +251,7 @@ describe("install-links", () => {
     }
   });
 
-  test("a file of such a name is left alone, and nothing is made", async () => {
+  test("a regular file with a link's name is left alone, and no link is created", async () => {
     writeFileSync(join(folder, "kapacitorctl"), "mine");
     const ran = await runCli(["kapacitor", "install-links", folder], { executable });
     const path = join(folder, "kapacitorctl");
@@ -275,7 +275,7 @@ describe("install-links", () => {
     expect(ran).toEqual({ out: "", err, code });
   });
 
-  test.each([[[]], [["a", "b"]]])("%j is refused", async (args) => {
+  test.each([[[]], [["a", "b"]]])("%j is rejected", async (args) => {
     expect((await runCli(["kapacitor", "install-links", ...args], { executable })).code).toBe(2);
   });
 });

@@ -1,4 +1,7 @@
-/** Help: every command answers every way of asking, on standard output; refusals go to standard error. */
+/**
+ * Every command supports every help flag and prints help on standard output. Errors go to standard
+ * error.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { COMMANDS } from "#cli/commands/registry.ts";
@@ -48,24 +51,24 @@ describe("kapacitor", () => {
     expect(said).not.toContain("__complete");
   });
 
-  test("help lists the sections that mention a word which names no topic", async () => {
+  test("help searches the manual for a word that is not a topic", async () => {
     const { out, err, code } = await runCli(["kapacitor", "help", "zstandard"]);
     expect([out, code]).toEqual(["", 1]);
     expect(err).toStartWith('These sections of the manual mention "zstandard":\n\n');
     expect(err).toContain("  kapacitor help data-sources\n      Data sources, Kafka: ");
   });
 
-  test("a whole question is answered with the place that answers it", async () => {
+  test("a question leads to the section that answers it", async () => {
     const { err } = await runCli(["kapacitor", "help", ..."why did I get no alert".split(" ")]);
     expect(err.split("\n")[2]).toBe("  kapacitor help missing notifications");
   });
 
-  test("behind -- the word for help is a word", async () => {
+  test("after --, a help flag is an ordinary argument", async () => {
     expect((await runCli(["kapacitor", "show", "--", "-h"])).code).toBe(3);
   });
 
   test.each(COMMANDS.filter(({ json }) => json !== undefined))(
-    "help tells what $name prints as JSON",
+    "help describes the JSON output of $name",
     async ({ name, json = "" }) => {
       const { out } = await runCli(["kapacitor", "help", name]);
       expect(out).toContain(`With -output json:\n  ${json.split("\n")[0]}`);
@@ -73,8 +76,8 @@ describe("kapacitor", () => {
   );
 });
 
-/** Everything that prints what it has found; the rest is silent or text by nature. */
-test("every command but those that print text for shells has a JSON form", () => {
+/** Commands that print results. The others print nothing or inherently print text. */
+test("every command has JSON output, except those that print shell scripts", () => {
   const without = COMMANDS.filter(({ json }) => json === undefined).map(({ name }) => name);
   expect(without.sort()).toEqual(["__backtest", "__complete", "completion"]);
 });
@@ -101,7 +104,7 @@ describe("kapacitorctl", () => {
     expect(said.slice(0, start.length)).toBe(start);
   });
 
-  test("doctor takes no arguments, and fails when the member that is asked does not answer", async () => {
+  test("doctor takes no arguments, and fails when the member does not respond", async () => {
     const words = await runCli(["kapacitorctl", "doctor", "x"]);
     expect([words.code, words.err.split("\n")[0]]).toEqual([1, "Error: doctor takes no arguments"]);
     const silent = await runCli(["kapacitorctl", "doctor", "-url", NOBODY]);
@@ -146,7 +149,7 @@ describe("kapacitord", () => {
   });
 });
 
-test("all commands take -dry-run but those that change nothing", () => {
+test("every command that changes something accepts -dry-run", () => {
   const others = COMMANDS.filter(({ changes }) => changes !== true).map(({ name }) => name);
   expect(others.toSorted()).toEqual([
     "__backtest",

@@ -59,7 +59,7 @@ test("version prints platform, version and commit", async () => {
   });
 });
 
-describe("what the runtime is told", () => {
+describe("runtime options", () => {
   const bare = { PATH: "/bin" };
   const [name = ""] = Object.keys(RUNTIME_ENVIRONMENT);
 
@@ -72,17 +72,17 @@ describe("what the runtime is told", () => {
     expect(isService({ env, pid, ppid })).toBe(service),
   );
 
-  test("a service lacks it once", () => {
+  test("a service that lacks them gets one notice", () => {
     const whole = environmentToRestartWith(bare);
     expect(whole).toEqual({ ...bare, ...RUNTIME_ENVIRONMENT });
     expect(environmentToRestartWith(whole ?? {})).toBeUndefined();
   });
 
-  test("what an operator has set stays", () => {
+  test("an operator's settings are kept", () => {
     expect(environmentToRestartWith({ ...bare, [name]: "7" })?.[name]).toBe("7");
   });
 
-  test("programs that it starts are not told", () => {
+  test("child processes do not inherit them", () => {
     const environment = { ...bare, ...RUNTIME_ENVIRONMENT, [name]: "7" };
     removeRuntimeVariables(environment);
     expect(environment).toEqual({ ...bare, [name]: "7" });
@@ -127,7 +127,7 @@ describe("unit", () => {
     ["/opt/100%/k", "/opt/100%%/k"],
     ["/opt/$HOME/k", "/opt/$$HOME/k"],
     ['/opt/a"b\\c/k', '"/opt/a\\"b\\\\c/k"'],
-  ])("%s is one word of it", async (program, word) => {
+  ])("%s is quoted as one word", async (program, word) => {
     const args = ["unit", "-config", program, "-user", "alerts"];
     const { out } = await kapacitord(args, {}, program);
     expect(out).toContain(`\nExecStart=${word} kapacitord -config ${word} $KAPACITOR_OPTS\n`);
@@ -151,7 +151,7 @@ describe("unit", () => {
       undefined,
       "unit: this command works only in the compiled executable; build it first\n",
     ],
-  ])("%j is refused", async (args, program, wanted) => {
+  ])("%j is rejected", async (args, program, wanted) => {
     const { code, out, err } = await kapacitord(args, {}, program);
     expect([code, out, err]).toEqual([1, "", wanted]);
   });
@@ -168,7 +168,7 @@ describe("help", () => {
   );
 
   test.each([[["run", "-h"]], [["help", "run"]]])(
-    "%j ends in the help request, exit 1",
+    "%j ends with a pointer to help, exit 1",
     async (args) => {
       const ran = await kapacitord(args);
       expect(ran.code).toBe(1);
@@ -177,7 +177,7 @@ describe("help", () => {
     },
   );
 
-  test("an unknown command says where to look", async () => {
+  test("an unknown command points to help", async () => {
     expect(await kapacitord(["bogus"])).toEqual({
       code: 1,
       out: "",
@@ -234,7 +234,7 @@ describe("config", () => {
   });
 });
 
-describe("run refuses", () => {
+describe("run rejects", () => {
   const lastLine = (ran: Ran): string => ran.err.trimEnd().split("\n").at(-1) ?? "";
 
   test.each([
@@ -271,14 +271,14 @@ describe("run refuses", () => {
     );
   });
 
-  test("bad environment", async () => {
+  test("an invalid environment variable", async () => {
     const ran = await kapacitord(["-config", "/dev/null"], { KAPACITOR_HTTP_LOG_ENABLED: "zz" });
     expect(lastLine(ran)).toBe(
       "run: apply env config: failed to apply KAPACITOR_HTTP_LOG_ENABLED to LogEnabled using type bool and value 'zz'",
     );
   });
 
-  test("contradictions, with the way to a valid file", async () => {
+  test("conflicting settings, with how to get a valid file", async () => {
     const path = file("k.conf", `data_dir = "/d"\n[smtp]\nenabled = true`);
     expect(lastLine(await kapacitord(["-config", path]))).toBe(
       `run: create server: invalid configuration: ${path}:2:1: smtp: must provide a 'from' address. To generate a ` +
@@ -286,14 +286,14 @@ describe("run refuses", () => {
     );
   });
 
-  test("what is not built yet", async () => {
+  test("unimplemented features", async () => {
     const path = file("k.conf", `data_dir = "/d"\n[fluxtask]\nenabled = true`);
     expect(lastLine(await kapacitord(["-config", path]))).toBe(
       `run: open server: ${path}:2:1: section [fluxtask]: running Flux tasks is not available yet`,
     );
   });
 
-  test("and leaves the process file behind, with banner and file named first", async () => {
+  test("and leaves the PID file, after printing the banner and the configuration path", async () => {
     const path = file("k.conf", "x = 1");
     const pid = join(home, "run", "deep", "k.pid");
     const ran = await kapacitord(["-config", path, "-pidfile", pid]);

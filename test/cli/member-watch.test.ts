@@ -1,4 +1,4 @@
-/** `member list -watch`: what it prints of a cluster that changes between two questions; and zones in the list. */
+/** `member list -watch` on a cluster that changes between polls, and zones in the list. */
 
 import { afterEach, expect, test } from "bun:test";
 import { runCli } from "./support.ts";
@@ -25,7 +25,10 @@ const cluster = (...members: (ReturnType<typeof member> & { readonly zone?: stri
 let server: Bun.Server<undefined> | undefined;
 afterEach(() => server?.stop(true));
 
-/** Runs against answers in their order (`undefined`: status 500); interrupted when the last was given. */
+/**
+ * Runs against the responses in order (`undefined` is status 500), and is interrupted after the
+ * last one.
+ */
 async function watched(
   answers: readonly (object | undefined)[],
   words: readonly string[],
@@ -64,7 +67,7 @@ test("zones have a column as soon as a member is in one", async () => {
   ]);
 });
 
-test("elsewhere than on a terminal a line per change, and none where nothing changed", async () => {
+test("without a terminal, prints one line per change", async () => {
   const both = cluster(member(ID, "alive"), member(OTHER, "alive"));
   const ran = await watched(
     [
@@ -89,7 +92,7 @@ test("elsewhere than on a terminal a line per change, and none where nothing cha
   expect(ran.code).toBe(0);
 });
 
-test("on a terminal the list is drawn over itself", async () => {
+test("on a terminal, the list is redrawn in place", async () => {
   const ran = await watched(
     [cluster(member(ID, "alive")), cluster(member(ID, "leaving")), cluster(member(ID, "leaving"))],
     ["--watch"],
@@ -116,7 +119,7 @@ test("with -output json a terminal gets lines too", async () => {
 test.each([
   [["-watch", "more"], "member list takes no arguments"],
   [["-what"], "flag provided but not defined: -what"],
-])("%j is refused", async (words, message) => {
+])("%j is rejected", async (words, message) => {
   const ran = await watched([cluster()], words);
   expect([ran.code, ran.out]).toEqual([1, ""]);
   expect(ran.err).toStartWith(`Error: ${message}`);

@@ -1,4 +1,4 @@
-/** The client as a process: what its output is connected to may go away. */
+/** The client as a process, whose standard output can be closed at any time. */
 
 import { expect, test } from "bun:test";
 import { join } from "node:path";
@@ -23,17 +23,17 @@ async function sh(line: string): Promise<{ out: string; err: string }> {
   return { out, err };
 }
 
-test("a reader that has enough is no failure to speak of", async () => {
+test("a closed pipe is not reported as an error", async () => {
   const ran = await sh(`${client} fmt - | head -1; echo "\${PIPESTATUS[0]}"`);
   expect(ran).toEqual({ out: "var x0 = 1\n141\n", err: "" });
 });
 
-test("everything arrives where somebody reads on", async () => {
+test("all output arrives when the reader keeps reading", async () => {
   const ran = await sh(`${client} fmt - | tail -1; echo "\${PIPESTATUS[0]}"`);
   expect(ran).toEqual({ out: "var x49999 = 1\n0\n", err: "" });
 });
 
-test("a full disk is told", async () => {
+test("a full disk is reported", async () => {
   const ran = await sh(`${client} fmt - > /dev/full; echo $?`);
   const err = "Error: write <stdout>: no space left on device\n";
   expect(ran).toEqual({ out: "3\n", err });
@@ -48,7 +48,7 @@ test("standard input is read, and must be text", async () => {
   expect(ran).toEqual({ out: `read <stdin>:1: ${NOT_UTF8}\n1\n`, err: "" });
 });
 
-test("a proxy of the environment is used for other hosts, never for this machine", async () => {
+test("a proxy from the environment is used for other hosts, never for localhost", async () => {
   const asked: string[] = [];
   const answering = (name: string) =>
     Bun.serve({

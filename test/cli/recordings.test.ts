@@ -54,7 +54,7 @@ describe("record stream", () => {
     expect(world.recordings.get("rs")?.status).toBe("finished");
   });
 
-  test("does not wait when told so", async () => {
+  test("does not wait with -no-wait", async () => {
     const words = ["-task", "cpu", "-duration", "1m", "-recording-id", "rn", "-no-wait"];
     expect(await cli("record", "stream", ...words)).toEqual(printed("rn\n"));
     expect(world.recordings.get("rn")?.status).toBe("running");
@@ -68,7 +68,7 @@ describe("record stream", () => {
 });
 
 describe("record batch", () => {
-  test("asks the past before now, or before stop", async () => {
+  test("queries the period before now, or before -stop", async () => {
     queries.asked.length = 0;
     expect((await cli("record", "batch", "-task", "mem", "-past", "20s")).code).toBe(0);
     const words = ["-stop", "2026-01-01T00:00:10Z", "-past", "10s", "-recording-id", "rb"];

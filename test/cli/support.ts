@@ -1,4 +1,4 @@
-/** A command line's surroundings, with everything it prints kept. */
+/** The environment of a command under test, which captures all output. */
 
 import { readFileSync } from "node:fs";
 import {
@@ -22,11 +22,11 @@ export interface Ran {
 export interface CliOptions extends Partial<CliEnvironment> {
   readonly url?: string;
   readonly stdin?: string;
-  /** Where relative paths begin. */
+  /** The working directory. */
   readonly folder?: string;
 }
 
-/** Runs `kapacitor`, `kapacitorctl`, or `kapacitord` with what ends by itself, in this process. */
+/** Runs `kapacitor`, `kapacitorctl` or a short-lived `kapacitord` command in this process. */
 export async function runCli(
   [program = "", ...args]: readonly string[],
   { url = NOBODY, stdin = "", folder = ".", ...given }: CliOptions = {},

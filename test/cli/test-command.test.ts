@@ -20,7 +20,7 @@ const caseText = (out: string): string =>
   `# Twice the value.\n-- task --\nstream\n    |from()\n    |eval(lambda: "v" * 2.0)\n        .as('v')\n-- in --\nm v=2 1s\n-- out --\n${out}`;
 
 describe("kapacitor test", () => {
-  test("prints what did not come out as told, and fails", async () => {
+  test("prints unmet expectations and fails", async () => {
     const path = file("bad/a.case", caseText("m v=5 1s\n"));
     expect(await runCli(["kapacitor", "test", path])).toEqual({
       out: `FAIL ${path}\n  -- out --\n  - m v=5 1s\n  + m v=4 1s\n0 passed, 1 failed\n`,
@@ -29,7 +29,7 @@ describe("kapacitor test", () => {
     });
   });
 
-  test("runs all cases below a folder, in order of their paths", async () => {
+  test("runs all cases below a directory, in order of their paths", async () => {
     file("all/z.case", caseText("m v=4 1s\n"));
     file("all/deep/er/b.case", caseText("m v=1 1s\n"));
     file("all/notes.txt", "no case");
@@ -39,7 +39,7 @@ describe("kapacitor test", () => {
     expect(out).toEndWith("1 passed, 1 failed\n");
   });
 
-  test("says what is wrong with a file that is no case, and goes on", async () => {
+  test("reports a file that is not a test case, and continues", async () => {
     const bad = file("odd/a.case", "-- task --\n-- inn --\n");
     const good = file("odd/b.case", caseText("m v=4 1s\n"));
     const { out, code } = await runCli(["kapacitor", "test", bad, good]);
@@ -56,7 +56,7 @@ describe("kapacitor test", () => {
       'where2: no point has a field or tag "w": ',
     ],
   ])(
-    "a case fails whose script %s, also when nothing is expected",
+    "a case fails when its script %s, even if nothing is expected",
     async (_name, node, out, why) => {
       const path = file(
         "quiet/a.case",
@@ -67,7 +67,7 @@ describe("kapacitor test", () => {
     },
   );
 
-  test("rewrites a case as it was saved: with its mark, line ends and letters", async () => {
+  test("rewriting a case keeps its byte order mark, line endings and encoding", async () => {
     const saved = (out: string): string =>
       `\ufeff${caseText(out).replace("# Twice", "# Zürich, twice")}`.replaceAll("\n", "\r\n");
     const path = file("windows/A.CASE", saved("m v=5 1s\n"));
@@ -88,7 +88,7 @@ describe("kapacitor test", () => {
     expect((await runCli(["kapacitor", "test", path])).code).toBe(0);
   });
 
-  test("has a form for programs", async () => {
+  test("has JSON output", async () => {
     const path = file("json/a.case", caseText("m v=5 1s\n"));
     const { out, code } = await runCli(["kapacitor", "test", path, "-output", "json"]);
     expect(code).toBe(1);
@@ -107,7 +107,7 @@ describe("kapacitor test", () => {
     });
   });
 
-  test("fails for a path that is not there", async () => {
+  test("fails for a missing path", async () => {
     const { err, code } = await runCli(["kapacitor", "test", "/nowhere/at.case"]);
     expect([err, code]).toEqual(["Error: open /nowhere/at.case: no such file or directory\n", 3]);
   });
@@ -137,7 +137,7 @@ describe("kapacitor test", () => {
     [["test", "-run", script, "-data", data, "-out", "xml"], '-out must be json, not "xml"'],
     [["test", "-run", script, "-data", data, "-type", "both"], "-type must be stream or batch"],
     [["test", "-run", script, "-data", data, "-update"], "-update cannot be used with -run"],
-  ])("refuses %j", async (args, error) => {
+  ])("rejects %j", async (args, error) => {
     const { err, code } = await runCli(["kapacitor", ...args]);
     expect(err).toStartWith(error);
     expect(code).toBe(2);

@@ -72,7 +72,7 @@ async function guarded(): Promise<World> {
   return { services: { ...fakes, users } };
 }
 
-/** A configuration that the API may change. */
+/** A configuration that accepts overrides through the API. */
 async function changeable(): Promise<World> {
   const fakes = fakeServices();
   const text = `data_dir = "/d"
@@ -89,7 +89,7 @@ password = "pw"
   return { services };
 }
 
-/** A stream task, a batch task, one recording that is good and one that is none. */
+/** A stream task, a batch task, a valid recording and a corrupt one. */
 async function recording(): Promise<World> {
   const fakes = fakeServices();
   const asks = { queries: new FakeQueries(), rawQueries: { run: async () => {} } };
@@ -108,7 +108,7 @@ async function recording(): Promise<World> {
   return { services, close: () => world.close() };
 }
 
-/** The stand-in world, or the same with the real language and silences. */
+/** The fake services, or the same with the real language and silences. */
 function servicesFor(name: string): HttpServices {
   return name.startsWith("scripts-") ? definitionServices() : fakeServices();
 }

@@ -8,7 +8,7 @@ import { listen } from "#http/server.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
 import { runCli } from "./support.ts";
 
-test("who may only read gets no files that lack keys", async () => {
+test("a read-only user cannot export files with redacted secrets", async () => {
   const fakes = fakeServices({ authEnabled: true });
   const users = new UserService(fakes, 4);
   await users.create("root", { password: "x", type: "admin" });

@@ -10,7 +10,7 @@ import { readDefinition, readVars } from "#lib/formats/definition-file.ts";
 import { SELF_SIGNED_CERT, SELF_SIGNED_KEY } from "#test/handlers/self-signed.ts";
 import { runCli } from "./support.ts";
 
-describe("the form of the output", () => {
+describe("the output format", () => {
   test.each([
     [["list", "tasks"], "table", ["list", "tasks"]],
     [["-output", "json", "list"], "json", ["list"]],
@@ -26,7 +26,7 @@ describe("the form of the output", () => {
     [["-output"], "flag needs an argument: -output"],
     [["list", "-output", "yaml"], 'invalid value "yaml" for flag -output: must be table or json'],
     [["-output="], 'invalid value "" for flag -output: must be table or json'],
-  ])("%j is refused", async (args, message) => {
+  ])("%j is rejected", async (args, message) => {
     expect(() => extractOutputFormat(args)).toThrow(new UsageError(message));
     const ran = await runCli(["kapacitor", ...args]);
     expect([ran.code, ran.err.split("\n")[0]]).toEqual([2, message]);
@@ -45,7 +45,7 @@ describe("dbrp", () => {
     expect(parseDbrp(value)).toEqual({ db, rp });
   });
 
-  test.each(["bad", "", ".rp", '"open', '"a"x.b', '"a"."b"c'])("%p is refused", (value) => {
+  test.each(["bad", "", ".rp", '"open', '"a"x.b', '"a"."b"c'])("%p is rejected", (value) => {
     expect(() => parseDbrp(value)).toThrow("for flag -dbrp:");
   });
 });
@@ -101,7 +101,7 @@ describe("definition files", () => {
     expect(readDefinition("x.yml", content)).toEqual({ vars });
   });
 
-  test("a file that blows up by aliases is refused", () => {
+  test("a YAML alias bomb is rejected", () => {
     const lines = ["a: &a [x, x, x, x, x, x, x, x, x, x]"];
     for (let i = 1; i < 9; i++) {
       const before = String.fromCharCode(96 + i);
@@ -149,15 +149,15 @@ describe("the client", () => {
     expect(request?.url.search).toBe(query === "" ? "?limit=1" : `?limit=1&${query}`);
   });
 
-  test.each(["ftp://x", "x:9092", "", "unix:///x", "http://"])("%p is not an address", (url) => {
+  test.each(["ftp://x", "x:9092", "", "unix:///x", "http://"])("%p is not a valid URL", (url) => {
     expect(() => new ApiClient({ url, skipVerify: false })).toThrow(UrlError);
   });
 
-  test("a scheme in capitals is one", () => {
+  test("the scheme is case-insensitive", () => {
     expect(() => new ApiClient({ url: "HTTP://x:9092", skipVerify: false })).not.toThrow();
   });
 
-  test("a server that is not there is named", async () => {
+  test("the error for an unreachable server names it", async () => {
     const server = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: () => new Response() });
     const url = `http://127.0.0.1:${server.port}`;
     await server.stop(true);
@@ -165,7 +165,7 @@ describe("the client", () => {
     await expect(client.get("/tasks")).rejects.toThrow(`cannot reach ${url}: connection refused`);
   });
 
-  test("a port that speaks the other of http and https says which", async () => {
+  test("a mix-up of http and https is explained", async () => {
     const tls = { key: SELF_SIGNED_KEY, cert: SELF_SIGNED_CERT };
     const options = { hostname: "127.0.0.1", port: 0, fetch: () => new Response() };
     const [plain, secured] = [Bun.serve(options), Bun.serve({ ...options, tls })];
@@ -184,7 +184,7 @@ describe("the client", () => {
     }
   });
 
-  test("what is followed may be quiet for longer than the runtime waits for other answers", async () => {
+  test("a followed stream may be idle for longer than the runtime's response timeout", async () => {
     const asked = spyOn(globalThis, "fetch").mockResolvedValue(new Response("a line"));
     const client = new ApiClient({ url: "http://quiet", skipVerify: false });
     const said: string[] = [];
@@ -195,7 +195,7 @@ describe("the client", () => {
     asked.mockRestore();
   });
 
-  test("an answer that is not the API's is shown with its status", async () => {
+  test("a response that is not from the API is shown with its status", async () => {
     const answer = () => new Response("<html>", { status: 502 });
     const server = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: answer });
     const client = new ApiClient({ url: `http://127.0.0.1:${server.port}`, skipVerify: false });

@@ -1,4 +1,7 @@
-/** Several daemons on one host share a file: what it says for one is moved for the others, and nothing of them collides. */
+/**
+ * Several daemons on one host share a configuration file. Each instance gets its own ports and
+ * paths.
+ */
 
 import { expect, test } from "bun:test";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -52,7 +55,7 @@ const portsOf = (config: DaemonConfig): readonly string[] => {
   );
 };
 
-test("each port moves by a hundred, and one that may be any stays so", () => {
+test("each port is offset by 100, and port 0 stays 0", () => {
   const config = load(2);
   expect(portsOf(config)).toEqual([
     "[::1]:9292",
@@ -77,7 +80,7 @@ test("no two instances open the same port", () => {
   expect(new Set(ports).size).toBe(ports.length);
 });
 
-test("directories lie below the data directory, what is elsewhere has the number in its name", () => {
+test("directories are under the data directory, and other paths get the instance number", () => {
   const { data_dir, storage, replay, logging, load: loaded, "mqtt-input": mqtt } = load(3);
   expect([data_dir, storage.boltdb, replay.dir, logging.file, mqtt[0]?.["client-id"]]).toEqual([
     "/var/lib/k/3",
@@ -90,13 +93,13 @@ test("directories lie below the data directory, what is elsewhere has the number
   expect(loaded.dir).toBe(load().load.dir);
 });
 
-test("what the environment says for one of them holds as it is said", () => {
+test("values from the environment are not offset", () => {
   const environment = { KAPACITOR_HTTP_BIND_ADDRESS: ":80", KAPACITOR_DATA_DIR: "/mine" };
   const config = load(1, environment);
   expect([config.http["bind-address"], config.data_dir]).toEqual([":80", "/mine"]);
 });
 
-test("a port that would be none is refused", () => {
+test("a port above the valid range is rejected", () => {
   const text = FILE.replace("9092", "65000");
   expect(() => load(6, {}, text)).toThrow("the port must be a number from 0 to 65535");
 });

@@ -1,4 +1,7 @@
-/** Defaults, precedence, list rules, environment, and that printing can be read back. */
+/**
+ * Defaults, precedence, list rules, environment variables, and round trips of the printed
+ * configuration.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
@@ -23,7 +26,7 @@ function load(text: string, environment: Environment = {}): DaemonConfig {
   return loadConfig({ file, environment }).config;
 }
 
-describe("the original's default file", () => {
+describe("upstream's default file", () => {
   test("is accepted unchanged and means our compiled defaults", () => {
     const file = { path: "default.toml", text: ORIGINAL };
     const loaded = loadConfig({ file });
@@ -37,7 +40,7 @@ describe("the original's default file", () => {
     expect(loaded.config).toEqual({ ...ours, influxdb });
   });
 
-  test("so is what packaged files of all releases have besides", () => {
+  test("so are the extra keys in the packaged files of all releases", () => {
     const text = `token = ""\n[reporting]\nenterprise-url = "x"\nstats-interval = "1m"\n[static.labels]\nregion = "a"`;
     const loaded = loadConfig({ file: { path: "k.conf", text: `data_dir = "/d"\n${text}` } });
     expect(loaded.notes).toEqual([expect.stringContaining("[static-discovery.labels]")]);
@@ -132,7 +135,7 @@ describe("lists", () => {
     expect(load("").udp).toEqual([]);
   });
 
-  test("one block is laid over the default element", () => {
+  test("one block is merged over the default element", () => {
     const [only] = load(`[[influxdb]]\nname = "mine"`).influxdb;
     expect(only).toMatchObject({
       name: "mine",
@@ -188,7 +191,7 @@ describe("lists", () => {
     expect(() => load(text)).not.toThrow();
   });
 
-  test("names of sections and keys count in any case", () => {
+  test("section and key names are case-insensitive", () => {
     const config = load(`[SMTP]\nPort = 26\n[Http]\nBIND-ADDRESS = ":1"`);
     expect([config.smtp.port, config.http["bind-address"]]).toEqual([26, ":1"]);
   });
@@ -227,11 +230,11 @@ describe("durations", () => {
   });
 });
 
-describe("a section that is off", () => {
+describe("a disabled section", () => {
   const read = (text: string, environment: Environment = {}) =>
     loadConfig({ file: { path: "k.conf", text: `data_dir = "/d"\n${text}` }, environment });
 
-  test("is no reason to refuse: the packages' [auth], values that contradict, keys nobody knows", () => {
+  test("is not validated: the packaged [auth], conflicting values and unknown keys", () => {
     const text = `[auth]
 enabled = false
 meta-addr = "127.0.0.1:8091"
@@ -255,26 +258,26 @@ url = ""`;
     expect(config.slack[0]?.global).toBe(true);
   });
 
-  test("is read like any other once the environment switches it on", () => {
+  test("is validated once the environment enables it", () => {
     const text = `[[slack]]\nenabled = false\nchanel = "#ops"`;
     expect(() => read(text, { KAPACITOR_SLACK_0_ENABLED: "true" })).toThrow(
       "key chanel: unknown key",
     );
   });
 
-  test("is one that says so: a misspelt `enabled` excuses nothing", () => {
+  test("must be disabled explicitly: a misspelled `enabled` does not skip validation", () => {
     expect(() => read(`[smtp]\nenabeld = true`)).toThrow('did you mean "enabled"?');
   });
 });
 
 describe("values that nobody set, and numbers for durations", () => {
-  test("an empty text leaves the default of every kind of key", () => {
+  test("an empty string keeps the default for every type of key", () => {
     const empty = `[stats]\nenabled = ""\nstats-interval = ""\ntiming-sample-rate = ""\ntiming-movavg-size = ""
 [[influxdb]]\nurls = ""\nsubscription-mode = ""\nexcluded-subscriptions = ""`;
     expect(load(empty)).toEqual(load(""));
   });
 
-  test("a number is refused with the right form, one that names a sensible time is noted", () => {
+  test("a number is rejected with the correct form, or noted if it is a plausible duration", () => {
     const read = (timeout: string) =>
       loadConfig({
         file: { path: "k.conf", text: `data_dir = "/d"\n[[influxdb]]\ntimeout = ${timeout}` },
@@ -289,14 +292,14 @@ describe("values that nobody set, and numbers for durations", () => {
   });
 });
 
-test("a variable for an element that is not there is noted", () => {
+test("a variable for a missing element is noted", () => {
   const environment = { KAPACITOR_SLACK_1_URL: "http://s", KAPACITOR_SLACK_0_URL: "http://s" };
   expect(loadConfig({ file: { path: "k", text: `data_dir = "/d"` }, environment }).notes).toEqual([
     "KAPACITOR_SLACK_1_URL has no effect: [[slack]] has 1 elements, numbered from 0",
   ]);
 });
 
-test("a variable that hardly differs from a key's is noted, and those of other programs are not", () => {
+test("a variable that resembles a key is noted, and those of other programs are not", () => {
   const environment = {
     KAPACITOR_SMTP_HOSTS: "mail",
     KAPACITOR_SMTP_TO_0: "a@x",
@@ -499,7 +502,7 @@ describe("environment", () => {
       { KAPACITOR_INFLUXDB_0_SUBSCRIPTION_MODE: "x" },
       'apply env config: KAPACITOR_INFLUXDB_0_SUBSCRIPTION_MODE: expected one of "cluster", "server", found the string "x"',
     ],
-  ])("refuses %o", (environment, message) => {
+  ])("rejects %o", (environment, message) => {
     expect(() => load("", environment)).toThrow(new Error(message));
   });
 
@@ -514,7 +517,7 @@ describe("environment", () => {
   });
 });
 
-describe("what is not built", () => {
+describe("unimplemented features", () => {
   test.each([
     ["[[nerve]]", "section [nerve]: reading targets from ZooKeeper is not available yet"],
     ["[fluxtask]", "section [fluxtask]: running Flux tasks is not available yet"],
@@ -532,7 +535,7 @@ describe("what is not built", () => {
     expect(unavailable(text)).toEqual([message]);
   });
 
-  test("the licence section is noted as ignored", () => {
+  test("the license section is noted as ignored", () => {
     const file = { path: "k", text: `data_dir = "/d"\n[enterprise]\nlicense-key = "k"` };
     expect(loadConfig({ file }).notes).toEqual([
       "section [enterprise] is ignored: clustering needs no licence",
@@ -540,7 +543,7 @@ describe("what is not built", () => {
   });
 });
 
-test("the configuration is frozen through and through", () => {
+test("the configuration is deeply frozen", () => {
   const config = load("");
   expect(Object.isFrozen(config)).toBe(true);
   expect(Object.isFrozen(config.http)).toBe(true);
@@ -561,7 +564,7 @@ describe("cluster settings", () => {
     });
   });
 
-  test("what is set is taken", () => {
+  test("explicit values are used", () => {
     const key = Buffer.alloc(32, 7).toString("base64");
     const settings = clusterSettings(
       load(

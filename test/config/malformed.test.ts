@@ -1,4 +1,7 @@
-/** Every mistake of a file gives one line with file, line, column, section, key and what was expected. */
+/**
+ * Every error in a file gives one line with the file, line, column, section, key and expected
+ * value.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { ConfigError } from "#config/config-error.ts";
@@ -17,7 +20,7 @@ function mistake(text: string): string {
   return "";
 }
 
-/** All mistakes without the words for what a start was doing. */
+/** All errors, without the startup prefix. */
 function briefs(text: string): readonly string[] {
   try {
     loadConfig({ file: { path: "k.conf", text: `data_dir = "/d"\n${text}` } });
@@ -30,7 +33,7 @@ function briefs(text: string): readonly string[] {
 
 const AT = "parse config: k.conf";
 
-describe("mistakes in the file", () => {
+describe("errors in the file", () => {
   test.each([
     [
       "unknown top-level key",
@@ -249,7 +252,7 @@ describe("mistakes in the file", () => {
     );
   });
 
-  test("any text is either accepted or refused with the places of its mistakes", () => {
+  test("any text is either accepted or rejected with the positions of its errors", () => {
     const piece = fc.constantFrom(
       "[",
       "]",
@@ -288,7 +291,7 @@ describe("mistakes in the file", () => {
   });
 });
 
-describe("all mistakes are told at once, in the order of the file", () => {
+describe("all errors are reported immediately, in the order of the file", () => {
   test("of syntax, keys, values and sections, each with line and column", () => {
     const text = `[http]
   bind-adress = ":9092"
@@ -318,7 +321,7 @@ describe("all mistakes are told at once, in the order of the file", () => {
     ]);
   });
 
-  test("what follows from a mistake is none", () => {
+  test("follow-on errors are not reported", () => {
     expect(briefs(`[[influxdb]]\nurls = ["http://a",\nname = "x"\ntimeout = "1s"`)).toEqual([
       "k.conf:4:1: invalid TOML: invalid value",
     ]);
@@ -327,7 +330,7 @@ describe("all mistakes are told at once, in the order of the file", () => {
     ]);
   });
 
-  test("also those of neighbouring lines", () => {
+  test("also those of neighboring lines", () => {
     expect(briefs(`[smtp]\nenabled = yes\nhost = mail\nprot = 25`)).toEqual([
       "k.conf:3:11: invalid TOML: use enabled = true",
       'k.conf:4:8: invalid TOML: a string must be quoted: host = "…"',
@@ -335,7 +338,7 @@ describe("all mistakes are told at once, in the order of the file", () => {
     ]);
   });
 
-  test("of several elements each has its own place", () => {
+  test("each element has its own position", () => {
     const element = (name: string): string => `[[influxdb]]\nenabled = true\nname = "${name}"\n`;
     expect(briefs(`${element("a")}urls = ["a"]\n${element("b")}urls = ["http://b", "b"]`)).toEqual([
       "k.conf:3:1: at least one of the enabled InfluxDB clusters must be marked as default.",
@@ -479,7 +482,7 @@ describe("values that contradict each other", () => {
     );
   });
 
-  test("a file without data_dir is refused", () => {
+  test("a file without data_dir is rejected", () => {
     expect(() => loadConfig({ file: { path: "k.conf", text: "" } })).toThrow(
       'invalid configuration: k.conf:1:1: must configure valid data dir: set data_dir = "/var/lib/kapacitor"',
     );

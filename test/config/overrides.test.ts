@@ -1,4 +1,7 @@
-/** Overrides: what may be changed, what is stored, what running parts see, and what a restart makes of it. */
+/**
+ * Configuration overrides: what can change, what is stored, what running services see, and what
+ * happens on restart.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { LISTENER_MS_MAX, UPDATES_WAITING_MAX } from "#config/limits.ts";
@@ -60,7 +63,7 @@ function stored(store: MemoryStore): Record<string, unknown> {
 }
 
 describe("setting options", () => {
-  test("lays them over the file, and deleting brings the file's value back", async () => {
+  test("merges them over the file, and deleting restores the file's value", async () => {
     const here = world(SMTP);
     await update(here, "smtp/", { set: { host: "other", port: 26 } });
     expect(here.service.current().smtp).toMatchObject({ host: "other", port: 26, from: "a@b" });
@@ -98,13 +101,13 @@ describe("setting options", () => {
     ["a list", "smtp/", { to: ["a@b", "c@d"] }, { to: ["a@b", "c@d"] }],
     ["null as an empty list", "smtp/", { to: null }, { to: [] }],
     ["the API's own name of a key", "smtp/", { "to-templates": ["t"] }, { toTemplates: ["t"] }],
-  ])("takes %s", async (_, path, set, wanted) => {
+  ])("accepts %s", async (_, path, set, wanted) => {
     const here = world(SMTP);
     expect(await update(here, path, { set })).toEqual({ kind: "done" });
     expect(here.service.current().smtp).toMatchObject(wanted);
   });
 
-  test("takes tables of lists and of text", async () => {
+  test("accepts tables of lists and of text", async () => {
     const here = world();
     const subscriptions = { telegraf: ["autogen"] };
     await update(here, "influxdb/default", { set: { subscriptions } });
@@ -119,7 +122,7 @@ describe("setting options", () => {
   });
 });
 
-test("severities of Zenoss are shown in small letters, numbers as numbers, and taken in either spelling", async () => {
+test("Zenoss severities are shown in lowercase or as numbers, and accepted in either case", async () => {
   const here = world("[zenoss.severity-map]\nOK = 0\nwarning = 3\n");
   const shown = () => here.service.view("zenoss")?.[0]?.options["severity-map"];
   expect(shown()).toEqual({ critical: "Critical", info: "Info", ok: 0, warning: 3 });
@@ -246,7 +249,7 @@ describe("refusals", () => {
     expect(error).not.toMatch(/hunter2|12345678/);
   });
 
-  test("any JSON is taken or refused with a text, never worse", async () => {
+  test("any JSON is accepted or rejected with a message, without a crash", async () => {
     await fc.assert(
       fc.asyncProperty(fc.jsonValue(), fc.constantFrom("set", "add"), async (value, part) => {
         const here = world(SMTP);
@@ -282,7 +285,7 @@ describe("reading an action", () => {
       { remove: [true] },
       "json: cannot unmarshal bool into Go struct field ConfigUpdateAction.remove of type string",
     ],
-  ])("%j is refused", (input, error) => {
+  ])("%j is rejected", (input, error) => {
     expect(readAction(input)).toBe(error);
   });
 
@@ -332,7 +335,7 @@ describe("adding and removing elements", () => {
     expect(here.service.current().influxdb[1]).toMatchObject({ username: "u", timeout: 0 });
   });
 
-  test("adding twice is refused and changes nothing", async () => {
+  test("adding twice is rejected and changes nothing", async () => {
     const here = world();
     await update(here, "influxdb", { add: { name: "b", urls: ["http://b"] } });
     expect(await update(here, "influxdb", { add: { name: "b", urls: ["http://c"] } })).toEqual({
@@ -342,7 +345,7 @@ describe("adding and removing elements", () => {
     expect(here.service.current().influxdb[1]?.urls).toEqual(["http://b"]);
   });
 
-  test("removing takes added elements away and only the overrides of the file's", async () => {
+  test("removing deletes an added element, but only the overrides of an element from the file", async () => {
     const here = world();
     await update(here, "influxdb", { add: { name: "b", urls: ["http://b"] } });
     await update(here, "influxdb/default", { set: { timeout: "1s" } });
@@ -353,7 +356,7 @@ describe("adding and removing elements", () => {
     expect(stored(here.store)).toEqual({});
   });
 
-  test("one request can remove an element and add it anew", async () => {
+  test("one request can remove an element and add it again", async () => {
     const here = world();
     await update(here, "influxdb", { add: { name: "b", urls: ["http://b"] } });
     await update(here, "influxdb", { remove: ["b"], add: { name: "b", urls: ["http://c"] } });
@@ -361,8 +364,8 @@ describe("adding and removing elements", () => {
   });
 });
 
-describe("running parts", () => {
-  test("hear of a change of their section before it becomes current, and of no other", async () => {
+describe("running services", () => {
+  test("are notified of a change to their own section before it takes effect", async () => {
     const here = world(SMTP);
     const heard: [number, number][] = [];
     here.service.onChange("smtp", ({ port }) => {
@@ -375,7 +378,7 @@ describe("running parts", () => {
     expect(heard).toEqual([[26, 25]]);
   });
 
-  test("may hear of it when it is current, also when the file was read anew", async () => {
+  test("can be notified after it takes effect, including after a reload", async () => {
     const here = world(SMTP);
     const heard: unknown[] = [];
     here.service.onCurrent((names) => heard.push([names, here.service.current().smtp.host]));
@@ -391,7 +394,7 @@ describe("running parts", () => {
     ]);
   });
 
-  test("that refuse undo the change for everybody, and nothing is stored", async () => {
+  test("that reject a change roll it back everywhere, and nothing is stored", async () => {
     const here = world(SMTP);
     const ports: number[] = [];
     here.service.onChange("smtp", async ({ port }) => {
@@ -409,7 +412,7 @@ describe("running parts", () => {
     expect(stored(here.store)).toEqual({});
   });
 
-  test("that do not answer in time refuse", async () => {
+  test("that time out reject the change", async () => {
     const here = world(SMTP);
     const cancel = here.service.onChange("smtp", ({ port }) =>
       port === 26 ? new Promise<void>(() => {}) : undefined,
@@ -438,7 +441,7 @@ describe("running parts", () => {
     expect(here.service.current().smtp.port).toBe(25);
   });
 
-  test("see changes one after the other, and too many waiting ones are refused", async () => {
+  test("see changes one at a time, and the queue of changes is limited", async () => {
     const here = world(SMTP);
     const seen: string[] = [];
     here.service.onChange("smtp", async ({ port }) => {
@@ -460,7 +463,7 @@ describe("running parts", () => {
 });
 
 describe("at start", () => {
-  test("stored overrides are laid over the file", async () => {
+  test("stored overrides are merged over the file", async () => {
     const before = world(TWO_INFLUX);
     await update(before, "influxdb/two", { set: { timeout: "5s" } });
     await update(before, "influxdb", { add: { name: "three", urls: ["http://three"] } });
@@ -490,7 +493,7 @@ describe("at start", () => {
     expect(here.service.current().sensu.source).toBe("Kapacitor");
   });
 
-  test("one that no longer fits is reported and left out, the others hold", async () => {
+  test("an invalid one is reported and skipped, and the others apply", async () => {
     const before = world(TWO_INFLUX);
     await update(before, "influxdb/two", { set: { timeout: "5s" } });
     await update(before, "influxdb/one", { set: { timeout: "6s" } });
@@ -589,7 +592,7 @@ describe("what the API shows", () => {
     expect(here.service.view("httppost")?.[0]?.options["basic-auth"]).toBe(true);
   });
 
-  test("passwords in URLs and headers are hidden, what stands around them is shown", async () => {
+  test("passwords in URLs and headers are redacted, and the rest is shown", async () => {
     const here = world();
     const url = "https://bob:s3cret@hook.example/a?b=c@d";
     const headers = {
@@ -612,7 +615,7 @@ describe("what the API shows", () => {
     expect(here.service.current().httppost[0]?.url).toBe(url);
   });
 
-  test("an address that is written back as it was shown keeps its keys", async () => {
+  test("a redacted URL that is written back keeps its secrets", async () => {
     const url = "https://discord.com/api/webhooks/100000000000000001/aB3_dEf6hIjKlMnOpQrStUv";
     const hook = "http://u:pw@hook/a?x=1&token=s3cret";
     const here = world(
@@ -642,7 +645,7 @@ describe("what the API shows", () => {
     [{ url: "http://other/?token=REDACTED" }, "url contains REDACTED instead of a secret"],
     [{ headers: { Authorization: "REDACTED" } }, "headers.Authorization contains REDACTED"],
     [{ url: "http://hook/REDACTED-pages" }, undefined],
-  ])("%j: a mask that stands for nothing is refused", async (set, error) => {
+  ])("%j: a redaction mask without a stored secret is rejected", async (set, error) => {
     const here = world(`[[httppost]]\nendpoint = "e"\nurl = "http://hook/?token=1"\n`);
     const outcome = await update(here, "httppost/e", { set });
     expect(outcome.kind === "refused" ? outcome.error : undefined).toEqual(
@@ -650,7 +653,7 @@ describe("what the API shows", () => {
     );
   });
 
-  test("sections without elements and sections of the daemon itself are not there", () => {
+  test("sections without elements and the daemon's own sections are omitted", () => {
     const { service } = world();
     const names = [...service.views().keys()];
     expect(names).toEqual([...names].sort());

@@ -6,7 +6,7 @@ import { loadConfig } from "#config/load.ts";
 const taskOf = (text: string) =>
   loadConfig({ file: { path: "k.conf", text: `data_dir = "d"\n[task]\n${text}` } }).config.task;
 
-test("forget-silent is off unless it is set", () => {
+test("forget-silent is disabled unless it is set", () => {
   expect(taskOf("")["forget-silent"]).toBe(false);
   expect(taskOf('group-idle = "0s"\nforget-silent = true')["forget-silent"]).toBe(true);
 });

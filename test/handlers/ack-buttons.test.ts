@@ -1,4 +1,7 @@
-/** Notifications lead to the answer page by a button where the service has one, and by the text where it refuses that. */
+/**
+ * Notifications link to the acknowledgement page with a button where the service supports one, and
+ * in the text otherwise.
+ */
 
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { HttpReceiver, open, send, services } from "./support.ts";
@@ -32,7 +35,7 @@ test("ntfy and Telegram have a button that opens it", async () => {
   expect([ntfy.message, telegram.text]).toEqual([event.message, event.message]);
 });
 
-test("Telegram takes no button to a host without a dot: the text has the address then", async () => {
+test("Telegram rejects buttons to a host without a dot, so the link goes in the text", async () => {
   receiver.answer = ({ body }) => {
     if (JSON.parse(body).reply_markup === undefined) return Response.json({ ok: true });
     const description = `Bad Request: inline keyboard button URL '${ackUrl}' is invalid: Wrong HTTP URL`;
@@ -42,7 +45,7 @@ test("Telegram takes no button to a host without a dot: the text has the address
   expect(bodies()[1].text).toBe(`disk is full\n${ackUrl}`);
 });
 
-test("Discord shows the button of a webhook that asks for it, and text where the address is too long", async () => {
+test("Discord shows a button if the webhook opts in, and a text link if the URL is too long", async () => {
   receiver.answer = () => new Response(null, { status: 204 });
   await send(handler("discord", "/hook?thread_id=1"), event);
   const long = `${ackUrl}${"x".repeat(512)}`;
@@ -60,7 +63,7 @@ test("Discord shows the button of a webhook that asks for it, and text where the
   ]);
 });
 
-test("Slack has a link below the message, with and without blocks, which a recovery takes away", async () => {
+test("Slack has a link below the message, with and without blocks, and a recovery removes it", async () => {
   receiver.answer = () => Response.json({ ok: true, channel: "C1", ts: "1.0" });
   const slack = handler("slack", "/api/chat.postMessage");
   await send(slack, event);
@@ -75,14 +78,14 @@ test("Slack has a link below the message, with and without blocks, which a recov
   expect(bodies().at(-1).attachments[0].text).toBe(`disk is full\n${link}`);
 });
 
-test("without an address there is no button", async () => {
+test("there is no button without a link", async () => {
   for (const kind of ["ntfy", "telegram", "discord", "slack"]) {
     await send(handler(kind), { message: "disk is fine", level: 0 });
   }
   expect(JSON.stringify(bodies())).not.toMatch(/Take this|"components"|"actions"|reply_markup/);
 });
 
-test("PagerDuty hears in few words who has an alert", async () => {
+test("PagerDuty gets a short note about the assignee", async () => {
   for (const kind of ["pagerduty", "pagerduty2"]) {
     const section = { enabled: true, url: receiver.url, "service-key": "k", "routing-key": "k" };
     receiver.answer = () => new Response("{}", { status: kind === "pagerduty" ? 200 : 202 });

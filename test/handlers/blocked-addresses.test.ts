@@ -23,7 +23,7 @@ function guarded(cidrs: string) {
 const post = (url: string, cidrs: string, headers = {}) =>
   send(open("post", { url, headers }, guarded(cidrs)));
 
-describe("a blocked address is refused for good", () => {
+describe("a blocked address is a permanent failure", () => {
   test.each([
     ["127.0.0.1", "127.0.0.0/8", "127.0.0.1"],
     ["127.0.0.1", "private", "127.0.0.1"],
@@ -68,7 +68,7 @@ describe("others are reached", () => {
     expect(received?.headers["host"]).toBe(`localhost:${port}`);
   });
 
-  test("a name that does not exist may exist later", async () => {
+  test("a name that does not resolve is retried", async () => {
     const outcome = await post("http://no-such-host.invalid/", "10.0.0.0/8");
     expect(outcome).toEqual({ kind: "retry", error: "post: unknown host" });
   });
@@ -89,19 +89,15 @@ describe("redirects", () => {
     expect(last?.body).toContain('"level":"CRITICAL"');
   });
 
-  test.each([302, 303])(
-    "%d, after which the message would be gone, is a refusal",
-    async (status) => {
-      receiver.answer = ({ path }) =>
-        path === "/a" ? to("/b?t=1", status) : new Response("login");
-      const outcome = await post(`${receiver.url}/a`, "10.0.0.0/8");
-      const error = `post answered with status ${status}, a redirect to /b that would lose the message`;
-      expect(outcome).toEqual({ kind: "rejected", error });
-      expect(receiver.received.length).toBe(1);
-    },
-  );
+  test.each([302, 303])("%d, which would drop the body, is a failure", async (status) => {
+    receiver.answer = ({ path }) => (path === "/a" ? to("/b?t=1", status) : new Response("login"));
+    const outcome = await post(`${receiver.url}/a`, "10.0.0.0/8");
+    const error = `post answered with status ${status}, a redirect to /b that would lose the message`;
+    expect(outcome).toEqual({ kind: "rejected", error });
+    expect(receiver.received.length).toBe(1);
+  });
 
-  test("to a blocked address end there", async () => {
+  test("to a blocked address are not followed", async () => {
     receiver.answer = () => to("http://10.1.2.3/secret", 307);
     const outcome = await post(`${receiver.url}/a`, "10.0.0.0/8");
     expect(outcome).toEqual({ kind: "rejected", error: "post: address 10.1.2.3 is blocked" });
@@ -120,7 +116,7 @@ describe("redirects", () => {
     }
   });
 
-  test("without end are given up", async () => {
+  test("in a loop are aborted", async () => {
     receiver.answer = () => to("/a", 307);
     const outcome = await post(`${receiver.url}/a`, "10.0.0.0/8");
     expect(outcome).toEqual({ kind: "retry", error: "post: more than 10 redirects" });

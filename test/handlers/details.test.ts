@@ -1,4 +1,7 @@
-/** Details of single kinds of handlers beside the common rules: options, defaults, cuts, and the TICKscript form. */
+/**
+ * Behavior specific to individual handler kinds: options, defaults, truncation and TICKscript
+ * properties.
+ */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -61,7 +64,7 @@ describe("post", () => {
       "CRITICAL CRITICAL true true",
     ],
     ["{{ if .PreviousLevel }}again{{ else }}new{{ end }}", "new"],
-  ])("in the template %s the data has the original's types", async (template, want) => {
+  ])("in the template %s the data has upstream's types", async (template, want) => {
     const config = endpoint({ "alert-template": template });
     const columns = ["time", "value"];
     const values = [["1970-01-01T00:16:40Z", 1_000_000]];
@@ -131,7 +134,7 @@ describe("post", () => {
     expect((await send(handler)).kind).toBe("sent");
   });
 
-  test("an unknown endpoint without a url is final", async () => {
+  test("an unknown endpoint without a url is a permanent failure", async () => {
     const outcome = await send(open("post", { endpoint: "nope" }, services()));
     expect(outcome).toMatchObject({ kind: "rejected" });
   });
@@ -141,13 +144,13 @@ describe("post", () => {
     ["the message of a JSON answer", '{"message":"no\\nfield","at":1}', ": no field"],
     ["200 characters", "x".repeat(300), `: ${"x".repeat(199)}…`],
     ["nothing of an empty one", " \n", ""],
-  ])("a refusal's answer is shown: %s", async (_name, body, shown) => {
+  ])("an error response is shown: %s", async (_name, body, shown) => {
     receiver.answer = () => new Response(body, { status: 400 });
     const outcome = await send(open("post", { url: receiver.url }, services()));
     expect(outcome).toEqual({ kind: "rejected", error: `post answered with status 400${shown}` });
   });
 
-  test("capture-response: false shows nothing of the answer", async () => {
+  test("capture-response: false shows nothing of the response", async () => {
     receiver.answer = () => new Response("private words", { status: 400 });
     const options = { url: receiver.url, "capture-response": false };
     const outcome = await send(open("post", options, services()));
@@ -161,14 +164,14 @@ describe("post", () => {
     ["a short key", { "X-Api-Key": "k" }, "", "k"],
     ["a parameter", {}, "?a=b&password=open+sesame", "open sesame"],
     ["the query within a page", {}, "?a=b&c=d", "?a=b&amp;c=d"],
-  ])("secrets that a receiver repeats are hidden: %s", async (_name, headers, query, said) => {
+  ])("secrets that a receiver echoes are redacted: %s", async (_name, headers, query, said) => {
     receiver.answer = () => new Response(`<${said}>`, { status: 400 });
     const options = { url: `${receiver.url}/${query}`, headers };
     const outcome = await send(open("post", options, services()));
     expect(outcome).toEqual({ kind: "rejected", error: "post answered with status 400: <***>" });
   });
 
-  test("a key within the template of the body is hidden", async () => {
+  test("a secret in the body template is redacted", async () => {
     receiver.answer = () => new Response("no service R0UT1NG", { status: 400 });
     const config = endpoint({ "alert-template": '{"routing_key":"R0UT1NG","id":"{{ .ID }}"}' });
     const outcome = await send(open("post", { endpoint: "e" }, services(config)));
@@ -176,7 +179,7 @@ describe("post", () => {
     expect(outcome).toEqual({ kind: "rejected", error });
   });
 
-  test("a secret that the cut or a line's end would split is hidden whole", async () => {
+  test("a secret that truncation or a line break would split is fully redacted", async () => {
     receiver.answer = () => new Response(`${"x".repeat(190)}sesame-sesame`, { status: 400 });
     const headers = { Authorization: "Bearer sesame-sesame" };
     const outcome = await send(open("post", { url: receiver.url, headers }, services()));
@@ -184,7 +187,7 @@ describe("post", () => {
     expect(outcome).toEqual({ kind: "rejected", error });
   });
 
-  test("its own timeout ends a request", async () => {
+  test("a request ends at the handler's timeout", async () => {
     const { promise, resolve } = Promise.withResolvers<Response>();
     receiver.answer = () => promise;
     const outcome = await send(open("post", { url: receiver.url, timeout: 20e6 }, services()));
@@ -192,7 +195,7 @@ describe("post", () => {
     expect(outcome).toEqual({ kind: "retry", error: "post: no answer within 0.02s" });
   });
 
-  test("the header authenticate is refused", () => {
+  test("the header authenticate is rejected", () => {
     const options = { url: "http://x", headers: { Authenticate: "x" } };
     expect(() => open("post", options, services())).toThrow("cannot set 'authenticate' header");
   });
@@ -211,7 +214,7 @@ describe("post", () => {
     expect(misfits.length).toBe(1);
   });
 
-  test("what can never work in the configuration is known when a handler is defined", () => {
+  test("an unusable configuration is detected when a handler is defined", () => {
     const folder = mkdtempSync(join(tmpdir(), "post-"));
     const file = join(folder, "body.tmpl");
     writeFileSync(file, "{{ json . }}");
@@ -235,7 +238,7 @@ describe("post", () => {
     }
   });
 
-  test("an address that does not compile is final", async () => {
+  test("a URL template that does not compile is a permanent failure", async () => {
     const outcome = await send(open("post", { url: `${receiver.url}/{{ .ID` }, services()));
     expect(outcome).toEqual({ kind: "rejected", error: "template: url:1: unclosed action" });
   });
@@ -248,17 +251,17 @@ describe("TLS", () => {
   });
   afterAll(() => secure.close());
 
-  test("an untrusted certificate is worth repeating and named", async () => {
+  test("an untrusted certificate is reported and retried", async () => {
     const outcome = await send(open("post", { url: secure.url }, services()));
     expect(outcome).toEqual({ kind: "retry", error: "post: TLS: self-signed certificate" });
   });
 
-  test("it is accepted when verification is off", async () => {
+  test("it is accepted when verification is disabled", async () => {
     const options = { url: secure.url, "skip-ssl-verification": true };
     expect(await send(open("post", options, services()))).toEqual({ kind: "sent" });
   });
 
-  test("it is accepted when its authority is given", async () => {
+  test("it is accepted when its CA is given", async () => {
     const folder = mkdtempSync(join(tmpdir(), "tls-"));
     const ca = join(folder, "ca.pem");
     writeFileSync(ca, SELF_SIGNED_CERT);
@@ -268,7 +271,7 @@ describe("TLS", () => {
     expect(outcome).toEqual({ kind: "sent" });
   });
 
-  test("a plain-text server behind https is worth repeating", async () => {
+  test("a plain-text server behind https is retried", async () => {
     const url = receiver.url.replace("http:", "https:");
     expect((await send(open("post", { url }, services()))).kind).toBe("retry");
   });
@@ -298,31 +301,31 @@ describe("slack workspaces", () => {
     ["the nameless one", { "": true, b: false }, "/"],
     ["one marked beside it", { "": true, b: true }, "/b"],
     ["the last marked one", { a: true, b: true }, "/b"],
-  ])("without a name, %s is meant", async (_name, marked, path) => {
+  ])("without a name, %s is used", async (_name, marked, path) => {
     const slack = Object.entries(marked).map(([name, mark]) => element(name, { default: mark }));
     await send(open("slack", {}, services({ slack })));
     expect(receiver.received[0]?.path).toBe(path);
   });
 
-  test("an unknown workspace is final", async () => {
+  test("an unknown workspace is a permanent failure", async () => {
     const outcome = await send(open("slack", { workspace: "x" }, services(config())));
     expect(outcome).toEqual({ kind: "rejected", error: 'unknown workspace "x"' });
   });
 
-  test("a warning is coloured as one", async () => {
+  test("a warning is colored as one", async () => {
     await send(open("slack", {}, services(config())), { level: WARNING });
     expect(body()).toMatchObject({ attachments: [{ color: "warning" }] });
   });
 });
 
-describe("choices of kinds", () => {
+describe("kind-specific behavior", () => {
   test("pagerduty does not send INFO", async () => {
     const using = services({ pagerduty: { enabled: true, url: receiver.url } });
     expect((await send(open("pagerduty", {}, using), { level: INFO })).kind).toBe("rejected");
     expect(receiver.received).toEqual([]);
   });
 
-  test("pagerduty2 knows the source only from the tag host, and links may be none", async () => {
+  test("pagerduty2 takes the source only from the host tag, and links are optional", async () => {
     receiver.answer = () => new Response("", { status: 202 });
     const using = services({ pagerduty2: { enabled: true, url: receiver.url } });
     await send(open("pagerduty2", {}, using), { tags: {} });
@@ -362,7 +365,7 @@ describe("choices of kinds", () => {
     expect(outcome).toEqual({ kind: "rejected", error: "URL or API key not found: 404" });
   });
 
-  test("telegram refuses another parse mode, in options and in the section", async () => {
+  test("telegram rejects another parse mode, in options and in the section", async () => {
     expect(() => open("telegram", { "parse-mode": "bbcode" }, services())).toThrow("is not valid");
     const section = { enabled: true, url: receiver.url, "parse-mode": "bbcode" };
     expect((await send(open("telegram", {}, services({ telegram: section })))).kind).toBe(
@@ -392,7 +395,7 @@ describe("choices of kinds", () => {
     },
   );
 
-  test("alerta's event template sees no fields: the ID takes its place", async () => {
+  test("alerta's event template has no fields, so the ID is used", async () => {
     const section = { enabled: true, url: receiver.url };
     const handler = open("alerta", { event: "{{ .Fields }}" }, services({ alerta: section }));
     expect((await send(handler)).kind).toBe("sent");
@@ -409,7 +412,7 @@ describe("choices of kinds", () => {
     expect(body()).toMatchObject({ timeout: want });
   });
 
-  test("teams cuts the summary to 70 bytes", async () => {
+  test("teams truncates the summary to 70 bytes", async () => {
     const using = services({ teams: { enabled: true, "channel-url": receiver.url } });
     await send(open("teams", {}, using), { id: "i", message: "é".repeat(100) });
     const { summary } = body() as { summary: string };
@@ -417,7 +420,7 @@ describe("choices of kinds", () => {
     expect(summary).toEndWith("é...");
   });
 
-  test("servicenow refuses the spelling metric_name", () => {
+  test("servicenow rejects the spelling metric_name", () => {
     expect(() => open("servicenow", { metric_name: "x" }, services())).toThrow("has invalid keys");
     expect(() => open("servicenow", { metricName: "x" }, services())).not.toThrow();
   });
@@ -605,7 +608,7 @@ describe("outcomes of statuses", () => {
     expect(outcome.kind === "retry" ? outcome.afterMs : "none").toBe(want);
   });
 
-  test("a text that is no JSON is shown as it is, cut", () => {
+  test("a response that is not JSON is shown verbatim, truncated", () => {
     const outcome = httpOutcome(answer(400, "x".repeat(9999)), rules, 0);
     expect(outcome.kind === "sent" ? "" : outcome.error).toBe(
       `failed to understand X response. code: 400 content: ${"x".repeat(1023)}…`,
@@ -623,6 +626,6 @@ test.each([
   ["abcd", 3, "abc"],
   ["éé", 3, "é"],
   ["€", 2, ""],
-])("%p cut to %d bytes", (text, bytes, want) => {
+])("%p truncated to %d bytes", (text, bytes, want) => {
   expect(cutBytes(text, bytes)).toBe(want);
 });

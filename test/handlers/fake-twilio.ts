@@ -1,4 +1,7 @@
-/** Twilio as its documentation describes it: takes calls and messages, and reports pressed keys with its signature. */
+/**
+ * A fake of Twilio as documented. It accepts calls and messages, and reports key presses with a
+ * signature.
+ */
 
 import { createHmac } from "node:crypto";
 
@@ -32,7 +35,7 @@ export class FakeTwilio {
     });
   }
 
-  /** Lines of the configuration that lead here. */
+  /** Configuration lines that point to this fake. */
   get config(): string {
     return `[twilio]
   enabled = true
@@ -43,7 +46,10 @@ export class FakeTwilio {
 `;
   }
 
-  /** Presses a key as the called person, and gives the answer. `reach` turns the public address into a reachable one. */
+  /**
+   * Presses a key as the called person and returns the response. `reach` maps the public URL to a
+   * reachable one.
+   */
   async press(call: Sent, reach: (url: URL) => string, key = "5"): Promise<string> {
     const twiml = call.form.get("Twiml") ?? "";
     const [, action] = /<Gather [^>]*action="([^"]*)"/.exec(twiml) ?? [];

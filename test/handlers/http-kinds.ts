@@ -1,6 +1,6 @@
 /**
- * Every kind that sends HTTP: its section and options, and the whole request for CRITICAL and for OK.
- * `$URL` stands for the receiver. Requests are those of the original 1.8.
+ * Every HTTP handler kind, with its section, options and full requests for CRITICAL and OK. `$URL`
+ * stands for the receiver. The requests match upstream 1.8.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -8,11 +8,11 @@ import type { Received } from "./support.ts";
 
 export interface HttpKindCase {
   readonly kind: string;
-  /** Section name; default the kind. */
+  /** The section name. Defaults to the kind. */
   readonly section?: string;
   readonly config: Readonly<Record<string, unknown>>;
   readonly options: Readonly<Record<string, unknown>>;
-  /** Statuses that mean yes; the first is used where one will do. */
+  /** Success statuses. Tests that need only one use the first. */
   readonly accepts: readonly number[];
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;

@@ -71,7 +71,7 @@ describe("the message", () => {
     expect(broker.acks).toEqual([-1]);
   });
 
-  test("is what the template makes of the event's data", async () => {
+  test("is the template rendered with the event's data", async () => {
     const broker = await sink();
     const template = "{{ .ID }}|{{ .Level }}|{{ range .Data.Series }}{{ json .Columns }}{{ end }}";
     const handler = producer([element([broker.address])], { template });
@@ -79,7 +79,7 @@ describe("the message", () => {
     expect(broker.records[0]?.value).toBe('cpu:host=h1|CRITICAL|["time","i","s","value"]\n');
   });
 
-  test("is the event's JSON where a template does not fit", async () => {
+  test("is the event's JSON when the template fails", async () => {
     const broker = await sink();
     const unfit = producer([element([broker.address])], { template: "{{ .Nope }}" });
     expect(await send(unfit)).toEqual({ kind: "sent" });
@@ -92,7 +92,7 @@ describe("addresses of brokers", () => {
     .flat()
     .some((one) => one?.address === "::1");
 
-  test.skipIf(!hasIpv6)("are those of IPv6, too", async () => {
+  test.skipIf(!hasIpv6)("can be IPv6", async () => {
     const broker = await sink({ host: "::1" });
     expect(await send(producer([element([`[::1]:${broker.port}`])]))).toEqual({ kind: "sent" });
   });
@@ -109,9 +109,12 @@ describe("addresses of brokers", () => {
     expect(unescapeBroker(escapeBroker(written))).toEndWith(`:${port}`);
   });
 
-  test.each(["", ":9092", "kafka1:", "kafka1:x", "kafka1:70000", "a:b:c"])("%j is none", (text) => {
-    expect(() => escapeBroker(text)).toThrow(`brokers: ${JSON.stringify(text)} is not host:port`);
-  });
+  test.each(["", ":9092", "kafka1:", "kafka1:x", "kafka1:70000", "a:b:c"])(
+    "%j is invalid",
+    (text) => {
+      expect(() => escapeBroker(text)).toThrow(`brokers: ${JSON.stringify(text)} is not host:port`);
+    },
+  );
 });
 
 describe("partitions", () => {
@@ -146,7 +149,7 @@ describe("partitions", () => {
     );
   });
 
-  test("are filled evenly without an ID, and when placing by ID is off", async () => {
+  test("are filled evenly without an ID, and when partitioning by ID is disabled", async () => {
     for (const [options, id] of [
       [{}, ""],
       [{ disablePartitionById: true }, "same"],
@@ -196,7 +199,7 @@ describe("the connection", () => {
     expect(await send(handler)).toEqual({ kind: "retry", error: "kafka: the handler was closed" });
   });
 
-  test("is met again after the broker went away and came back", async () => {
+  test("is reestablished after a broker restart", async () => {
     const first = await sink();
     const { port } = first;
     const handler = producer([element([first.address])]);
@@ -221,7 +224,7 @@ describe("the connection", () => {
 describe("TLS and SASL", () => {
   const TLS = { cert: SELF_SIGNED_CERT, key: SELF_SIGNED_KEY };
 
-  test("TLS is spoken with the authority's file or without verification", async () => {
+  test("TLS works with a CA file or without verification", async () => {
     const broker = await sink({ tls: TLS });
     const folder = mkdtempSync(join(tmpdir(), "kafka-"));
     undo.push(() => rmSync(folder, { recursive: true }));
@@ -241,7 +244,7 @@ describe("TLS and SASL", () => {
   const given = { "sasl-username": "kap", "sasl-password": "s3cret-pw" };
 
   test.each(["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const)(
-    "%s lets the right password in and no other",
+    "%s accepts only the correct password",
     async (mechanism) => {
       const broker = await sink({ sasl: { mechanism, ...account } });
       const config = { ...given, "sasl-mechanism": mechanism };
@@ -260,7 +263,7 @@ describe("TLS and SASL", () => {
     expect(await send(producer([element([broker.address], given)]))).toEqual({ kind: "sent" });
   });
 
-  test("a mechanism the broker does not offer is final", async () => {
+  test("a mechanism the broker does not offer is a permanent failure", async () => {
     const broker = await sink({ sasl: { mechanism: "PLAIN", ...account } });
     const config = { ...given, "sasl-mechanism": "SCRAM-SHA-256" };
     const outcome = await send(producer([element([broker.address], config)]));
@@ -306,7 +309,7 @@ describe("TLS and SASL", () => {
     [401, "rejected", "the token server answered with status 401"],
     [503, "retry", "the token server answered with status 503"],
     [200, "rejected", "the token server's answer holds no access_token"],
-  ] as const)("a token server that answers %d: %s", async (status, kind, error) => {
+  ] as const)("a token server that returns %d: %s", async (status, kind, error) => {
     const tokens = new HttpReceiver();
     undo.push(() => tokens.close());
     tokens.answer = () => Response.json({ error: "s3cret" }, { status });
@@ -359,7 +362,7 @@ describe("TLS and SASL", () => {
       'unknown sasl-oauth-service "x"',
     ],
     [{ "use-ssl": true, "ssl-ca": "/no/ca.pem" }, "cannot read TLS file /no/ca.pem"],
-  ])("%p is final", async (config, want) => {
+  ])("%p is a permanent failure", async (config, want) => {
     const outcome = await send(producer([element([`localhost:${NOBODY_PORT}`], config)]));
     expect(outcome).toMatchObject({ kind: "rejected" });
     expect(outcome.kind === "sent" ? "" : outcome.error).toStartWith(`kafka: ${want}`);
@@ -380,7 +383,7 @@ describe("outcomes", () => {
     [29, "rejected", "TOPIC_AUTHORIZATION_FAILED"],
     [87, "rejected", "INVALID_RECORD"],
     [-1, "retry", "UNKNOWN"],
-  ] as const)("a producer told error %d: %s", async (code, kind, type) => {
+  ] as const)("a produce response with error %d: %s", async (code, kind, type) => {
     const broker = await sink();
     broker.produceError = () => code;
     const outcome = await send(producer([element([broker.address])]));
@@ -389,7 +392,7 @@ describe("outcomes", () => {
     broker.produceError = () => 0;
   });
 
-  test("a leader that moved is followed at once", async () => {
+  test("a leader that moved is followed immediately", async () => {
     const broker = await sink();
     let answers = 0;
     broker.produceError = () => (answers++ === 0 ? 6 : 0);
@@ -410,25 +413,25 @@ describe("outcomes", () => {
     expect(outcome.kind === "sent" ? "" : outcome.error).toContain(type);
   });
 
-  test("a refused connection is worth repeating", async () => {
+  test("a refused connection is retried", async () => {
     const outcome = await send(producer([element([`127.0.0.1:${freePort()}`])]));
     expect(outcome).toEqual({ kind: "retry", error: "kafka: connection refused" });
   });
 
-  test("a leader that cannot be reached is worth repeating", async () => {
+  test("a leader that cannot be reached is retried", async () => {
     const broker = await sink();
     broker.advertisedPort = freePort();
     const outcome = await send(producer([element([broker.address])]));
     expect(outcome).toEqual({ kind: "retry", error: "kafka: connection refused" });
   });
 
-  test("a connection that breaks while producing is worth repeating", async () => {
+  test("a connection that breaks while producing is retried", async () => {
     const broker = await sink();
     broker.produceError = () => "close";
     expect(await send(producer([element([broker.address])]))).toMatchObject({ kind: "retry" });
   });
 
-  test("a broker that does not answer runs into the section's timeout", async () => {
+  test("an unresponsive broker hits the section's timeout", async () => {
     const broker = await sink();
     broker.produceError = () => "hang";
     const outcome = await send(producer([element([broker.address], { timeout: 300e6 })]));
@@ -436,7 +439,7 @@ describe("outcomes", () => {
     expect(outcome.kind === "sent" ? "" : outcome.error).toContain("timed out");
   });
 
-  test("a broker that does not answer is left when the signal fires", async () => {
+  test("a request to an unresponsive broker is aborted by the signal", async () => {
     const broker = await sink();
     broker.produceError = () => "hang";
     const abort = new AbortController();
@@ -447,7 +450,7 @@ describe("outcomes", () => {
     expect(await sending).toEqual({ kind: "retry", error: "no answer within 30s" });
   });
 
-  test("a server that is no broker is worth repeating", async () => {
+  test("a server that is not a broker is retried", async () => {
     const server = new TcpReceiver(() => "HTTP/1.1 400 Bad Request\r\n\r\n");
     undo.push(() => server.close());
     const outcome = await send(producer([element([server.address], { timeout: 200e6 })]));
@@ -497,7 +500,7 @@ describe("the cluster", () => {
     [{ topic: "" }, "kafka handler needs a topic"],
     [{ template: "{{" }, "unclosed action"],
     [{ partitionAlgorithm: "md5" }, 'invalid partition algorithm "md5"'],
-  ])("%p is refused when the handler is made", (options, want) => {
+  ])("%p is rejected when the handler is created", (options, want) => {
     expect(() => producer([], options)).toThrow(want);
   });
 

@@ -1,4 +1,4 @@
-/** Kinds that write, run, connect or stay inside: log, tcp, exec, sensu, publish, aggregate. */
+/** The handler kinds that do not use HTTP: log, tcp, exec, sensu, publish and aggregate. */
 
 import { afterEach, describe, expect, test } from "bun:test";
 import {
@@ -49,7 +49,7 @@ describe("log", () => {
     expect(statSync(path).mode & 0o777).toBe(0o640);
   });
 
-  test("the default mode is the owner's alone, and a moved file is made anew", async () => {
+  test("the default mode is owner-only, and a moved file is recreated", async () => {
     const path = join(folder(), "alerts.log");
     const handler = open("log", { path }, services());
     await send(handler);
@@ -59,7 +59,7 @@ describe("log", () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  test("a pipe without a reader is an error at once, and takes the line when a program reads it", async () => {
+  test("a pipe without a reader fails immediately, and gets the line once it has a reader", async () => {
     const path = join(folder(), "pipe");
     expect(Bun.spawnSync(["mkfifo", path]).success).toBe(true);
     const handler = open("log", { path }, services());
@@ -72,7 +72,7 @@ describe("log", () => {
     expect(await new Response(reader.stdout).text()).toBe(JSON_LINE);
   });
 
-  test("a folder that is not there is worth repeating", async () => {
+  test("a missing directory is retried", async () => {
     const outcome = await send(open("log", { path: join(folder(), "no", "x.log") }, services()));
     expect(outcome).toMatchObject({ kind: "retry" });
   });
@@ -82,11 +82,11 @@ describe("log", () => {
     [{ path: "/x", mode: 0o444 }, "log file mode must allow the owner to write"],
     [{ path: "/x", mode: 0o10000 }, "log file mode is out of range: 4096"],
     [{ path: "/x", mode: -1 }, "log file mode is out of range: -1"],
-  ])("%p is refused", (options, want) => {
+  ])("%p is rejected", (options, want) => {
     expect(() => open("log", options, services())).toThrow(want);
   });
 
-  test("a value that JSON has no word for costs nobody the event", async () => {
+  test("a value that JSON cannot represent does not lose the event", async () => {
     const path = join(folder(), "x.log");
     const outcome = await send(open("log", { path }, services()), {
       series: [{ values: [[Number.NaN]] }],
@@ -121,7 +121,7 @@ describe("tcp", () => {
     expect(receiver.received[0]).toBe(`${encodeAlertData(delivery({ message }))}\n\n`);
   });
 
-  test("a refused connection is worth repeating", async () => {
+  test("a refused connection is retried", async () => {
     const outcome = await send(open("tcp", { address: `127.0.0.1:${freePort()}` }, services()));
     expect(outcome).toMatchObject({ kind: "retry" });
     expect(outcome.kind === "sent" ? "" : outcome.error).toContain("connection refused");
@@ -134,7 +134,7 @@ describe("tcp", () => {
   });
 
   test.each(["", "host", "host:", "host:0", "host:65536", "a:b:1"])(
-    "%p is no address",
+    "%p is not a valid address",
     (address) => {
       expect(() => open("tcp", { address }, services())).toThrow("invalid TCP address");
     },
@@ -164,7 +164,7 @@ describe("exec", () => {
     expect(readFileSync(out, "utf8")).toBe(`${JSON_LINE}two words`);
   });
 
-  test("programs end with the daemon, with what they run, also those that do not want to", async () => {
+  test("programs and their children are stopped with the daemon, even if they ignore the signal", async () => {
     const out = join(folder(), "pids");
     const prog = script(`trap "" TERM; sleep 100 & echo $! > ${out}; wait; sleep 100`);
     const aborted = new AbortController();
@@ -222,25 +222,25 @@ describe("exec", () => {
     expect(outcome.kind).toBe(kind);
   });
 
-  test("endless output is cut, not kept", async () => {
+  test("unbounded output is truncated", async () => {
     const prog = script("head -c 1000000 /dev/zero | tr '\\0' x; exit 1");
     const outcome = await send(open("exec", { prog }, services()));
     expect(outcome.kind === "sent" ? 0 : outcome.error.length).toBeLessThan(EXEC_OUTPUT_MAX + 100);
   });
 
-  test("a program that does not read its input is no failure", async () => {
+  test("a program that does not read its input does not fail", async () => {
     const message = "x".repeat(1_000_000);
     expect(await send(open("exec", { prog: script("exit 0") }, services()), { message })).toEqual({
       kind: "sent",
     });
   });
 
-  test("a program that is not there is final", async () => {
+  test("a missing program is a permanent failure", async () => {
     const outcome = await send(open("exec", { prog: "/no/such/program" }, services()));
     expect(outcome).toMatchObject({ kind: "rejected" });
   });
 
-  test("a program that takes long has been told, is left to end, and the next one waits for it", async () => {
+  test("a slow program counts as delivered and keeps running, and the next one waits for it", async () => {
     const out = join(folder(), "out");
     const clock = new VirtualClock();
     const prog = script(`echo begin >> ${out}; sleep 0.1; echo end >> ${out}`);
@@ -252,7 +252,7 @@ describe("exec", () => {
     expect(readFileSync(out, "utf8")).toBe("begin\nend\nbegin\nend\n");
   });
 
-  test("an event that waits too long for an earlier program is worth repeating", async () => {
+  test("an event that waits too long for an earlier program is retried", async () => {
     const clock = new VirtualClock();
     const handler = open("exec", { prog: script("sleep 0.3") }, services({}, clock));
     const first = send(handler);
@@ -266,7 +266,7 @@ describe("exec", () => {
     });
   });
 
-  test("an aborted send ends at once", async () => {
+  test("an aborted send ends immediately", async () => {
     const abort = new AbortController();
     const sending = send(open("exec", { prog: script("sleep 0.3") }, services()), {}, abort.signal);
     abort.abort(new Error("cancelled"));
@@ -316,7 +316,7 @@ describe("sensu", () => {
     ["cpu host=h1", "cpu_host_h1"],
     ["Lüfter 🔥\n", "L_fter_"],
     ["", ""],
-  ])("the ID %p becomes a valid name of its own", async (id, begins) => {
+  ])("the ID %p becomes a valid, distinct name", async (id, begins) => {
     const receiver = new TcpReceiver((text) => (text.endsWith("\n") ? "ok" : undefined));
     undo.push(() => receiver.close());
     const closed = receiver.nextClosed();
@@ -345,14 +345,14 @@ describe("sensu", () => {
     });
   });
 
-  test("another answer is final", async () => {
+  test("any other response is a permanent failure", async () => {
     const receiver = new TcpReceiver((text) => (text.endsWith("\n") ? "invalid" : undefined));
     undo.push(() => receiver.close());
     const outcome = await send(open("sensu", {}, services(section(receiver.address))), { id: "a" });
     expect(outcome).toEqual({ kind: "rejected", error: "sensu communication error: invalid" });
   });
 
-  test("a refused connection is worth repeating, a section that is off is not", async () => {
+  test("a refused connection is retried, and a disabled section is not", async () => {
     const refused = services(section(`127.0.0.1:${freePort()}`));
     expect(await send(open("sensu", {}, refused), { id: "a" })).toMatchObject({ kind: "retry" });
     expect(await send(open("sensu", {}, services()), { id: "a" })).toEqual({
@@ -363,7 +363,7 @@ describe("sensu", () => {
 });
 
 describe("publish", () => {
-  test("raises the same event in each topic, one hop further", async () => {
+  test("publishes the event to each topic and increments its hop count", async () => {
     const using = services();
     const handler = open("publish", { topics: ["a", "b"] }, using);
     expect(await send(handler, { hops: 2 })).toEqual({ kind: "sent" });
@@ -373,7 +373,7 @@ describe("publish", () => {
     ]);
   });
 
-  test("the last hop passes, the next ends the circle", async () => {
+  test("the hop limit breaks a cycle", async () => {
     const using = services();
     const handler = open("publish", { topics: ["t"] }, using);
     expect((await send(handler, { hops: PUBLISH_HOPS_MAX - 1 })).kind).toBe("sent");
@@ -389,7 +389,7 @@ describe("aggregate", () => {
   const clock = () => new VirtualClock({ ms: 1_600_000_000_000, ns: 0 });
   const untilNextMinute = MINUTE - (1_600_000_000_000 % MINUTE);
 
-  test("sums up an interval, cut at whole multiples of it", async () => {
+  test("summarizes each interval, aligned to multiples of it", async () => {
     const time = clock();
     const using = services({}, time);
     const handler = open("aggregate", options, using);
@@ -424,7 +424,7 @@ describe("aggregate", () => {
     ]);
   });
 
-  test("nothing came, nothing is said", async () => {
+  test("an empty interval publishes nothing", async () => {
     const time = clock();
     const using = services({}, time);
     const handler = open("aggregate", options, using);
@@ -454,7 +454,7 @@ describe("aggregate", () => {
     expect(using.published[0]?.details.split("\n").length).toBe(AGGREGATE_EVENTS_MAX);
   });
 
-  test("what is pending at the end is summed up then", async () => {
+  test("pending events are summarized on close", async () => {
     const using = services({}, clock());
     const handler = open("aggregate", options, using);
     await send(handler);
@@ -462,7 +462,7 @@ describe("aggregate", () => {
     expect(using.published.length).toBe(1);
   });
 
-  test("a circle of summaries ends", async () => {
+  test("a cycle of summaries terminates", async () => {
     const handler = open("aggregate", options, services({}, clock()));
     expect((await send(handler, { hops: PUBLISH_HOPS_MAX })).kind).toBe("rejected");
   });
@@ -473,7 +473,7 @@ describe("aggregate", () => {
     [{ topic: "x", interval: -1 }, "aggregate handler needs an interval greater than 0"],
     [{ interval: 1 }, "aggregate handler needs a topic"],
     [{ topic: "x", interval: 1, message: "{{" }, "template: message:1: unclosed action"],
-  ])("%p is refused", (given, want) => {
+  ])("%p is rejected", (given, want) => {
     expect(() => open("aggregate", given, services())).toThrow(want);
   });
 

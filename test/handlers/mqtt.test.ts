@@ -1,4 +1,4 @@
-/** The `mqtt` kind: against a real broker where there is one, and its choices and refusals without. */
+/** The `mqtt` kind. Tests that publish run against a real broker where one is installed. */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -125,7 +125,7 @@ describe.skipIf(missing !== undefined)(TITLE, () => {
     expect(subscriber.messages[0]?.payload).toBe("cpu:host=h1 is CRITICAL");
   });
 
-  test("goes over TLS, with the authority's file or without verification", async () => {
+  test("works over TLS, with a CA file or without verification", async () => {
     const folder = mkdtempSync(join(tmpdir(), "mqtt-"));
     undo.push(() => rmSync(folder, { recursive: true }));
     const ca = join(folder, "ca.pem");
@@ -138,7 +138,7 @@ describe.skipIf(missing !== undefined)(TITLE, () => {
     expect(stranger).toEqual({ kind: "retry", error: "mqtt: TLS: self-signed certificate" });
   });
 
-  test("one connection serves all handlers, under the broker's name with an addition of its own, or client-id", async () => {
+  test("all handlers share one connection, whose client ID is client-id or the broker's name plus a suffix", async () => {
     const brokers = [element(broker.url, { name: "shared-name" })];
     const using = services({ mqtt: brokers });
     const handlers = [1, 2].map(() => open("mqtt", { topic: "shared", qos: 1 }, using));
@@ -180,7 +180,7 @@ describe.skipIf(missing !== undefined)(TITLE, () => {
     expect(subscriber.messages[0]).toMatchObject({ payload: "test MQTT message", qos: 2 });
   });
 
-  test("closing takes leave of the broker", async () => {
+  test("closing disconnects cleanly", async () => {
     const handler = publisher([element(broker.url, { name: "leaver" })], { qos: 1 });
     await send(handler);
     await handler.close?.();
@@ -195,7 +195,7 @@ describe.skipIf(missing !== undefined)(TITLE, () => {
   });
 
   test.each([{}, { username: "kap", password: "wrong-s3cret" }])(
-    "%p is refused for good",
+    "%p is a permanent failure",
     async (account) => {
       const handler = publisher([element(guarded.url, account)], { qos: 1 });
       const outcome = await send(handler);
@@ -205,7 +205,7 @@ describe.skipIf(missing !== undefined)(TITLE, () => {
     },
   );
 
-  test("a broker that went away and came back is met again", async () => {
+  test("reconnects after a broker restart", async () => {
     const own = await startMosquitto();
     undo.push(() => own.close());
     const handler = publisher([element(own.url)], { qos: 1 });
@@ -218,7 +218,7 @@ describe.skipIf(missing !== undefined)(TITLE, () => {
     expect(outcome).toEqual({ kind: "sent" });
   });
 
-  test("a broker that does not answer is left when the signal fires", async () => {
+  test("a request to an unresponsive broker is aborted by the signal", async () => {
     const own = await startMosquitto();
     undo.push(() => own.close());
     const handler = publisher([element(own.url)], { qos: 1 });
@@ -235,7 +235,7 @@ describe.skipIf(missing !== undefined)(TITLE, () => {
 });
 
 describe("without a broker", () => {
-  test("a refused connection is worth repeating", async () => {
+  test("a refused connection is retried", async () => {
     for (const scheme of ["tcp", "ws"]) {
       const url = `${scheme}://127.0.0.1:${freePort()}`;
       const outcome = await send(publisher([element(url)]));
@@ -243,14 +243,14 @@ describe("without a broker", () => {
     }
   });
 
-  test("a server that is no broker is worth repeating", async () => {
+  test("a server that is not a broker is retried", async () => {
     const server = new TcpReceiver(() => "HTTP/1.1 400 Bad Request\r\n\r\n");
     undo.push(() => server.close());
     const outcome = await send(publisher([element(`tcp://${server.address}`)]));
     expect(outcome).toMatchObject({ kind: "retry" });
   });
 
-  test("a silent server is left when the signal fires", async () => {
+  test("a connection to a silent server is aborted by the signal", async () => {
     const { promise: connected, resolve } = Promise.withResolvers<void>();
     const server = new TcpReceiver(() => {
       resolve();
@@ -270,7 +270,7 @@ describe("without a broker", () => {
   });
 
   test.each(["", "host:1883", "http://host", "gopher://u:s3cret@host", "tcp://"])(
-    "the url %p is final",
+    "the url %p is a permanent failure",
     async (url) => {
       const outcome = await send(publisher([element(url)]));
       expect(outcome).toMatchObject({ kind: "rejected" });
@@ -278,7 +278,7 @@ describe("without a broker", () => {
     },
   );
 
-  test("a TLS file that is not there is final", async () => {
+  test("a missing TLS file is a permanent failure", async () => {
     const outcome = await send(
       publisher([element(`ssl://127.0.0.1:${NOBODY_PORT}`, { "ssl-ca": "/no/such/ca.pem" })]),
     );
@@ -317,12 +317,12 @@ describe("without a broker", () => {
     [{ qos: -1 }, "invalid MQTT qos -1"],
     [{ qos: "twice" }, 'invalid MQTT qos "twice"'],
     [{ qos: true }, "invalid MQTT qos true"],
-  ])("%p is refused when the handler is made", (options, want) => {
+  ])("%p is rejected when the handler is created", (options, want) => {
     expect(() => publisher([], options)).toThrow(want);
   });
 
   test.each(["", "a/+/b", "a/#", " {{ .Fields.none }}#", "{{ .Details }}", "x\0", "x\ny", "x\x7f"])(
-    "the topic %p is final",
+    "the topic %p is a permanent failure",
     async (topic) => {
       const outcome = await send(publisher([a], { topic }), { details: "" });
       expect(outcome).toMatchObject({ kind: "rejected" });

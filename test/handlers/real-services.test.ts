@@ -62,7 +62,7 @@ describe.skipIf(noAlertmanager !== undefined)(`Alertmanager ${noAlertmanager ?? 
     return open("alertmanager", {}, services({ alertmanager: section }));
   };
 
-  test("an alert fires with one severity at a time, until it is over", async () => {
+  test("an alert fires with one severity at a time, until it resolves", async () => {
     const told = handler();
     let standing: AlertEvent | undefined;
     for (const [level, want] of [
@@ -84,7 +84,7 @@ describe.skipIf(noAlertmanager !== undefined)(`Alertmanager ${noAlertmanager ?? 
     }
   });
 
-  test.each(EVENTS)("it takes %s", async (_name, event) => {
+  test.each(EVENTS)("it accepts %s", async (_name, event) => {
     const time = { ms: Date.now(), ns: 0 };
     expect(await send(handler(), { ...event, time })).toEqual({ kind: "sent" });
     await until("the alert fires", async () => (await firing(event.id ?? "")).length === 1);
@@ -117,7 +117,7 @@ describe.skipIf(noExim !== undefined)(`Exim ${noExim ?? ""}`, () => {
     return existsSync(path) ? readFileSync(path, "utf8") : "";
   };
 
-  /** The recipients of each mail that the server took. */
+  /** The recipients of each mail that the server accepted. */
   const taken = (directory: string): readonly (readonly string[])[] =>
     [...logOf(directory).matchAll(/ <= .* for (.*)$/gm)].map(([, to = ""]) => to.split(" "));
 
@@ -143,7 +143,7 @@ describe.skipIf(noExim !== undefined)(`Exim ${noExim ?? ""}`, () => {
     expect(taken(directory).flat()).toEqual(to);
   });
 
-  test("a busy mailbox gets the mail later, alone, and a missing one is named", async () => {
+  test("a busy mailbox is retried on its own, and a missing one is reported", async () => {
     const { port, directory } = await exim();
     const busy = join(directory, "busy");
     writeFileSync(busy, "");
@@ -158,7 +158,7 @@ describe.skipIf(noExim !== undefined)(`Exim ${noExim ?? ""}`, () => {
   });
 });
 
-/** Takes mails for 100 recipients at most and keeps them. */
+/** Accepts and stores mails with at most 100 recipients. */
 function configuration(directory: string, port: number): string {
   return `primary_hostname = mail.test
 keep_environment =

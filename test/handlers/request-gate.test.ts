@@ -1,4 +1,4 @@
-/** Nobody waits for a receiver that is not theirs. */
+/** A slow receiver does not delay requests to other receivers. */
 
 import { describe, expect, test } from "bun:test";
 import { SENT } from "#alert/outcome.ts";
@@ -18,7 +18,7 @@ async function enter(gate: RequestGate, name: string, signal = open): Promise<vo
   await gate.acquire(name, signal);
 }
 
-/** Enters and says whether that happened at once. */
+/** Acquires a slot and returns whether that happened immediately. */
 async function tryEnter(gate: RequestGate, name: string, signal = open) {
   const state = { entered: false, refused: "" };
   enter(gate, name, signal).then(
@@ -33,7 +33,7 @@ async function tryEnter(gate: RequestGate, name: string, signal = open) {
   return state;
 }
 
-describe("a gate of 4 places, 2 for each receiver", () => {
+describe("a limit of 4 slots, 2 per receiver", () => {
   test("a hung receiver fills its share and no more", async () => {
     const gate = new RequestGate(4, 2);
     const hung = [];
@@ -43,7 +43,7 @@ describe("a gate of 4 places, 2 for each receiver", () => {
     expect(gate.counts).toEqual({ active: 3, waiting: 2, origins: 2 });
   });
 
-  test("places go to who waits first, one receiver after the other", async () => {
+  test("slots are granted in order, round-robin across receivers", async () => {
     const gate = new RequestGate(2, 2);
     await tryEnter(gate, "a");
     await tryEnter(gate, "a");
@@ -61,7 +61,7 @@ describe("a gate of 4 places, 2 for each receiver", () => {
     expect(entered()).toEqual([true, true, true]);
   });
 
-  test("whose time is over stops waiting and leaves no trace", async () => {
+  test("a waiter that times out is removed", async () => {
     const gate = new RequestGate(1, 1);
     await tryEnter(gate, "a");
     const abort = new AbortController();
@@ -76,7 +76,7 @@ describe("a gate of 4 places, 2 for each receiver", () => {
   });
 });
 
-test("a receiver has many places while half of all are free, and then its share", async () => {
+test("a receiver may exceed its share while half of the slots are free", async () => {
   const gate = new RequestGate(8, 6, 1);
   const first = [];
   for (let i = 0; i < 5; i++) first.push(await tryEnter(gate, "first"));
@@ -92,14 +92,14 @@ test("a receiver has many places while half of all are free, and then its share"
   expect(first.map(({ entered }) => entered)).toEqual([true, true, true, true, true]);
 });
 
-test("a place that is free is taken without waiting", () => {
+test("a free slot is acquired without waiting", () => {
   const gate = new RequestGate(2, 1);
   expect(gate.acquire("a", open)).toBeUndefined();
   expect(gate.acquire("a", open)).toBeInstanceOf(Promise);
   expect(gate.counts).toEqual({ active: 1, waiting: 1, origins: 1 });
 });
 
-/** Counts how often it is asked whether it fired; everything else is an ordinary signal's. */
+/** An abort signal that counts how often `aborted` is read. */
 function countingSignal(): { readonly signal: AbortSignal; asked(): number } {
   const { signal } = new AbortController();
   let asked = 0;
@@ -109,7 +109,7 @@ function countingSignal(): { readonly signal: AbortSignal; asked(): number } {
   return { signal, asked: () => asked };
 }
 
-test("a request asks once for its place, also when it has to wait", async () => {
+test("a request asks for a slot once, even when it has to wait", async () => {
   const receiver = new HttpReceiver();
   const release = Promise.withResolvers<void>();
   receiver.answer = async () => {
@@ -134,7 +134,7 @@ test("a request asks once for its place, also when it has to wait", async () => 
   }
 });
 
-test("bounds hold and nobody is forgotten, whatever happens in which order", async () => {
+test("limits hold and no waiter starves, in any order of operations", async () => {
   const step = fc.record({ name: fc.constantFrom("a", "b", "c"), enters: fc.boolean() });
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {

@@ -203,7 +203,7 @@ for (const one of HTTP_KINDS) {
     });
 
     if (name !== "httppost") {
-      test("says when the service is off", async () => {
+      test("reports a disabled service", async () => {
         const run = selfTest(name);
         const before = name === "opsgenie2" ? "failed to prepare API request: " : "";
         expect(await run.run(run.options)).toBe(`${before}service is not enabled`);
@@ -266,7 +266,7 @@ describe("options", () => {
     ["alerta", { timeout: "soon" }, 'time: invalid duration "soon"'],
     ["telegram", { "parse-mode": "x" }, "parseMode x is not valid"],
     ["slack", { workspace: "nope" }, 'unknown workspace "nope"'],
-  ])("%s refuses %j", async (name, options, error) => {
+  ])("%s rejects %j", async (name, options, error) => {
     const discord = { enabled: true, url: receiver.url };
     const sections = { discord, alerta: discord, telegram: discord, slack: discord };
     const run = selfTest(name, services(sections));
@@ -275,7 +275,7 @@ describe("options", () => {
   });
 });
 
-test("a receiver that never answers ends the test after its time", async () => {
+test("the test times out on an unresponsive receiver", async () => {
   const clock = new VirtualClock();
   const { promise, resolve } = Promise.withResolvers<Response>();
   const arrived = Promise.withResolvers<void>();

@@ -1,4 +1,7 @@
-/** Details of single services beside the common rules: threads, cards, moved chats, and API versions that were shut down. */
+/**
+ * Behavior specific to individual services: threads, cards, migrated chats and retired API
+ * versions.
+ */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, spyOn, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
@@ -34,7 +37,7 @@ describe("slack's Web API", () => {
     receiver.answer = () => Response.json({ ok: true, channel: "C1", ts: `${++n}.0` });
   };
 
-  test("a recovery answers the first message and turns it green", async () => {
+  test("a recovery replies to the first message and turns it green", async () => {
     answering();
     const slack = handler();
     for (const level of [WARNING, CRITICAL, OK, CRITICAL]) {
@@ -55,7 +58,7 @@ describe("slack's Web API", () => {
 
   const updates = () => receiver.received.filter(({ path }) => path.endsWith("update"));
 
-  test("a colour that cannot be changed, or hangs, costs nothing", async () => {
+  test("a failed or hanging color update does not affect delivery", async () => {
     answering();
     const slack = handler();
     const usual = receiver.answer;
@@ -70,7 +73,7 @@ describe("slack's Web API", () => {
     resolve();
   });
 
-  test("a change of colour that is asked to wait is tried again", async () => {
+  test("a rate-limited color update is retried", async () => {
     answering();
     const clock = new VirtualClock();
     const waits = spyOn(clock, "after");
@@ -92,7 +95,7 @@ describe("slack's Web API", () => {
     expect(updates()[1]?.body).toBe(updates()[0]?.body ?? "");
   });
 
-  test("people are notified who are mentioned outside of the attachment", async () => {
+  test("mentions are placed outside the attachment so that they notify", async () => {
     answering();
     const tags = { owner: "<!channel>" };
     const message = "<!subteam^S1|@ops> <@U2> disk of <!channel> is full, <@U2>";
@@ -100,7 +103,7 @@ describe("slack's Web API", () => {
     expect(bodies()[0].text).toBe("<!subteam^S1|@ops> <@U2>");
   });
 
-  test("a thread that is gone is done without", async () => {
+  test("posts without a thread when the thread is gone", async () => {
     answering();
     const slack = handler();
     await send(slack);
@@ -125,7 +128,7 @@ describe("slack's Web API", () => {
     expect(bodies().at(-2).thread_ts).toBe("1");
   });
 
-  test("a long text is several blocks, and refused blocks are plain text", async () => {
+  test("long text is split into blocks, and rejected blocks fall back to plain text", async () => {
     const message = `${"a".repeat(2_000)}\n${"b".repeat(2_000)}`;
     receiver.answer = ({ body }) =>
       body.includes("blocks")
@@ -161,7 +164,7 @@ describe("discord", () => {
     ["/api/v7/webhooks/1/x", 2_000, 2_000],
     ["/api/v10/webhooks/1/x", 2, 2_000],
     ["/api/v10/webhooks/1/x", 0.25, 250],
-  ])("at %s a pause of %p is one of %p ms", async (path, after, afterMs) => {
+  ])("at %s, a retry delay of %p is %p ms", async (path, after, afterMs) => {
     receiver.answer = () =>
       new Response(JSON.stringify({ message: "slow", retry_after: after, global: false }), {
         status: 429,
@@ -170,12 +173,12 @@ describe("discord", () => {
     expect(await send(handler(path))).toMatchObject({ kind: "slower", afterMs });
   });
 
-  test("a pause that another server in between asks for is in seconds", async () => {
+  test("a retry delay from a proxy is in seconds", async () => {
     receiver.answer = () => new Response("", { status: 429, headers: { "Retry-After": "3" } });
     expect(await send(handler())).toMatchObject({ kind: "slower", afterMs: 3_000 });
   });
 
-  test("mentions stand where they notify people; those in the data do not", async () => {
+  test("the author's mentions notify people, and mentions in the data do not", async () => {
     receiver.answer = () => new Response(null, { status: 204 });
     const tags = { owner: "@everyone", role: "<@&9>" };
     const message = "<@&1> @here <@2> ops@here.example: disk of @everyone <@&9> is full, <@&1>";
@@ -202,7 +205,7 @@ describe("teams", () => {
     return send(open("teams", {}, services({ teams: section })), event);
   };
 
-  test("a workflow gets an Adaptive Card in which values are no marks", async () => {
+  test("a workflow gets an Adaptive Card with escaped values", async () => {
     receiver.answer = () => new Response(null, { status: 202 });
     const event = {
       id: "a",
@@ -224,7 +227,7 @@ describe("teams", () => {
     ]);
   });
 
-  test("a connector that says why in its yes is believed", async () => {
+  test("an error in a connector's success response counts as a failure", async () => {
     const said = (status: number) =>
       `Webhook message delivery failed with error: Microsoft Teams endpoint returned HTTP error ${status}`;
     for (const [status, kind] of [
@@ -242,7 +245,7 @@ test.each([
   ["", [undefined]],
   ["Discordia", ["Discordia", undefined]],
   ["ops", ["ops"]],
-])("discord is told under the name %p or without one", async (username, want) => {
+])("discord posts under the name %p or without one", async (username, want) => {
   receiver.answer = ({ body }) => {
     const { username: name, avatar_url, embeds } = JSON.parse(body);
     const isBad = [name, avatar_url, embeds[0].title, embeds[0].timestamp].includes("");
@@ -283,7 +286,7 @@ describe("telegram", () => {
     ["Markdown", "*high*: cpu\\_usage"],
     ["markdownv2", "*high*: cpu\\_usage"],
     ["HTML", "*high*: cpu_usage"],
-  ])("%s escapes values and leaves the author's marks", async (mode, text) => {
+  ])("%s escapes values and keeps the author's markup", async (mode, text) => {
     refusing(() => false, {});
     await send(telegram({ "parse-mode": mode }), {
       name: "cpu_usage",
@@ -292,7 +295,7 @@ describe("telegram", () => {
     expect(bodies()[0].text).toBe(text);
   });
 
-  test("a text that Telegram cannot parse goes as it is", async () => {
+  test("text that Telegram cannot parse is sent as plain text", async () => {
     const description = "Bad Request: can't parse entities: Can't find end of the entity";
     refusing(({ parse_mode }) => parse_mode !== undefined, { description });
     expect(await send(telegram({ "parse-mode": "Markdown" }), { message: "a_b" })).toEqual({
@@ -317,7 +320,7 @@ describe("telegram", () => {
     ]);
   });
 
-  test("a topic is named, and done without when it is gone", async () => {
+  test("posts to a topic, and without it when the topic is gone", async () => {
     const description = "Bad Request: message thread not found";
     refusing(({ message_thread_id }) => message_thread_id === 7, { description });
     expect(await send(telegram({ "message-thread-id": "7" }))).toEqual({ kind: "sent" });
@@ -335,7 +338,7 @@ test.each([
   expect(successorOf(url)).toBe(want);
 });
 
-test("opsgenie tells the whole message in the description when the message is cut", async () => {
+test("opsgenie puts the full message in the description when the message is truncated", async () => {
   receiver.answer = () => new Response(null, { status: 202 });
   const section = { enabled: true, url: `${receiver.url}/v2/alerts`, "api-key": "k" };
   const message = `${"ü".repeat(125)}🔥🔥🔥🔥`;
@@ -360,7 +363,7 @@ test("zenoss: severities may be numbers, all texts are templates that know Recov
   expect(bodies()[0].data[0].collector).toBe("true");
 });
 
-describe("a name that the configuration does not know is refused where the handler is defined", () => {
+describe("a name that is not in the configuration is rejected when the handler is defined", () => {
   const problem = (kind: string, options: object, sections: Readonly<Record<string, unknown>>) =>
     HANDLER_KINDS.find((one) => one.kind === kind)?.checkHere?.(options, services(sections));
   const element = (more: object) => [{ enabled: true, ...more }];
@@ -394,7 +397,7 @@ describe("alertmanager", () => {
       services({ alertmanager: { enabled: true, urls, "resolve-after": 60e9 } }),
     );
 
-  test("each member gets the alert, and one is enough", async () => {
+  test("each member gets the alert, and one success is enough", async () => {
     const other = new HttpReceiver();
     try {
       expect(await send(to([receiver.url, other.url]))).toEqual({ kind: "sent" });
@@ -408,7 +411,7 @@ describe("alertmanager", () => {
     }
   });
 
-  test("only what fired is over: a level that changed, or labels that did", async () => {
+  test("only alerts that fired are resolved, after a change of level or labels", async () => {
     const handler = to([receiver.url]);
     const alert = delivery({ level: WARNING, tags: { host: "a" } }).event;
     const tell = async (event: Partial<AlertEvent>, standing?: AlertEvent) => {

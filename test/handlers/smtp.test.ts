@@ -1,4 +1,7 @@
-/** The `smtp` kind against a mail server: whole mails, one connection, TLS, AUTH, and every sort of refusal. */
+/**
+ * The `smtp` kind against a mail server: complete mails, connection reuse, TLS, AUTH and error
+ * replies.
+ */
 
 import { afterEach, describe, expect, test } from "bun:test";
 import { HandlerKinds } from "#alert/handler-kinds.ts";
@@ -49,7 +52,7 @@ function mailer(port: number, more: Readonly<Record<string, unknown>> = {}, opti
   return { handler, clock };
 }
 
-test("a mail ends with a button that opens the answer page, whose address is not in its subject", async () => {
+test("a mail ends with a button to the acknowledgement page, and the link is not in the subject", async () => {
   const server = await sink();
   const { handler } = mailer(server.port);
   const ackUrl = "https://kapacitor.example/ack/abc";
@@ -96,7 +99,7 @@ describe("the mail", () => {
     expect(server.mails.length).toBe(1);
   });
 
-  test("a repeated one has the same Message-ID, another event's mail has another", async () => {
+  test("keeps its Message-ID on a retry, and another event gets a different one", async () => {
     const server = await sink();
     const { handler } = mailer(server.port);
     for (const time of [1, 1, 2]) await send(handler, { time: { ms: time, ns: 0 } });
@@ -105,7 +108,7 @@ describe("the mail", () => {
     expect(third).not.toBe(first ?? "");
   });
 
-  test("cannot be given headers by an event", async () => {
+  test("is safe from header injection by an event", async () => {
     const server = await sink();
     const { handler } = mailer(server.port);
     await send(handler, { message: "a\r\nBcc: evil@example.com\r\n\r\nx" });
@@ -190,7 +193,7 @@ describe("recipients", () => {
     [{}, { to: [] }, "smtp: no recipients"],
     [{ to: ["nobody"] }, {}, 'smtp: invalid email address: "nobody"'],
     [{ to: ["a@b\r\nRCPT TO:<c@d>"] }, {}, "smtp: invalid email address"],
-  ])("%p with %p are refused without asking the server", async (options, section, want) => {
+  ])("%p with %p are rejected without contacting the server", async (options, section, want) => {
     const server = await sink();
     const { handler } = mailer(server.port, section, options);
     const outcome = await send(handler);
@@ -199,7 +202,7 @@ describe("recipients", () => {
     expect(server.connections).toBe(0);
   });
 
-  test("a broken template is refused when the handler is made", () => {
+  test("a broken template is rejected when the handler is created", () => {
     expect(() => open("smtp", { "to-field": ["{{"] }, services())).toThrow("unclosed action");
   });
 
@@ -220,7 +223,7 @@ describe("recipients", () => {
 });
 
 describe("the connection", () => {
-  test("is one for all mails of all handlers, one mail at a time, and ends when idle", async () => {
+  test("is shared by all handlers, sends one mail at a time, and closes when idle", async () => {
     const server = await sink();
     const clock = new VirtualClock();
     const using = services(config(server.port), clock);
@@ -257,7 +260,7 @@ describe("the connection", () => {
     expect(server.commands.at(-1)).toBe("QUIT");
   });
 
-  test("is another one after the section was changed", async () => {
+  test("is replaced after the section changes", async () => {
     const [before, after] = [await sink(), await sink()];
     const sections: Record<string, unknown> = { ...config(before.port) };
     const handler = open("smtp", {}, services(sections));
@@ -282,7 +285,7 @@ describe("the connection", () => {
     expect(server.connections).toBe(2);
   });
 
-  test("after a refused mail is a fresh one", async () => {
+  test("is replaced after a rejected mail", async () => {
     const server = await sink();
     const { handler } = mailer(server.port);
     server.answer = (line) => (line.startsWith("MAIL") ? "451 later" : undefined);
@@ -294,7 +297,7 @@ describe("the connection", () => {
 });
 
 describe("TLS and AUTH", () => {
-  test("STARTTLS is used when offered, then the user is named", async () => {
+  test("STARTTLS is used when offered, before authentication", async () => {
     const server = await sink({ tls: TLS, accounts: { kap: "s3cret" } });
     const { handler } = mailer(server.port, {
       host: "localhost",
@@ -307,7 +310,7 @@ describe("TLS and AUTH", () => {
     expect(server.commands.slice(0, 4)).toEqual(["EHLO", "STARTTLS", "EHLO", "AUTH PLAIN"]);
   });
 
-  test("a certificate of nobody is refused unless no-verify says otherwise", async () => {
+  test("an untrusted certificate is rejected unless no-verify is set", async () => {
     const server = await sink({ tls: TLS });
     const outcome = await send(mailer(server.port, { host: "localhost" }).handler);
     expect(outcome).toEqual({ kind: "retry", error: "smtp: TLS: self-signed certificate" });
@@ -340,7 +343,7 @@ describe("TLS and AUTH", () => {
     expect(server.mails[0]?.user).toBe("kap");
   });
 
-  test("a wrong password is final, and no text holds it", async () => {
+  test("a wrong password is a permanent failure, and no message contains it", async () => {
     const server = await sink({ accounts: { kap: "right" } });
     const { handler } = mailer(server.port, { username: "kap", password: "s3cret" });
     expect(await send(handler)).toEqual({
@@ -349,7 +352,7 @@ describe("TLS and AUTH", () => {
     });
   });
 
-  test("a password check that is out of order is worth repeating", async () => {
+  test("a temporary authentication failure is retried", async () => {
     const server = await sink({ accounts: { kap: "s3cret" } });
     server.answer = (line) => (line.startsWith("AUTH") ? "454 later" : undefined);
     const { handler } = mailer(server.port, { username: "kap", password: "s3cret" });
@@ -383,7 +386,7 @@ describe("TLS and AUTH", () => {
       return { asked, section: { username: "kap@x.org", oauth } };
     }
 
-    test("the client's credentials give one, which is kept", async () => {
+    test("is obtained with the client credentials and cached", async () => {
       const server = await sink({ auth: "XOAUTH2" });
       const { asked, section } = await tokens(server, "t1");
       const { handler } = mailer(server.port, section);
@@ -397,7 +400,7 @@ describe("TLS and AUTH", () => {
       ]);
     });
 
-    test("one that was withdrawn is replaced, from a refresh token", async () => {
+    test("that was revoked is replaced using the refresh token", async () => {
       const server = await sink({ auth: "XOAUTH2" });
       const { asked, section } = await tokens(server, "t2", "again");
       const { handler } = mailer(server.port, section);
@@ -406,7 +409,7 @@ describe("TLS and AUTH", () => {
       expect(asked[0]).toStartWith("grant_type=refresh_token&refresh_token=again&");
     });
 
-    test("a user who may not is refused for good", async () => {
+    test("an unauthorized user is a permanent failure", async () => {
       const server = await sink({ auth: "XOAUTH2" });
       const { section } = await tokens(server, "none");
       const outcome = await send(mailer(server.port, section).handler);
@@ -424,7 +427,7 @@ describe("TLS and AUTH", () => {
     expect(server.commands).toEqual(["EHLO", "MAIL", "RCPT", "DATA"]);
   });
 
-  test("a password does not leave this machine unencrypted", async () => {
+  test("a password is never sent unencrypted to another host", async () => {
     const server = await sink({ accounts: { kap: "s3cret" }, host: "127.0.0.2" });
     const { handler } = mailer(server.port, {
       host: "127.0.0.2",
@@ -472,7 +475,7 @@ describe("outcomes", () => {
     }
   });
 
-  test("a recipient who is put off is tried again alone, the other has the mail", async () => {
+  test("a deferred recipient is retried alone, and the other gets the mail once", async () => {
     const server = await sink();
     const { handler } = mailer(server.port, { to: ["a@x.org", "Bob <b@x.org>"] });
     server.answer = (line) => (line.includes("b@x.org") ? "451 later" : undefined);
@@ -486,7 +489,7 @@ describe("outcomes", () => {
     expect(server.mails.map(({ to }) => to)).toEqual([["a@x.org"], ["b@x.org"]]);
   });
 
-  test("a recipient who is refused for good is told of when all others have the mail", async () => {
+  test("a permanently rejected recipient is reported after all others have the mail", async () => {
     const server = await sink();
     const { handler } = mailer(server.port, { to: ["a@x.org", "b@x.org", "c@x.org"] });
     const answers = { "a@x.org": "550 nobody", "b@x.org": "450 mailbox busy" };
@@ -503,14 +506,14 @@ describe("outcomes", () => {
     expect(server.mails.map(({ to }) => to)).toEqual([["c@x.org"], ["b@x.org"]]);
   });
 
-  test("a server that wants less is not in trouble", async () => {
+  test("throttling by the server does not count as an outage", async () => {
     const server = await sink();
     server.answer = (line) => (line.startsWith("MAIL") ? "421 4.7.0 too many messages" : undefined);
     const outcome = await send(mailer(server.port).handler);
     expect(outcome).toEqual({ kind: "slower", error: "smtp: 421 4.7.0 too many messages" });
   });
 
-  test("more than 100 recipients get the mail in several turns", async () => {
+  test("more than 100 recipients get the mail in several batches", async () => {
     const server = await sink();
     const to = Array.from({ length: 250 }, (_, i) => `u${i}@x.org`);
     expect(await send(mailer(server.port, { to }).handler)).toEqual({ kind: "sent" });
@@ -518,23 +521,23 @@ describe("outcomes", () => {
     expect(server.mails.flatMap((mail) => mail.to)).toEqual(to);
   });
 
-  test("a mail larger than the server takes is final", async () => {
+  test("a mail above the server's size limit is a permanent failure", async () => {
     const server = await sink();
     const outcome = await send(mailer(server.port).handler, { details: "x".repeat(1_000_001) });
     expect(outcome).toMatchObject({ kind: "rejected" });
   });
 
-  test("a refused connection is worth repeating", async () => {
+  test("a refused connection is retried", async () => {
     const { handler } = mailer(freePort());
     expect(await send(handler)).toEqual({ kind: "retry", error: "smtp: connection refused" });
   });
 
-  test("a host that is not there is worth repeating", async () => {
+  test("a missing host is retried", async () => {
     const { handler } = mailer(25, { host: "no-such-host.invalid" });
     expect(await send(handler)).toMatchObject({ kind: "retry" });
   });
 
-  test("a hanging server is left when the signal fires, and mails behind it go on", async () => {
+  test("a send to a hanging server is aborted by the signal, and queued mails continue", async () => {
     const server = await sink();
     let hangs = true;
     server.answer = (line) => (hangs && line === "." ? "hang" : undefined);
@@ -551,7 +554,7 @@ describe("outcomes", () => {
     expect(server.connections).toBe(2);
   });
 
-  test("a mail given up while it waits for its turn is not sent", async () => {
+  test("a mail that is aborted while queued is not sent", async () => {
     const server = await sink();
     server.answer = (line) => (line === "." ? "hang" : undefined);
     const { handler } = mailer(server.port);
@@ -573,7 +576,7 @@ describe("outcomes", () => {
     expect(server.connections).toBe(0);
   });
 
-  test("a section that is off says so", async () => {
+  test("a disabled section is reported", async () => {
     const off = { kind: "rejected", error: "service is not enabled" } as const;
     expect(await send(open("smtp", {}, services()))).toEqual(off);
     expect(await send(mailer(1, { enabled: false }).handler)).toEqual(off);

@@ -145,14 +145,14 @@ describe("refusals", () => {
     [one("s", "v", "1.x"), 'invalid OID "1.x"'],
     [{ "trap-oid": "" }, 'invalid trap OID ""'],
     [{ "trap-oid": "3.1" }, 'invalid trap OID "3.1"'],
-  ])("%p is final", async (options, want) => {
+  ])("%p is a permanent failure", async (options, want) => {
     const receiver = await sink();
     const outcome = await send(trapper(receiver.port, options));
     expect(outcome).toMatchObject({ kind: "rejected" });
     expect(outcome.kind === "sent" ? "" : outcome.error).toContain(want);
   });
 
-  test("a trap larger than a datagram is final", async () => {
+  test("a trap larger than a datagram is a permanent failure", async () => {
     const receiver = await sink();
     const handler = trapper(receiver.port, one("s", "x".repeat(70_000)));
     expect(await send(handler)).toEqual({
@@ -161,11 +161,11 @@ describe("refusals", () => {
     });
   });
 
-  test("a broken template is refused when the handler is made", () => {
+  test("a broken template is rejected when the handler is created", () => {
     expect(() => open("snmptrap", one("s", "{{"), services())).toThrow("unclosed action");
   });
 
-  test("a wrong address is final, a host that is not there is worth repeating", async () => {
+  test("an invalid address is a permanent failure, and an unknown host is retried", async () => {
     const handler = (addr: string) =>
       open("snmptrap", { "trap-oid": "1.1.1.1" }, services(config(addr)));
     expect(await send(handler("localhost"))).toEqual({
@@ -187,7 +187,7 @@ describe("refusals", () => {
     expect(receiver.traps.length).toBe(1);
   });
 
-  test("a section that is off says so", async () => {
+  test("a disabled section is reported", async () => {
     const off = { kind: "rejected", error: "service is not enabled" } as const;
     expect(await send(open("snmptrap", {}, services()))).toEqual(off);
     expect(await send(trapper(1, {}, { enabled: false }))).toEqual(off);
@@ -218,7 +218,7 @@ describe("a script's property", () => {
     });
   });
 
-  test.each(["x", "", "ci"])("type %p is refused at definition", (type) => {
+  test.each(["x", "", "ci"])("type %p is rejected at definition", (type) => {
     const given = { ...call("snmpTrap", "1.1.1"), calls: [call("data", "1.3.6", type, "1")] };
     expect(() => kinds.inline(given)).toThrow("invalid SNMP data type");
   });

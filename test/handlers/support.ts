@@ -17,10 +17,10 @@ export interface Received {
   readonly body: string;
 }
 
-/** An HTTP receiver on a free port that remembers what it got. */
+/** An HTTP receiver on a free port that records its requests. */
 export class HttpReceiver {
   readonly received: Received[] = [];
-  /** Gives the answer to a request; the request waits until a promise resolves. */
+  /** Returns the response to a request. A promise delays the response until it resolves. */
   answer: (request: Received) => Response | Promise<Response> = () => new Response("");
   readonly #server;
 
@@ -57,7 +57,7 @@ export class HttpReceiver {
   }
 }
 
-/** A TCP receiver that remembers each connection's bytes and may answer. */
+/** A TCP receiver that records each connection's bytes and can reply. */
 export class TcpReceiver {
   readonly received: string[] = [];
   readonly #server;
@@ -102,7 +102,7 @@ export class TcpReceiver {
   }
 }
 
-/** A port on which nobody listens. */
+/** A port with no listener. */
 export function freePort(): number {
   const server = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
   const { port } = server;
@@ -136,7 +136,7 @@ export function services(
 
 const kinds = new HandlerKinds(HANDLER_KINDS);
 
-/** Opens a handler as the API would; throws the check's text. */
+/** Opens a handler as the API would, and throws the validation error. */
 export function open(
   kind: string,
   options: Readonly<Record<string, unknown>>,

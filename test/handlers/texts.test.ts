@@ -1,4 +1,4 @@
-/** Texts on their way to services: cut at a character, in pieces, with users' values escaped. Whatever they hold. */
+/** Truncation, splitting and escaping of notification text, for any input. */
 
 import { describe, expect, test } from "bun:test";
 import {
@@ -30,7 +30,7 @@ test.each([
   [`a${family}b${family}`, 10, `a${family}…`],
   [`a${family}b`, 8, "a…"],
   ["ab", 1, "…"],
-])("%p cut to %d is %p", (whole, max, want) => {
+])("%p truncated to %d is %p", (whole, max, want) => {
   expect(truncate(whole, max)).toBe(want);
 });
 
@@ -38,12 +38,12 @@ test.each([
   ["disk is full https://k.example/#event?id=1", 30, "disk is full …"],
   ["disk is full https://k.example/a and more", 34, "disk is full https://k.example/a …"],
   ["see http:// and more", 17, "see http:// and …"],
-])("%p cut to %d keeps no part of an address", (whole, max, want) => {
+])("%p truncated to %d keeps no partial URL", (whole, max, want) => {
   expect(truncate(whole, max)).toBe(want);
   expect(truncateToBytes(whole, max + 2)).toBe(want);
 });
 
-test("a cut text is short enough, still text, and begins as the whole one", () => {
+test("truncated text fits the limit, is well-formed and is a prefix of the input", () => {
   fc.assert(
     fc.property(text, fc.integer({ min: 3, max: 250 }), (whole, max) => {
       const [cut, bytes, key] = [
@@ -63,18 +63,18 @@ test("a cut text is short enough, still text, and begins as the whole one", () =
   );
 });
 
-test("an emoji without end is cut at a code point", () => {
+test("an endless emoji sequence is truncated at a code point", () => {
   const endless = `${"👩‍".repeat(500)}`;
   for (let max = 90; max < 110; max++) expect(truncate(endless, max).isWellFormed()).toBe(true);
 });
 
-test("long keys stay different, and the same", () => {
+test("shortened keys stay distinct and stable", () => {
   const [one, other] = [`${"x".repeat(300)}1`, `${"x".repeat(300)}2`];
   expect(shortKey(one, 255)).toBe(shortKey(one, 255));
   expect(shortKey(one, 255)).not.toBe(shortKey(other, 255));
 });
 
-test("pieces are short enough and together the whole", () => {
+test("chunks fit the limit and add up to the input", () => {
   fc.assert(
     fc.property(text, fc.integer({ min: 2, max: 100 }), (whole, max) => {
       const parts = splitText(whole, max);
@@ -95,7 +95,7 @@ test("a body has as much of the text as fits", () => {
   }
 });
 
-describe("values of the data are no marks", () => {
+describe("values from the data are escaped", () => {
   const given = (value: string) => ({ ...event(), name: value, tags: { host: value }, fields: {} });
 
   test.each([
@@ -113,7 +113,7 @@ describe("values of the data are no marks", () => {
     expect(escapeValues("a_b and a_b_c", both, TELEGRAM_MARKDOWN)).toBe("a\\_b and a\\_b\\_c");
   });
 
-  test("whatever they hold", () => {
+  test("for any input", () => {
     fc.assert(
       fc.property(text, (value) => {
         const shown = escapeValues(value, given(value), TELEGRAM_MARKDOWN);

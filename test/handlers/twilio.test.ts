@@ -1,4 +1,4 @@
-/** Text messages and calls by Twilio: who gets them, and the words that a person hears on the phone. */
+/** Twilio text messages and calls: their recipients, and the text that is spoken. */
 
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
@@ -43,7 +43,7 @@ const sent = (): readonly Readonly<Record<string, string>>[] =>
     ...Object.fromEntries(new URLSearchParams(body)),
   }));
 
-test("a text message ends with the address that answers it, once, however long the message is", async () => {
+test("a text message ends with the acknowledgement link, once, however long the message is", async () => {
   const texts = handler({ text: NUMBER });
   await send(texts, { message: "disk is full", ackUrl });
   await send(texts, { message: `take it: ${ackUrl}`, ackUrl });
@@ -55,7 +55,7 @@ test("a text message ends with the address that answers it, once, however long t
   expect(long).toEndWith(`x…\n${ackUrl}`);
 });
 
-test("a call reads the alert out as people speak, and says that a key takes it", async () => {
+test("a call reads the alert aloud and offers a key to acknowledge it", async () => {
   await send(handler({ call: NUMBER }), {
     message:
       "*db_1*: /var is 97.4 % full & <b>hot</b>\n[runbook](https://wiki.example/x) https://x.example/y",
@@ -71,7 +71,7 @@ test("a call reads the alert out as people speak, and says that a key takes it",
   );
 });
 
-test("a call that cannot take a key says so", async () => {
+test("a call that cannot accept a key press says so", async () => {
   await send(handler({ call: NUMBER }), { message: "disk is full" });
   const key = { "auth-token": "", "api-key": "SK1", "api-key-secret": "s" };
   await send(handler({ call: NUMBER }, key), { message: "disk is full", ackUrl });
@@ -83,7 +83,7 @@ test("a call that cannot take a key says so", async () => {
   expect(receiver.received[1]?.headers["authorization"]).toBe(`Basic ${btoa("SK1:s")}`);
 });
 
-test("a call fits into what Twilio takes, whatever the message is", async () => {
+test("a call fits Twilio's size limit for any message", async () => {
   const long = `${ackUrl}${"x".repeat(2_000)}`;
   await send(handler({ call: NUMBER }), { message: "<&'\"".repeat(2_000), ackUrl: long });
   await send(handler({ call: NUMBER }), { message: "&'\"".repeat(2_000), ackUrl: long });
@@ -91,7 +91,7 @@ test("a call fits into what Twilio takes, whatever the message is", async () => 
   expect(sent()).toHaveLength(2);
 });
 
-test("nobody is called for a recovery: it comes as a text message, which a landline may refuse", async () => {
+test("a recovery is sent as a text message instead of a call, and a landline may reject it", async () => {
   const calls = handler({ call: NUMBER });
   expect(await send(calls, { level: 0, message: "disk is fine" })).toEqual({ kind: "sent" });
   expect(sent()).toEqual([
@@ -105,7 +105,7 @@ test("nobody is called for a recovery: it comes as a text message, which a landl
   expect(await send(calls, { level: 0 })).toMatchObject({ kind: "rejected" });
 });
 
-test("a messaging service sends texts, and a full queue asks for less", async () => {
+test("a messaging service sends texts, and a full queue causes throttling", async () => {
   const texts = handler({ text: NUMBER }, { "messaging-service-sid": "MG1" });
   await send(texts, { message: "m" });
   expect(sent()[0]).toEqual({
@@ -122,7 +122,7 @@ test("a messaging service sends texts, and a full queue asks for less", async ()
   });
 });
 
-test("the configuration names who is told where the handler does not", async () => {
+test("the configuration supplies the recipients when the handler has none", async () => {
   expect(await send(handler({}, { to: NUMBER }), { message: "m" })).toEqual({ kind: "sent" });
   expect(sent()[0]).toMatchObject({ resource: "Messages", To: "+491701234567" });
   const outcome = await send(handler({}));
@@ -136,11 +136,11 @@ test.each([
   [{ text: NUMBER, call: NUMBER }, "cannot be combined"],
   [{ call: "0170 1234567" }, "is not a phone number"],
   [{ text: "ops@example.com" }, "is not a phone number"],
-])("%j is refused when it is defined", (options, reason) => {
+])("%j is rejected when it is defined", (options, reason) => {
   expect(() => handler(options)).toThrow(reason);
 });
 
-test("scripts say the same", () => {
+test("scripts support the same options", () => {
   const script = `stream|from()|alert().crit(lambda: "v" > 1).twilio().call('${NUMBER}').after(3m)`;
   const { nodes } = evaluateScript(script, { environment: offlineEnvironment() });
   const alert = nodes.find(({ type }) => type.method === "alert");
@@ -148,7 +148,7 @@ test("scripts say the same", () => {
   expect(call && twilio.tick?.optionsOf(call)).toEqual({ call: NUMBER });
 });
 
-test("whatever a message is, a voice gets short words without addresses and marks", () => {
+test("spoken text is short and has no URLs or markup, for any message", () => {
   const part = fc.oneof(
     fc.string({ unit: "grapheme" }),
     fc.webUrl(),

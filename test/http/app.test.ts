@@ -33,7 +33,7 @@ test.each([
 });
 
 describe("packing", () => {
-  test("an answer is packed when the client can unpack, and says the same", async () => {
+  test("a response is gzipped when the client accepts it, with the same content", async () => {
     const app = createApp(fakeServices());
     const headers = { "Accept-Encoding": "deflate, gzip;q=1.0" };
     const packed = await app.handle(new Request(`${root}/tasks`, { headers }));
@@ -41,7 +41,7 @@ describe("packing", () => {
     expect(gunzipSync(await packed.arrayBuffer()).toString()).toBe('{\n    "tasks": []\n}');
   });
 
-  test("a packed write arrives unpacked", async () => {
+  test("a gzipped write is decompressed", async () => {
     const services = fakeServices();
     const response = await createApp(services).handle(
       new Request("http://localhost/write?db=d&precision=ms", {
@@ -60,7 +60,7 @@ describe("packing", () => {
     ["small", 10_001],
     ["large", 20_000_001],
   ])(
-    "a %s body that unpacks beyond the bound is refused, up to it it is taken",
+    "a %s body is accepted up to the decompressed size limit and rejected above it",
     async (_, size) => {
       const bomb = gzipSync(Buffer.alloc(size));
       const unpacked = async (most: number) => (await gunzipBody(bomb, most)).length;
@@ -90,12 +90,12 @@ describe("bounds", () => {
   test.each([
     ["a sized body", () => sized("12345")],
     ["a body in pieces", () => streamed("123", "45")],
-  ])("%s is taken up to the bound and refused beyond", async (_, make) => {
+  ])("%s is accepted up to the limit and rejected above it", async (_, make) => {
     expect(new TextDecoder().decode(await readBody(make(), 5))).toBe("12345");
     expect(readBody(make(), 4)).rejects.toThrow("request body is too large, at most 4 bytes");
   });
 
-  test("a URL beyond the bound is refused in the API's shape", async () => {
+  test("a URL above the limit is rejected in the API's format", async () => {
     const app = createApp(fakeServices());
     const url = `${root}/tasks?pattern=${"a".repeat(URL_LENGTH_MAX)}`;
     const response = await app.handle(new Request(url));
@@ -103,7 +103,7 @@ describe("bounds", () => {
     expect(await errorOf(response)).toContain("URL is too long");
   });
 
-  test("headers beyond the bound are refused in the API's shape", async () => {
+  test("headers above the limit are rejected in the API's format", async () => {
     const app = createApp(fakeServices());
     const headers = { "X-Long": "a".repeat(300_000) };
     const response = await app.handle(new Request(`${root}/tasks`, { headers }));
@@ -111,7 +111,7 @@ describe("bounds", () => {
     expect(await errorOf(response)).toContain("headers are too long");
   });
 
-  test("one write too many is refused, and taken again when another has ended", async () => {
+  test("a write above the concurrency limit is rejected, and accepted once another has finished", async () => {
     const services = fakeServices();
     const held: (() => void)[] = [];
     const engine = Object.assign(Object.create(services.engine), {
@@ -178,7 +178,7 @@ describe("authentication", () => {
       `Bearer ${token(hs256, { username: 5, exp: 9e9 })}`,
       "username in token must be a string",
     ],
-  ])("%s is refused, compactly", async (_, authorization, error) => {
+  ])("%s is rejected, compactly", async (_, authorization, error) => {
     const headers: Record<string, string> = authorization === undefined ? {} : { authorization };
     const response = await app.handle(new Request(`${root}/tasks`, { headers }));
     expect(response.status).toBe(401);
@@ -213,7 +213,7 @@ describe("authentication", () => {
     expect((await app.handle(new Request(`${root}/debug/vars`))).status).toBe(401);
   });
 
-  test("what holds all secrets is an administrator's, also where profiling is open", async () => {
+  test("endpoints that expose secrets require an administrator, even when profiling is open", async () => {
     const services = fakeServices({ authEnabled: true, pprofEnabled: true });
     const users = new UserService(services, 4);
     await users.create("root", { password: "p", type: "admin" });
@@ -278,7 +278,7 @@ describe("log sessions", () => {
     return { response, text, kept, services };
   }
 
-  test("entries come as logfmt, unpacked, for as long as the client listens", async () => {
+  test("entries are streamed as uncompressed logfmt until the client disconnects", async () => {
     const { response, text, kept, services } = await firstLines("?task=t1", "*/*", 2);
     expect(text).toBe(
       'ts=2026-11-22T06:27:41.677Z lvl=debug msg="starting next batch query" service=kapacitor task=t1 query="SELECT 1"\n' +
@@ -292,27 +292,27 @@ describe("log sessions", () => {
     expect(messages.at(-1)).toBe("deleted log session");
   });
 
-  test("entries come as JSON when exactly that is asked for", async () => {
+  test("entries are JSON when the client requests exactly that", async () => {
     const { text } = await firstLines("?task=t1&lvl=error", "application/json", 1);
     expect(text).toBe(
       '{"ts":"2026-11-22T06:27:41.677Z","lvl":"error","msg":"node failed","service":"kapacitor","task":"t1","err":"x=1"}\n',
     );
   });
 
-  test("a minimum level takes what is above", async () => {
+  test("a minimum level includes higher levels", async () => {
     const { text } = await firstLines("?task=t1&lvl=info%2B", "*/*", 1);
     expect(text).toContain("node failed");
   });
 });
 
-test("the API's description names every route", async () => {
+test("the OpenAPI document lists every route", async () => {
   const response = await createApp(fakeServices()).handle(new Request(`${root}/openapi.json`));
   const document = JSON.parse(await response.text());
   expect(Object.keys(document.paths)).toContain("/kapacitor/v1/tasks/{id}");
   expect(document.paths["/kapacitor/v1/tasks"].post.requestBody.content).toBeDefined();
 });
 
-test("the page for people names every built route and asks nothing of the outside", async () => {
+test("the HTML reference lists every implemented route and loads no external resources", async () => {
   const response = await createApp(fakeServices()).handle(new Request(`${root}/docs`));
   const html = await response.text();
   expect(response.headers.get("Content-Type")).toBe("text/html; charset=utf-8");
@@ -326,7 +326,7 @@ test("the page for people names every built route and asks nothing of the outsid
   expect(html).not.toMatch(/<script|https?:|url\(/);
 });
 
-test("a backup has its exact length and is not packed", async () => {
+test("a backup has its exact length and is not gzipped", async () => {
   const services = fakeServices();
   const store = Object.assign(Object.create(services.store), {
     backup: async () => new Blob([new Uint8Array([1, 2, 3])]),

@@ -1,6 +1,6 @@
 /**
- * Nothing of the API without a transcript: every route with every status that it names, and everything that
- * clients of the original rely on (`coverage.txt`).
+ * Every route and documented status has a transcript, as does everything that upstream's clients
+ * rely on (`coverage.txt`).
  */
 
 import { expect, test } from "bun:test";
@@ -38,7 +38,7 @@ const overSockets = readRaw(join(import.meta.dir, "../e2e/clients"))
 
 const pinned: readonly Pinned[] = [...inProcess, ...overSockets];
 
-/** Literal parts win over named ones, those over a subtree. */
+/** Literal segments take precedence over parameters, and parameters over subtrees. */
 function rank({ path }: Route): string {
   const parts = path.split("/");
   return parts.map((part) => (part === "*" ? "2" : part.startsWith(":") ? "1" : "0")).join("");
@@ -62,7 +62,7 @@ const AT_ROOT = new Set([
   "/metrics",
 ]);
 
-/** The route that answers a path, if any does. */
+/** The route that matches a path, if any. */
 function routeOf({ method, path }: Pinned): Route | undefined {
   if (!ROOT.test(path) && !AT_ROOT.has(path)) return undefined;
   const below = path.replace(ROOT, "");
@@ -77,7 +77,7 @@ const byRoute = Map.groupBy(pinned, (item) => {
   return route === undefined ? "" : nameOf(route);
 });
 
-/** Statuses that no transcript can have, and what they take. */
+/** Statuses that a transcript cannot produce, and what they require. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["GET /cluster/doctor 200", "other members to look at"],
   ["GET /rotas/:id/calendar 403", "a read-only user: resources/deleted-users.test.ts"],
@@ -93,7 +93,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
     .filter(({ isCacheable: isShared }) => isShared === true)
     .map((route): [string, string] => [
       `${nameOf(route)} 304`,
-      "the tag of an earlier answer: shared-answers.test.ts",
+      "the ETag of an earlier response: response-cache.test.ts",
     ]),
   ...["/api/v1/write", "/api/v1/prom/write"].flatMap((path): [string, string][] => [
     [`POST ${path} 401`, "samples, which are no text: prometheus-write.test.ts"],
@@ -102,7 +102,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
 ]);
 
 test.each(routes.map((route) => [nameOf(route), route] as const))(
-  "%s: each status it names has a transcript",
+  "%s: each documented status has a transcript",
   (name, route) => {
     const statuses = new Set((byRoute.get(name) ?? []).map(({ status }) => status));
     const missing = Object.keys(route.responses).filter(
@@ -130,7 +130,7 @@ const named = readFileSync(join(import.meta.dir, "coverage.txt"), "utf8")
   .filter((line) => line !== "" && !line.startsWith("#"))
   .map(readNamed);
 
-test("every line of coverage.txt names a route there is, or a path without one", () => {
+test("every line of coverage.txt names an existing route or an unrouted path", () => {
   expect(named.length).toBeGreaterThan(200);
   const names = new Set(routes.map(nameOf));
   const unknown = named.filter(

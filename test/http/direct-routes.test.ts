@@ -33,14 +33,14 @@ describe("a URL is found", () => {
   });
 });
 
-test("what a URL says is kept for the next request to it, not for another one", () => {
+test("a parsed URL is cached for the next request to the same URL only", () => {
   const routes = fresh();
   const first = routes.find(post("http://h/write?db=a"));
   expect(routes.find(post("http://h/write?db=a"))).toBe(first as NonNullable<typeof first>);
   expect(routes.find(post("http://h/write?db=b"))?.query.get("db")).toBe("b");
 });
 
-test("a URL with a password is read each time", () => {
+test("a URL with a password is not cached", () => {
   const routes = fresh();
   const find = () => routes.find(post("http://h/write?db=a&u=bob&p=secret"));
   const first = find();
@@ -48,7 +48,7 @@ test("a URL with a password is read each time", () => {
   expect(find()).not.toBe(first as NonNullable<typeof first>);
 });
 
-test("at most so many URLs are kept; then all are read anew, and rightly", () => {
+test("the URL cache is cleared when it is full", () => {
   const routes = fresh();
   const find = (i: number) => routes.find(post(`http://h/write?db=d${i}`));
   const first = find(0);
@@ -59,7 +59,7 @@ test("at most so many URLs are kept; then all are read anew, and rightly", () =>
   expect(find(0)?.query.get("db")).toBe("d0");
 });
 
-test("a longer URL goes the ordinary way, to the same answer", async () => {
+test("a longer URL takes the normal route and gets the same response", async () => {
   const start = "http://localhost/kapacitor/v1/write?db=d&x=";
   for (const length of [DIRECT_URL_LENGTH_MAX, DIRECT_URL_LENGTH_MAX + 1]) {
     const url = start.padEnd(length, "y");
@@ -71,7 +71,7 @@ test("a longer URL goes the ordinary way, to the same answer", async () => {
   }
 });
 
-test("answers to writes have IDs of their own, and what each client asks for", async () => {
+test("write responses have unique request IDs and honor each client's headers", async () => {
   const app = createApp(fakeServices());
   const ask = (headers: Record<string, string>) => {
     const request = new Request("http://localhost/write?db=d", {
@@ -87,7 +87,7 @@ test("answers to writes have IDs of their own, and what each client asks for", a
   expect(new Set(of("Request-Id")).size).toBe(3);
 });
 
-test("both ways answer alike: status, headers and text, of what is taken and what is refused", async () => {
+test("the fast path and the router give the same status, headers and body", async () => {
   const headersOf = ({ headers }: Response) =>
     [...headers].filter(([name]) => name !== "request-id");
   for (const [query, body] of [

@@ -6,8 +6,8 @@ import fc from "#test/support/fc.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 /**
- * Any request to any route gets an answer of the API: never a crash, never an unforeseen failure, errors always
- * in the API's shape. Requests are made from the routes themselves, with bodies between valid and absurd.
+ * Fuzzes every route with bodies from valid to absurd. No request may cause a crash or an
+ * unexpected failure, and errors are always in the API's format.
  */
 
 const routes = resources.flatMap(({ routes: own }) => own);
@@ -75,11 +75,13 @@ const query = fc.oneof(
   fc.string({ maxLength: 30 }).map((raw) => `?${raw.toWellFormed().replaceAll("#", "")}`),
 );
 
-/** Statuses that say "known, refused": 501 not there, 503 too much, 500 with a foreseen text. */
+/**
+ * Statuses of expected failures: 501 not implemented, 503 overloaded, and 500 with a known message.
+ */
 const REFUSED_BY_FAKES =
   /^failed to|^error finding recording|does not start|not allowed|already exists|is on fire/;
 
-test("2,000 requests of any kind are answered in the API's shape", async () => {
+test("2,000 random requests get responses in the API's format", async () => {
   const services = fakeServices();
   const app = createApp(services);
   const request = fc

@@ -60,7 +60,7 @@ describe("applyPatch", () => {
     },
   );
 
-  test("the longest patch is applied, one more operation is refused", () => {
+  test("the longest patch is applied, one more operation is rejected", () => {
     const operation = { op: "add", path: "/a", value: 1 };
     const longest = Array.from({ length: PATCH_OPERATIONS_MAX }, () => operation);
     expect(applyPatch({}, longest).kind).toBe("done");

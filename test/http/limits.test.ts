@@ -1,4 +1,7 @@
-/** Both sides of every bound of the HTTP face: what just fits is taken, what is beyond is refused in the API's shape. */
+/**
+ * Tests both sides of every HTTP limit. A request at the limit is accepted, and one above it is
+ * rejected in the API's error format.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
@@ -50,7 +53,7 @@ describe("bodies", () => {
     ]);
   });
 
-  test("of points, by what they announce", async () => {
+  test("of points, by Content-Length", async () => {
     const announced = (bytes: number) =>
       ask("/write?db=d", post("cpu v=1", { "Content-Length": String(bytes) }));
     expect((await announced(WRITE_BODY_BYTES_MAX)).status).toBe(204);
@@ -71,7 +74,7 @@ describe("bodies", () => {
     ]);
   });
 
-  test("that are unfinished are counted, with those that were given up", async () => {
+  test("that are incomplete are counted, including aborted ones", async () => {
     const services = fakeServices();
     const shown = async () => {
       const vars = JSON.parse((await ask(`${V1}/debug/vars`, {}, services)).text);
@@ -92,7 +95,7 @@ describe("bodies", () => {
   });
 });
 
-test("refusals are counted by their reason", async () => {
+test("rejections are counted by their reason", async () => {
   const services = fakeServices({ authEnabled: true });
   const app = createApp(services);
   const send = async (path: string, init: RequestInit = {}) =>
@@ -114,7 +117,7 @@ test("refusals are counted by their reason", async () => {
   });
 });
 
-describe("what comes before a body", () => {
+describe("the request head", () => {
   test("the URL", async () => {
     const path = `${V1}/tasks?pattern=`;
     const fits = path + "a".repeat(URL_LENGTH_MAX - path.length + 1);
@@ -155,7 +158,7 @@ describe("what comes before a body", () => {
     [" 1", "invalid syntax"],
     ["0x10", "invalid syntax"],
     ["NaN", "invalid syntax"],
-  ])("the limit %j is refused", async (n, why) => {
+  ])("the limit %j is rejected", async (n, why) => {
     const refused = await ask(`${V1}/tasks?limit=${encodeURIComponent(n)}`);
     expect(refused.status).toBe(400);
     expect(errorOf(refused)).toEndWith(`: ${why}`);
@@ -166,7 +169,7 @@ describe("log sessions", () => {
   const open = (services: FakeServices, app = createApp(services)) =>
     app.handle(new Request(`${ORIGIN}/kapacitor/v1preview/logs?service=x`));
 
-  test("are bounded, and one that ends makes room", async () => {
+  test("are limited, and closing one frees a slot", async () => {
     const services = fakeServices();
     const app = createApp(services);
     const sessions: Response[] = [];

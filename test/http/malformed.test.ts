@@ -4,7 +4,10 @@ import { listen } from "#http/server.ts";
 import rows from "./malformed.json";
 import { fakeServices } from "./support/fake-services.ts";
 
-/** Bad bodies over a real socket: each gets its named error, and the server answers the next request. */
+/**
+ * Malformed bodies over a real socket. Each gets a specific error, and the server still serves the
+ * next request.
+ */
 
 interface Row {
   readonly title: string;

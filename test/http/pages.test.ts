@@ -1,4 +1,7 @@
-/** The web pages at the root: who gets them, with which headers, and who gets what was always there. */
+/**
+ * The web UI at the root path: which clients get it and with which headers. Other clients get
+ * upstream's responses.
+ */
 
 import { expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
@@ -22,7 +25,7 @@ const ask = (path: string, headers: Record<string, string>, files: PageFiles | u
 
 const BROWSER = { accept: "text/html,*/*;q=0.8", "accept-encoding": "gzip, br" };
 
-test("a browser gets the page, packed once, with a policy that lets nothing else in", async () => {
+test("a browser gets the page, precompressed, with a strict content security policy", async () => {
   const response = await ask("/", BROWSER);
   expect(response.status).toBe(200);
   expect(response.headers.get("content-type")).toBe("text/html; charset=utf-8");
@@ -37,14 +40,14 @@ test("a browser gets the page, packed once, with a policy that lets nothing else
   );
 });
 
-test("the name of a page that somebody types leads to it; programs get what they always got", async () => {
+test("browsers are redirected from a page name to the page; other clients get the same response as before", async () => {
   const browser = await ask("/tasks", BROWSER);
   expect([browser.status, browser.headers.get("location")]).toEqual([302, "./#tasks"]);
   expect((await ask("/tasks", { accept: "*/*" })).status).toBe(404);
   expect((await ask("/nothing", BROWSER)).status).toBe(404);
 });
 
-test("who cannot unpack gets the text", async () => {
+test("a client without gzip support gets uncompressed text", async () => {
   const response = await ask("/ui/app-1.js", {});
   expect(response.headers.get("content-encoding")).toBeNull();
   expect(response.headers.get("cache-control")).toContain("immutable");
@@ -62,7 +65,7 @@ test.each([
   expect(response.status).toBe(404);
 });
 
-test("the API's own description holds its style, which its policy lets in", async () => {
+test("the API reference has inline styles that its content security policy allows", async () => {
   const response = await ask("/kapacitor/v1/docs", {});
   const [, style = ""] = /<style>(.*?)<\/style>/s.exec(await response.text()) ?? [];
   const hash = new Bun.CryptoHasher("sha256").update(style).digest("base64");

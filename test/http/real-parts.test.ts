@@ -6,7 +6,7 @@ import { tickLanguage } from "#tasks/tick-language.ts";
 import { TestEngine } from "#test/support/engine.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
-/** The API over the real language, engine and task services; only topics and disk are stand-ins. */
+/** The API with the real language, engine and task services. Only topics and storage are fakes. */
 
 function world() {
   const fakes = fakeServices();
@@ -78,7 +78,7 @@ test.each([
   ["var x = 5", /^invalid task type: invalid$/],
   ["var m int\nstream|from()|httpOut('a')", /^invalid TICKscript: missing value for var "m"\.$/],
   ["", /^must provide TICKscript$/],
-])("the script %j is refused in the language's words", async (script, error) => {
+])("the script %j is rejected with the compiler's message", async (script, error) => {
   const answer = await world()("POST", tasks, { id: "t", script, dbrps });
   expect(answer.status).toBe(400);
   expect(answer.json.error).toMatch(error);

@@ -92,7 +92,7 @@ for (const transcript of readTranscripts(join(import.meta.dir, "recordings"))) {
   });
 }
 
-test("a task shows the numbers and the endpoint of a replay that runs", async () => {
+test("a task shows the statistics and the endpoint of a running replay", async () => {
   const { world, app } = await appOf("recorded.txt");
   try {
     await world.define("t", "stream|from().measurement('cpu')|httpOut('out')");

@@ -7,11 +7,11 @@ import { fakeServices } from "./support/fake-services.ts";
 
 const never = (): Promise<void> => new Promise(() => {});
 
-/** Sends bytes as they are and gives everything that comes back until the server closes. */
+/** Sends raw bytes and returns everything received until the server closes the connection. */
 function raw(port: number, bytes: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let answer = "";
-    // The runtime takes a client that closes its side for one that has hung up, and drops a late answer.
+    // The runtime treats a half-closed connection as disconnected, and drops a late response.
     const socket = connect(port, "127.0.0.1", () => socket.write(bytes));
     socket.on("data", (chunk) => {
       answer += chunk;
@@ -51,7 +51,7 @@ test("HTTP/1.0 without a host, as load balancers check", async () => {
   }
 });
 
-test("a port that is taken is an error at once", async () => {
+test("a port that is in use fails immediately", async () => {
   const app = createApp(fakeServices());
   const server = listen(app, { host: "127.0.0.1", port: 0 });
   expect(() => listen(app, { host: "127.0.0.1", port: server.port })).toThrow();
@@ -83,7 +83,7 @@ test("closing lets a running request finish", async () => {
   await closed;
 });
 
-test("closing cuts a request that outlasts its grace", async () => {
+test("closing aborts a request that outlasts the grace period", async () => {
   const fakes = fakeServices();
   let arrived = (): void => {};
   const running = new Promise<void>((resolve) => {
@@ -103,7 +103,7 @@ test("closing cuts a request that outlasts its grace", async () => {
   expect(await answer).toBe("cut");
 });
 
-test("a body that announces more than any bound is refused with the reason, before it is sent", async () => {
+test("a Content-Length above every limit is rejected with the reason before the body is sent", async () => {
   const server = listen(createApp(fakeServices()), { host: "127.0.0.1", port: 0 });
   try {
     const head = "Host: db\r\nConnection: close\r\nContent-Length: 700000000\r\n\r\ncpu v=1";

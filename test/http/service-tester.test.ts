@@ -11,7 +11,7 @@ import { fakeServices } from "./support/fake-services.ts";
 import { oneResource } from "./support/one-resource.ts";
 
 const received: { path: string; body: string }[] = [];
-/** Statuses by which receivers say yes, where that is not 200. */
+/** Success statuses other than 200. */
 const STATUS = new Map([
   ["alerta", 201],
   ["bigpanda", 201],
@@ -53,7 +53,7 @@ function parts(sections: Sections, more: Partial<ServiceTesterDeps> = {}): Servi
   };
 }
 
-/** Of services that are off. */
+/** The errors of disabled services. */
 const OWN_WORDS: Readonly<Record<string, string>> = {
   mqtt: 'unknown MQTT broker "default"',
   opsgenie2: "failed to prepare API request: service is not enabled",
@@ -78,7 +78,7 @@ const NAMES =
   );
 
 describe("the list", () => {
-  test("names every service of the reference, by name, whatever is configured", async () => {
+  test("has every upstream service, sorted by name, whatever is configured", async () => {
     const { json } = await ask(parts({}), "GET", "");
     expect(json.services.map(({ name }: { name: string }) => name)).toEqual(NAMES);
   });
@@ -159,7 +159,7 @@ describe("the list", () => {
       "victorops",
       '{"routingKey":"","messageType":"CRITICAL","message":"test victorops message","entityID":"testEntityID"}',
     ],
-  ])("%s has the options of the reference, in their order", async (name, options) => {
+  ])("%s has upstream's options, in the same order", async (name, options) => {
     const slack = [{ default: true, workspace: "w", channel: "#a", username: "kapacitor" }];
     const { text } = await ask(parts({ smtp: { to: ["x@y"] }, slack }), "GET", `/${name}`);
     const href = `/kapacitor/v1/service-tests/${name}`;
@@ -227,7 +227,7 @@ describe("a test", () => {
     expect(received[0]?.body).toContain(message);
   });
 
-  test("takes options from the request", async () => {
+  test("accepts options from the request", async () => {
     await ask(parts(SECTIONS), "POST", "/slack", { channel: "#b", message: "hello", other: 1 });
     const body = JSON.parse(received[0]?.body ?? "");
     expect([body.channel, body.attachments[0].text]).toEqual(["#b", "hello"]);
@@ -284,7 +284,7 @@ describe("a test", () => {
     expect(json).toEqual({ success: false, message });
   });
 
-  test("of influxdb asks the one that is named", async () => {
+  test("of influxdb queries the named connection", async () => {
     const asked: string[] = [];
     const pingInflux = async (cluster: string) => {
       asked.push(cluster);
@@ -297,7 +297,7 @@ describe("a test", () => {
     expect([json.message, asked]).toEqual(["connection refused", ["on"]]);
   });
 
-  test("of influxdb ends after its time", async () => {
+  test("of influxdb times out", async () => {
     const clock = new VirtualClock();
     const { promise: aborted, resolve } = Promise.withResolvers<void>();
     const sections = { influxdb: [{ name: "on", enabled: true }] };
@@ -323,7 +323,7 @@ describe("a test", () => {
       { message: 5 },
       "failed to decode JSON body:json: cannot unmarshal number into Go struct field .message",
     ],
-  ])("with the body %j is refused", async (body, error) => {
+  ])("with the body %j is rejected", async (body, error) => {
     const { status, json } = await ask(parts(SECTIONS), "POST", "/slack", body);
     expect([status, json.error]).toEqual([400, error]);
     expect(received).toEqual([]);

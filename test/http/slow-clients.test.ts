@@ -1,4 +1,7 @@
-/** Clients that never finish sending or never read: others go on, and what is held stays bounded. */
+/**
+ * Clients that never finish sending or never read do not block others, and memory use stays
+ * bounded.
+ */
 
 import { afterEach, expect, test } from "bun:test";
 import { connect, type Socket } from "node:net";
@@ -36,14 +39,14 @@ function dial(port: number, bytes: string): Promise<Socket> {
 const write = (port: number): Promise<Response> =>
   fetch(`http://127.0.0.1:${port}/write?db=d`, { method: "POST", body: "cpu u=1" });
 
-test("more senders that stall than writes are taken at once do not keep a write out", async () => {
+test("stalled senders above the concurrency limit do not block a write", async () => {
   const { port } = open();
   const head = "POST /write?db=d HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\ncpu u=1";
   for (let i = 0; i <= WRITES_IN_FLIGHT_MAX; i++) await dial(port, head);
   expect((await write(port)).status).toBe(204);
 });
 
-test("a sender that goes on after others were served gets its own answer", async () => {
+test("a sender that resumes after others were served gets its own response", async () => {
   const { port } = open();
   const head =
     "POST /write?db=d HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 7\r\n\r\n";
@@ -54,7 +57,7 @@ test("a sender that goes on after others were served gets its own answer", async
   expect(await answer).toStartWith("HTTP/1.1 204 ");
 });
 
-test("clients that ask much and never read do not hold others", async () => {
+test("clients that send many requests and never read do not block others", async () => {
   const { port } = open();
   const ask = "GET /kapacitor/v1/openapi.json HTTP/1.1\r\nHost: x\r\n\r\n".repeat(100);
   for (let i = 0; i < 4; i++) (await dial(port, ask)).pause();
@@ -63,7 +66,7 @@ test("clients that ask much and never read do not hold others", async () => {
   expect(tasks.status).toBe(200);
 });
 
-test("a sender that goes away in the middle of its body is not a failure of the server", async () => {
+test("a disconnect in the middle of a body is not a server error", async () => {
   const services = fakeServices();
   const { port } = open(services);
   const head = "POST /write?db=d HTTP/1.1\r\nHost: x\r\n";
@@ -91,7 +94,7 @@ function partwise() {
   };
 }
 
-test("of bodies that together are too large the one that stalled longest is given up", async () => {
+test("when bodies exceed the memory budget, the one stalled longest is aborted", async () => {
   const budget = new BodyBudget(100);
   const [stalled, silent, going] = [partwise(), partwise(), partwise()];
   const reads = [stalled, silent, going].map(({ request }) => readBody(request, 1000, budget));
@@ -113,7 +116,7 @@ test("of bodies that together are too large the one that stalled longest is give
   expect((await reads[1])?.length).toBe(100);
 });
 
-test("a body larger than the whole budget is given up itself", async () => {
+test("a body larger than the whole budget is aborted", async () => {
   const large = partwise();
   const read = readBody(large.request, 1000, new BodyBudget(100));
   const refused = read.catch((error: unknown) => error);
@@ -121,7 +124,7 @@ test("a body larger than the whole budget is given up itself", async () => {
   expect(await refused).toMatchObject({ status: 503 });
 });
 
-test("over sockets: one write more than are processed at once is refused in the API's shape", async () => {
+test("over sockets, a write above the concurrency limit is rejected in the API's format", async () => {
   const fakes = fakeServices();
   let held = 0;
   let full = (): void => {};
@@ -147,7 +150,7 @@ test("over sockets: one write more than are processed at once is refused in the 
   expect((await fetch(`http://127.0.0.1:${port}/kapacitor/v1/ping`)).status).toBe(204);
 });
 
-test("a body that announces its length is received whole, and part by part when many are on their way", async () => {
+test("a body with Content-Length is read whole, or in chunks when many are in flight", async () => {
   const size = WHOLE_BODY_BYTES_MAX;
   const budget = new BodyBudget(4 * size);
   let opened = 0;
@@ -180,7 +183,7 @@ test("a body that announces its length is received whole, and part by part when 
   await later.read;
 });
 
-test("a body that was given back is empty; a part of a larger buffer is left alone", () => {
+test("a released body is empty; a view of a larger buffer is not released", () => {
   const own = new Uint8Array(10_000);
   const part = new Uint8Array(10_000).subarray(0, 5_000);
   releaseBody(own);

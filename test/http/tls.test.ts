@@ -1,4 +1,7 @@
-/** TLS settings: each wrong file is one clear line; versions and ciphers are what a client really gets. */
+/**
+ * TLS settings. Each invalid file gives a one-line error, and clients negotiate the configured
+ * versions and ciphers.
+ */
 
 import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -109,7 +112,7 @@ describe("refusals", () => {
   });
 });
 
-/** Version and cipher that a client of exactly this version gets, or `refused`. */
+/** The version and cipher that a client of exactly this version negotiates, or `refused`. */
 async function handshake(tls: ServerTls | undefined, version: SecureVersion): Promise<string> {
   if (tls === undefined) throw new Error("no TLS");
   const server = Bun.serve({ port: 0, hostname: "127.0.0.1", tls, fetch: () => new Response("") });
@@ -151,7 +154,7 @@ describe("what a client gets", () => {
   });
 });
 
-test("every suite in the table is one the runtime takes", () => {
+test("the runtime supports every cipher suite in the table", () => {
   const names =
     "ECDHE_ECDSA_WITH_AES_128_CBC_SHA ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 ECDHE_ECDSA_WITH_AES_256_CBC_SHA ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256 ECDHE_RSA_WITH_AES_128_CBC_SHA ECDHE_RSA_WITH_AES_128_CBC_SHA256 ECDHE_RSA_WITH_AES_128_GCM_SHA256 ECDHE_RSA_WITH_AES_256_CBC_SHA ECDHE_RSA_WITH_AES_256_GCM_SHA384 ECDHE_RSA_WITH_CHACHA20_POLY1305 RSA_WITH_3DES_EDE_CBC_SHA RSA_WITH_AES_128_CBC_SHA RSA_WITH_AES_128_GCM_SHA256 RSA_WITH_AES_256_CBC_SHA RSA_WITH_AES_256_GCM_SHA384".split(
       " ",

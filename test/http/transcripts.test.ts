@@ -70,7 +70,7 @@ for (const transcript of readTranscripts(folder)) {
       });
     }
 
-    test("every answer carries the common headers", async () => {
+    test("every response carries the common headers", async () => {
       for (const item of transcript.cases.filter(({ method }) => method !== "OPTIONS")) {
         const response = await run(item);
         const { headers } = response;

@@ -1,4 +1,7 @@
-/** `apply` makes a server have what files say: what differs and nothing else, all of it or nothing. */
+/**
+ * `apply` makes a server match a directory of files. It changes only what differs, and applies all
+ * changes or none.
+ */
 
 import { expect, test } from "bun:test";
 import { until } from "#test/support/until.ts";
@@ -14,7 +17,7 @@ const said = async (ran: ReturnType<DefinitionWorld["run"]>): Promise<string> =>
   return `${out}${err}${code}`;
 };
 
-test("a second run changes nothing, and tasks that do not differ go on", async () => {
+test("a second run changes nothing, and unchanged tasks keep running", async () => {
   await using world = DefinitionWorld.lone();
   world.write({
     "templates/t.tick": TEMPLATE,
@@ -36,7 +39,7 @@ test("a second run changes nothing, and tasks that do not differ go on", async (
   expect(calls).toEqual(["start cpu", "start of-t", "stop cpu", "start cpu"]);
 });
 
-test("what the API cannot take away from a task is taken away all the same", async () => {
+test("fields that the API cannot clear are still removed from a task", async () => {
   await using world = DefinitionWorld.lone();
   const open = `${SCRIPT}// x\nvar x = 1\n`;
   world.write({
@@ -55,7 +58,7 @@ test("what the API cannot take away from a task is taken away all the same", asy
   expect(world.services.tasks.get("b")?.templateId).toBe("");
 });
 
-test("a template and its task change together, where neither fits the other's old form", async () => {
+test("a template and its task change together when neither is compatible with the other's old version", async () => {
   await using world = DefinitionWorld.lone();
   world.write({ "templates/t.tick": TEMPLATE, "tasks/of-t.yaml": OF_TEMPLATE });
   await world.run("apply DIR");
@@ -67,7 +70,7 @@ test("a template and its task change together, where neither fits the other's ol
   expect(await said(world.run("diff DIR"))).toBe("no differences\n0");
 });
 
-test("everything is checked first, and every mistake is told", async () => {
+test("everything is validated first, and every error is reported", async () => {
   await using world = DefinitionWorld.lone();
   world.write({
     "tasks/good.tick": SCRIPT,
@@ -85,7 +88,7 @@ test("everything is checked first, and every mistake is told", async () => {
   expect(world.services.tasks.get("good")).toBeUndefined();
 });
 
-test("files that cannot be read are all named, diff ends with 1 then", async () => {
+test("all unreadable files are listed, and diff exits with 1", async () => {
   await using world = DefinitionWorld.lone();
   world.write({
     "tasks/a.yaml": "dbrps: []\n",
@@ -108,7 +111,7 @@ silences/s.yaml: ends must be a time such as "2026-11-22T06:00:00Z": the date is
   expect((await world.run("diff DIR/none")).code).toBe(1);
 });
 
-test("a step that fails undoes those before it", async () => {
+test("a failed step rolls back the earlier steps", async () => {
   await using world = DefinitionWorld.lone();
   const handler = "topic: cpu\nid: h\nkind: log\n";
   world.write({ "templates/t.tick": TEMPLATE, "tasks/a.tick": SCRIPT, "tasks/z.tick": SCRIPT });
@@ -121,7 +124,7 @@ test("a step that fails undoes those before it", async () => {
     "handlers/new.yaml": handler.replace("h\n", "new\n"),
     "tasks/a.tick": SCRIPT.replace("cpu", "mem"),
     "tasks/b.tick": SCRIPT,
-    // The engine refuses it when it starts.
+    // The engine rejects it on startup.
     "tasks/z.tick": SCRIPT.replace("cpu", "REFUSE"),
   });
   expect(before.out).toEndWith("5 definitions, 0 files written\n");
@@ -136,7 +139,7 @@ test("a step that fails undoes those before it", async () => {
   expect(handlers.list("cpu")).toMatchObject([{ id: "h", match: "" }]);
 });
 
-test("prune deletes only kinds that have a folder, and asks a person first", async () => {
+test("prune deletes only kinds that have a directory, and asks for confirmation", async () => {
   await using world = DefinitionWorld.lone();
   world.write({ "tasks/a.tick": SCRIPT, "tasks/b.tick": SCRIPT });
   world.write({ "handlers/h.yaml": "topic: cpu\nid: h\nkind: log\n" });
@@ -165,7 +168,7 @@ test("prune deletes only kinds that have a folder, and asks a person first", asy
   expect(asked.length).toBe(1);
 });
 
-test("-watch applies again when files change, and goes on after a mistake", async () => {
+test("-watch applies again when files change, and continues after an error", async () => {
   await using world = DefinitionWorld.lone();
   const stop = new AbortController();
   const { tasks } = world.services;
@@ -186,13 +189,13 @@ test("-watch applies again when files change, and goes on after a mistake", asyn
   expect((await watching).code).toBe(0);
 });
 
-test("plans of silences are files, and their silences are none", async () => {
+test("silence plans are files, but the silences they create are not", async () => {
   await using world = DefinitionWorld.lone();
   const plan = "matchers: [topic=disk]\nzone: UTC\nhours: 00:00-24:00\ncomment: always\n";
   world.write({ "silence-plans/backups.yaml": plan });
   expect((await world.run("apply DIR")).out).toBe("created plan backups\n");
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
-  // The silence of today is there; it comes and goes with its plan.
+  // Today's silence exists. It is created and deleted with its plan.
   expect((await world.run("export DIR")).out).toBe("1 definition, 0 files written\n");
   world.write({ "silence-plans/backups.yaml": plan.replace("24:00", "soon") });
   expect((await world.run("apply DIR")).err).toContain("plan backups: hours");
@@ -200,7 +203,7 @@ test("plans of silences are files, and their silences are none", async () => {
   expect((await world.run("apply DIR -prune -yes")).out).toBe("deleted plan backups\n");
 });
 
-test("files that nobody reads are named, with the place where they are read", async () => {
+test("ignored files are listed, with the directory they belong in", async () => {
   await using world = DefinitionWorld.lone();
   expect(await said(world.run("apply DIR"))).toBe(
     "no differences\nwarning: DIR contains none of the expected folders: templates, tasks, handlers, silences, silence-plans, people, rotas, rules\n0",

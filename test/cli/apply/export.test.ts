@@ -25,7 +25,7 @@ const id = fc
     ),
   )
   .filter((text) => !/^\.{1,2}$/.test(text));
-/** Names that came by file or out of another database may hold anything. */
+/** Names loaded from a file or imported from another database can contain any character. */
 const name = fc.oneof(
   id,
   fc.constantFrom("disks/c d", "50%", "a%2Fb", " ", "é/ü?#&", "../../etc", "x\ny", "~", "a:b"),
@@ -105,7 +105,7 @@ const definitions = fc.record({
   ),
 });
 
-test("after an export nothing differs, and a server that has nothing gets all of it", async () => {
+test("after an export there is no diff, and applying it restores an empty server", async () => {
   await fc.assert(
     fc.asyncProperty(definitions, async ({ templates, tasks, handlers, silences }) => {
       await using world = DefinitionWorld.lone();
@@ -155,7 +155,7 @@ test("after an export nothing differs, and a server that has nothing gets all of
   );
 });
 
-test("no name of a server leads out of the folder", () => {
+test("no name from the server can escape the export directory", () => {
   const names = new FileNames();
   const odd = ["../../etc/x", "..", ".", "a/b", "/x", "a\0b", "~", "", "a\\b"];
   const files = [

@@ -1,4 +1,4 @@
-/** People and rotas as files, and what people take over from each other, against a server. */
+/** People, rotas and on-call overrides, applied as files to a server. */
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
@@ -26,7 +26,7 @@ const FILES = {
   "rotas/web.yaml": "zone: Europe/Berlin\npeople: [ben]\nturn: daily 09:00\n",
 };
 
-test("apply makes people first and then the rotas that others need; a second run changes nothing", async () => {
+test("apply creates people first, then rotas in dependency order; a second run changes nothing", async () => {
   await using world = DefinitionWorld.lone();
   world.write(FILES);
   expect(await world.run("apply DIR")).toEqual({
@@ -49,7 +49,7 @@ test("export writes files that apply reads", async () => {
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
 });
 
-test("what has no file is deleted in an order in which the server lets it go", async () => {
+test("definitions without a file are deleted in dependency order", async () => {
   await using world = DefinitionWorld.lone();
   world.write(FILES);
   await world.run("apply DIR");
@@ -61,7 +61,7 @@ test("what has no file is deleted in an order in which the server lets it go", a
   });
 });
 
-test("all that is wrong is told before anything is changed", async () => {
+test("all errors are reported before anything is changed", async () => {
   await using world = DefinitionWorld.lone();
   world.write({
     ...FILES,
@@ -75,7 +75,7 @@ test("all that is wrong is told before anything is changed", async () => {
   expect((await world.run("oncall")).out).toContain("No rotas are defined");
 });
 
-test("who is on call, and who takes over", async () => {
+test("shows who is on call and adds an override", async () => {
   await using world = DefinitionWorld.lone();
   // It is Sunday, 22 November 2026, 06:27 in UTC.
   world.write({

@@ -17,7 +17,7 @@ async function run(world: World, words: string): Promise<string> {
   return `${out}${err}${code}`;
 }
 
-test("rules become tasks of the cluster; a second run changes nothing", async () => {
+test("rules become cluster tasks; a second run changes nothing", async () => {
   await using world = await DefinitionWorld.clustered();
   const recorded = "  - record: job:up:sum\n    expr: sum(up)\n";
   world.write({ "rules/node.yml": fileOf(rule("Down"), recorded, rule("Slow")) });
@@ -35,7 +35,7 @@ test("rules become tasks of the cluster; a second run changes nothing", async ()
   expect(await run(world, "export DIR")).toContain("0 files written");
 });
 
-test("with -prune a rule that is gone takes its task along, and no other task", async () => {
+test("-prune deletes the task of a removed rule, and no other task", async () => {
   await using world = await DefinitionWorld.clustered();
   world.write({
     "rules/node.yml": fileOf(rule("Down"), rule("Slow")),
@@ -67,7 +67,7 @@ test("export writes no file for a rule whose task was changed on the server", as
   );
 });
 
-test("a bad file changes nothing, and tells each place", async () => {
+test("an invalid file changes nothing, and each error has its position", async () => {
   await using world = await DefinitionWorld.clustered();
   world.write({
     "rules/a.yml": fileOf(rule("One")),

@@ -37,7 +37,7 @@ export class DefinitionWorld<Services extends HttpServices = ReturnType<typeof d
     return new DefinitionWorld(definitionServices());
   }
 
-  /** Its member may have tasks of the cluster. */
+  /** The member supports cluster tasks. */
   static async clustered(): Promise<DefinitionWorld<Awaited<ReturnType<typeof clusterServices>>>> {
     return new DefinitionWorld(await clusterServices());
   }
@@ -77,7 +77,7 @@ export function definitionServices() {
   return { ...services, tasks, templates, clusterTasks: loneTasks({ ...services, tasks }) };
 }
 
-/** The same, for a member that may have tasks of the cluster. */
+/** The same, for a member that supports cluster tasks. */
 export async function clusterServices() {
   const store = new MemoryStore();
   const services = { ...fakeServices(), language, store };
@@ -88,7 +88,7 @@ export async function clusterServices() {
   const templates = new TemplateService({ ...services, shared }, tasks);
   const clusterTasks = new ClusterTasks({ ...services, shared, tasks, templates });
   await clusterTasks.open();
-  /** Waits until the definitions of the cluster have become tasks here. */
+  /** Waits until the cluster's definitions have become local tasks. */
   const settle = async (): Promise<void> => {
     for (let i = 0; i < 8; i++) {
       services.clock.advance(1);

@@ -1,4 +1,4 @@
-/** Flags as Go programs take them. */
+/** Flags are parsed like Go's `flag` package. */
 
 import { describe, expect, test } from "bun:test";
 import { type FlagSpec, type Flags, parseArgv, toFlags } from "#cli/arguments/flags.ts";
@@ -52,11 +52,11 @@ describe("accepted", () => {
     [["x", "-v", "y", "-config", "a"], { v: true, config: "a", rest: ["x", "y"] }],
     [["x", "--", "-v"], { v: false, rest: ["x", "-v"] }],
     [["-", "-v"], { v: true, rest: ["-"] }],
-  ])("between words: %j", (words, expected) => {
+  ])("between positional arguments: %j", (words, expected) => {
     expect(found(read(words, "anywhere"))).toMatchObject(expected);
   });
 
-  test("a flag that begins with no- is one of its own", () => {
+  test("a flag that starts with no- is a separate flag", () => {
     const flags = read(["--no-reload", "-dbrp=--no-reload"]);
     expect([flags.isSet("no-reload"), flags.list("dbrp")]).toEqual([true, ["--no-reload"]]);
   });
@@ -82,13 +82,13 @@ describe("refused", () => {
     expect(() => read([word])).toThrow(HelpRequested);
   });
 
-  test("a declared flag named h is no call for help", () => {
+  test("a declared flag named h does not request help", () => {
     const spec = { h: "boolean" } as const;
     expect(toFlags(parseArgv(["-h"], spec, "first"), spec).isSet("h")).toBe(true);
   });
 });
 
-test("usage lists flags with their values, hidden ones left out", () => {
+test("usage lists flags with their values and omits hidden flags", () => {
   const hidden = { name: "secret", kind: "text", doc: "", hidden: true } as const;
   const flag = { name: "v", kind: "boolean", doc: "more words" } as const;
   const [config] = CONFIG_FLAGS;

@@ -22,12 +22,12 @@ test.each([
   expect(readPastTime(text, at(zone))).toBe(moment);
 });
 
-test("on the day when clocks are put back, the hour before is the one before", () => {
+test("on the day daylight saving time ends, the previous hour is resolved correctly", () => {
   const sunday = at("Europe/Berlin", "2026-10-25T12:00:00Z");
   expect(readPastTime("1:30", sunday)).toBe("2026-10-24T23:30:00Z");
   expect(readPastTime("3:30", sunday)).toBe("2026-10-25T02:30:00Z");
 });
 
-test.each(["", "noon", "25:00", "14", "2026-13-01 10:00"])("%p is no time", (text) => {
+test.each(["", "noon", "25:00", "14", "2026-13-01 10:00"])("%p is not a valid time", (text) => {
   expect(() => readPastTime(text, at("UTC"))).toThrow(UsageError);
 });

@@ -1,4 +1,7 @@
-/** `kapacitord init`: who is notified is read as people write it, and what is written starts and loses nothing. */
+/**
+ * `kapacitord init` parses notification targets, and writes a configuration that starts and loses
+ * no data.
+ */
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -13,7 +16,7 @@ import { INIT_FLAGS } from "#cli/kapacitord-flags.ts";
 import { loadConfig } from "#config/load.ts";
 import { startMistakes } from "#daemon/preflight.ts";
 
-describe("who is notified", () => {
+describe("notification targets", () => {
   test.each([
     [
       "https://hooks.slack.com/services/T/B/X",
@@ -71,7 +74,7 @@ describe("who is notified", () => {
     ["pigeon=https://example.com/", "pigeon is not a known receiver"],
     ["slack=ftp://example.com/", "is not a valid receiver address"],
     ["https://ntfy.sh/", "has no topic"],
-  ])("%s is refused with what to write", (text, reason) => {
+  ])("%s is rejected with the correct form", (text, reason) => {
     expect(() => readReceiver(text)).toThrow(reason);
   });
 });
@@ -84,7 +87,7 @@ test.each([
     "ntfy and an InfluxDB elsewhere",
     { notify: "https://ntfy.sh/a", influxdb: "influx.example:8086" },
   ],
-])("what is written starts: %s", (_title, given) => {
+])("the generated configuration starts: %s", (_title, given) => {
   const nothing = { notify: undefined, mailServer: undefined, influxdb: undefined };
   const answers = answersOf({ ...nothing, isShared: undefined, ...given });
   const text = initialConfig({ dataDir: '/a "b"', ...answers });
@@ -94,7 +97,7 @@ test.each([
   expect(config.alert["global-once"]).toBe(true);
 });
 
-test("a package's file leaves alone who already gets alerts twice on purpose", () => {
+test("a packaged file keeps receivers that are duplicated on purpose", () => {
   const { config } = loadConfig({ file: { path: "k.conf", text: initialConfig(PACKAGED) } });
   expect(config.alert["global-once"]).toBe(false);
 });
@@ -123,7 +126,7 @@ describe("the file", () => {
   const read = (path = own()) =>
     loadConfig({ file: { path, text: readFileSync(path, "utf8") } }).config;
 
-  test("is the user's own, and stays when it is there", async () => {
+  test("belongs to the user, and is not overwritten", async () => {
     expect(await init([])).toMatchObject({ code: 0, said: `wrote ${own()}\n` });
     expect(read().data_dir).toBe(join(home, ".kapacitor"));
     const before = readFileSync(own(), "utf8");
@@ -133,7 +136,7 @@ describe("the file", () => {
     expect(readFileSync(own(), "utf8")).toBe(before);
   });
 
-  test("replaced by force, it keeps its data and lies beside the new one", async () => {
+  test("keeps its data when overwritten by force, and the old file is saved next to it", async () => {
     mkdirSync(join(home, ".kapacitor"));
     const former = `data_dir = "/srv/k"\n[storage]\nboltdb = "/srv/tasks.db"\n`;
     writeFileSync(own(), former);
@@ -146,7 +149,7 @@ describe("the file", () => {
     expect(readFileSync(`${own()}.old`, "utf8")).toBe(former);
   });
 
-  test("that a package has brought is filled in without force, once", async () => {
+  test("from a package is filled in once without force", async () => {
     const path = join(home, "packaged.conf");
     writeFileSync(path, initialConfig(PACKAGED));
     const words = ["-config", path, "-notify", "https://ntfy.sh/a"];
@@ -155,7 +158,7 @@ describe("the file", () => {
     expect((await init(words)).code).toBe(1);
   });
 
-  test("takes what flags leave open from answers, and asks again for what cannot be read", async () => {
+  test("prompts for what flags leave unset, and prompts again after invalid input", async () => {
     const answers = ["nonsense", "you@example.com", "", "http://localhost:8086", "yes", "unasked"];
     const asked = await init([], answers);
     expect(asked.said).toContain('"nonsense" is not a valid receiver address');
@@ -167,7 +170,7 @@ describe("the file", () => {
     });
   });
 
-  test("is not written when nobody answers any more", async () => {
+  test("is not written when input ends", async () => {
     expect((await init([], ["https://ntfy.sh/a"])).said).toContain("nothing was written");
     expect(() => read()).toThrow("ENOENT");
   });

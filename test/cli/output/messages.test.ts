@@ -1,4 +1,7 @@
-/** Errors and warnings: plain for scripts, coloured for people, whatever the environment asks for. */
+/**
+ * Errors and warnings are plain in scripts and colored on terminals, unless the environment says
+ * otherwise.
+ */
 
 import { expect, test } from "bun:test";
 import { printMessage } from "#cli/output/messages.ts";
@@ -24,14 +27,14 @@ test.each([
   expect(text).toBe(said);
 });
 
-test("what is said ten times is said ten times", async () => {
+test("repeated messages are not deduplicated", async () => {
   const said: string[] = [];
   const screen = { variables: {}, errIsTerminal: false, err: (text: string) => said.push(text) };
   for (let i = 0; i < 10; i++) await printMessage(screen, "warn", "warning: same");
   expect(said).toEqual(Array(10).fill("warning: same\n"));
 });
 
-test("nobody at the address that was not named: what to do", async () => {
+test("a refused connection to the default URL gets a hint", async () => {
   const fetched = globalThis.fetch;
   const refuse = (): Promise<Response> => Promise.reject(new Error("refused"));
   globalThis.fetch = Object.assign(refuse, { preconnect: fetched.preconnect });

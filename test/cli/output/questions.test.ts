@@ -1,4 +1,4 @@
-/** The question before a pattern deletes, and the hint after a wrong port. */
+/** The confirmation before deleting by pattern, and the hint after a wrong port. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
@@ -32,7 +32,7 @@ describe("delete", () => {
     }
   });
 
-  test("asks before a pattern, not before a name, -yes or a script", async () => {
+  test("confirms a pattern, but not a name, -yes or a non-interactive run", async () => {
     const refused = await runCli(["kapacitor", "delete", "tasks", "a*"], person(false));
     expect(refused).toEqual({ out: "", err: "Error: cancelled, nothing was deleted\n", code: 3 });
     expect(asked).toEqual(["Delete 2 tasks: a1, a2?"]);
@@ -46,7 +46,7 @@ describe("delete", () => {
   });
 });
 
-test("member add with the port of an API says so", async () => {
+test("member add with an API port gets a hint", async () => {
   const ran = await runCli(["kapacitorctl", "member", "add", `127.0.0.1:${server.port}`], { url });
   expect(ran.code).toBe(1);
   expect(ran.err).toContain(

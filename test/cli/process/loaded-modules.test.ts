@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 
 const transpiler = new Bun.Transpiler({ loader: "ts" });
 
-/** Files that a file imports at once, and those that they import; packages by their entry alone. */
+/** The static imports of a file, transitively. Packages count by their entry point only. */
 function loadedWith(entry: string): readonly string[] {
   const files = new Set<string>([entry]);
   for (const file of files) {
@@ -19,7 +19,7 @@ function loadedWith(entry: string): readonly string[] {
   return [...files];
 }
 
-test("commands load the language, the configuration and what talks to people only when they use them", () => {
+test("commands load the language, the configuration and the handlers lazily", () => {
   const files = loadedWith(join(import.meta.dir, "../../../src/cli/kapacitor.ts"));
   const heavy =
     /\/src\/(tick|config\/sections|daemon)\/|\/node_modules\/(consola|yaml|@sinclair|smol-toml|re2js)\//;

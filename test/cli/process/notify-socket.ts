@@ -1,4 +1,4 @@
-/** A socket that listens as systemd does: datagrams on a path, with the sender's process number. */
+/** A Unix datagram socket like systemd's notify socket, which records the sender's PID. */
 
 import { dlopen, FFIType } from "bun:ffi";
 

@@ -1,4 +1,4 @@
-/** Proxies of the environment: who is asked through one, as Go's programs read the variables. */
+/** Proxy environment variables are interpreted as in Go. */
 
 import { describe, expect, test } from "bun:test";
 import { proxiesOf } from "#cli/process/proxy-rules.ts";
@@ -10,18 +10,18 @@ function through(noProxy: string, url: string): boolean {
   return choose?.(new URL(url)) === PROXY;
 }
 
-test("without a proxy there is nothing to choose", () => {
+test("no proxy is used when none is set", () => {
   expect(proxiesOf({ NO_PROXY: "*", HTTP_PROXY: "" })).toBeUndefined();
 });
 
-test("each scheme has its own, and a host alone means HTTP", () => {
+test("each scheme has its own proxy, and a bare host means HTTP", () => {
   const choose = proxiesOf({ http_proxy: "one:8080", HTTPS_PROXY: "https://two" });
   expect(choose?.(new URL("http://a/"))).toBe("http://one:8080");
   expect(choose?.(new URL("https://a/"))).toBe("https://two");
   expect(proxiesOf({ HTTP_PROXY: PROXY })?.(new URL("https://a/"))).toBeUndefined();
 });
 
-describe("this machine is never asked through one", () => {
+describe("localhost is never proxied", () => {
   test.each(["localhost", "LOCALHOST:9092", "127.0.0.1", "127.8.9.1:80", "[::1]:9092"])(
     "%s",
     (host) => {

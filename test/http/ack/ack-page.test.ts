@@ -1,4 +1,4 @@
-/** The answer page over HTTP: what it shows to whom, what it changes, and what it never does. */
+/** The acknowledgement page over HTTP: what it shows to whom, and what it can and cannot change. */
 
 import { expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
@@ -45,7 +45,7 @@ const cookieOf = ({ headers }: Response): string =>
     .join("; ");
 const seenIn = (page: string): string => /name="seen" value="(\d*)"/.exec(page)?.[1] ?? "none";
 
-test("whoever opens it learns of this alert, and looking changes nothing", async () => {
+test("opening the page shows the alert and changes nothing", async () => {
   const { visit, url, ack } = await opened();
   expect(url).toStartWith(`${PUBLIC_URL}/ack/`);
   const answer = await visit(url);
@@ -63,7 +63,7 @@ test("whoever opens it learns of this alert, and looking changes nothing", async
   expect(ack()).toBeUndefined();
 });
 
-test("one press takes the alert; a second one, and looking again, leave it so", async () => {
+test("one press acknowledges the alert; pressing again or reloading changes nothing", async () => {
   const { visit, url, ack, alerts, fake } = await opened();
   const cookie = cookieOf(await visit(url));
   const page = await textOf(await visit(url, { do: "take", seen: "" }, cookie));
@@ -89,11 +89,11 @@ test("a name is asked for afterwards, and shown to others as not verified", asyn
   expect(await textOf(named)).not.toContain("Your name");
   const other = await textOf(await visit(url));
   expect(other).toContain("Acknowledged by &lt;i&gt;Anna <small>(not verified)</small>");
-  // The next alert is taken under that name.
+  // The next alert is acknowledged under that name.
   expect(cookieOf(named)).toContain("kapacitor-name=%3Ci%3EAnna");
 });
 
-test("what somebody else has stays theirs, unless their name was read before", async () => {
+test("taking over from another assignee requires having seen their name", async () => {
   const { visit, url, ack } = await opened();
   await visit(url, { do: "take", seen: "", name: "Anna" });
   const ben = "kapacitor-browser=0123456789abcdef; kapacitor-name=Ben";
@@ -109,7 +109,7 @@ test("what somebody else has stays theirs, unless their name was read before", a
   expect(ack()).toBeUndefined();
 });
 
-test("it is handed to those who come next, and to nobody else", async () => {
+test("an alert can be reassigned only to the next escalation steps", async () => {
   const { visit, url, ack, fake, alerts } = await opened();
   const anna = "kapacitor-browser=0123456789abcdef; kapacitor-name=Anna";
   await visit(url, { hand: "first", seen: "" }, anna);
@@ -125,7 +125,7 @@ test("it is handed to those who come next, and to nobody else", async () => {
   expect(ack()?.asked).toBeUndefined();
 });
 
-test("it silences this event until two hours after the first press, also when that is undone between", async () => {
+test("a silence ends two hours after the first press, even after an undo", async () => {
   const { visit, url, silences, alerts } = await opened();
   const began = alerts.clock.now().ms;
   const covers = () => alerts.service.silences.covering(event(), alerts.clock.now()) !== undefined;
@@ -147,7 +147,7 @@ test("it silences this event until two hours after the first press, also when th
   expect(covers()).toBe(false);
 });
 
-test("an alert that got worse says whose it was, and can be taken anew", async () => {
+test("an alert whose level rose shows its former assignee, and can be acknowledged again", async () => {
   const { visit, url, raise, ack } = await opened();
   await visit(url, { do: "take", seen: "", name: "Ben" });
   await raise(3, MINUTE_MS);
@@ -158,7 +158,7 @@ test("an alert that got worse says whose it was, and can be taken anew", async (
   expect(ack()).toMatchObject({ who: "Ben", level: 3 });
 });
 
-test("an ended alert can be seen for a day and changed by nothing; an old address is never green again", async () => {
+test("a resolved alert is read-only for a day; an old link never shows a new incident as resolved", async () => {
   const { visit, url, raise, ack, alerts } = await opened();
   await raise(0, 7 * MINUTE_MS);
   const over = await textOf(await visit(url, { do: "take", seen: "" }));
@@ -178,7 +178,7 @@ test("an ended alert can be seen for a day and changed by nothing; an old addres
   expect((await visit(next)).status).toBe(200);
 });
 
-test("wrong addresses reveal nothing, and however many come, a right one opens", async () => {
+test("invalid links reveal nothing and never lock out a valid link", async () => {
   const { visit, url, ack } = await opened();
   const changed = url.slice(0, -1) + (url.endsWith("a") ? "b" : "a");
   const first = await visit(changed, { do: "take" });
@@ -192,7 +192,7 @@ test("wrong addresses reveal nothing, and however many come, a right one opens",
   expect((await visit(url)).status).toBe(200);
 });
 
-test("nobody signs in for it where everything else wants that", async () => {
+test("the page needs no login when authentication is enabled", async () => {
   const fakes = fakeServices();
   const settings = { ...fakes.settings, authEnabled: true };
   const app = createApp({ ...fakes, settings });
@@ -202,7 +202,7 @@ test("nobody signs in for it where everything else wants that", async () => {
   expect(await statusOf(`/ack/${"a".repeat(60)}`)).toBe(404);
 });
 
-test("an address that one person got is that person's, on whatever phone", async () => {
+test("a personal link identifies its recipient on any device", async () => {
   const { visit, url, ack, ackLinks, oncall } = await opened();
   await oncall.savePerson({ id: "anna", zone: "UTC" });
   const { time } = ackLinks.open(url.split("/ack/")[1] ?? "") ?? { time: { ms: 0, ns: 0 } };

@@ -1,4 +1,4 @@
-/** Calendars of rotas over HTTP: who has the address needs no login, and any other address opens nothing. */
+/** Rota calendars over HTTP. A valid link needs no login, and any other link is rejected. */
 
 import { expect, test } from "bun:test";
 import { formatLogfmt } from "#daemon/log/log-format.ts";
@@ -28,7 +28,7 @@ async function opened(publicUrl = "") {
   return { fakes, ask, address, logged };
 }
 
-test("it gives names and times alone, without a login", async () => {
+test("serves only names and times, without a login", async () => {
   const { address, ask, fakes } = await opened("https://kapacitor.example/");
   expect(await address()).toEqual({ path: null as unknown as string });
   const { path = "", url } = await address("POST");
@@ -48,7 +48,7 @@ test("it gives names and times alone, without a login", async () => {
   expect((await ask(path, "POST")).status).toBe(404);
 });
 
-test("another address ends the one before, and so does its end, or that of the rota", async () => {
+test("a link stops working when it is rotated or revoked, or its rota is deleted", async () => {
   const { address, ask } = await opened();
   const { path: first = "" } = await address("POST");
   const { path: second = "" } = await address("POST");
@@ -61,7 +61,7 @@ test("another address ends the one before, and so does its end, or that of the r
   expect((await ask(third)).status).toBe(404);
 });
 
-test("who guesses has to wait, who knows has not, and the log tells no address", async () => {
+test("guesses are rate limited, valid links are not, and the log contains no link", async () => {
   const { address, ask, logged } = await opened();
   const { path = "" } = await address("POST");
   const answers: number[] = [];

@@ -1,4 +1,7 @@
-/** The address in a message about several alerts: one press acknowledges them all, and the address opens nothing else. */
+/**
+ * The link in a grouped notification acknowledges all its alerts with one press, and gives access
+ * to nothing else.
+ */
 
 import { expect, test } from "bun:test";
 import { event, quiet, spec } from "../../alert/support.ts";
@@ -44,7 +47,7 @@ async function opened() {
 
 const BROWSER = "0123456789abcdef";
 
-test("one press takes all that a message told of, and no other alert", async () => {
+test("one press acknowledges all alerts of the notification, and no others", async () => {
   const { digest, url, visit, who } = await opened();
   expect(url).toStartWith(`${PUBLIC_URL}/ack/`);
   expect(digest?.message).toEndWith(`\n${url}`);
@@ -68,7 +71,7 @@ test("one press takes all that a message told of, and no other alert", async () 
   expect(who("db2")).toBeUndefined();
 });
 
-test("what others have stays theirs, and each alert has a page of its own", async () => {
+test("other assignees are not replaced, and each alert has its own page", async () => {
   const { url, visit, who, raise } = await opened();
   const single = /<a href="([0-9A-Za-z]+)">db1 is full/.exec(await visit(url))?.[1] ?? "";
   const other = "fedcba9876543210";

@@ -1,4 +1,6 @@
-/** `/config` as clients see it. `UPDATE_TRANSCRIPTS=1` writes what came; the diff is what reviewers read. */
+/**
+ * `/config` as clients see it. `UPDATE_TRANSCRIPTS=1` rewrites the transcripts; review the diff.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { basename } from "node:path";
@@ -54,7 +56,7 @@ for (const transcript of readTranscripts(import.meta.dir)) {
   });
 }
 
-test("everything at once: all sections that can be changed and have elements", async () => {
+test("lists all overridable sections that have elements", async () => {
   const app = oneResource(config, services());
   const { status, text } = await ask(app, "GET", "/kapacitor/v1/config");
   const { link, sections } = JSON.parse(text);
@@ -73,7 +75,7 @@ test("everything at once: all sections that can be changed and have elements", a
   expect(text).not.toContain('"pw"');
 });
 
-test("the API's changes are told beside what the file says, secrets as set or not", async () => {
+test("overrides are shown next to the file's values, and secrets only as set or unset", async () => {
   const app = oneResource(config, services());
   const change = (path: string, body: unknown) =>
     ask(app, "POST", `/kapacitor/v1/config/${path}`, JSON.stringify(body));

@@ -1,4 +1,4 @@
-/** `/metrics` in both forms, and the rules and the dashboard that live on it. */
+/** `/metrics` in both formats, and the alerting rules and dashboard that depend on it. */
 
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
@@ -30,7 +30,7 @@ async function textOf(form: MetricsFormat): Promise<string> {
 }
 
 describe("metrics", () => {
-  test("add up what has equal labels, and escape these", async () => {
+  test("sum samples with equal labels, and escape label values", async () => {
     expect(await textOf("prometheus")).toBe(
       `# HELP k_things_total Things.
 # TYPE k_things_total counter
@@ -40,7 +40,7 @@ k_things_total{task="a\\"\\\\\\n",result="bad"} 1
     );
   });
 
-  test("name the family without its ending in OpenMetrics, and say where they end", async () => {
+  test("omit the suffix from the family name in OpenMetrics, and end with EOF", async () => {
     const lines = (await textOf("openmetrics")).split("\n");
     expect([lines[1], lines.at(-2)]).toEqual(["# TYPE k_things counter", "# EOF"]);
   });
@@ -59,7 +59,7 @@ const KNOWN = new Set([
 ]);
 
 test.each(["docs/monitoring/rules.yml", "docs/monitoring/grafana.json"])(
-  "%s asks for metrics that there are",
+  "%s uses only metrics that exist",
   (path) => {
     const named = readFileSync(path, "utf8").match(/\bkapacitor_[a-z_]+/g) ?? [];
     expect(named.length).toBeGreaterThan(4);

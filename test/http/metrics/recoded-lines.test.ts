@@ -1,11 +1,11 @@
-/** Lines of writes that are no UTF-8: taken, counted, and their sender is named once. */
+/** Written lines that are not UTF-8 are accepted and counted, and their sender is logged once. */
 
 import { expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
 import { httpStatistic } from "#http/metrics/http-counters.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
-test("lines that were read as Windows-1252 are counted, and each sender is named once", async () => {
+test("lines decoded as Windows-1252 are counted, and each sender is logged once", async () => {
   const services = fakeServices();
   services.engine.write = async () => ({ kind: "written", points: 3, recoded: 2 });
   const app = createApp(services);

@@ -143,7 +143,7 @@ describe("a CPU profile", () => {
     });
   });
 
-  test("in which calls form a ring ends", () => {
+  test("with a cycle of calls terminates", () => {
     const nodes = [
       { ...node(1, "a", 0), children: [2], hitCount: 1 },
       { ...node(2, "b", 0), children: [1] },

@@ -1,4 +1,6 @@
-/** The schemas of answers say what the routes answer: all keys of every pinned answer, and their types. */
+/**
+ * The response schemas match the routes: every key and type of every response in the transcripts.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { join } from "node:path";
@@ -19,7 +21,7 @@ import { readTranscripts } from "../support/transcripts.ts";
 const ROOT = /^\/kapacitor\/v1(preview)?(?=\/)/;
 const routes: readonly Route[] = resources.flatMap((resource) => resource.routes);
 
-/** Literal parts win over named ones, those over a subtree. */
+/** Literal segments take precedence over parameters, and parameters over subtrees. */
 const rank = ({ path }: Route): string =>
   path
     .replace(/[^/:*][^/]*/g, "0")
@@ -58,7 +60,10 @@ function parsed(answer: string): unknown {
   }
 }
 
-/** Answers that no transcript pins, because they take other members, differ each time or are very long. */
+/**
+ * Responses without a transcript, because they need other members, vary between runs or are very
+ * long.
+ */
 const MADE: Readonly<Record<string, string>> = {
   "GET /alerts/kinds 200": "/alerts/kinds",
   "GET /backtests/:name 200": "/backtests/mine",
@@ -103,7 +108,7 @@ const clusterTasks: HttpServices["clusterTasks"] = {
   runsEverywhere: async () => [{ member: { id: A, address: "a:9092" }, runs: [run] }],
 };
 
-test.each(Object.entries(MADE))("%s is as its schema says", async (name, path) => {
+test.each(Object.entries(MADE))("%s matches its schema", async (name, path) => {
   const services = fakeServices();
   const app = createApp({
     ...services,
@@ -121,7 +126,7 @@ test.each(Object.entries(MADE))("%s is as its schema says", async (name, path) =
   expect(Value.Clean(schema, structuredClone(answer))).toEqual(answer);
 });
 
-describe("every pinned answer is as its schema says", () => {
+describe("every transcript response matches its schema", () => {
   test.each(Object.entries(RESPONSE_SCHEMAS).filter(([name]) => !(name in MADE)))(
     "%s",
     (name, schema) => {
@@ -145,7 +150,7 @@ describe("every pinned answer is as its schema says", () => {
 /** Lists whose keys are names (routes, counters, functions of the program), and lines of the log. */
 const OPEN = /^GET \/(:routes|debug\/|openapi|logs)/;
 
-test("every pinned answer in JSON has a schema, with all of its keys", () => {
+test("every JSON response in a transcript has a schema with all its keys", () => {
   const found = pinned.filter(({ name, status }) => status < 300 && !OPEN.test(name));
   const missing = found
     .filter(({ name }) => RESPONSE_SCHEMAS[name] === undefined)
@@ -158,7 +163,7 @@ test("every pinned answer in JSON has a schema, with all of its keys", () => {
   }
 });
 
-test("every schema is that of a route and a status which it names", () => {
+test("every schema belongs to a route and one of its documented statuses", () => {
   const named = new Set(
     routes.flatMap(({ method, path, responses: answers }) =>
       Object.keys(answers).map((status) => `${method} ${path} ${status}`),

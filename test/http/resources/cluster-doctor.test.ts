@@ -14,7 +14,7 @@ async function answer(report: DoctorReport) {
   return { status: response.status, body: await response.json() };
 }
 
-test("members, checks, clocks and problems, with words and numbers for people", async () => {
+test("returns members, checks, clocks and problems, with readable descriptions", async () => {
   const problem = { from: "x", to: "y", check: "rpc", problem: "refused", advice: "open it" };
   const found = await answer({
     clusterId: "c1",
@@ -55,7 +55,7 @@ test("members, checks, clocks and problems, with words and numbers for people", 
   });
 });
 
-test("nothing wrong is ok", async () => {
+test("no problems means ok", async () => {
   const empty = { clusterId: "c1", localId: A, members: [], checks: [], clocks: [], problems: [] };
   expect((await answer(empty)).body).toMatchObject({ ok: true });
 });

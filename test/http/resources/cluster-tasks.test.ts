@@ -39,7 +39,7 @@ async function opened(): Promise<{
 }
 
 describe("a cluster task", () => {
-  test("shows the members that run it, on every member alike", async () => {
+  test("shows the members that run it, identically on every member", async () => {
     const { cluster, runners } = await opened();
     const shown = await Promise.all(cluster.all.map((site) => call(site, "GET", "/tasks/a")));
     for (const { json } of shown) {
@@ -54,7 +54,7 @@ describe("a cluster task", () => {
     expect(new Set(shown.map(({ text }) => text)).size).toBe(1);
   });
 
-  test("says so in lists too, whatever fields are asked for", async () => {
+  test("is marked in lists too, whichever fields are requested", async () => {
     const { other, runners } = await opened();
     await call(other, "POST", "/tasks", { id: "mine", script: good });
     const { json } = await call(other, "GET", "/tasks?fields=executing");
@@ -74,14 +74,14 @@ describe("a cluster task", () => {
     expect((await call(other, "GET", "/tasks/a/none")).status).toBe(404);
   });
 
-  test("names the member that does not answer", async () => {
+  test("names the member that does not respond", async () => {
     const { other, runners } = await opened();
     for (const { member } of runners) member.reachable = false;
     const { status, json } = await call(other, "GET", "/tasks/a/out");
     expect(status).toBe(500);
     const [named] = (await call(other, "GET", "/tasks/a")).json["members"] as readonly Json[];
     expect(String(json["error"])).toStartWith(`task a is run by member ${named?.["id"]}`);
-    // The task itself is known here all the same.
+    // The task definition is still available locally.
     expect((await call(other, "GET", "/tasks/a")).json).toMatchObject({ id: "a", stats: {} });
   });
 
@@ -107,7 +107,7 @@ describe("a cluster task", () => {
     for (const site of cluster.all) expect((await call(site, "GET", "/tasks/a")).status).toBe(404);
   });
 
-  test("hidden by a member's own is told by that one", async () => {
+  test("that is shadowed by a local task is reported by that task", async () => {
     const cluster = await TaskCluster.open(2);
     const [one, two] = [cluster.at(1), cluster.at(2)];
     await cluster.kill(2);
@@ -124,7 +124,7 @@ describe("a cluster task", () => {
     ["cluster that is no boolean", { cluster: "yes" }, "invalid JSON"],
     ["no script", { cluster: true, script: "" }, "must provide TICKscript"],
     ["an ID that is none", { cluster: true, id: "a b" }, "task ID must contain only"],
-  ])("%s is refused", async (_title, fields, error) => {
+  ])("%s is rejected", async (_title, fields, error) => {
     const cluster = await TaskCluster.open(1);
     const { status, json } = await call(cluster.at(1), "POST", "/tasks", {
       id: "a",
@@ -137,7 +137,7 @@ describe("a cluster task", () => {
 });
 
 describe("tasks of all members", () => {
-  test("say where they run, with the numbers of each member", async () => {
+  test("show where they run, with each member's statistics", async () => {
     const { cluster, other, runners } = await opened();
     await call(other, "POST", "/tasks", { id: "mine", script: good, status: "enabled" });
     for (const site of cluster.all) {
@@ -160,7 +160,7 @@ describe("tasks of all members", () => {
     }
   });
 
-  test("without a name are those that belong to one member alone", async () => {
+  test("without a name are the local tasks of each member", async () => {
     const { cluster, other } = await opened();
     await call(other, "POST", "/tasks", { id: "mine", script: good });
     const { json } = await call(cluster.at(1), "GET", "/cluster/tasks");
@@ -176,7 +176,7 @@ describe("tasks of all members", () => {
     expect((await call(other, "GET", path)).text).toContain('"partitioned":true');
   });
 
-  test("name the member that does not say", async () => {
+  test("name the member that does not respond", async () => {
     const { cluster } = await opened();
     cluster.at(2).member.answerers.set("ask-tasks", () => Promise.reject(new Error("unknown")));
     const { json } = await call(cluster.at(1), "GET", "/cluster/tasks?task=a");
@@ -188,13 +188,13 @@ describe("tasks of all members", () => {
     });
   });
 
-  test("have the errors of all together", async () => {
+  test("combine the errors of all members", async () => {
     const { other } = await opened();
     const { json } = await call(other, "GET", "/task-errors/a");
     expect(json["nodes"]).toMatchObject([{ node: "eval2", errors: 6 }]);
   });
 
-  test("are asked for in bounds", async () => {
+  test("are fetched within limits", async () => {
     const { cluster } = await opened();
     const path = `/cluster/tasks?${"task=a&".repeat(201)}`;
     expect((await call(cluster.at(1), "GET", path)).status).toBe(400);

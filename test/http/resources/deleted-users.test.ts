@@ -29,7 +29,7 @@ async function opened() {
   return { call, issue, statusOf, joinTokens };
 }
 
-test("a calendar link ends with the user who created it, and other links stay", async () => {
+test("a calendar link is revoked when its creator is deleted, and other links stay valid", async () => {
   const { call, issue, statusOf } = await opened();
   const own = await issue("dev", "/rotas/a/calendar", "path");
   const other = await issue("root", "/rotas/b/calendar", "path");
@@ -45,7 +45,7 @@ test("a calendar link is not shown to a read-only user", async () => {
   expect((await call("dev", "GET", "/rotas/a/calendar")).status).toBe(200);
 });
 
-test("a join token ends with the user who asked for it, and other tokens stay", async () => {
+test("a join token is revoked when its creator is deleted, and other tokens stay valid", async () => {
   const { call, issue, joinTokens } = await opened();
   const own = await issue("dev", "/cluster/tokens", "token");
   const other = await issue("root", "/cluster/tokens", "token");

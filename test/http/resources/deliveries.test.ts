@@ -77,7 +77,7 @@ describe("trace", () => {
   });
 });
 
-test("queue shows counters, what waits, and the last error", async () => {
+test("queue shows counters, pending notifications and the last error", async () => {
   const { app, fake, alerts } = alertWorld();
   const { service } = alerts;
   service.handlers.set(spec({ match: "level() != OK" }));

@@ -1,4 +1,7 @@
-/** The list of alerts has each once, though a node with handlers of its own has it in two topics. */
+/**
+ * The alert list shows each alert once, although a node with inline handlers publishes it to two
+ * topics.
+ */
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";

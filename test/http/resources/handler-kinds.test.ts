@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
-test("each kind tells what it takes, in words", async () => {
+test("each kind describes its options", async () => {
   const app = createApp(fakeServices());
   const answer = await app.handle(new Request("http://localhost/kapacitor/v1/alerts/kinds"));
   const { kinds } = await answer.json();

@@ -1,4 +1,7 @@
-/** Handlers that are accepted, but will not do what people expect, get a warning in a header of the answer. */
+/**
+ * A valid handler that probably does not do what the user expects gets a warning in a response
+ * header.
+ */
 
 import { expect, test } from "bun:test";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
@@ -6,7 +9,7 @@ import { createApp } from "#http/app.ts";
 import { bench } from "../../alert/support.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
-test("a handler whose address can never work is defined, with a warning that names the place", async () => {
+test("a handler with an unusable URL is defined, with a warning that names the setting", async () => {
   const app = createApp({ ...fakeServices(), delivery: bench(HANDLER_KINDS).service.reports });
   const options = { url: "http://x/{{ .ID" };
   const url = "http://localhost/kapacitor/v1/alerts/topics/t/handlers";

@@ -1,4 +1,6 @@
-/** Lists of many tasks: whole where they are short, in pieces where they are long, and with turns for others in between. */
+/**
+ * Long task lists are streamed in chunks and yield to the event loop. Short lists are sent whole.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
@@ -10,7 +12,9 @@ import { put } from "#storage/store.ts";
 import { type StoredTask, taskKind } from "#tasks/task-store.ts";
 import { type FakeServices, fakeServices } from "../support/fake-services.ts";
 
-/** Each look at it takes a millisecond; turns end at once and are counted. */
+/**
+ * Each read of the clock advances it by a millisecond. Yields resolve immediately and are counted.
+ */
 class SlowClock implements Clock {
   turns = 0;
   #ms = 0;
@@ -39,7 +43,7 @@ async function answered(rows: readonly unknown[]) {
 }
 
 describe("a list", () => {
-  test.each([0, 1, 20])("of %p rows is written as all other answers are", async (count) => {
+  test.each([0, 1, 20])("of %p rows is formatted like any other response", async (count) => {
     const rows = Array.from({ length: count }, (_, i) => ({
       id: i,
       of: { lines: "a\nb" },
@@ -49,21 +53,21 @@ describe("a list", () => {
     expect([isWhole, text]).toEqual([true, encodeJson({ rows }, 4)]);
   });
 
-  test("that is long goes out in pieces, and others have their turns", async () => {
+  test("that is long is streamed in chunks and yields between them", async () => {
     const rows = Array.from({ length: 100 }, () => "x".repeat(WHOLE_LIST_LENGTH_MAX / 50));
     const { isWhole, text, turns } = await answered(rows);
     expect([isWhole, text]).toEqual([false, encodeJson({ rows }, 4)]);
     expect(turns).toBeGreaterThan(10);
   });
 
-  test("may stand between other members", async () => {
+  test("can appear between other JSON members", async () => {
     const [before, more] = [{ link: { href: "/" }, topic: "t" }, { counts: { all: 2 } }];
     const list = { name: "rows", before, more, slices: [[1], [2]], item: (row: number) => row };
     const answer = await listResponse({ ...list, clock: new SlowClock() });
     expect(await answer.text()).toBe(encodeJson({ ...before, rows: [1, 2], ...more }, 4));
   });
 
-  test("refuses a row before it has begun", async () => {
+  test("fails on a bad row before streaming starts", async () => {
     const item = () => {
       throw new Error("unknown field");
     };
@@ -107,19 +111,19 @@ describe("of 2,500 tasks", async () => {
     expect(all).toEqual([...new Set(all)].sort());
   });
 
-  test("a page is the same part of them, with a pattern and without", async () => {
+  test("are paginated consistently, with and without a pattern", async () => {
     expect(await ids("offset=1998&limit=3")).toEqual(["t1998", "t1999", "t2000"]);
     expect(await ids("offset=198&limit=3&pattern=t*5")).toEqual(["t1985", "t1995", "t2005"]);
     expect(await ids("offset=2499&limit=3")).toEqual(["t2499"]);
     expect(await ids("offset=2500&limit=3")).toEqual([]);
   });
 
-  test("those with an error can be had alone", async () => {
+  test("can be filtered to those with an error", async () => {
     expect(await ids("failed=true&offset=1&limit=2")).toEqual(["t0101", "t0201"]);
     expect(await ids("failed=true&pattern=t2*")).toHaveLength(5);
   });
 
-  test("their numbers follow what is changed", async () => {
+  test("their counts reflect changes", async () => {
     const { tasks } = services;
     expect(tasks.counts()).toEqual({ tasks: 2_500, enabled: 2_250, failed: 25 });
     await tasks.delete("t0001");

@@ -5,7 +5,7 @@ import { UserService } from "#auth/user-service.ts";
 import { createApp } from "#http/app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
-test("with authentication a mark is of who asks, whatever its body says; others may not mark", async () => {
+test("a mark's author is the authenticated user, whatever the body says; users without permission cannot mark", async () => {
   const fakes = fakeServices({ authEnabled: true });
   const users = new UserService(fakes, 4);
   await users.create("root", { password: "p", type: "admin" });

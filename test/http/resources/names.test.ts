@@ -1,4 +1,4 @@
-/** Every name that users may give reaches what it names, whatever it holds. */
+/** Every valid name can be addressed in a URL, whatever characters it contains. */
 
 import { expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
@@ -43,7 +43,7 @@ test.each(["disk/var", "100%", "a b", "a?b#c"])(
   },
 );
 
-test("a task, template or handler cannot be called what is a step in a path", async () => {
+test("a task, template or handler cannot be named like a dot segment", async () => {
   const app = createApp(fakeServices());
   const status = async (method: string, path: string, body: object) => {
     const init = { method, body: JSON.stringify(body) };

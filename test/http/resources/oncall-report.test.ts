@@ -1,4 +1,7 @@
-/** `/oncall/report`: the morning after, with the changes that would have let people sleep. */
+/**
+ * `/oncall/report` summarizes a period of on-call and suggests changes that would have avoided
+ * pages.
+ */
 
 import { expect, test } from "bun:test";
 import type { HistoryEvent } from "#alert/history/entry.ts";
@@ -28,12 +31,15 @@ const told = (atMs: number): HistoryEvent["ends"][number] => ({
   atMs,
 });
 
-/** A rota of two. Alerts of so many minutes each, an hour apart, at night; the last one was an hour ago. */
+/**
+ * A rota of two people, and night-time alerts of the given durations in minutes, an hour apart. The
+ * last was an hour ago.
+ */
 async function world(lengths: readonly number[], script = SCRIPT) {
   const fakes = fakeServices();
   const { clock, handlers, oncall } = fakes;
   const now = clock.now().ms;
-  // There it is three in the morning now.
+  // It is 03:00 in that time zone.
   const hours = Math.floor(now / HOUR) % 24;
   const ahead = (27 - hours) % 24;
   const zone = ahead <= 12 ? `Etc/GMT-${ahead}` : `Etc/GMT+${24 - ahead}`;
@@ -97,7 +103,7 @@ async function world(lengths: readonly number[], script = SCRIPT) {
   };
 }
 
-test("short alerts are spared by waiting, and the change fits into the script", async () => {
+test("suggests a delay for short alerts, as a valid change to the script", async () => {
   const ask = await world([1, 2, 1, 30]);
   const { status, body } = await ask("rota=storage&from=3h");
   expect(status).toBe(200);
@@ -124,7 +130,7 @@ test("short alerts are spared by waiting, and the change fits into the script", 
   );
 });
 
-test("where data is missing to count with, there is no proposal, and the reason", async () => {
+test("explains why there is no suggestion when data is missing", async () => {
   const ask = await world([40, 50, 45]);
   expect((await ask()).body.rules[0]).toMatchObject({
     change: null,
@@ -137,7 +143,7 @@ test("where data is missing to count with, there is no proposal, and the reason"
   expect(body.rules[0].why).toStartWith("cannot query past data: ");
 });
 
-test("long alerts that were over without anybody may wait for the morning", async () => {
+test("suggests working hours for long alerts that resolved on their own", async () => {
   const { body } = await (await world([40, 50, 45]))("tried=true");
   const [rule] = body.rules;
   expect(rule.change).toMatchObject({ words: "only from 08:00 to 18:00", leaves: 0, of: 3 });
@@ -150,7 +156,7 @@ test("long alerts that were over without anybody may wait for the morning", asyn
   );
 });
 
-test("a quiet night, a rota that there is not, and times that are none", async () => {
+test("handles a quiet night, an unknown rota and invalid times", async () => {
   const ask = await world([]);
   expect((await ask()).body).toMatchObject({ title: "Everybody slept", alerts: [], rules: [] });
   expect((await ask("rota=web")).status).toBe(404);

@@ -1,11 +1,11 @@
-/** Ways of people have keys of receivers, as handlers do. */
+/** Contact methods contain secrets, as handlers do. */
 
 import { expect, test } from "bun:test";
 import { UserService } from "#auth/user-service.ts";
 import { createApp } from "#http/app.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
 
-test("who may only read sees how people are reached, without keys, and who is on call", async () => {
+test("a read-only user sees who is on call, and contact methods with secrets redacted", async () => {
   const fakes = fakeServices({ authEnabled: true });
   const users = new UserService(fakes, 4);
   await users.create("root", { password: "p", type: "admin" });

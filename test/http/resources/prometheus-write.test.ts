@@ -1,4 +1,4 @@
-/** Samples from Prometheus over HTTP: where they go, how many there were, and who may write them. */
+/** Prometheus remote write: routing, sample counts and authorization. */
 
 import { expect, test } from "bun:test";
 import { snappyCompress } from "hysnappy";
@@ -29,21 +29,18 @@ async function sent(query: string, message: Uint8Array, type: string, services =
 test.each([
   ["1.0", request1([[LABELS, SAMPLES]]), "application/x-protobuf"],
   ["2.0", request2(LABELS, SAMPLES), V2],
-])(
-  "version %s is taken, and the sender hears how many samples there were",
-  async (_, message, type) => {
-    const line = "up,job=web value=1 1500000000000000000";
-    expect(await sent("?db=d&rp=r", message, type)).toEqual({
-      status: 204,
-      text: "",
-      written: "1 0 0",
-      taken: [`d.r ${line}`],
-    });
-    expect((await sent("?rp=r", message, type)).taken).toEqual([`prometheus.r ${line}`]);
-  },
-);
+])("version %s is accepted, and the response has the sample count", async (_, message, type) => {
+  const line = "up,job=web value=1 1500000000000000000";
+  expect(await sent("?db=d&rp=r", message, type)).toEqual({
+    status: 204,
+    text: "",
+    written: "1 0 0",
+    taken: [`d.r ${line}`],
+  });
+  expect((await sent("?rp=r", message, type)).taken).toEqual([`prometheus.r ${line}`]);
+});
 
-test("a series that cannot be is named, and all others are taken", async () => {
+test("an invalid series is reported, and the others are accepted", async () => {
   const message = request1([
     [{ __name__: "first" }, SAMPLES],
     [{ job: "x" }, SAMPLES],
@@ -56,7 +53,7 @@ test("a series that cannot be is named, and all others are taken", async () => {
   );
 });
 
-test("what 2.0 sends beside samples is refused, and the samples are taken", async () => {
+test("2.0 data other than samples is rejected, and the samples are accepted", async () => {
   const message = request2(LABELS, SAMPLES, { histograms: 2, exemplars: 1 });
   const { status, text, written, taken } = await sent("", message, V2);
   expect([status, written, taken.length]).toEqual([400, "1 0 0", 1]);
@@ -65,7 +62,7 @@ test("what 2.0 sends beside samples is refused, and the samples are taken", asyn
   );
 });
 
-test("a full backlog is a reason to try again", async () => {
+test("a full backlog returns a retryable status", async () => {
   expect((await sent("?db=full", request2(LABELS, SAMPLES), V2)).status).toBe(503);
 });
 
@@ -77,7 +74,7 @@ test("write-tracing shows it as text", async () => {
   expect(traced).toEqual({ service: "http", db: "d", rp: "r", body });
 });
 
-test("a user writes to his databases only", async () => {
+test("users can write only to their own databases", async () => {
   const app = await worldOf("users.txt");
   const write = async (db: string): Promise<number> => {
     const request = new Request(`http://h/api/v1/write?db=${db}`, {

@@ -25,7 +25,7 @@ const BODY = {
 };
 
 describe("silences through the API", () => {
-  test("are made, shown, listed by status, and expired", async () => {
+  test("are created, shown, listed by status, and expired", async () => {
     const { app, alerts } = alertWorld();
     const made = await ask(app, "POST", ROOT, BODY);
     const { id } = made.json;
@@ -80,7 +80,7 @@ describe("silences through the API", () => {
     [{ ...BODY, ends: "2019-01-01T00:00:00Z" }, "invalid silence: a silence must end after"],
     [{ ...BODY, matchers: [] }, "invalid silence: a silence needs at least one matcher"],
     [{ ...BODY, author: "" }, "invalid silence: a silence needs an author"],
-  ])("%j is refused", async (body, error) => {
+  ])("%j is rejected", async (body, error) => {
     const { status, json } = await ask(alertWorld().app, "POST", ROOT, body);
     expect(status).toBe(400);
     expect(json.error).toStartWith(error);

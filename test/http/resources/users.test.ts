@@ -29,7 +29,7 @@ async function ask(app: App, user: string, method: string, path: string, body?: 
 
 const USERS = "/kapacitor/v1/users";
 
-test("the log names who was made while there was no administrator", async () => {
+test("the log names users who were created before the first administrator", async () => {
   const fakes = fakeServices({ authEnabled: true });
   const app = createApp({ ...fakes, users: new UserService(fakes, COST) });
   await ask(app, "", "POST", USERS, { name: "chief", password: "p", type: "admin" });
@@ -47,7 +47,7 @@ describe("users through the API", () => {
     await users.create("root", { password: "secret", type: "admin" });
   });
 
-  test("an administrator creates a user; the answer has no password", async () => {
+  test("an administrator creates a user; the response has no password", async () => {
     const body = { name: "bob", password: "p", type: "normal", permissions: ["api", "none"] };
     const made = await ask(app, root, "POST", USERS, body);
     expect(made).toEqual({
@@ -78,7 +78,7 @@ describe("users through the API", () => {
     ],
     [{ name: 5 }, "invalid JSON: name must be a text"],
     [{ name: "bob", password: "q" }, "user bob already exists"],
-  ])("%j is refused", async (body, error) => {
+  ])("%j is rejected", async (body, error) => {
     const answer = await ask(app, root, "POST", USERS, body);
     expect([answer.status, answer.json.error]).toEqual([400, error]);
   });
@@ -105,22 +105,25 @@ describe("users through the API", () => {
     ["bob:wrong", 401, "unauthorized"],
     ["bob", 401, "unauthorized"],
     ["root:secret", 204, undefined],
-  ])("the 2.x write API takes users as tokens: %s is %d", async (token, status, code) => {
-    const response = await app.handle(
-      new Request("http://localhost/api/v2/write?bucket=d", {
-        method: "POST",
-        headers: { Authorization: `Token ${token}` },
-        body: "cpu usage=1",
-      }),
-    );
-    const text = await response.text();
-    expect([response.status, text === "" ? undefined : JSON.parse(text).code]).toEqual([
-      status,
-      code,
-    ]);
-  });
+  ])(
+    "the 2.x write API accepts user credentials as a token: %s is %d",
+    async (token, status, code) => {
+      const response = await app.handle(
+        new Request("http://localhost/api/v2/write?bucket=d", {
+          method: "POST",
+          headers: { Authorization: `Token ${token}` },
+          body: "cpu usage=1",
+        }),
+      );
+      const text = await response.text();
+      expect([response.status, text === "" ? undefined : JSON.parse(text).code]).toEqual([
+        status,
+        code,
+      ]);
+    },
+  );
 
-  test("tokens of that form are taken there only", async () => {
+  test("tokens of that form are accepted only there", async () => {
     const request = new Request("http://localhost/write?db=d", {
       method: "POST",
       headers: { Authorization: "Token root:secret" },
@@ -128,14 +131,14 @@ describe("users through the API", () => {
     expect((await app.handle(request)).status).toBe(401);
   });
 
-  test("the refusal names user, privilege and endpoint", async () => {
+  test("the rejection names user, privilege and endpoint", async () => {
     const { json } = await ask(app, "~subscriber:t0ken", "DELETE", "/kapacitor/v1/tasks/x");
     expect(json.error).toBe(
       'user ~subscriber does not have "delete" privilege for API endpoint "/kapacitor/v1/tasks/x"',
     );
   });
 
-  test("a change takes effect at once, absent members stay", async () => {
+  test("a change takes effect immediately, and omitted fields are kept", async () => {
     const all = ["api", "config_api", "write_points"];
     const changed = await ask(app, root, "PATCH", `${USERS}/bob`, { permissions: all });
     expect(changed.json.permissions).toEqual(["all"]);
@@ -169,13 +172,13 @@ describe("users through the API", () => {
     });
   });
 
-  test("a deleted user is out", async () => {
+  test("a deleted user cannot authenticate", async () => {
     await ask(app, root, "DELETE", `${USERS}/bob`);
     expect((await ask(app, "bob:new", "GET", USERS)).status).toBe(401);
   });
 });
 
-test("a right password is remembered for an hour, a wrong one never", async () => {
+test("a correct password is cached for an hour, and a wrong one is never accepted", async () => {
   const { users, clock } = world();
   await users.create("bob", { password: "p" });
   expect(await users.verify("bob", "p")).toBeDefined();
@@ -184,7 +187,7 @@ test("a right password is remembered for an hour, a wrong one never", async () =
   expect(await users.verify("bob", "p")).toBeDefined();
 });
 
-test("without a user store, users cannot be asked for", async () => {
+test("the user routes are unavailable without a user store", async () => {
   const { status, json } = await ask(createApp(fakeServices()), "a:b", "GET", USERS);
   expect([status, json.error]).toEqual([501, "users are not available: [auth] is not enabled"]);
 });
@@ -222,7 +225,7 @@ describe("writes to one database", () => {
     expect(await write(await bearer(), path)).toBe(answer);
   });
 
-  test("the 2.x write API says it in its own shape", async () => {
+  test("the 2.x write API uses its own error format", async () => {
     const coded = JSON.stringify({ code: "unauthorized", message: refusal("w", "c") });
     expect(await write("Token w:p", "/api/v2/write?bucket=c/rp")).toBe(`401 ${coded}`);
     expect(await write("Token w:p", "/api/v2/write?bucket=a%20b/rp")).toBe("204 ");
@@ -234,7 +237,7 @@ describe("writes to one database", () => {
     expect(await write(token, "/write?db=other")).toBe(`401 ${refusal("~subscriber", "other")}\n`);
   });
 
-  test("nothing of a refused body is read", async () => {
+  test("nothing of a rejected body is read", async () => {
     const { app: fresh } = world();
     const request = { method: "POST", headers: { Authorization: basic("~subscriber:t0ken") } };
     const url = "http://localhost/write?db=other";
@@ -242,7 +245,7 @@ describe("writes to one database", () => {
     expect(response.status).toBe(401);
   });
 
-  test("the list of permissions is bounded", async () => {
+  test("the list of permissions is limited", async () => {
     const many = Array.from({ length: USER_PERMISSIONS_MAX }, (_, i) => `write_points:${i}`);
     await users.update("w", { permissions: many });
     const last = `/write?db=${USER_PERMISSIONS_MAX - 1}`;
@@ -255,7 +258,7 @@ describe("writes to one database", () => {
   });
 });
 
-test("bodies of writes are in the log when they are traced, their beginning at least", async () => {
+test("write tracing logs the start of each body", async () => {
   const services = fakeServices({ writeTracing: true });
   const app = createApp(services);
   const write = (body: string) =>

@@ -1,4 +1,4 @@
-/** The API over the real alert service, with one kind whose sends the test answers. */
+/** The API with the real alert service, and one handler kind whose results the test controls. */
 
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import { claimOf } from "#alert/acks/ack-url.ts";
@@ -26,7 +26,7 @@ export interface AlertWorld {
   readonly oncall: OncallService;
 }
 
-/** Starts at 2020-09-13T12:26:40Z. `publicUrl`: where people reach its pages. */
+/** Starts at 2020-09-13T12:26:40Z. `publicUrl` is the base URL of links in notifications. */
 export function alertWorld(publicUrl = ""): AlertWorld {
   const fake = new FakeKind();
   const fakes = fakeServices();

@@ -1,6 +1,6 @@
 /**
- * Everything the API needs, made of the real task services, a real memory store, and small fakes of the
- * engine, topics, handlers and membership that can be set to refuse.
+ * The API's dependencies: the real task services and memory store, and fakes of the engine, topics,
+ * handlers and membership that can be made to fail.
  */
 
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
@@ -47,7 +47,7 @@ const OTHER_ID = "c3a7e9b2-0d64-4c0f-b8f7-6f1e2d3c4b02";
 export class FakeEngine implements EngineHost {
   readonly running = new Map<string, TaskDefinition>();
   readonly written: WriteChunk[] = [];
-  /** Points of other protocols, as text behind database and policy. */
+  /** Points from other protocols, as text prefixed with the database and retention policy. */
   readonly taken: string[] = [];
   /** Every start and stop, in order. */
   readonly calls: string[] = [];
@@ -77,7 +77,7 @@ export class FakeEngine implements EngineHost {
     const { db, rp, precision, body } = chunk;
     const read = this.#reader.read(body, { db, rp, precision, now: ZERO_TIME }, () => {});
     if (read.errors.length > 0) return { kind: "malformed", errors: read.errors };
-    // A copy (the `slice` of a Buffer is none): the bytes are borrowed until the answer.
+    // Copies the bytes, which are only borrowed until the response. `Buffer.slice` would not copy.
     this.written.push({ ...chunk, body: new Uint8Array(chunk.body) });
     return { kind: "written", points: read.points };
   }
@@ -193,7 +193,7 @@ export class FakeTopics implements Topics {
   }
 }
 
-/** Knows the kinds `log` and `post`; refuses edits of the topic `gated` unless forced. */
+/** Knows the kinds `log` and `post`; rejects edits of the topic `gated` unless forced. */
 export class FakeHandlers implements HandlerDefinitions {
   readonly specs = new Map<string, HandlerSpec>();
 
@@ -442,7 +442,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
   };
 }
 
-/** Takes no time; a profile of 13 seconds finds another one at work. */
+/** Returns immediately. Requesting a 13-second profile simulates one that is already running. */
 const FAKE_PROFILER: Profiler = {
   async cpu(durationMs) {
     if (durationMs === 13_000) return undefined;

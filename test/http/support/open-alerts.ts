@@ -1,4 +1,4 @@
-/** The services that end open alerts and find those that no task ends, for a member that is alone. */
+/** The services that resolve open alerts and find orphaned ones, for a single member. */
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { Topics } from "#alert/ports.ts";

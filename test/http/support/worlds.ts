@@ -1,6 +1,6 @@
 /**
- * The servers against which transcripts run, by the name of the transcript's file: most need no more than the
- * fakes, some need users, alert events, or parts that fail.
+ * The servers that transcripts run against, by transcript file name. Most need only the fakes. Some
+ * need users, alert events or failing services.
  */
 
 import { CRITICAL } from "#alert/level.ts";
@@ -56,7 +56,7 @@ async function alerts(): Promise<App> {
   return app;
 }
 
-/** Everything outside refuses, and the heap is too large, and there are too many silences. */
+/** Every external service fails, the heap is too large, and there are too many silences. */
 async function broken(): Promise<HttpServices> {
   const fakes = fakeServices();
   const heap = () => ({ bytes: 2 ** 40, objects: {} });
@@ -93,7 +93,7 @@ async function broken(): Promise<HttpServices> {
   };
 }
 
-/** Anna has the rota night, and nothing more can be saved. */
+/** Anna is on call for the rota `night`, and the store rejects further writes. */
 async function fullOncall(fakes: HttpServices): Promise<OncallService> {
   let isFull = false;
   const tableOf = <T extends object>(kind: SharedRecord<T>): SharedTable<T> => {

@@ -1,4 +1,4 @@
-/** A task that is enabled and fails on every point is no healthy one. */
+/** An enabled task that fails on every point is not shown as healthy. */
 
 import { expect, test } from "bun:test";
 import { taskHealthOf } from "#cli/output/task-status.ts";
@@ -25,7 +25,7 @@ test.each([
   expect(taskHealthOf(task, reasons)).toEqual({ text, isFailing });
 });
 
-test("a member that knows no reasons still tells the number", () => {
+test("a member without error details still reports the count", () => {
   expect(taskHealthOf({ stats: stats(5, 5) })).toEqual({
     text: "5, on every point",
     isFailing: true,

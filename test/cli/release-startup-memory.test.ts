@@ -12,7 +12,7 @@ const MAPS = `00200000-01a39000 r--p 00000000 fe:00 396342   ${FILE}
 7f0000100000-7f0000200000 r-xp 00026000 fe:00 77   /usr/lib/libc.so.6
 `;
 
-test("only what the process cannot have written to is given back", () => {
+test("only read-only pages are released", () => {
   expect(unwritableParts(MAPS, FILE)).toEqual([
     [0x200000n, 0x1a39000n],
     [0x1a40000n, 0x6849000n],
@@ -21,7 +21,7 @@ test("only what the process cannot have written to is given back", () => {
   expect(unwritableParts("", FILE)).toEqual([]);
 });
 
-test("of a section the whole pages are found, where one part of the memory has all of it", () => {
+test("finds the whole pages of a section that lies within one mapping", () => {
   const pages = (offset: number, size: number) =>
     pagesOfSection(MAPS, FILE, { offset, size }, 0x1000);
   expect(pages(0x6642001, 0x3000)).toEqual([0x684c000n, 0x684e000n]);
@@ -29,7 +29,7 @@ test("of a section the whole pages are found, where one part of the memory has a
   expect(pages(0x6655000, 0x3000)).toBeUndefined();
 });
 
-test("a section of a program has its place, and other files have none", () => {
+test("finds a section in an executable, and none in other files", () => {
   const text = sectionOf(process.execPath, ".text");
   expect(text?.offset).toBeGreaterThan(0);
   expect(text?.size).toBeGreaterThan(1_000_000);
@@ -37,7 +37,7 @@ test("a section of a program has its place, and other files have none", () => {
   expect(sectionOf(import.meta.path, ".text")).toBeUndefined();
 });
 
-test("a process goes on with less resident memory of its file", () => {
+test("a process keeps running with less file-backed resident memory", () => {
   const script = `
     import { readFileSync } from "node:fs";
     import { releaseStartupMemory } from "${join(import.meta.dir, "../../src/cli/process/release-startup-memory.ts")}";

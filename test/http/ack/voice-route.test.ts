@@ -1,4 +1,4 @@
-/** Keys pressed in calls: what takes an alert, for whom, and what changes nothing. */
+/** Key presses in voice calls: which ones acknowledge an alert, and for whom. */
 
 import { expect, test } from "bun:test";
 import { fieldsText, signatureOf } from "#clients/twilio/signature.ts";
@@ -60,20 +60,20 @@ const tokenOf = (url: string): string => /\/ack\/(\w+)/.exec(url)?.[1] ?? "";
 
 const YOURS = "Alert acknowledged. Goodbye.";
 
-test("a key takes the alert in the name of whoever was called", async () => {
+test("a key press acknowledges the alert for the person who was called", async () => {
   const { urlFor, press, ack } = await called();
   expect(await press(urlFor("anna"))).toEqual([200, YOURS]);
   expect(ack()).toMatchObject({ who: "anna", isVerified: true, via: "phone" });
 });
 
-test("where nobody knows who was called, the handler's name stands for them", async () => {
+test("the handler's name is used when the called person is unknown", async () => {
   const { urlFor, press, ack } = await called();
   expect(await press(urlFor())).toEqual([200, YOURS]);
   expect(ack()).toMatchObject({ who: "phone", isVerified: false, via: "phone" });
   expect(await press(urlFor())).toEqual([200, YOURS]);
 });
 
-test("a request that comes again does nothing, also after the alert was given back", async () => {
+test("a replayed request does nothing, even after the alert was unacknowledged", async () => {
   const { alerts, urlFor, press, ack, app } = await called();
   const url = urlFor("anna");
   await press(url);
@@ -92,12 +92,12 @@ test("a request that comes again does nothing, also after the alert was given ba
   await app.handle(new Request(page.replace(/[^/]*$/, tokenOf(urlFor("ben"))), giving));
   expect(await press(url)).toEqual([200, "This call has already acknowledged the alert."]);
   expect(ack()).toBeUndefined();
-  // Another call may.
+  // Another call can acknowledge it.
   expect(await press(url, { CallSid: "CA2" })).toEqual([200, YOURS]);
   expect(ack()).toMatchObject({ who: "anna" });
 });
 
-test("what somebody else has stays theirs", async () => {
+test("another assignee is not replaced", async () => {
   const { urlFor, press, ack } = await called();
   await press(urlFor("anna"));
   const late = await press(urlFor("ben"), { CallSid: "CA2" });
@@ -105,7 +105,7 @@ test("what somebody else has stays theirs", async () => {
   expect(ack()).toMatchObject({ who: "anna" });
 });
 
-test("only what Twilio signed for the public address counts", async () => {
+test("only requests that Twilio signed for the public URL are accepted", async () => {
   const { urlFor, press, ack } = await called();
   const url = urlFor("anna");
   const refused = [403, "Invalid signature.\n"] as const;
@@ -120,14 +120,14 @@ test("only what Twilio signed for the public address counts", async () => {
   expect(ack()).toBeUndefined();
 });
 
-test("a token that no member made opens nothing, however it is signed", async () => {
+test("a forged token is rejected, whatever the signature", async () => {
   const { urlFor, press, ack } = await called();
   const url = urlFor("anna").replace(/.\/key$/, "x/key");
   expect((await press(url))[0]).toBe(404);
   expect(ack()).toBeUndefined();
 });
 
-test("a call without a key, or for what is over, takes nothing", async () => {
+test("a call without a key press, or for a resolved alert, acknowledges nothing", async () => {
   const { urlFor, press, ack, raise } = await called();
   const url = urlFor("anna");
   expect(await press(url, { Digits: "" })).toEqual([200, "No key was pressed."]);
@@ -136,7 +136,7 @@ test("a call without a key, or for what is over, takes nothing", async () => {
   expect(ack()).toBeUndefined();
 });
 
-test("who looks at the address sees nothing and changes nothing", async () => {
+test("a GET request reveals and changes nothing", async () => {
   const { app, urlFor, ack } = await called();
   const url = urlFor("anna").replace(/^https:\/\/[^/]*/, "http://10.0.0.1:9092");
   expect((await app.handle(new Request(url))).status).toBe(404);

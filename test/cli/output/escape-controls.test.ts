@@ -1,4 +1,4 @@
-/** Texts by other people cannot control the terminal of their reader. */
+/** Untrusted text cannot inject terminal control sequences. */
 
 import { expect, test } from "bun:test";
 import { escapeCell, escapeControls } from "#cli/output/escape-controls.ts";
@@ -15,7 +15,7 @@ test.each([
   expect(escapeCell(text)).toBe(shown);
 });
 
-test("lines stay lines in a text, and a cell stays one line", () => {
+test("text keeps its line breaks, and a table cell stays on one line", () => {
   expect(escapeControls("a\n\tb")).toBe("a\n\tb");
   expect(tableLines(["ID", "Comment"], [["a\nb", "x"]])).toEqual(["ID   Comment", "a\\nb x"]);
 });

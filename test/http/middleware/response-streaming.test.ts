@@ -1,4 +1,4 @@
-/** Answers to clients that do not read are held once, and their total size is limited. */
+/** Responses to slow readers are deduplicated in memory, and their total size is limited. */
 
 import { describe, expect, test } from "bun:test";
 import { gunzipSync } from "node:zlib";
@@ -11,8 +11,8 @@ import { fakeServices } from "../support/fake-services.ts";
 const body = (size: number, fill: number): Uint8Array<ArrayBuffer> =>
   new Uint8Array(size).fill(fill);
 
-describe("long answers", () => {
-  test("that are equal are held once, until the last reader has them", async () => {
+describe("large responses", () => {
+  test("that are identical share one buffer until the last reader finishes", async () => {
     const waiting = new ResponseStreamer(new VirtualClock(), 100);
     const [first, second] = [waiting.send(body(80, 1)), waiting.send(body(80, 1))];
     expect(waiting.bytes).toBe(80);
@@ -22,7 +22,7 @@ describe("long answers", () => {
     expect(waiting.bytes).toBe(0);
   });
 
-  test("are refused beyond the bound, and sent when there is room again", async () => {
+  test("are rejected above the limit, and sent when there is room again", async () => {
     const waiting = new ResponseStreamer(new VirtualClock(), 100);
     const first = waiting.send(body(80, 1));
     expect(() => waiting.send(body(21, 2))).toThrow(
@@ -32,7 +32,7 @@ describe("long answers", () => {
     expect(waiting.send(body(21, 2))).toBeInstanceOf(ReadableStream);
   });
 
-  test("push out those whose readers have stalled", async () => {
+  test("evict responses whose readers have stalled", async () => {
     const clock = new VirtualClock();
     const waiting = new ResponseStreamer(clock, 100);
     const stalled = waiting.send(body(80, 1)).getReader();
@@ -43,11 +43,11 @@ describe("long answers", () => {
     expect((await new Response(next).arrayBuffer()).byteLength).toBe(80);
   });
 
-  test("of any size go out when nothing else waits", () => {
+  test("of any size are sent when nothing else is buffered", () => {
     expect(new ResponseStreamer(new VirtualClock(), 100).send(body(101, 1))).toBeDefined();
   });
 
-  test("of the API are whole, packed or not, on both sides of the length where pieces begin", async () => {
+  test("are complete, gzipped or not, on both sides of the streaming threshold", async () => {
     const services = fakeServices();
     for (const length of [WHOLE_LIST_LENGTH_MAX - 100, 5 * WHOLE_LIST_LENGTH_MAX]) {
       const value = "ä".repeat(length);
@@ -72,7 +72,7 @@ describe("long answers", () => {
     }
   });
 
-  test("beyond what may wait are refused with 503, which says why", async () => {
+  test("above the buffer limit get 503 with the reason", async () => {
     const services = fakeServices();
     let made = 0;
     const engine = Object.assign(Object.create(services.engine), {

@@ -1,4 +1,4 @@
-/** Users who may only read see what tasks and handlers do, without the keys of their receivers. */
+/** Read-only users see tasks and handlers with their secrets redacted. */
 
 import { expect, test } from "bun:test";
 import { administrator, type Permission } from "#auth/permissions.ts";
@@ -111,7 +111,7 @@ test("a script of two million characters is redacted in one piece", () => {
   expect(scriptFor(may("read"), `${script} token=k`) === `${script} token=REDACTED`).toBe(true);
 });
 
-test("tasks, templates and handlers show keys to those who may change them, also right after others asked", async () => {
+test("tasks, templates and handlers show secrets to users who can edit them, even right after a read-only request", async () => {
   const fakes = fakeServices({ authEnabled: true });
   const users = new UserService(fakes, 4);
   await users.create("root", { password: "p", type: "admin" });

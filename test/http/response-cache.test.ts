@@ -1,4 +1,7 @@
-/** Answers that many pages ask for are made once, and no other client gets an old one. */
+/**
+ * Responses that many browser tabs poll are cached briefly. Other clients never get a stale
+ * response.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { gunzipSync } from "node:zlib";
@@ -7,7 +10,7 @@ import { RESPONSE_CACHE_MS } from "#http/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
-/** Counts how often the cluster is looked at. */
+/** Counts how often the cluster state is read. */
 function counted() {
   const clock = new VirtualClock();
   const services = fakeServices();
@@ -35,8 +38,8 @@ function counted() {
 
 const SHARED = { "cache-control": "max-age=1" };
 
-describe("answers for many", () => {
-  test("who takes a second's old answer is told what another was, packed or not", async () => {
+describe("the response cache", () => {
+  test("a client that accepts a cached response gets it, gzipped or not", async () => {
     const { ask, clock } = counted();
     const packed = { ...SHARED, "accept-encoding": "gzip" };
     const all = await Promise.all([ask(SHARED), ask(packed), ask(SHARED), ask(packed)]);
@@ -47,7 +50,7 @@ describe("answers for many", () => {
     expect((await ask(SHARED)).look).toBe("look-2");
   });
 
-  test("everybody else is told how it is now, and so are those who share from then on", async () => {
+  test("other clients get a fresh response, which refreshes the cache", async () => {
     const { ask } = counted();
     expect((await ask(SHARED)).look).toBe("look-1");
     for (const [headers, look] of [
@@ -59,7 +62,7 @@ describe("answers for many", () => {
       expect((await ask(headers)).look).toBe(look);
   });
 
-  test("who knows the answer is told that it holds, until it does not", async () => {
+  test("a matching ETag gets 304 until the response changes", async () => {
     const { ask, clock } = counted();
     const { etag } = await ask(SHARED);
     const known = { ...SHARED, "if-none-match": etag };
@@ -68,7 +71,7 @@ describe("answers for many", () => {
     expect((await ask(known)).look).toBe("look-2");
   });
 
-  test("a refusal is told to him who asked, and not kept", async () => {
+  test("an error response is not cached", async () => {
     const { ask } = counted();
     const refused = [ask(SHARED, "/tasks?limit=x"), ask(SHARED, "/tasks?limit=x")];
     expect((await Promise.all(refused)).map(({ status }) => status)).toEqual([400, 400]);

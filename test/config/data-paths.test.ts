@@ -1,4 +1,7 @@
-/** Where database and recordings lie: in `data_dir`, unless they are where a former release has put them. */
+/**
+ * The database and recordings are in `data_dir`, unless they exist where an earlier release put
+ * them.
+ */
 
 import { expect, test } from "bun:test";
 import { type LoadOptions, loadConfig } from "#config/load.ts";
@@ -67,7 +70,7 @@ test.each<[string, Places, readonly unknown[]]>([
   expect(places(options)).toEqual(expected);
 });
 
-test("a section counts as given when file or environment say anything of it", () => {
+test("a section counts as present when the file or the environment sets any of its keys", () => {
   const isGiven = (options: LoadOptions): boolean => loadConfig(options).isGiven("influxdb");
   expect(isGiven({ root: HOME })).toBe(false);
   expect(isGiven({ root: HOME, environment: { KAPACITOR_INFLUXDB_0_USERNAME: "u" } })).toBe(true);

@@ -1,4 +1,7 @@
-/** A page whose name was pointed at this machine is of the same site for the browser; the name gives it away. */
+/**
+ * DNS rebinding: the browser treats the attacker's page as same-origin, so only the Host header
+ * reveals it.
+ */
 
 import { expect, test } from "bun:test";
 import { UserService } from "#auth/user-service.ts";
@@ -31,9 +34,9 @@ test.each([
   "nodeA01",
   "nodea01.corp.example",
   "nodea01.corp.example.",
-  // Chronograf beside it among containers.
+  // Chronograf in a neighboring container.
   "kapacitor",
-])("browsers may ask %s", async (host) => {
+])("browsers may use the host %s", async (host) => {
   expect((await ask(host)).status).toBe(200);
 });
 
@@ -42,16 +45,16 @@ test.each([
   ["a referrer", { Referer: "http://evil.example:9092/" }],
   ["where it was fetched from", { "Sec-Fetch-Site": "same-origin" }],
   ["its name", FIREFOX],
-])("a browser is known by %s", async (_, headers) => {
+])("a browser is detected by %s", async (_, headers) => {
   expect((await ask("evil.example", { headers })).status).toBe(403);
 });
 
-test("programs may ask any name", async () => {
+test("other clients may use any host name", async () => {
   const headers = { "User-Agent": "KapacitorClient" };
   expect((await ask("kapacitor.example", { headers })).status).toBe(200);
 });
 
-test("the pages themselves are refused as well, health checks and points are not", async () => {
+test("the web UI is rejected too, but health checks and writes are not", async () => {
   const status = async (path: string) => (await ask("evil.example", { path })).status;
   expect(await Promise.all(["/", "/docs/README.md", "/kapacitor/v1/ping"].map(status))).toEqual([
     403, 403, 204,
@@ -59,7 +62,7 @@ test("the pages themselves are refused as well, health checks and points are not
   expect((await ask("evil.example", { path: "/write?db=d" })).status).not.toBe(403);
 });
 
-test("answer and log name the line that lets the host in", async () => {
+test("the response and the log name the setting that allows the host", async () => {
   const first = await ask("kapacitor.example");
   const line = 'add to [http]: allowed-hosts = ["kapacitor.example"]';
   expect(JSON.parse(first.text).error).toBe(
@@ -76,7 +79,7 @@ test.each([
   ["allowed-hosts that are all", { allowedHosts: ["*"] }],
   ["public-url", { publicUrl: "https://kapacitor.example/monitoring/" }],
   ["allowed-origins that are all", { allowedOrigins: ["*"] }],
-])("%s let a host in", async (_, settings) => {
+])("%s allow a host", async (_, settings) => {
   expect((await ask("kapacitor.example", { settings })).status).toBe(200);
 });
 
@@ -87,7 +90,7 @@ test("a page of allowed-origins may use any name", async () => {
   expect((await from("http://k.example:9092")).status).toBe(403);
 });
 
-test("with an administrator, passwords decide; before, a foreign page could make itself one", async () => {
+test("the host check applies until an administrator exists, and authentication applies afterwards", async () => {
   const services = fakeServices({ authEnabled: true });
   const users = new UserService(services, 4);
   const app = createApp({ ...services, users });

@@ -2,7 +2,10 @@ import { expect, test } from "bun:test";
 import { ListThrottle } from "#http/middleware/list-throttle.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
-/** Starts three requests at once that take `workMs` each. Gives the number that has begun at each turn of the event loop. */
+/**
+ * Starts three concurrent requests that take `workMs` each. Returns how many have started after
+ * each event loop iteration.
+ */
 async function begunByTurn(workMs: number): Promise<readonly number[]> {
   const clock = new VirtualClock();
   const file = new ListThrottle(clock);
@@ -30,10 +33,10 @@ async function begunByTurn(workMs: number): Promise<readonly number[]> {
   return seen;
 }
 
-test("requests that take long begin one in each turn, in order", async () => {
+test("slow requests start in order, one per event loop iteration", async () => {
   expect(await begunByTurn(50)).toEqual([1, 2, 3]);
 });
 
-test("others begin at once", async () => {
+test("other requests start immediately", async () => {
   expect(await begunByTurn(1)).toEqual([3, 3, 3]);
 });
