@@ -51,6 +51,8 @@ export interface AlertEvent {
   readonly isDivided?: boolean;
   /** The event is sent late, by this handler alone: something stood in the way when it was raised. */
   readonly owedTo?: string;
+  /** Set with `owedTo`, except by members of release 1.0.0 and older. */
+  readonly resend?: Resend;
   /** The event is a reminder by that handler: its receiver knows the alert, and would forget it. */
   readonly isReminder?: boolean;
   /** The person who has the alert. Such an event reports this to a service that keeps incidents, and is sent as a reminder. */
@@ -64,6 +66,17 @@ export interface AlertEvent {
   /** A digest, made where it is sent: the events that it names, each with the level before. */
   readonly parts?: readonly { readonly event: AlertEvent; readonly previousLevel: Level }[];
 }
+
+/** What the member that raised a late event knew. */
+export interface Resend {
+  /** The `time` of the event that it repeats. */
+  readonly time: Time;
+  /** The receiver may have accepted another level after the notification with this key. */
+  readonly unsureAfter?: Time;
+}
+
+/** Earlier than any event. */
+export const BEFORE_ALL: Time = { ms: Number.MIN_SAFE_INTEGER, ns: 0 };
 
 /** A topic's memory of one event ID. */
 export interface EventState {
@@ -121,6 +134,25 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   }
   if (incident !== undefined) state.incident = incident;
   return state;
+}
+
+/** The event of a state. A state has no fields, series or category. */
+export function eventOf(
+  topic: string,
+  { tags = {}, name = "", task = "", incident: _, noRecoveries, ...known }: EventState,
+): AlertEvent {
+  const unknown = { category: "", group: "", fields: {}, series: null, hops: 0 };
+  return { ...unknown, ...known, topic, tags, name, taskName: task, recoverable: !noRecoveries };
+}
+
+/** When a firing alert last left OK, by its data. */
+export function firingSince({ incident, time }: EventState): Time {
+  return incident?.back ?? incident?.since ?? time;
+}
+
+/** The event that a late event repeats. */
+export function originalOf({ owedTo: _, resend, ...event }: AlertEvent): AlertEvent {
+  return { ...event, time: resend?.time ?? toldTimeOf(event) };
 }
 
 /** As `stateOf`, but an event that is sent late to one handler happened at its own time. */

@@ -99,9 +99,6 @@ export const GROUP_TIME_MAX_MS = 60 * 60 * 1000;
 /** A group that is late already, because another owner left it behind, waits this long for all of its events, ms. */
 export const GROUP_GATHER_MS = 100;
 
-/** A group whose events nobody here sends is forgotten after this, ms: longer than anybody goes on trying. */
-export const GROUP_FORGET_MS = 3 * 60 * 60 * 1000;
-
 /** Topics of deleted tasks whose alerts go on elsewhere, and alerts of each; handlers do not notify again of further ones. */
 export const LEFT_ALERTS_MAX = 1_000;
 
@@ -135,20 +132,12 @@ export const ACKS_MAX = 20_000;
 export const ACK_KEPT_MS = 24 * 60 * 60 * 1000;
 export const ACKS_SWEEP_MS = 60 * 60 * 1000;
 
-/**
- * Alerts that are kept for handlers with `after` or `repeat`; beyond it such a handler sends each event of a further alert at
- * once. About 2 KiB each, as many as may be owed.
- */
-export const STEPS_MAX = 50_000;
-
 /** Data that is older on its arrival does not say when an incident began for those who are on call, ms. */
 export const DATA_DELAY_MAX_MS = 10 * 60 * 1000;
 
 /** A wall clock that is set back by more was wrong, ms. */
 export const CLOCK_JUMP_MS = 2_000;
 
-/** The time between two checks for due notifications of handlers with `after` or `repeat`, ms. */
-export const STEPS_LOOK_MS = 1_000;
 /** After a longer time between two checks the process did not run, ms; and the time in which it hears then what is over. */
 export const PROCESS_PAUSE_MS = 3_000;
 export const CATCH_UP_MS = 5_000;
@@ -280,20 +269,8 @@ export const SUSPECT_TRIES = 3;
 /** An owed event whose outcome is not known after so long is sent again, ms: twice as long as anybody goes on trying. */
 export const IN_FLIGHT_MAX_MS = 2 * 60 * 60 * 1000;
 
-/**
- * Alerts that receivers are reminded of because they forget them; beyond it the one that began longest ago is not repeated any
- * more. About 2 KiB each, as many as may be owed.
- */
-export const REMINDERS_MAX = 50_000;
-
 /** A deleted handler may be defined again within this time, ms: alerts that wait for it are kept. */
 export const DELETED_HANDLER_KEPT_MS = 10 * 60 * 1000;
-
-/** The time between two checks for due reminders, ms. */
-export const REMINDER_LOOK_MS = 1_000;
-
-/** The alerts of a handler that is not there are remembered for so long, ms: a task is stopped, mended and started again. */
-export const REMINDER_FORGET_MS = 60 * 60 * 1000;
 
 /**
  * Marks in the history, removed ones among them; beyond it the earliest are forgotten, and one that is earlier than all is
@@ -363,6 +340,25 @@ export const FORMER_RECEIVER_WAIT_MS = 3_000;
 /** … with such a pause before an end that failed is sent again, ms. */
 export const FORMER_RECEIVER_RETRY_MS = 500;
 /** Ends that are begun in one turn of the event loop. */
-export const FAREWELL_AT_ONCE = 20;
-/** So many alerts are named in the log whose end was not accepted. */
-export const FAREWELL_NAMED_MAX = 20;
+export const FORMER_RECEIVER_BATCH = 20;
+
+/** Records that the reconciler or the sweep evaluates before it yields to the event loop. */
+export const RECONCILE_SLICE = 1_000;
+/** The time between two sweeps of the notification log, ms. */
+export const SWEEP_INTERVAL_MS = 60_000;
+/** Outcomes are collected for this long before they are written, ms. A kill may repeat them. */
+export const LOG_WRITE_DELAY_MS = 5;
+/** Writes that the disk refused are retried after this time, ms. */
+export const DISK_RETRY_MS = 1_000;
+/** A repeat that another owner finds due may be this early, ms. */
+export const TIMER_TOLERANCE_MS = 2_000;
+/** Beyond this difference, another member's time of a notification is not believed, ms. */
+export const CLOCK_SKEW_MS = 60_000;
+/** An event that has been queued for this long is checked for inhibition again, ms. */
+export const INHIBIT_QUEUED_AFTER_MS = 15_000;
+/** After overlapping requests of two members, the other's outcome is known within this time, ms. */
+export const OVERLAP_CHECK_MS = 2_000;
+/** The shortest time between two refreshes of an alert, ms. */
+export const REFRESH_MIN_MS = 1_000;
+/** With `persist-topics = false`, timers wait this long after a start for their alerts, ms. */
+export const STATELESS_RECORD_KEPT_MS = 60 * 60 * 1000;

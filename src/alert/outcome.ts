@@ -1,8 +1,7 @@
 /**
  * The outcome of one attempt to send to a receiver.
  *
- * - `sent`: the receiver accepted it. `note` has details for the trace, and `newest` is the newest
- *   event of the ID in the message.
+ * - `sent`: the receiver accepted it. `note` has details for the trace.
  * - `slower`: the receiver is rate limiting, so its queue pauses for `afterMs`. Nothing has failed.
  * - `retry`: it may work later (connection error, 5xx, timeout).
  * - `rejected`: it cannot work with this event and configuration. Nothing was delivered, so another
@@ -13,10 +12,8 @@
  * Error texts quote the receiver and never contain secrets.
  */
 
-import type { EventPosition } from "./ports.ts";
-
 export type Outcome =
-  | { readonly kind: "sent"; readonly note?: string; readonly newest?: EventPosition }
+  | { readonly kind: "sent"; readonly note?: string }
   | { readonly kind: "slower"; readonly error: string; readonly afterMs?: number }
   | { readonly kind: "retry"; readonly error: string; readonly afterMs?: number }
   | { readonly kind: "rejected"; readonly error: string }

@@ -1,11 +1,10 @@
 /**
- * The ports of the alert core: its needs from outside, and its offers inwards.
+ * The interfaces between the alert service and the rest of the program.
  *
- * An event's way: an alert node publishes → `Ownership` decides which members own the topic and sends them the event → on each
- * owner `EventReceiver.accept` stores the topic state and names the handlers that want the event → `Ownership` decides which
- * owner sends each (event, handler), when, and that it happens once → that owner's `EventReceiver.send` starts the handler →
- * the outcome goes back and is recorded on all owners. A stand-alone daemon is a cluster of one: the same path, every topic
- * owned by itself.
+ * An alert node publishes an event to `Ownership`, which passes it to the topic's owners. On each
+ * owner, `EventSink.accept` stores the state and names the handlers that have to send it.
+ * `Ownership` then lets one owner call `EventSink.send`, and reports the outcome to all of them. A
+ * stand-alone server is a cluster of one and takes the same path.
  */
 
 import type { HandlerCondition, HandlerReport } from "#delivery/active-handler.ts";
@@ -15,7 +14,7 @@ import type { AlertEvent, EventState } from "./event.ts";
 import type { HandlerSpec } from "./handler.ts";
 import type { AlertStory } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
-import type { Outcome } from "./outcome.ts";
+
 import type { Silence, SilenceDraft } from "./silences/silence.ts";
 import type { TraceEvaluation } from "./trace.ts";
 
@@ -50,11 +49,16 @@ export interface Ownership {
   isFirst?(topic: string): Promise<boolean>;
   /** Does another live member own the topic, too, and keep what this one keeps? */
   isShared(topic: string): boolean;
-  /**
-   * The send started as `ticket` has ended. The next owner tries a failed one at once; `kept`: it has to wait for what the
-   * handler is owed of its ID, at all owners.
-   */
-  sendFinished(ticket: number, outcome: Outcome, how?: "kept"): void;
+  /** Is this member the first to send for the topic? */
+  isFirstOwner(topic: string): boolean;
+  /** False while this member is still learning what others have sent for the topic. */
+  isReady(topic: string): boolean;
+  /** Changes whenever the owners of a topic may have changed. */
+  readonly epoch: number;
+  /** Do all live members have the notification log? */
+  peersKeepLog(): boolean;
+  /** Ends the send that was started with this ticket. The next owner tries a failed one at once. */
+  sendFinished(ticket: number, result: SendResult): void;
   /**
    * Resolves when every event published so far is safe: written to disk here, or held by another live owner. Rejects when the
    * disk refuses one that nobody else holds. `/write` waits for it, so an acknowledged point's alert survives kill -9.
@@ -62,30 +66,74 @@ export interface Ownership {
   settled(): Promise<void>;
   /** Forgets everything about a topic that was deleted, but for events stamped after `before`. */
   forgetTopic(topic: string, before?: number): void;
-  /** Makes one handler send an event that it is owed, or a reminder, once, whichever owners ask for it. */
+  /** Makes one handler send a queued event, unless it has sent that or a newer one. */
   sendDeferred(event: AlertEvent, handlerId: string): void;
   /**
-   * Makes one handler send an alert that goes on, once, whichever owners ask for it. The event gets a time after `since` and
-   * after the last event that the handler sent.
+   * Gives one handler a turn to send, with a key after `since` and after its last completion. Owners
+   * that ask for the same notification choose the same key, so it is sent once.
    */
   resend(event: AlertEvent, handlerId: string, since: Time): void;
-  /** The last event of an ID that a handler sent; `undefined`: not known. */
-  lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): EventPosition | undefined;
-  /** Is a notification of the ID by the handler on its way, as far as this member knows? */
+  /** The newest completion of an alert ID at a handler, on any member. */
+  lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Completion | undefined;
+  /** Is an event of this ID queued for the handler, or being sent? */
   isSending(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): boolean;
+  /** Is this very event still unsettled here? */
+  holds(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): boolean;
 }
 
-/** An event that a handler has sent, by its place among those of its ID. */
+/** Identifies an event among those of its ID. */
 export interface EventPosition {
   readonly time: Time;
   readonly level: Level;
 }
 
+/** A notification that a receiver has accepted. */
+export interface Sent {
+  /** Orders the notifications of an alert ID: the time in the key under which it was sent. */
+  readonly key: Time;
+  /** The time and level of its event. */
+  readonly time: Time;
+  readonly level: Level;
+  /** The worst level that was sent since the alert began. */
+  readonly worst: Level;
+  /** When the request began, by the wall clock. */
+  readonly atMs: number;
+  /** The handler's `receiverKey`; empty if unknown. */
+  readonly receiver: string;
+  /** The level of the group's message that contained it. */
+  readonly groupLevel?: Level;
+}
+
+/** The part of a notification log record that members exchange. */
+export interface LogEntry {
+  /** The newest event that is finished: sent, left out, or rejected by `match`. */
+  readonly decided: EventPosition;
+  readonly sent: Sent | undefined;
+}
+
+/** A handler has finished all events up to this one. Without `entry`, it has sent this event. */
+export interface Completion extends EventPosition {
+  readonly entry?: LogEntry | undefined;
+}
+
+/** How a send ended on this member. */
+export type SendResult =
+  /** Sent, or not due any more. `newest` is a later event that is finished with it. */
+  | { readonly kind: "done"; readonly newest?: EventPosition; readonly entry?: LogEntry }
+  /** `deferred`: it must not be sent now, by any owner. */
+  | { readonly kind: "failed" | "refused" | "deferred" };
+
 /**
- * The outcome of an event at one handler, for which any owner may have sent it. `overtaken`: a newer event was sent instead.
- * `failed`: no owner could send it for now; `refused`: the receiver refused it from all of them.
+ * How an event ended at one handler, whichever owner acted.
+ *
+ * - `done`: it has a completion.
+ * - `superseded`: a newer event has one.
+ * - `failed`: no owner could reach the receiver, which may have the event nevertheless.
+ * - `refused`: the receiver rejected it from every owner.
+ * - `deferred`: it was not attempted and has to wait.
+ * - `handed over`: other members are responsible for it now.
  */
-export type SendEnd = "told" | "overtaken" | "failed" | "refused";
+export type SendEnd = "done" | "superseded" | "failed" | "refused" | "deferred" | "handed over";
 
 /**
  * The rule by which a topic finds the latest event of an ID. `raised`: the event that arrives, because only this member raises
@@ -137,8 +185,11 @@ export interface EventSink {
   acceptedEarlier(event: AlertEvent, levelBefore: Level): void;
   /** Other owners had the event, which is accepted here next: they may have sent it. */
   takenOver(event: AlertEvent): void;
-  /** This member's turn has come to notify by the handler. Ends in exactly one `Ownership.sendFinished(ticket, …)`. */
-  send(ticket: number, event: AlertEvent, handlerId: string): void;
+  /**
+   * It is this member's turn to send. Ends in exactly one `Ownership.sendFinished`. `mayBeSent`:
+   * another owner may have made a request without learning its outcome.
+   */
+  send(ticket: number, event: AlertEvent, handlerId: string, mayBeSent: boolean): void;
   /** The send is not wanted any more: another owner does it or has. `sendFinished` is then not awaited. */
   cancel(ticket: number): void;
   /** The reason why a send waits; `undefined`: the request to the receiver has begun. */
@@ -149,6 +200,14 @@ export interface EventSink {
   heardPace(topic: string, handlerId: string, pace: ReceiverRate): void;
   /** Called on every owner when a handler's notification has ended. `by`: the other member that sent it. */
   ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void;
+  /** Another member has a newer completion. `isLive`: it has just happened. */
+  learned(
+    key: { readonly topic: string; readonly id: string; readonly handler: string },
+    completion: Completion,
+    isLive: boolean,
+  ): void;
+  /** The members that own topics may have changed, or one of them has restarted. */
+  ownersChanged(): void;
   /** Events that an earlier start left are taken up, and the handlers are attached. */
   recovered(): void;
   /**
@@ -174,6 +233,8 @@ export interface TopicStore {
   deleteTopic(topic: string, isKept?: (state: EventState) => boolean): Promise<void>;
   /** Some states of a topic are not needed any more. At most `RECOVERED_AT_ONCE`. */
   forget(topic: string, ids: readonly string[]): void;
+  /** Passes the states that wait for their commit to the database. */
+  flush?(): void;
   /** All states that still wait are written now. */
   close(): void;
 }
@@ -324,8 +385,21 @@ export interface HandlerTrouble {
   readonly waitedMs: number;
 }
 
+/** The state of one member's notification log. */
+export interface DeliveryAudit {
+  readonly records: number;
+  /** Notifications that were due although nothing was about to send them. They are sent now. */
+  readonly overdue: number;
+  /** Notifications that wait for a silence, an inhibition, or a receiver that rejects them. */
+  readonly deferred: number;
+  /** Notifications that wait for an unreachable receiver. */
+  readonly retrying: number;
+}
+
 /** The ends of events and the work of handlers, as this member saw them; offered by the alert core to the API. */
 export interface DeliveryReports {
+  /** Sweeps the notification log now. */
+  audit(): Promise<DeliveryAudit>;
   /** The last evaluations of an event ID, oldest first; empty when nothing is remembered. */
   trace(topic: string, id: string): readonly TraceEvaluation[];
   /** The same in short, with what is planned; `undefined` when nothing is remembered. */

@@ -4,10 +4,9 @@
  * The data is not known any more: the message is the earlier one with the level of now.
  */
 
-import { eventOf } from "#delivery/escalation/escalator.ts";
 import { add } from "#lib/int64.ts";
 import { compareTime, formatTime, type Time, timeDifference } from "#lib/time.ts";
-import { type AlertEvent, type EventState, hasNoRecoveries } from "./event.ts";
+import { type AlertEvent, type EventState, eventOf, hasNoRecoveries } from "./event.ts";
 import { type Level, levelName, OK } from "./level.ts";
 
 export interface Ending {

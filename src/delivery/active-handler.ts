@@ -6,7 +6,7 @@
  */
 
 import type { EscalationPolicy } from "#alert/escalation-policy.ts";
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/event.ts";
 import type {
   Delivery,
   Handler,
@@ -15,20 +15,25 @@ import type {
   HandlerSpec,
 } from "#alert/handler.ts";
 import { type CheckedHandler, HANDLER_DISABLED } from "#alert/handler-kinds.ts";
-import { type Level, OK } from "#alert/level.ts";
+
 import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
+import { digestOf } from "#cluster/placement/ranking.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import { withoutAckTokens } from "#lib/http/ack-path.ts";
-import type { StopReason } from "./deliver.ts";
-import type { OpenGroup } from "./grouping/group-table.ts";
-import { Grouping } from "./grouping/grouper.ts";
+import { Grouper, type OpenGroup } from "./grouping/grouper.ts";
 import { type DeliveryCounters, HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
+import type { HandlerLog } from "./log/handler-log.ts";
+import type { LogRecord } from "./log/record.ts";
 import type { Notification } from "./notification.ts";
 import { type Addresses, outgoingEvent, withAddress, withReason } from "./outgoing-event.ts";
 import type { WaitReason } from "./reports/waits.ts";
 import { TemplateStatus } from "./template-status.ts";
+
+/** Why an event was not sent when it arrived. */
+export type StopReason = "matchFalse" | "matchError" | "silenced";
 
 /** A handler's work, as the API shows it. */
 export interface HandlerReport extends Readonly<DeliveryCounters> {
@@ -66,13 +71,11 @@ export interface HandlerIdentity {
 }
 
 export interface ActiveHandlerDeps extends Omit<HandlerQueueDeps, "handler"> {
-  /** States of the handler's topic that are not OK and that it is not owed. */
-  standing(): readonly EventState[];
-  /** See `KnownGroupsHost`. */
-  toldLevel(event: AlertEvent, known: Level | undefined): Level | undefined;
-  /** May the event have been sent before this member accepted it? */
-  mayBeSent(event: AlertEvent): boolean;
-  isSilenced(event: AlertEvent): boolean;
+  /** The handler's part of the notification log. */
+  readonly records: HandlerLog;
+  /** See `LogStore.committed`. */
+  committed(): Promise<void> | undefined;
+  wake(record: LogRecord): void;
   /** Does this member send for the handler's topic? */
   isOwner(): boolean;
   /** Mistakes because of which a part of the handler can never work, though it is attached. */
@@ -82,7 +85,7 @@ export interface ActiveHandlerDeps extends Omit<HandlerQueueDeps, "handler"> {
 /** The parts of a handler that runs here. */
 interface Running {
   readonly queue: HandlerQueue;
-  readonly groups: Grouping | undefined;
+  readonly groups: Grouper | undefined;
   readonly fit: TemplateStatus;
   readonly opened: Handler;
   readonly kind: HandlerKind;
@@ -101,12 +104,16 @@ export class ActiveHandler {
   readonly escalation: EscalationPolicy | undefined;
   /** As it was opened; `undefined`: it cannot run here. */
   readonly checked: CheckedHandler | undefined;
+  readonly log: HandlerLog;
+  /** Equal for definitions with the same kind and options. Empty if it cannot run here. */
+  readonly receiverKey: string;
   readonly #running: Running | undefined;
   /** The reason why the handler cannot run here; empty when it can. */
   readonly #broken: string;
 
   private constructor(
     identity: HandlerIdentity,
+    log: HandlerLog,
     checked: Pick<CheckedHandler, "keepsAll" | "match" | "escalation">,
     running: (Running & { readonly checked: CheckedHandler }) | { readonly broken: string },
   ) {
@@ -116,6 +123,9 @@ export class ActiveHandler {
     this.escalation = checked.escalation;
     this.checked = "broken" in running ? undefined : running.checked;
     this.external = this.checked?.kind.external ?? true;
+    this.log = log;
+    const options = this.checked && encodeJson(this.checked.options);
+    this.receiverKey = options === undefined ? "" : digestOf(identity.kind, options).toString(36);
     this.#running = "broken" in running ? undefined : running;
     this.#broken = "broken" in running ? running.broken : "";
   }
@@ -127,8 +137,10 @@ export class ActiveHandler {
     services: HandlerServices,
     options: ActiveHandlerDeps,
   ): ActiveHandler {
-    const { group: policy, kind, match, person } = checked;
-    if (checked.isDisabled) return ActiveHandler.broken(identity, HANDLER_DISABLED, checked);
+    const { group: policy, kind, person } = checked;
+    const { committed, records } = options;
+    if (checked.isDisabled)
+      return ActiveHandler.broken(identity, records, HANDLER_DISABLED, checked);
     try {
       const opened = kind.open(checked.options, services);
       const fit = new TemplateStatus(() => options.flaws(checked));
@@ -138,38 +150,34 @@ export class ActiveHandler {
           kind.isLog ? "" : (services.ackUrl?.(event, identity.id, person) ?? ""),
         stuck: (event) => services.stuck?.(event) ?? "",
       };
-      const handler = kind.external ? withOutgoingEvents(opened, { fit, addresses, kind }) : opened;
+      const handler = kind.external
+        ? withOutgoingEvents(opened, { fit, addresses, kind, committed })
+        : opened;
       const limits = { ...options.limits, ...(kind.oneByOne ? { inFlightMax: 1 } : {}) };
       const queue = new HandlerQueue({ ...options, limits, handler });
       const { topic, id: handlerId } = identity;
-      const isStanding = (state: EventState): boolean =>
-        match === MATCHES_ALL || (groups?.known.wanted(state.id) ?? isWanted(match, topic, state));
-      const standing = () => options.standing().filter(isStanding);
-      const groups: Grouping | undefined =
-        policy === undefined
-          ? undefined
-          : new Grouping(
-              { ...options, policy, match, topic, handlerId, addresses, standing },
-              queue,
-            );
+      const { repeatMs } = checked.escalation ?? {};
+      const groups =
+        policy && new Grouper({ ...options, policy, repeatMs, topic, handlerId, addresses }, queue);
       const running = { queue, groups, fit, opened, kind, options, checked };
-      return new ActiveHandler(identity, checked, running);
+      return new ActiveHandler(identity, records, checked, running);
     } catch (error) {
       const { keepsAll, escalation } = checked;
-      return ActiveHandler.broken(identity, errorMessage(error), { keepsAll, escalation });
+      return ActiveHandler.broken(identity, records, errorMessage(error), { keepsAll, escalation });
     }
   }
 
   static broken(
     identity: HandlerIdentity,
+    records: HandlerLog,
     broken: string,
     { keepsAll = false, match = MATCHES_ALL, escalation }: Partial<CheckedHandler> = {},
   ): ActiveHandler {
-    return new ActiveHandler(identity, { keepsAll, match, escalation }, { broken });
+    return new ActiveHandler(identity, records, { keepsAll, match, escalation }, { broken });
   }
 
   /** The groups whose events go out in one message; `undefined`: each event has its own. */
-  get groups(): Grouping | undefined {
+  get groups(): Grouper | undefined {
     return this.#running?.groups;
   }
 
@@ -186,21 +194,20 @@ export class ActiveHandler {
     return kind?.hearsOfAcks === true && groups === undefined;
   }
 
-  /** `alone`: with no others of its group, and at once. */
-  enqueue(notification: Notification, how?: "alone"): void {
+  /** A notification without a record is never grouped. */
+  enqueue(notification: Notification): void {
     const { groups, queue } = this.#running ?? {};
-    if (queue === undefined) {
-      notification.ended({ kind: "retry", error: this.#broken }, "dropped");
-    } else if (groups === undefined || how === "alone") queue.enqueue(notification);
-    else groups.tell(notification);
+    const { record } = notification;
+    if (queue === undefined) notification.ended({ kind: "retry", error: this.#broken }, "dropped");
+    else if (groups === undefined || record === undefined) queue.enqueue(notification);
+    else groups.enqueue(notification, record);
   }
 
-  /** The handler wants an event that this member has accepted; `isNewest`: it is the newest of its ID. */
-  wants(delivery: Delivery, isNewest: boolean): void {
+  /** The record gets a turn, on this owner or another one. */
+  expect(record: LogRecord): void {
     const { groups, queue } = this.#running ?? {};
-    if (groups !== undefined) groups.known.heard(delivery, isNewest);
-    // The event waits for earlier ones of its ID.
-    else if (isNewest) queue?.worsened(delivery.event.id, delivery.event.level);
+    if (groups !== undefined) groups.expect(record);
+    else queue?.worsened(record.id, record.latest.level);
   }
 
   /** Another member has sent it an event. */
@@ -271,7 +278,7 @@ export class ActiveHandler {
       broken: this.#broken,
       health: this.#condition(counters),
       gapMs: queue?.line.gapMs ?? 0,
-      ...(groups === undefined ? {} : { groups: groups.known.open() }),
+      ...(groups === undefined ? {} : { groups: groups.open() }),
     };
   }
 
@@ -334,14 +341,16 @@ export class ActiveHandler {
 /** Receivers get the event with the time of its data; other topics get it as it is. */
 function withOutgoingEvents(
   handler: Handler,
-  {
-    fit,
-    addresses,
-    kind: { hasAckButton },
-  }: { readonly fit: TemplateStatus; readonly addresses: Addresses; readonly kind: HandlerKind },
+  deps: Pick<Running, "fit" | "kind"> &
+    Pick<ActiveHandlerDeps, "committed"> & { readonly addresses: Addresses },
 ): Handler {
+  const { addresses, committed, fit, kind } = deps;
+  const { hasAckButton } = kind;
   return {
     async send(delivery, signal) {
+      // After a kill, the next process must know that this request may have been made.
+      const commit = committed();
+      if (commit !== undefined) await commit;
       const outcome = await fit.track((misfit) => {
         const known = withAddress(outgoingEvent(delivery.event, addresses), hasAckButton);
         const event = withReason(known, addresses);
@@ -360,14 +369,6 @@ function withoutTokens(outcome: Outcome): Outcome {
   if (outcome.kind !== "sent") return { ...outcome, error: withoutAckTokens(outcome.error) };
   const { note } = outcome;
   return note === undefined ? outcome : { ...outcome, note: withoutAckTokens(note) };
-}
-
-/** Would the handler want the alert that a topic remembers? Its measurement, task and fields are not known. */
-function isWanted(match: EventMatch, topic: string, state: EventState): boolean {
-  const { tags = {}, ...known } = state;
-  const unknown = { name: "", taskName: "", category: "", group: "", fields: {}, series: null };
-  const event: AlertEvent = { ...unknown, ...known, topic, tags, recoverable: true, hops: 0 };
-  return match(event, OK).kind === "matches";
 }
 
 const NO_COUNTERS: Readonly<DeliveryCounters> = {

@@ -1,9 +1,8 @@
 /**
- * The alert core's façade: topics, attached handlers and delivery, behind the ports of `ports.ts`.
+ * The alert service: topics, handlers and delivery behind the interfaces of `alert/ports.ts`.
  *
- * Events come from alert nodes (`publish`) and go to `Ownership`; on each owner they come back through `accept`
- * (topic state, stages, who wants it) and `send` (the handler's queue). Inside it is all synchronous; waiting
- * happens only in the handlers' queues, so nothing here blocks a task.
+ * Every method is synchronous or waits only for the disk, so nothing here blocks a task.
+ * docs/delivery.md describes the path of an event.
  */
 
 import { type Acknowledgement, Acknowledgements } from "#alert/acks/acknowledgement.ts";
@@ -13,10 +12,10 @@ import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
 import { HandlerKinds } from "#alert/handler-kinds.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
+import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits, EARLY_EVENTS_MAX } from "#alert/limits.ts";
 import type {
-  DeferredStore,
   EventOrder,
   EventPosition,
   EventSink,
@@ -31,7 +30,7 @@ import type {
 } from "#alert/ports.ts";
 import { RecoveredEvents } from "#alert/recovered-events.ts";
 import { Silences } from "#alert/silences/silence.ts";
-import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
+
 import { isOwnTopic, TopicTable } from "#alert/topic-table.ts";
 import { Trace, type TracedEvent } from "#alert/trace.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -39,24 +38,26 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { Roster } from "#oncall/directory.ts";
 import { PeopleHandlers } from "#oncall/notifications/people-handlers.ts";
+import type { Store } from "#storage/store.ts";
 import type { PropertyCall } from "#tick/environment.ts";
+import { createComponents, type DeliveryComponents } from "./components.ts";
+import { type DeliveryContext, type Inhibition, NO_INHIBITION } from "./context.ts";
 import { LeftAlerts } from "./deleted-task-alerts.ts";
-import { eventOf, Steps, type StepVerdict } from "./escalation/escalator.ts";
-import { Intake } from "./event-processor.ts";
+import { EventProcessor } from "./event-processor.ts";
+import { inhibited } from "./explain.ts";
 import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import { HandlerManager } from "./handler-manager.ts";
 import { HandlerRegistry } from "./handler-registry.ts";
-import { RunningSends } from "./in-flight.ts";
+import { LogMaintenance } from "./log/log-maintenance.ts";
+import { NotificationLog } from "./log/notification-log.ts";
+import { gatheredEvents } from "./ownership/tables.ts";
 import { PreviousLevels } from "./previous-levels.ts";
-import { Reminders } from "./reminders/reminders.ts";
 import { KindCounts } from "./reports/kind-counts.ts";
 import { Reports } from "./reports/reports.ts";
-import { FormerReceivers } from "./resolve-on-receiver-change.ts";
 import { AggregateBuffer } from "./retry/aggregate-buffer.ts";
-import { Successors } from "./retry/handler-replacement.ts";
-import { OwedDelivery } from "./retry/retry-service.ts";
-import { Wanted } from "./router.ts";
+import { StoredDeferredEvents } from "./retry/retry-table.ts";
 import { TopicMigration } from "./topic-migration.ts";
+import { UNCONNECTED } from "./unconnected-ownership.ts";
 
 export interface AlertServiceOptions {
   /** `handlers/kinds/registry.ts`. */
@@ -64,14 +65,8 @@ export interface AlertServiceOptions {
   /** `publish` is added here. */
   readonly services: Omit<HandlerServices, "publish">;
   readonly store: TopicStore;
-  /** Absent: what handlers are owed is forgotten with the process. */
-  readonly owed?: DeferredStore;
-  /** The same of what receivers are reminded of. */
-  readonly reminders?: DeferredStore;
-  /** The same of what handlers are to sum up. */
-  readonly gathered?: DeferredStore;
-  /** The same of alerts for which handlers with `after` or `repeat` plan notifications. */
-  readonly steps?: DeferredStore;
+  /** For the notification log and the queues. Absent: they are lost with the process. */
+  readonly database?: Store;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -91,8 +86,6 @@ export class AlertService implements EventSink, TopicStates {
   readonly handlers: HandlerManager;
   /** Notifies people who can be on call of what is no alert. */
   readonly people: PeopleHandlers;
-  /** Ends open alerts where a changed handler does not lead any more. */
-  readonly former: FormerReceivers;
   readonly #options: AlertServiceOptions;
   readonly #kinds: HandlerKinds;
   readonly #services: HandlerServices;
@@ -102,17 +95,15 @@ export class AlertService implements EventSink, TopicStates {
   readonly #switchedOff: SwitchedOff;
   readonly #levels: PreviousLevels;
   readonly #counts = new KindCounts();
-  readonly #attachments: HandlerRegistry;
-  readonly #owed: OwedDelivery;
-  readonly #successors: Successors;
+  readonly #context: DeliveryContext;
+  readonly #parts: DeliveryComponents;
+  readonly #registry: HandlerRegistry;
+  readonly #records: NotificationLog;
+  readonly #maintenance: LogMaintenance;
   readonly #left = new LeftAlerts();
-  readonly #reminders: Reminders;
   readonly #gathered: AggregateBuffer;
   readonly #acks: Acknowledgements;
-  readonly #steps: Steps;
-  readonly #wanted: Wanted;
-  readonly #intake: Intake;
-  readonly #sends: RunningSends;
+  readonly #processor: EventProcessor;
   readonly #recovered: RecoveredEvents;
   readonly #moved: TopicMigration;
   #others: OtherTopics | undefined;
@@ -120,12 +111,13 @@ export class AlertService implements EventSink, TopicStates {
   #early: { readonly event: AlertEvent; readonly scope: "cluster" | "local" }[] = [];
   #earlyDropped = 0;
   #isRecovered = false;
+
   #stuck: (topic: string, state: EventState) => string = () => "";
   #ended: (task: string, id: string) => void = () => {};
 
   constructor(options: AlertServiceOptions) {
     this.#options = options;
-    const { clock, limits = DELIVERY_LIMITS, log } = options;
+    const { clock, database, limits = DELIVERY_LIMITS, log } = options;
     this.#kinds = new HandlerKinds(options.kinds, {
       ...(options.disabled === undefined ? {} : { disabled: options.disabled }),
       services: options.services,
@@ -157,160 +149,91 @@ export class AlertService implements EventSink, TopicStates {
     this.#trace = new Trace({ onStep: (event, step) => options.history?.step(event, step) });
     this.#levels = new PreviousLevels(this.#topics, this.#trace);
     const isShared = (topic: string): boolean => this.#ownership?.isShared(topic) === true;
-    this.#gathered = new AggregateBuffer({ log, store: options.gathered, isShared });
-    this.#attachments = new HandlerRegistry({
-      gathered: (topic, handler) => this.#gathered.of(topic, handler),
+    const gathered = database && new StoredDeferredEvents(database, gatheredEvents);
+    this.#gathered = new AggregateBuffer({ log, store: gathered, isShared });
+    const stateOf = (topic: string, id: string): EventState | undefined => this.event(topic, id);
+    this.#acks = new Acknowledgements({ now: () => clock.now(), stateOf });
+    this.#records = new NotificationLog({
+      clock,
+      log,
+      database,
+      isShared,
+      stateOf,
+      flushStates: () => options.store.flush?.(),
+      completionOf: (topic, id, handler) => this.#ownership?.lastSent({ topic, id }, handler),
+    });
+    this.#registry = new HandlerRegistry({
       clock,
       log,
       limits,
       services: this.#services,
-      mayBeSent: (event) => this.#levels.mayBeSent(event),
-      isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
-      standing: (topic, handler) =>
-        (this.#topics.events(topic, INFO) ?? []).filter(
-          ({ id }) => !this.#owed.isOwed({ topic, id }, handler),
-        ),
-      toldLevel: (event, known, handler) =>
-        this.#owed.isInDoubt(event, handler)
-          ? undefined
-          : (this.#ownership?.lastSent(event, handler)?.level ?? known),
+      records: this.#records,
+      gathered: (topic, handler) => this.#gathered.of(topic, handler),
+      wake: (record) => this.#parts.reconciler.wake(record),
       isOwner: (topic) => this.#ownership?.isOwner(topic) ?? true,
       flaws: (checked) => this.#kinds.flaws(checked),
       pending: (topic) => this.#ownership?.pending(topic) ?? 0,
     });
-    const shared = { clock, topics: this.#topics, silences: this.#silences, trace: this.#trace };
-    this.#owed = new OwedDelivery({
-      ...shared,
-      log,
-      store: options.owed,
-      find: (topic, id) => this.#attachments.find(topic, id),
-      previousLevel: (event) => this.#levels.of(event),
-      mayReturn: (topic, id) =>
-        this.#successors.isDeleted(topic, id) ||
-        (isOwnTopic(topic) && this.#topics.get(topic) !== undefined),
-      tell: (event, handler) => this.#ownership?.sendDeferred(event, handler),
-      isTelling: (event, handler) => this.#ownership?.isSending(event, handler) === true,
-      lastTold: (event, handler) => this.#ownership?.lastSent(event, handler),
-      mayBeSent: (event) => this.#levels.mayBeSent(event),
-      isShared,
-    });
-    this.#successors = new Successors({
-      clock,
-      handlers: (topic) => this.#attachments.of(topic),
-      states: (topic) => this.#topics.events(topic, OK) ?? [],
-      lists: () => [this.#owed, this.#reminders, this.#steps],
-    });
-    this.#reminders = new Reminders({
+    this.#context = {
       clock,
       log,
-      store: options.reminders,
-      isAnyWanted: () => this.#attachments.isAnyReminded,
-      find: (topic, id) => this.#attachments.find(topic, id),
-      levelOf: (topic, id) => this.#topics.event(topic, id)?.level,
-      isOwed: (event, handler) => this.#owed.isOwed(event, handler),
-      levelBefore: (event, handler) =>
-        this.#owed.levelBefore(event, handler, this.#levels.of(event)),
-      toldLevel: (event, handler) => this.#ownership?.lastSent(event, handler)?.level,
-      remind: (event, handler) =>
-        this.#ownership?.sendDeferred({ ...event, isReminder: true }, handler),
-    });
-    this.#acks = new Acknowledgements({
-      now: () => clock.now(),
-      stateOf: (topic, id) => this.#topics.event(topic, id),
-    });
-    this.#steps = new Steps({
-      clock,
-      log,
-      store: options.steps,
-      find: (topic, id) => this.#attachments.find(topic, id),
-      handlers: (topic) =>
-        this.#attachments.of(topic).filter(({ escalation: steps }) => steps !== undefined),
-      stateOf: (topic, id) => this.#topics.event(topic, id),
-      holderOf: (topic, id) => this.#acks.of(topic, id),
-      isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
-      isOwed: (event, handler) => this.#owed.isOwed(event, handler),
-      isTelling: (event, handler) => this.#ownership?.isSending(event, handler) === true,
-      mayBeSent: (event) => this.#levels.mayBeSent(event),
-      isOwner: (topic) => this.#ownership?.isHomeOwner(topic) ?? true,
-      lastTold: (event, handler) => this.#ownership?.lastSent(event, handler),
-      send: (event, handler, since) => this.#ownership?.resend(event, handler, since),
-    });
-    this.former = new FormerReceivers({
-      ...shared,
-      log,
-      attachments: this.#attachments,
-      isTaken: (topic, id) => this.#acks.of(topic, id) !== undefined,
-      hasHeard: (...heard) => this.#hasHeard(...heard),
-      isOwed: (event, handler) => this.#owed.isOwed(event, handler),
-      missed: (event, handler) => this.#owed.missed(event, handler),
-      ownership: () => this.#ownership,
-    });
-    this.handlers = new HandlerManager({
-      clock,
-      log,
-      kinds: this.#kinds,
-      services: this.#services,
-      registry: this.#attachments,
-      successors: this.#successors,
-      switchedOff: this.#switchedOff,
-      toldElsewhere: new GlobalHandlerDedup(this.#attachments, clock),
-      ownership: () => this.#ownership,
-      ensureTopic: (topic) => this.#topics.ensure(topic),
-      goOn: (handler, waiting) => this.#sends.goOn(handler, waiting),
-      retry: (topic, id) => this.#owed.retry(topic, id),
-      isBack: (...back) => this.#owed.missedBy(...back),
-      reconsider: (topic) => this.#reconsider(topic),
-      replaced: (topic, handlers) => void this.former.replacedInline(topic, handlers),
-      isRecovered: () => this.#isRecovered,
-    });
+      topics: this.#topics,
+      levels: this.#levels,
+      silences: this.#silences,
+      acks: this.#acks,
+      trace: this.#trace,
+      registry: this.#registry,
+      records: this.#records,
+      ownership: UNCONNECTED,
+      inhibition: NO_INHIBITION,
+    };
+    this.#parts = createComponents(this.#context, database);
+    this.#maintenance = new LogMaintenance(this.#context, this.#parts);
+    this.#maintenance.afterLoad();
+    this.handlers = this.#createHandlerManager();
     this.people = new PeopleHandlers({
       ...this.handlers.attaching,
       ownership: () => this.#ownership,
       isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
     });
-    this.#wanted = new Wanted({
-      ...shared,
-      attachments: this.#attachments,
-      owed: this.#owed,
-      steps: this.#steps,
-      whyNot: (verdict, { topic, id }) => whyNot(verdict, this.#acks.of(topic, id)),
-      sendInside: (handler, delivery) => handler.enqueue(this.#sends.notify(handler, delivery)),
-    });
-    this.#intake = new Intake({
-      ...shared,
-      levels: this.#levels,
-      acks: this.#acks,
-      steps: this.#steps,
-      owed: this.#owed,
-      wanted: this.#wanted,
+    this.#processor = new EventProcessor(this.#context, {
+      router: this.#parts.router,
       history: options.history,
       mergeState: (topic, state) => this.mergeState(topic, state),
       raised: options.raised,
     });
-    this.#sends = new RunningSends({
-      ...shared,
-      find: (topic, id) => this.#attachments.findToSend(topic, id),
-      previousLevel: (event) => this.#levels.of(event),
-      // An attempt to send the alert that failed may have reached the receiver.
-      isUnheard: (event, handler) =>
-        this.#owed.isUnheard(event, handler) ||
-        (!this.#owed.isInDoubt(event, handler) && this.#steps.isUnheard(event, handler)),
-      isBehind: (event, handler) => this.#owed.isBehind(event, handler),
-      standing: (event, handler) => this.#reminders.standing(event, handler),
-      finished: (...end) => this.#ownership?.sendFinished(...end),
-    });
-    this.reports = new Reports({
-      ...shared,
+    this.reports = new Reports(this.#context, {
+      ...this.#parts,
       kinds: this.#kinds,
       counts: this.#counts,
       switchedOff: this.#switchedOff,
-      handlers: this.#attachments,
-      owed: this.#owed,
-      steps: this.#steps,
-      acks: this.#acks,
       earlyDropped: () => this.#earlyDropped,
-      lastTold: (event, handler) => this.#ownership?.lastSent(event, handler),
     });
+  }
+
+  #createHandlerManager(): HandlerManager {
+    const { clock, log } = this.#options;
+    const { dispatcher, lifecycle, sweeper } = this.#parts;
+    return new HandlerManager({
+      clock,
+      log,
+      lifecycle,
+      kinds: this.#kinds,
+      services: this.#services,
+      registry: this.#registry,
+      switchedOff: this.#switchedOff,
+      toldElsewhere: new GlobalHandlerDedup(this.#registry, clock),
+      ownership: () => this.#ownership,
+      ensureTopic: (topic) => this.#topics.ensure(topic),
+      transfer: (handler, waiting) => dispatcher.transfer(handler, waiting),
+      reconsider: (topic) => {
+        for (const one of this.#records.of(topic)) sweeper.scan(one);
+      },
+    });
+  }
+
+  setInhibition(inhibition: Inhibition): void {
+    this.#context.inhibition = inhibition;
   }
 
   /** Connects what other members know of topics. */
@@ -321,6 +244,8 @@ export class AlertService implements EventSink, TopicStates {
   /** Connects delivery. Events published before are handed over now. */
   setOwnership(ownership: Ownership): void {
     this.#ownership = ownership;
+    this.#context.ownership = ownership;
+    for (const record of this.#records.allRecords()) this.#records.sync(record);
     const early = this.#early;
     this.#early = [];
     for (const { event, scope } of early) ownership.publish(event, scope);
@@ -345,17 +270,17 @@ export class AlertService implements EventSink, TopicStates {
   /** Stores the event in a task's own topic, which each member keeps for itself; other topics have it already. */
   repeated(event: AlertEvent, scope: "cluster" | "local"): void {
     const known = this.#ownership?.repeated(event) ?? event;
-    if (scope === "local") this.#topics.merge(event.topic, stateOf(known));
+    if (scope !== "local") return;
+    this.#topics.merge(event.topic, stateOf(known));
+    this.#maintenance.markUpToDate(event.topic, known);
   }
 
   /** An evaluation that inhibition stopped: nothing is published, but the trace says why. */
   inhibited(event: TracedEvent & Pick<AlertEvent, "category">): void {
-    const { topic, id, category } = event;
-    this.#trace.begin(event, this.#topics.event(topic, id)?.level ?? OK);
-    const reason = `an active alert inhibits category ${JSON.stringify(category)}`;
-    const at = this.#options.clock.now();
-    this.#trace.step(event, { stage: "inhibit", handler: "", verdict: "stopped", reason, at });
-    this.#options.history?.inhibited(event, reason);
+    const step = { ...inhibited(event), handler: "", at: this.#options.clock.now() };
+    this.#trace.begin(event, this.#topics.event(event.topic, event.id)?.level ?? OK);
+    this.#trace.step(event, step);
+    this.#options.history?.inhibited(event, step.reason);
   }
 
   isBlank(topic: string): boolean {
@@ -374,6 +299,18 @@ export class AlertService implements EventSink, TopicStates {
     this.handlers.openInline(topic, calls, named);
   }
 
+  takeInline(from: string): (to: string) => void {
+    const states = this.#topics.events(from, OK) ?? [];
+    const putRecords = this.#parts.lifecycle.takeInline(from);
+    for (const state of states) {
+      if (state.level !== OK) this.#topics.restore(from, { ...state, level: OK });
+    }
+    return (to) => {
+      for (const state of states) this.#topics.restore(to, state);
+      putRecords(to);
+    };
+  }
+
   closeInline(topic: string): void {
     this.handlers.closeInline(topic);
   }
@@ -386,26 +323,18 @@ export class AlertService implements EventSink, TopicStates {
     await this.#moved.settled();
     await this.#ownership?.settled();
     await this.#topics.settled();
-    await this.#owed.settled();
-    await this.#reminders.settled();
+    await this.#records.store.settled();
+    await this.#parts.ordered.settled();
     await this.#gathered.settled();
-    await this.#steps.settled();
   }
 
-  /**
-   * Stores a state as the topic's own, on this member only. Handlers send nothing now, but are owed an alert that a deleted task
-   * had left.
-   */
+  /** Stores a state on this member only, without an event. */
   remember(topic: string, state: EventState): void {
     this.#topics.restore(topic, state);
-    if (!this.#left.takesUp(topic, state)) return;
-    this.#steps.learned(topic, state);
-    for (const { identity, escalation: steps } of this.#attachments.of(topic)) {
-      if (steps === undefined) this.#owed.missed(eventOf(topic, state), identity.id);
-    }
+    this.#maintenance.remembered(topic, state, this.#left.takesUp(topic, state));
   }
 
-  // EventReceiver.
+  // EventSink.
 
   accept(
     event: AlertEvent,
@@ -414,7 +343,7 @@ export class AlertService implements EventSink, TopicStates {
     only?: readonly string[],
   ): readonly string[] {
     if (event.endedOf !== undefined) this.#ended(event.endedOf, event.id);
-    return this.#intake.accept(event, order, isShared, isSilentRecovery(event) ? [] : only);
+    return this.#processor.accept(event, order, isShared, only);
   }
 
   levelBefore(event: AlertEvent): Level {
@@ -434,64 +363,84 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   record(event: AlertEvent): void {
-    this.#intake.record(event);
+    this.#processor.record(event);
+    if (this.#levels.of(event) === event.level) return;
+    // Only owners evaluate the events of a shared inline topic, and not those that are duplicates.
+    if (this.#context.ownership.isOwner(event.topic))
+      this.#maintenance.recheck(event.topic, event.id);
+    else this.#maintenance.markUpToDate(event.topic, event);
   }
 
-  send(ticket: number, event: AlertEvent, handlerId: string): void {
-    this.#sends.send(ticket, event, handlerId);
+  send(ticket: number, event: AlertEvent, handlerId: string, mayBeSent = false): void {
+    this.#parts.dispatcher.send(ticket, event, handlerId, mayBeSent);
   }
 
   ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void {
-    this.#attachments.ended(event, handlerId, end, by);
-    this.#owed.ended(event, handlerId, end);
-    this.#reminders.ended(event, handlerId, end, by);
-    this.#steps.ended(event, handlerId, end);
-    if (end !== "told" || by === undefined) return;
-    this.#sends.toldElsewhere(event, handlerId);
+    const { dispatcher, ordered, reconciler } = this.#parts;
+    const log = this.#records.logOf(event.topic, handlerId);
+    const handler = log?.handler ?? log?.previous;
+    if (handler?.keepsAll === true && event.isReminder !== true) {
+      ordered.ended(event, handlerId, end, this.#levels.of(event));
+    }
+    const record = this.#records.find(log, event.id);
+    if (record !== undefined) reconciler.ended(record, event, end, by);
+    if (end !== "done" || by === undefined) return;
+    const { entry } = this.#context.ownership.lastSent(event, handlerId) ?? {};
+    const isSent = entry === undefined || (entry.sent && !isLater(event.time, entry.sent.key));
+    if (!isSent) {
+      dispatcher.leftOutElsewhere(event, handlerId);
+      return;
+    }
+    handler?.sentElsewhere(event);
+    dispatcher.sentElsewhere(event, handlerId);
     this.#options.history?.toldBy(event, handlerId, by);
   }
 
+  learned(...[key, completion, isLive]: Parameters<EventSink["learned"]>): void {
+    this.#maintenance.learned(key, completion, isLive);
+  }
+
   leaving(why: "leaving" | "removed"): void {
-    this.#attachments.hurry();
-    if (why === "removed") this.#reminders.leaveToOthers();
+    this.#registry.hurry();
+    if (why === "removed") this.#maintenance.stopRefreshes();
   }
 
   recovered(): void {
+    const { ordered, reconciler, sweeper } = this.#parts;
     this.#isRecovered = true;
     this.#levels.recovered();
-    this.#owed.open();
-    this.#reminders.open();
-    this.#steps.open();
+    reconciler.open();
+    sweeper.open();
+    ordered.open();
     this.#gathered.open();
     this.#recovered.open();
     this.people.open();
   }
 
+  ownersChanged(): void {
+    this.#parts.sweeper.scanAll();
+    if (this.#isRecovered) this.#parts.ordered.share();
+  }
+
   waitOf(ticket: number): ReceiverRate | undefined {
-    return this.#sends.waitOf(ticket);
+    return this.#parts.dispatcher.waitOf(ticket);
   }
 
   heardPace(topic: string, handlerId: string, pace: ReceiverRate): void {
-    this.#attachments.find(topic, handlerId)?.heardPace(pace);
+    this.#registry.find(topic, handlerId)?.heardPace(pace);
   }
 
   cancel(ticket: number): void {
-    this.#sends.cancel(ticket);
+    this.#parts.dispatcher.cancel(ticket);
   }
 
   /**
-   * A member that was removed from its cluster sends nothing: its handlers are owed the changes. When it goes on alone, they send
-   * these; when it joins a cluster, that cluster has sent all.
+   * A member that was removed from its cluster defers everything. It sends these notifications if it
+   * continues alone, and drops them if it joins a cluster, which has sent them.
    */
   setAside(isSetAside: boolean, why: "joined" | "asked" | "removed"): void {
-    if (why === "joined") this.#owed.forgetAll();
-    if (!isSetAside) this.#attachments.forgetGroups();
+    if (why === "joined") this.#maintenance.dropDeferred();
     this.#silences.setAside(isSetAside);
-  }
-
-  /** Open alerts of a topic may be somebody's turn that were not before. */
-  #reconsider(topic: string): void {
-    for (const state of this.#topics.events(topic, INFO) ?? []) this.#steps.learned(topic, state);
   }
 
   // Topics.
@@ -513,21 +462,20 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   isClosed(topic: string): boolean {
-    return isOwnTopic(topic) && this.#attachments.of(topic).length === 0;
+    return isOwnTopic(topic) && this.#registry.of(topic).length === 0;
   }
 
   /** Takes over what another member knows of an ID, if that is newer. */
   mergeState(topic: string, state: EventState): boolean {
+    const before = this.#topics.event(topic, state.id)?.level ?? OK;
     const isNews = this.#topics.merge(topic, state);
-    if (isNews) this.#steps.learned(topic, state);
+    if (isNews && before !== state.level) this.#maintenance.stateChanged(topic, state, before);
     return isNews;
   }
 
-  /** Owners took care of an event that this member raised; `told`: the handlers that have sent it. */
-  settledByOwners(event: AlertEvent, told: readonly string[]): void {
+  /** The owners have settled an event that this member raised. */
+  settledByOwners(event: AlertEvent): void {
     this.mergeState(event.topic, stateShownBy(event));
-    // When all of them die, this member goes on with the steps.
-    for (const handler of told) this.#steps.ended(event, handler, "told");
   }
 
   recoveredSince(topic: string, id: string): number | undefined {
@@ -543,15 +491,15 @@ export class AlertService implements EventSink, TopicStates {
    * handlers stay attached. Handlers of a task that was stopped first notify of what it raised.
    */
   async delete(topic: string, deletion?: TopicDeletion): Promise<void> {
-    this.#attachments.whenGone(topic, () => this.#ownership?.forgetTopic(topic, deletion?.before));
     const known = isOwnTopic(topic) ? (this.#topics.events(topic, OK) ?? []) : [];
     this.#left.deleted(topic, known, (other, id) => this.#topics.event(other, id)?.level);
-    this.#successors.forgetTopic(topic);
-    this.#owed.forgetTopic(topic, deletion?.before);
-    this.#reminders.forgetTopic(topic);
-    this.#steps.forgetTopic(topic);
     this.#options.history?.forgetTopic(topic);
-    await this.#topics.delete(topic, deletion);
+    const deleted = this.#topics.delete(topic, deletion);
+    this.#registry.whenGone(topic, () => {
+      this.#ownership?.forgetTopic(topic, deletion?.before);
+      this.#maintenance.forgetTopic(topic, deletion?.before);
+    });
+    await deleted;
   }
 
   /** A deletion that an earlier start carried out: events stamped up to `before` are discarded. */
@@ -566,9 +514,10 @@ export class AlertService implements EventSink, TopicStates {
 
   // Ours.
 
-  /** Events that wait until handlers of the topic can send them. */
-  owedIn(topic: string): number {
-    return this.#owed.sizeIn(topic);
+  /** The number of the topic's notifications that have to wait. */
+  deferredIn(topic: string): number {
+    const waiting = [...this.#records.deferred, ...this.#parts.ordered.events()];
+    return waiting.filter((one) => one.topic === topic).length;
   }
 
   /** After a start: what the history knows of an ID belongs to its trace. The oldest first. */
@@ -597,38 +546,19 @@ export class AlertService implements EventSink, TopicStates {
     return this.#acks;
   }
 
-  /** Notifies one handler of an open alert, once, whichever owners are asked. */
+  /** Reassigns a firing alert: the handler notifies once, whichever owners are asked. */
   ask(topic: string, id: string, handlerId: string): void {
-    this.#steps.ask(topic, id, handlerId);
+    this.#maintenance.reassign(topic, id, handlerId);
   }
 
-  /** Somebody took an alert: services that keep incidents are notified, once, whichever owners are asked. */
+  /** Forwards an acknowledgement to receivers that keep incidents. */
   taken({ topic, id, who }: Acknowledgement): void {
-    const own = this.#topics
+    const inline = this.#topics
       .list("main:*", INFO)
       .filter((one) => this.#topics.event(one.id, id)?.shownIn === topic);
-    for (const one of [topic, ...own.map((node) => node.id)]) this.#taken(one, id, who);
-  }
-
-  #taken(topic: string, id: string, who: string): void {
-    const state = this.#topics.event(topic, id);
-    const ownership = this.#ownership;
-    if (state === undefined || state.level === OK || ownership?.isOwner(topic) !== true) return;
-    const event = { ...eventOf(topic, state), isReminder: true, takenBy: who };
-    for (const { forwardsAcks: hearsOfAcks, identity } of this.#attachments.of(topic)) {
-      if (hearsOfAcks && this.#hasHeard(topic, id, identity.id)) {
-        ownership.sendDeferred(event, identity.id);
-      }
+    for (const one of [topic, ...inline.map((node) => node.id)]) {
+      this.#maintenance.forwardAck(one, id, who);
     }
-  }
-
-  /** Has the handler notified of an alert that is open? */
-  #hasHeard(topic: string, id: string, handlerId: string): boolean {
-    const last = this.#ownership?.lastSent({ topic, id }, handlerId);
-    if (last !== undefined) return last.level !== OK;
-    // Notifications by handlers of scripts stand in the trace alone.
-    const ends = this.reports.story(topic, id)?.handlers ?? [];
-    return ends.some(({ handler, outcome }) => handler === handlerId && outcome === "told");
   }
 
   /** Filled by `SilenceService`; asked for every event. */
@@ -643,33 +573,15 @@ export class AlertService implements EventSink, TopicStates {
 
   /** Drains and closes all handlers, each within its drain time, and passes all topic states to the store. */
   async close(): Promise<void> {
-    this.#owed.close();
-    this.#reminders.close();
-    this.#steps.close();
+    const { ordered, reconciler, sweeper } = this.#parts;
+    sweeper.close();
+    reconciler.close();
+    ordered.close();
     this.#recovered.close();
-    await this.#attachments.close();
-    // Changes that the disk refuses are in the log already.
-    await Promise.allSettled([
-      this.#owed.settled(),
-      this.#reminders.settled(),
-      this.#gathered.settled(),
-      this.#steps.settled(),
-    ]);
+    await this.#registry.close();
+    this.#records.store.write();
+    // Writes that the disk refuses are logged already.
+    await Promise.allSettled([ordered.settled(), this.#gathered.settled()]);
     this.#topics.close();
-  }
-}
-
-function whyNot(verdict: StepVerdict, ack: Acknowledgement | undefined): string {
-  switch (verdict) {
-    case "taken":
-      return `${ack?.who ?? "somebody"} has the alert`;
-    case "known":
-      return "the handler has notified, and the alert is no worse since";
-    case "unheard":
-      return "the handler never sent the alert, so it does not send the recovery";
-    case "ending":
-      return "the handler is sending the recovery already";
-    default:
-      return "waits whether somebody takes the alert";
   }
 }

@@ -1,116 +1,107 @@
-/** An owner takes an event: its topic learns of it, and the handlers that want it are named. */
+/** Takes an event on an owner: stores the topic's state, starts its trace, and routes it. */
 
-import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import { type AlertEvent, type EventState, stateOf, stateShownBy } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventOrder } from "#alert/ports.ts";
-import type { TopicTable } from "#alert/topic-table.ts";
-import type { Trace } from "#alert/trace.ts";
-import type { Clock } from "#lib/clock.ts";
-import type { Steps } from "./escalation/escalator.ts";
-import type { PreviousLevels } from "./previous-levels.ts";
-import type { OwedDelivery } from "./retry/retry-service.ts";
-import type { Wanted } from "./router.ts";
+import type { DeliveryContext } from "./context.ts";
+import { restartEscalations } from "./escalation/timers.ts";
+import { otherLevel } from "./log/record.ts";
+import type { HandlerRouter } from "./router.ts";
 
-export interface IntakeParts {
-  readonly clock: Clock;
-  readonly topics: TopicTable;
-  readonly levels: PreviousLevels;
-  readonly acks: Acknowledgements;
-  readonly steps: Steps;
-  readonly owed: OwedDelivery;
-  readonly wanted: Wanted;
-  readonly trace: Trace;
+export interface EventProcessorDeps {
+  readonly router: HandlerRouter;
   readonly history: HistoryRecorder | undefined;
-  /** Takes over what another member knows of an ID, if that is newer. */
+  /** See `TopicStates`. */
   mergeState(topic: string, state: EventState): void;
   /** Called once for each event, with the level before it. */
   readonly raised: ((event: AlertEvent, previousLevel: Level) => void) | undefined;
 }
 
-export class Intake {
-  readonly #parts: IntakeParts;
+export class EventProcessor {
+  readonly #context: DeliveryContext;
+  readonly #deps: EventProcessorDeps;
 
-  constructor(parts: IntakeParts) {
-    this.#parts = parts;
+  constructor(context: DeliveryContext, deps: EventProcessorDeps) {
+    this.#context = context;
+    this.#deps = deps;
   }
 
-  /** See `EventReceiver`. */
+  /** See `EventSink`. */
   accept(
     event: AlertEvent,
     order: EventOrder = "data time",
     isShared = false,
     only?: readonly string[],
   ): readonly string[] {
+    const { levels, topics } = this.#context;
     if (order === "own") return this.#acceptCopy(event, only);
-    if (this.#parts.topics.isDiscarded(event.topic, event.raisedAt)) return this.#discard(event);
+    if (topics.isDiscarded(event.topic, event.raisedAt)) return this.#discard(event);
     this.#endAck(event);
-    if (event.owedTo !== undefined && isShared) this.#learnFromLate(event);
-    const previousLevel =
-      event.owedTo === undefined
-        ? this.#recorded(event, order, isShared)
-        : this.#parts.owed.lateLevelBefore(event, event.owedTo);
-    // A late event is no change.
-    this.#begin(event, event.owedTo === undefined ? previousLevel : event.level);
-    return this.#wantedBy(event, previousLevel, only);
+    if (event.owedTo !== undefined) {
+      if (isShared) this.#learnFromLate(event);
+      // A late event is no change of the topic.
+      this.#begin(event, event.level);
+      return this.#route(event, otherLevel(event.level), only);
+    }
+    const stored = topics.record(event, order, isShared);
+    const previousLevel = levels.evaluated(event) ?? stored;
+    this.#begin(event, previousLevel);
+    return this.#route(event, previousLevel, only);
   }
 
-  /** An alert that gets worse ends its acknowledgement. The handler that had reached the holder notifies first. */
+  /** See `EventSink`. */
+  record(event: AlertEvent): void {
+    const { levels, topics, trace } = this.#context;
+    this.#endAck(event);
+    const previousLevel = topics.record(event, "raised");
+    levels.set(event, previousLevel);
+    if (trace.previousLevel(event) === undefined) this.#begin(event, previousLevel);
+  }
+
+  /** An alert that gets worse ends its acknowledgement. */
   #endAck(event: AlertEvent): void {
-    const ack = this.#parts.acks.endBy(event);
-    if (ack !== undefined) this.#parts.steps.restart(event.topic, event.id, ack.via);
+    const ack = this.#context.acks.endBy(event);
+    if (ack !== undefined) restartEscalations(this.#context, event, ack.via);
   }
 
-  /** A late event of another owner can show a change that this one missed. Steps must not repeat the level before it. */
+  /** Another owner's late event may show a change of level that this member has missed. */
   #learnFromLate(event: AlertEvent): void {
-    const known = this.#parts.topics.event(event.topic, event.id);
+    const known = this.#context.topics.event(event.topic, event.id);
     if (known === undefined || known.level === event.level) return;
-    this.#parts.mergeState(event.topic, stateShownBy(event));
-  }
-
-  /** Stores the topic's state; returns the level before. */
-  #recorded(event: AlertEvent, order: Exclude<EventOrder, "own">, isShared: boolean): Level {
-    const known = this.#parts.topics.record(event, order, isShared);
-    return this.#parts.levels.evaluated(event) ?? known;
+    this.#deps.mergeState(event.topic, stateShownBy(event));
   }
 
   #discard(event: AlertEvent): readonly string[] {
-    this.#parts.trace.begin(event, OK);
+    const { clock, trace } = this.#context;
+    trace.begin(event, OK);
     const reason = "it was raised before its topic was deleted";
-    const at = this.#parts.clock.now();
-    this.#parts.trace.step(event, { stage: "own", handler: "", verdict: "stopped", reason, at });
+    trace.step(event, { stage: "own", handler: "", verdict: "stopped", reason, at: clock.now() });
     return [];
   }
 
+  /** An event of an inline topic, whose state each member keeps for itself. */
   #acceptCopy(event: AlertEvent, only?: readonly string[]): readonly string[] {
+    const { levels, topics, trace } = this.#context;
     this.#endAck(event);
-    const isTraced = this.#parts.trace.previousLevel(event) !== undefined;
-    const previousLevel = this.#parts.levels.of(event);
+    const isTraced = trace.previousLevel(event) !== undefined;
+    const previousLevel = levels.of(event);
     if (!isTraced) this.#begin(event, previousLevel);
-    // The member that raised it may be gone when its group is OK again, and another member has to know that it was not.
-    if (event.isDivided === true) this.#parts.topics.merge(event.topic, stateOf(event));
-    return this.#wantedBy(event, previousLevel, only);
-  }
-
-  record(event: AlertEvent): void {
-    this.#endAck(event);
-    const previousLevel = this.#parts.topics.record(event, "raised");
-    this.#parts.levels.set(event, previousLevel);
-    if (this.#parts.trace.previousLevel(event) === undefined) this.#begin(event, previousLevel);
+    // The member that raised it may be gone when the alert recovers.
+    if (event.isDivided === true) topics.merge(event.topic, stateOf(event));
+    return this.#route(event, previousLevel, only);
   }
 
   #begin(event: AlertEvent, previousLevel: Level): void {
-    // A reminder is no event of its own.
     if (event.isReminder === true) return;
-    this.#parts.trace.begin(event, previousLevel);
-    this.#parts.history?.took(event, previousLevel);
-    // One of a node's own topic is raised where its script puts it, too.
-    if (event.shownIn === undefined) this.#parts.raised?.(event, previousLevel);
+    this.#context.trace.begin(event, previousLevel);
+    this.#deps.history?.took(event, previousLevel);
+    // An event of an inline topic is counted in the topic that its script names.
+    if (event.shownIn === undefined) this.#deps.raised?.(event, previousLevel);
   }
 
-  #wantedBy(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
-    this.#parts.levels.set(event, previousLevel);
-    return this.#parts.wanted.by(event, previousLevel, only);
+  #route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
+    this.#context.levels.set(event, previousLevel);
+    return this.#deps.router.route(event, previousLevel, only);
   }
 }

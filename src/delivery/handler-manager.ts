@@ -6,7 +6,7 @@
  */
 
 import { type SwitchedOff, sectionOf } from "#alert/disabled-services.ts";
-import type { EventState } from "#alert/event.ts";
+
 import { globalHandlers } from "#alert/global-handlers.ts";
 import type { HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
@@ -20,10 +20,10 @@ import { OnCallHandlers } from "#oncall/oncall-handlers.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
-import { type HandlerRegistry, inlineId } from "./handler-registry.ts";
-import type { Placed } from "./inline-handler-ids.ts";
+import type { HandlerLifecycle } from "./handler-lifecycle.ts";
+import type { HandlerRegistry } from "./handler-registry.ts";
+import { inlineId } from "./inline-handler-ids.ts";
 import type { Notification } from "./notification.ts";
-import type { Successors } from "./retry/handler-replacement.ts";
 
 export interface HandlerManagerDeps {
   readonly clock: Clock;
@@ -31,24 +31,16 @@ export interface HandlerManagerDeps {
   readonly kinds: HandlerKinds;
   readonly services: HandlerServices;
   readonly registry: HandlerRegistry;
-  readonly successors: Successors;
+  readonly lifecycle: HandlerLifecycle;
   readonly switchedOff: SwitchedOff;
   readonly toldElsewhere: GlobalHandlerDedup;
   ownership(): Pick<Ownership, "openInline" | "closeInline"> | undefined;
   /** A topic exists once it has a handler. */
   ensureTopic(topic: string): void;
-  /** The handler sends the notifications that its predecessor had not begun with. */
-  goOn(handler: ActiveHandler, waiting: readonly Notification[]): void;
-  /** Notifications that the handler is owed need not wait any longer. */
-  retry(topic: string, id: string): void;
-  /** A handler that was deleted a moment ago is defined again; `before`: its topic's states when it was deleted. */
-  isBack(topic: string, id: string, before: ReadonlySet<EventState>): void;
-  /** Open alerts of a topic may be somebody's turn that were not before. */
+  /** The handler continues the notifications that its predecessor had not begun. */
+  transfer(handler: ActiveHandler, waiting: readonly Notification[]): void;
+  /** The people on call for a topic have changed. */
   reconsider(topic: string): void;
-  /** A script has other handlers than before; each has the ID of its successor, if there is one. */
-  replaced(topic: string, handlers: ReadonlyMap<Placed, string | undefined>): void;
-  /** False until what an earlier start left is taken up: the steps that are stored say what was planned. */
-  isRecovered(): boolean;
 }
 
 export class HandlerManager implements HandlerTable {
@@ -60,14 +52,14 @@ export class HandlerManager implements HandlerTable {
 
   constructor(host: HandlerManagerDeps) {
     this.#deps = host;
-    const { registry: attachments, clock, kinds, log } = host;
+    const { registry, clock, kinds, log } = host;
     this.attaching = {
       clock,
       log,
       check: (spec) => kinds.check(spec),
       attach: (spec, checked) => this.#attach(spec, checked),
       detach: (topic, id) => this.#detach(topic, id),
-      find: (topic, id) => attachments.find(topic, id),
+      find: (topic, id) => registry.find(topic, id),
     };
     const reconsider = (topic: string): void => host.reconsider(topic);
     this.#onCall = new OnCallHandlers({ ...this.attaching, reconsider });
@@ -89,7 +81,7 @@ export class HandlerManager implements HandlerTable {
   }
 
   set(spec: HandlerSpec): void {
-    const { registry: attachments, kinds, successors } = this.#deps;
+    const { registry, kinds, lifecycle } = this.#deps;
     const { topic, id } = spec;
     const checked = kinds.check(spec);
     const onCall = checked.ok ? checked.handler.kind.onCall?.(checked.handler.options) : undefined;
@@ -100,43 +92,43 @@ export class HandlerManager implements HandlerTable {
     } else {
       this.#attach(spec, { ok: true, handler: this.#onCall.define(spec, checked.handler, onCall) });
     }
-    successors.defined(spec);
-    const hasSteps = attachments.find(topic, id)?.escalation !== undefined;
-    if (hasSteps && this.#deps.isRecovered()) this.#deps.reconsider(topic);
+    const handler = registry.find(topic, id);
+    if (handler !== undefined) lifecycle.defined(handler, spec);
   }
 
   remove(topic: string, id: string): void {
-    const spec = this.#deps.registry.find(topic, id)?.identity.spec;
     this.#onCall.remove(topic, id);
-    this.#detach(topic, id, spec);
+    this.#detach(topic, id);
   }
 
   #attach(spec: HandlerSpec, checked: Checked): void {
-    const { registry: attachments, successors } = this.#deps;
-    const { topic, id } = spec;
-    const before = successors.statesBefore(topic, id);
-    successors.attached(topic, id);
-    const waiting = attachments.find(topic, id)?.release() ?? [];
-    attachments.detach(topic, id);
-    this.#deps.goOn(attachments.attach(spec, checked), waiting);
-    this.#deps.retry(topic, id);
-    if (before !== undefined) this.#deps.isBack(topic, id, before);
+    const { registry, lifecycle } = this.#deps;
+    const previous = registry.find(spec.topic, spec.id);
+    const waiting = previous?.release() ?? [];
+    if (previous !== undefined) lifecycle.detached(previous);
+    registry.detach(spec.topic, spec.id);
+    const handler = registry.attach(spec, checked);
+    lifecycle.attached(handler);
+    this.#deps.transfer(handler, waiting);
   }
 
-  #detach(topic: string, id: string, spec?: HandlerSpec): void {
-    const { registry: attachments, successors } = this.#deps;
-    attachments.detach(topic, id);
-    successors.detached(topic, id, spec);
+  #detach(topic: string, id: string): void {
+    const { registry, lifecycle } = this.#deps;
+    const handler = registry.find(topic, id);
+    if (handler === undefined) return;
+    // The handler still sends what it holds, by its records as they are now.
+    registry.detach(topic, id);
+    lifecycle.detached(handler);
+    lifecycle.deleted(handler);
   }
 
   /** These sections of the configuration have changed: a service may be on, or found, that was not. */
   configured(sections: readonly string[]): void {
-    const { registry: attachments, kinds } = this.#deps;
+    const { registry, kinds } = this.#deps;
     const changed = kinds.kinds().filter((kind) => sections.includes(sectionOf(kind)));
     const names = new Set(changed.map(({ kind }) => kind));
-    for (const handler of attachments.all()) {
-      const { topic, id, kind } = handler.identity;
-      if (names.has(kind)) this.#deps.retry(topic, id);
+    for (const handler of registry.all()) {
+      if (names.has(handler.identity.kind)) this.#deps.lifecycle.reconfigured(handler);
     }
   }
 
@@ -160,14 +152,7 @@ export class HandlerManager implements HandlerTable {
    * wrong options.
    */
   openInline(topic: string, calls: readonly PropertyCall[], named: string): void {
-    const {
-      registry: attachments,
-      kinds,
-      services,
-      successors,
-      switchedOff,
-      toldElsewhere,
-    } = this.#deps;
+    const { registry, kinds, services, lifecycle, switchedOff, toldElsewhere } = this.#deps;
     const checked = calls.map((call) => kinds.inline(call));
     const globals = globalHandlers(kinds, services, calls);
     for (const kind of globals.kinds) {
@@ -181,12 +166,12 @@ export class HandlerManager implements HandlerTable {
       topic,
       checked.map(({ kind }) => kind),
     );
-    attachments.openInline(topic, checked, named);
-    const before = successors.inlineOpened(topic);
-    if (checked.length + before.size > 0) {
+    lifecycle.inlineClosing(topic);
+    registry.openInline(topic, checked, named);
+    const hadHandlers = lifecycle.inlineOpened(topic);
+    if (checked.length > 0 || hadHandlers) {
       this.#deps.ownership()?.openInline(topic, describe(checked));
     }
-    if (before.size > 0) this.#deps.replaced(topic, before);
   }
 
   #checkHere(topic: string, handlers: readonly CheckedHandler[]): void {
@@ -201,11 +186,11 @@ export class HandlerManager implements HandlerTable {
 
   /** Shared events are passed on; events that were raised here and wait are sent before the handlers go. */
   closeInline(topic: string): void {
-    const { registry: attachments, successors, switchedOff } = this.#deps;
+    const { registry, lifecycle, switchedOff } = this.#deps;
     switchedOff.closed(topic);
-    successors.inlineCloses(topic);
+    lifecycle.inlineClosing(topic);
     this.#deps.ownership()?.closeInline(topic);
-    attachments.closeInline(topic);
+    registry.closeInline(topic);
   }
 
   /** Handlers that the configuration adds to an alert node with these properties. */

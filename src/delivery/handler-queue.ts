@@ -216,6 +216,7 @@ export class HandlerQueue {
       return;
     }
     const { clock, handler, limits } = this.#deps;
+    notification.begun?.(delivery);
     const begunAt = line.begin();
     job.attempt = new Attempt(clock, limits.attemptTimeoutMs, (outcome) => {
       job.attempt = undefined;
@@ -274,8 +275,9 @@ export class HandlerQueue {
 
   #end(job: Job, outcome: Outcome, why: EndReason): void {
     this.#jobs.delete(job.notification);
-    this.#leave(job);
+    // The next notification of the ID must see this outcome.
     job.notification.ended(outcome, why);
+    this.#leave(job);
   }
 
   /** The next of its ID takes its place. */

@@ -5,18 +5,20 @@
  * its drain time; those of a closed inline topic stay until its events are sent (`draining-handlers.ts`).
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
 import type { Gathered, HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
-import type { Level } from "#alert/level.ts";
+
 import type { DeliveryLimits } from "#alert/limits.ts";
-import type { SendEnd } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { DrainingHandlers } from "./draining-handlers.ts";
+import { inlineId } from "./inline-handler-ids.ts";
+import { HandlerLog } from "./log/handler-log.ts";
+import type { NotificationLog } from "./log/notification-log.ts";
+import type { LogRecord } from "./log/record.ts";
 import { ReceiverQueues } from "./queue/receiver-queue.ts";
 
 export interface HandlerRegistryDeps {
@@ -26,13 +28,8 @@ export interface HandlerRegistryDeps {
   readonly services: HandlerServices;
   /** See `HandlerServices`. */
   gathered(topic: string, handlerId: string): Gathered;
-  /** States of a topic that are not OK and that the handler is not owed. */
-  standing(topic: string, handlerId: string): readonly EventState[];
-  /** See `KnownGroupsHost`. */
-  toldLevel(event: AlertEvent, known: Level | undefined, handlerId: string): Level | undefined;
-  /** May the event have been sent before this member accepted it? */
-  mayBeSent(event: AlertEvent): boolean;
-  isSilenced(event: AlertEvent): boolean;
+  readonly records: NotificationLog;
+  wake(record: LogRecord): void;
   /** Does this member send for the topic? */
   isOwner(topic: string): boolean;
   /** See `HandlerKinds`. */
@@ -41,8 +38,7 @@ export interface HandlerRegistryDeps {
   pending(topic: string): number;
 }
 
-/** A handler that is not there any more, as it was. */
-export interface Former {
+export interface HandlerDefinition {
   readonly identity: HandlerIdentity;
   readonly checked: CheckedHandler;
 }
@@ -53,10 +49,6 @@ export class HandlerRegistry {
   readonly #draining: DrainingHandlers;
   readonly #lines: ReceiverQueues;
   readonly #closing = new Set<Promise<void>>();
-  /** Attached handlers whose receivers need reminders. */
-  #reminded = 0;
-  /** Attached handlers that put events together in one message. */
-  #grouping = 0;
 
   constructor(host: HandlerRegistryDeps) {
     this.#deps = host;
@@ -97,9 +89,9 @@ export class HandlerRegistry {
     const identity = { topic, id, kind, spec };
     const handler = checked.ok
       ? this.#open(identity, checked.handler)
-      : ActiveHandler.broken(identity, checked.error);
+      : ActiveHandler.broken(identity, this.#deps.records.open(topic, id), checked.error);
     this.#logBroken(handler);
-    if (handler.groups !== undefined) this.#grouping++;
+
     const others = this.of(topic);
     const all = isLong(others)
       ? others.toSpliced(indexOf(id, others), 0, handler)
@@ -109,19 +101,19 @@ export class HandlerRegistry {
   }
 
   /** Opens a handler that no topic has, until the answer's `close`. */
-  openAlone({ identity, checked }: Former): ActiveHandler {
+  openAlone({ identity, checked }: HandlerDefinition): ActiveHandler {
     return ActiveHandler.open(
       identity,
       checked,
       { ...this.#deps.services, log: this.log(identity) },
-      this.#optionsOf(identity),
+      this.#optionsOf(identity, new HandlerLog(identity.topic, identity.id)),
     );
   }
 
   detach(topic: string, id: string): void {
     const handler = this.find(topic, id);
     if (handler === undefined) return;
-    if (handler.groups !== undefined) this.#grouping--;
+
     const left = this.of(topic).filter((other) => other !== handler);
     if (left.length === 0) this.#handlers.delete(topic);
     else this.#handlers.set(topic, left);
@@ -148,25 +140,7 @@ export class HandlerRegistry {
     this.#draining.add(topic, handlers);
   }
 
-  /** Called on every owner when a handler's notification has ended; handlers with groups know by that which events are left. */
-  ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void {
-    if (this.#grouping === 0 && by === undefined) return;
-    const handler = this.find(event.topic, handlerId);
-    handler?.groups?.known.ended(event, end);
-    if (by !== undefined) handler?.sentElsewhere(event);
-  }
-
-  /** Is any handler attached whose receiver needs reminders? */
-  get isAnyReminded(): boolean {
-    return this.#reminded > 0;
-  }
-
-  /** See `KnownGroups`. */
-  forgetGroups(): void {
-    for (const { groups } of this.all()) groups?.known.forget();
-  }
-
-  /** See `Groups`. */
+  /** Sends all groups now. */
   hurry(): void {
     for (const { groups } of this.all()) groups?.hurry();
   }
@@ -194,9 +168,8 @@ export class HandlerRegistry {
       log: this.log(identity),
       gathered: this.#deps.gathered(identity.topic, identity.id),
     };
-    const handler = ActiveHandler.open(identity, checked, services, this.#optionsOf(identity));
-    if (handler.remindMs !== undefined) this.#reminded++;
-    return handler;
+    const records = this.#deps.records.open(identity.topic, identity.id);
+    return ActiveHandler.open(identity, checked, services, this.#optionsOf(identity, records));
   }
 
   #logBroken(handler: ActiveHandler): void {
@@ -204,35 +177,28 @@ export class HandlerRegistry {
     if (broken !== "") this.log(handler.identity).error("handler cannot run here", { err: broken });
   }
 
-  #optionsOf(handler: HandlerIdentity): ActiveHandlerDeps {
+  #optionsOf(handler: HandlerIdentity, records: HandlerLog): ActiveHandlerDeps {
     const { clock, limits } = this.#deps;
     return {
       clock,
       limits,
       log: this.log(handler),
       lines: this.#lines,
-      standing: () => this.#deps.standing(handler.topic, handler.id),
-      toldLevel: (event, known) => this.#deps.toldLevel(event, known, handler.id),
-      mayBeSent: (event) => this.#deps.mayBeSent(event),
-      isSilenced: (event) => this.#deps.isSilenced(event),
+      records,
+      committed: () => this.#deps.records.store.committed(),
+      wake: (record) => this.#deps.wake(record),
       isOwner: () => this.#deps.isOwner(handler.topic),
       flaws: (checked) => this.#deps.flaws(checked),
     };
   }
 
   #retire(handler: ActiveHandler): void {
-    if (handler.remindMs !== undefined) this.#reminded--;
     const closed = handler.close().catch((error: unknown) => {
       this.log(handler.identity).warn("handler did not close", { err: errorMessage(error) });
     });
     this.#closing.add(closed);
     void closed.then(() => this.#closing.delete(closed));
   }
-}
-
-/** The ID of a handler in a script: the same after a restart. */
-export function inlineId(kind: string, place: number): string {
-  return `${kind}${place}`;
 }
 
 /** From so many handlers on the order of IDs is used to find one: people on call are thousands of one topic. */

@@ -1,26 +1,28 @@
-/** A notification: the message of one handler to its receiver, from when it may go until it has ended. */
+/** One message from a handler to its receiver, from when it is queued until it has ended. */
 
 import type { Delivery } from "#alert/handler.ts";
 import type { Level } from "#alert/level.ts";
 import type { Outcome } from "#alert/outcome.ts";
+import type { LogRecord } from "./log/record.ts";
 
 export interface Notification {
-  /** Notifications of one ID go out one after the other. */
+  /** Notifications with the same ID are sent in order. */
   readonly id: string;
   readonly level: Level;
-  /** The message, asked for when its turn has come; `undefined`: there is nothing to say any more. */
+  /** Absent for messages that are about no alert of a topic, such as tests. */
+  readonly record?: LogRecord;
+  /** The message as of now; `undefined` if nothing is due any more. */
   delivery(): Delivery | undefined;
-  /** Called once, unless it was taken back. */
+  /** Called immediately before each request, with the message that it carries. */
+  begun?(delivery: Delivery): void;
+  /** Called once, unless the notification is cancelled. */
   ended(outcome: Outcome, why: EndReason): void;
 }
 
-/**
- * The end of a notification. `dropped`: the handler was removed or cannot run. `left out`: there was nothing left to send.
- * `silenced`: a silence began while it waited.
- */
-export type EndReason = "sent" | "failed" | "dropped" | "left out" | "silenced";
+/** `dropped`: the handler was removed or cannot run. `left out`: nothing was due any more. */
+export type EndReason = "sent" | "failed" | "dropped" | "left out";
 
-/** The notification of one event. */
+/** A notification with a fixed message. */
 export function notificationOf(delivery: Delivery, ended: Notification["ended"]): Notification {
   const { id, level } = delivery.event;
   return { id, level, delivery: () => delivery, ended };

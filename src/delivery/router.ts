@@ -1,176 +1,276 @@
 /**
- * Finds the handlers that want an event: asks the stages of `deliver.ts` for each handler of its topic, and gives the event to
- * those inside the process.
+ * Passes each event to the records of its topic's handlers, and names the handlers that send it now.
+ *
+ * This is the fast path of Kapacitor's event stream. Whatever cannot be sent now stays in the
+ * record, and the reconciler takes over.
  */
 
 import { type AlertEvent, wordlessFields } from "#alert/event.ts";
-import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { MATCHES_ALL } from "#alert/match.ts";
-import type { Silences } from "#alert/silences/silence.ts";
-import type { TopicTable } from "#alert/topic-table.ts";
-import type { Trace } from "#alert/trace.ts";
-import type { Clock } from "#lib/clock.ts";
-import type { Time } from "#lib/time.ts";
+import type { MatchVerdict } from "#alert/match.ts";
+import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import type { ActiveHandler } from "./active-handler.ts";
-import { type Candidate, decide, type StopReason } from "./deliver.ts";
-import type { Steps, StepVerdict } from "./escalation/escalator.ts";
-import type { HandlerRegistry } from "./handler-registry.ts";
-import { BEHIND } from "./in-flight.ts";
-import type { OwedDelivery } from "./retry/retry-service.ts";
+import type { DeliveryContext } from "./context.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+import { due } from "./due.ts";
+import { followSilence, isEverDue } from "./escalation/timers.ts";
+import {
+  type Explanation,
+  explain,
+  MATCH_FALSE,
+  NEVER_NOTIFIED,
+  NOT_ON_CALL,
+  silencedBy,
+  stopped,
+} from "./explain.ts";
+import type { LogRecord } from "./log/record.ts";
+import type { RecordUpdater } from "./log/record-updater.ts";
+import type { Reconciler } from "./reconciler.ts";
+import { BEHIND, type OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
+import { RecordSituation } from "./situation.ts";
 
-export interface WantedHost {
-  readonly clock: Clock;
-  readonly trace: Trace;
-  readonly topics: TopicTable;
-  readonly silences: Silences;
-  readonly attachments: HandlerRegistry;
-  readonly owed: OwedDelivery;
-  readonly steps: Steps;
-  /** The reason why a handler with `after` or `repeat` does not send an event now. */
-  whyNot(verdict: StepVerdict, event: AlertEvent): string;
-  /** Gives an event to a handler that runs on every owner. */
-  sendInside(handler: ActiveHandler, delivery: Delivery): void;
+export interface RouterDeps {
+  readonly updater: RecordUpdater;
+  readonly reconciler: Reconciler;
+  readonly dispatcher: Dispatcher;
+  readonly ordered: OrderedRetryQueue;
 }
 
-export class Wanted {
-  readonly #host: WantedHost;
+const MATCHES: MatchVerdict = { kind: "matches" };
+const WANTED: Explanation = { stage: "own", verdict: "passed", reason: "wanted" };
+const UNREACHABLE: Explanation = {
+  stage: "order",
+  verdict: "passed",
+  reason: "waits until the receiver can be reached again",
+};
 
-  constructor(host: WantedHost) {
-    this.#host = host;
+export class HandlerRouter {
+  readonly #context: DeliveryContext;
+  readonly #deps: RouterDeps;
+
+  constructor(context: DeliveryContext, deps: RouterDeps) {
+    this.#context = context;
+    this.#deps = deps;
   }
 
-  /**
-   * The IDs of the handlers outside the process that are to send the event. `only`: the others are not asked; see
-   * `EventReceiver`.
-   */
-  by(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
-    const { attachments, clock, silences, topics } = this.#host;
-    const wanted: string[] = [];
-    const inside: ActiveHandler[] = [];
-    const now = clock.now();
-    this.#traceWordless(event, now);
-    let silence: { readonly id: string | undefined } | undefined;
-    const silencedBy = (): string | undefined => {
-      silence ??= { id: silences.covering(event, now) };
-      return silence.id;
-    };
-    for (const handler of attachments.of(event.topic)) {
-      const { match } = handler;
-      // An event that the handler is owed would count as under way.
-      if (handler.external && only?.includes(handler.identity.id) === false) continue;
-      const wants = this.#wants(handler, { event, previousLevel, match, silencedBy }, now);
-      if (wants === "no") continue;
-      if (handler.external) {
-        const { groups, identity } = handler;
-        const { id } = identity;
-        wanted.push(id);
-        const known =
-          groups === undefined
-            ? previousLevel
-            : this.#host.owed.levelBefore(event, id, previousLevel);
-        const isNewest = topics.isNewest(event);
-        handler.wants({ event, previousLevel: known }, isNewest);
-        if (wants === "with others" && isNewest) groups?.known.unwanted(event);
-      } else inside.push(handler);
+  /** Returns the IDs of the external handlers that get a turn. `only`: see `EventSink.accept`. */
+  route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
+    this.#traceNonFinite(event);
+    if (event.owedTo !== undefined) return this.#routeLate(event, event.owedTo);
+    const external: string[] = [];
+    let internal: ActiveHandler[] | undefined;
+    for (const handler of this.#context.registry.of(event.topic)) {
+      const { id } = handler.identity;
+      if (handler.external && only?.includes(id) === false) continue;
+      if (!this.#wants(handler, event, previousLevel)) continue;
+      this.#trace(event, handler, WANTED);
+      if (handler.external) external.push(id);
+      else internal = [...(internal ?? []), handler];
     }
-    for (const handler of inside) {
-      const { owedTo: _, ...plain } = event;
-      const given = event.owedTo === undefined ? event : plain;
-      this.#host.sendInside(handler, { event: given, previousLevel });
-    }
-    return wanted;
+    if (event.level !== previousLevel) this.#noteForDeleted(event, previousLevel);
+    for (const handler of internal ?? []) this.#deps.dispatcher.sendInternal(handler, event);
+    return external;
   }
 
-  /**
-   * `with others`: the handler does not want the event, and an earlier one of its ID waits in its group. Both end together, so
-   * that a restart does not send what was overtaken.
-   */
-  #wants(handler: ActiveHandler, candidate: Candidate, now: Time): "yes" | "no" | "with others" {
-    const { event, previousLevel } = candidate;
-    const { id } = handler.identity;
-    if (event.owedTo !== undefined && event.owedTo !== id) return "no";
-    const { owed, steps, topics } = this.#host;
-    const { groups } = handler;
-    owed.asked(event, id);
-    // An event that waits in a group is news as long as nobody was notified.
-    const known = groups?.known.levelOf(event) ?? owed.levelBefore(event, id, previousLevel);
-    const asked = event.level === OK && steps.hasAnswered(event, id);
-    const match = asked ? MATCHES_ALL : candidate.match;
-    const stop = this.#stopOf(handler, { ...candidate, match, previousLevel: known }, now);
-    if (!this.#isItsTime(handler, event, stop, now)) return "no";
-    const goes = owed.decided(event, handler, { stop, previousLevel });
-    if (stop === "matchFalse") {
-      if (groups?.known.isWaiting(event) === true) return "with others";
-      if (topics.isNewest(event)) groups?.known.unwanted(event);
+  /** A late event always gets its turn. The dispatcher decides then whether it is still due. */
+  #routeLate(event: AlertEvent, id: string): readonly string[] {
+    const { records, registry } = this.#context;
+    const { dispatcher, updater } = this.#deps;
+    const handler = registry.find(event.topic, id);
+    if (handler === undefined) return [];
+    const record = records.openRecord(handler.log, event.id, OK);
+    const before = record.latest;
+    updater.observeLate(record, handler, event);
+    if (record.latest !== before) records.save(record, "soon");
+    if (handler.keepsAll) this.#markOrdered(handler, event);
+    if (!handler.external) {
+      dispatcher.sendInternal(handler, event);
+      return [];
     }
-    if (stop === undefined && !goes) {
-      const step = { stage: "order", handler: id, verdict: "passed", at: now } as const;
-      const reason = handler.keepsAll ? BEHIND : "waits until the receiver can be reached again";
-      this.#host.trace.step(event, { ...step, reason });
-    }
-    return goes ? "yes" : "no";
+    handler.expect(record);
+    this.#deps.reconciler.noteAttempt(record);
+    return [id];
   }
 
-  /** Does the handler send the event now? One with steps notifies of an alert while nobody has it, and not of each event. */
-  #isItsTime(
+  #wants(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
+    if (handler.external && isSilentRecovery(event)) {
+      const record = handler.log.records.get(event.id);
+      if (record !== undefined) this.#observe(record, handler, event, false);
+      return false;
+    }
+    if (handler.escalation !== undefined) return this.#escalates(handler, event, previousLevel);
+    const { levels, records } = this.#context;
+    const known = handler.log.records.get(event.id);
+    const isKnownNews = known !== undefined && this.#deps.updater.isNews(known, event);
+    const verdict = isKnownNews
+      ? matchAgainst(known, handler, event)
+      : handler.match(event, previousLevel);
+    if (verdict.kind !== "matches") {
+      if (isKnownNews) this.#observe(known, handler, event, false);
+      return this.#rejected(handler, event, verdict);
+    }
+    const record = known ?? records.openRecord(handler.log, event.id, previousLevel);
+    const isNews = known === undefined ? this.#deps.updater.isNews(record, event) : isKnownNews;
+    // An earlier process has sent it, and was killed before it removed the pending event.
+    if (!isNews && levels.mayBeSent(event) && record.hasSent(event.level, event.time)) return false;
+    if (isNews) this.#observe(record, handler, event, true);
+    if (!this.#isFree(record, handler, event, { isNews, previousLevel })) return false;
+    if (handler.external && isNews) this.#queue(record, handler, event);
+    return true;
+  }
+
+  /** Does nothing keep the event from being sent now? Otherwise it is deferred. */
+  #isFree(
+    record: LogRecord,
     handler: ActiveHandler,
     event: AlertEvent,
-    stop: StopReason | undefined,
-    at: Time,
+    { isNews, previousLevel }: { readonly isNews: boolean; readonly previousLevel: Level },
   ): boolean {
-    const { identity } = handler;
-    const { owed, steps, trace } = this.#host;
-    const isWanted = stop === undefined || stop === "silenced";
-    if (!isWanted || (handler.escalation === undefined && steps.isNone)) return true;
-    if (event.owedTo !== undefined) {
-      steps.begun(event, identity.id);
+    const { clock, silences } = this.#context;
+    const { ordered, reconciler } = this.#deps;
+    const { id } = handler.identity;
+    const silence = silences.covering(event, clock.now());
+    if (silence !== undefined) {
+      handler.stopped.silenced++;
+      this.#trace(event, handler, silencedBy(silence));
+      if (handler.keepsAll) ordered.keep(event, id, previousLevel, "silenced");
+      else if (isNews) reconciler.defer(record);
+      return false;
+    }
+    if (handler.keepsAll) {
+      const isBehind = ordered.isBehind(event, id);
+      if (isBehind) {
+        ordered.keep(event, id, previousLevel, "behind others");
+        this.#trace(event, handler, BEHIND);
+      } else this.#markOrdered(handler, event);
+      return !isBehind;
+    }
+    if (!isNews || record.pending !== "deferred") return true;
+    // The event has replaced a deferred one.
+    const isReady = reconciler.isReadyFor(record);
+    if (isReady && due(new RecordSituation(this.#context, record, handler)).action === "send") {
+      record.pending = "queued";
       return true;
     }
-    const verdict = steps.took(event, handler, stop === "silenced");
-    // An owed event makes way for a newer one.
-    if (owed.isOwed(event, identity.id)) return true;
-    // A handler with steps notifies when the silence is over; another one is owed the event.
-    if (verdict === "now") {
-      return stop === undefined || event.level === OK || handler.escalation === undefined;
-    }
-    const reason = this.#host.whyNot(verdict, event);
-    const isLater = verdict === "later";
-    const step = { stage: "answer", handler: identity.id, reason, at } as const;
-    trace.step(event, { ...step, verdict: isLater ? "passed" : "stopped" });
+    if (!isReady && record.knownProgress?.retry) this.#trace(event, handler, UNREACHABLE);
+    reconciler.defer(record);
     return false;
   }
 
-  /** The reason why a stage stops the event for the handler; `undefined` when all let it pass. */
-  #stopOf(handler: ActiveHandler, candidate: Candidate, now: Time): StopReason | undefined {
-    const { attachments, trace } = this.#host;
-    const { event } = candidate;
-    // An owed event passed the stages when it was let go.
-    const stop = event.owedTo === undefined ? decide(candidate) : undefined;
-    const { id } = handler.identity;
-    if (stop === undefined) {
-      const reason = event.owedTo === undefined ? "wanted" : "owed, sent late";
-      trace.step(event, { stage: "own", handler: id, verdict: "passed", reason, at: now });
-      return undefined;
+  /** Only a new level gets a turn of its own. Timers and retries are the reconciler's. */
+  #escalates(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
+    const { levels, ownership, records } = this.#context;
+    const { reconciler, updater } = this.#deps;
+    const { escalation, log } = handler;
+    const verdict = event.level === OK ? MATCHES : handler.match(event, OK);
+    const isMatch = verdict.kind === "matches";
+    let record = log.records.get(event.id);
+    const isWanted =
+      isMatch && event.level !== OK && (!escalation || isEverDue(this.#context, event, escalation));
+    if (record === undefined && !isWanted) {
+      const isSent = event.level === OK && (ownership.lastSent(event, log.id)?.level ?? OK) !== OK;
+      if (!isMatch) return this.#rejected(handler, event, verdict);
+      if (!isSent && !(event.level === OK && levels.mayBeSent(event))) {
+        this.#trace(event, handler, event.level === OK ? NEVER_NOTIFIED : NOT_ON_CALL);
+        return false;
+      }
     }
-    handler.stopped[stop.reason]++;
-    if (stop.reason === "matchError") {
-      const log = attachments.log(handler.identity);
-      log.error("failed to evaluate match expression", { event: event.id, err: stop.detail });
+    record ??= records.openRecord(log, event.id, previousLevel);
+    const before = record.event?.level;
+    const isNews = updater.isNews(record, event) || event.level === record.latest.level;
+    if (isNews) this.#observe(record, handler, event, isWanted);
+    if (!isMatch) return this.#rejected(handler, event, verdict);
+    if (escalation?.onCall !== undefined) followSilence(this.#context, record);
+    const situation = new RecordSituation(this.#context, record, handler);
+    const decision = due(situation);
+    const isChange = before !== event.level && event.level === situation.level;
+    if (decision.action === "send" && isChange && reconciler.mayRetry(record)) {
+      if (handler.external) this.#queue(record, handler, event);
+      return true;
     }
-    const { stage, detail } = stop;
-    trace.step(event, { stage, handler: id, verdict: "stopped", reason: detail, at: now });
-    return stop.reason;
+    if (decision.reason === "silenced") handler.stopped.silenced++;
+    if (decision.action !== "send") this.#trace(event, handler, explain(decision, situation));
+    if (isChange || decision.reason !== record.knownProgress?.decision?.reason) {
+      reconciler.wake(record);
+    }
+    return false;
   }
 
-  #traceWordless(event: AlertEvent, at: Time): void {
+  #observe(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
+    const { levels, ownership, records } = this.#context;
+    const { escalation, latest, rows } = record;
+    this.#deps.updater.observe(record, handler, event, isWanted);
+    // Other owners had the event, or a release that did not record its requests.
+    if (rows === 0 && levels.mayBeSent(event)) record.doubtEvent(event);
+    if (latest.level === event.level && escalation === record.escalation) return;
+    // The first owner's record must not be older than the request that may follow.
+    records.save(record, ownership.isFirstOwner(event.topic) ? "now" : "soon");
+    if (!isWanted && record.knownProgress !== undefined) this.#deps.reconciler.wake(record);
+  }
+
+  #queue(record: LogRecord, handler: ActiveHandler, event: AlertEvent): void {
+    handler.expect(record);
+    if (handler.escalation !== undefined) this.#deps.reconciler.noteAttempt(record);
+    if (handler.groups !== undefined || event.level === record.sentLevel) return;
+    // Marked now, so that the request needs no second write.
+    if (this.#context.ownership.isFirstOwner(event.topic)) {
+      record.isSending = true;
+      this.#context.records.save(record, "now");
+    }
+  }
+
+  #markOrdered({ external, identity: { id } }: ActiveHandler, event: AlertEvent): void {
+    if (external) this.#deps.ordered.markInFlight(event, id);
+    else this.#deps.ordered.forget(event, id);
+  }
+
+  /** A deleted handler may be defined again. Its record then shows that the level has changed. */
+  #noteForDeleted(event: AlertEvent, previousLevel: Level): void {
+    const { records } = this.#context;
+    for (const log of records.of(event.topic)) {
+      if (log.deletedAtMs === undefined || log.records.has(event.id)) continue;
+      records.save(records.openRecord(log, event.id, previousLevel), "now");
+    }
+  }
+
+  #rejected(handler: ActiveHandler, event: AlertEvent, verdict: MatchVerdict): false {
+    if (verdict.kind === "error") {
+      handler.stopped.matchError++;
+      const log = this.#context.registry.log(handler.identity);
+      log.error("failed to evaluate match expression", { event: event.id, err: verdict.error });
+      this.#trace(event, handler, stopped("match", verdict.error));
+    } else if (verdict.kind === "differs") {
+      handler.stopped.matchFalse++;
+      this.#trace(event, handler, stopped("match", verdict.why ?? MATCH_FALSE));
+    }
+    return false;
+  }
+
+  #trace(event: AlertEvent, { identity }: ActiveHandler, { stage, verdict, reason }: Explanation) {
+    const { clock, trace } = this.#context;
+    trace.step(event, { stage, verdict, reason, handler: identity.id, at: clock.now() });
+  }
+
+  #traceNonFinite(event: AlertEvent): void {
     const fields = wordlessFields(event.fields);
     if (fields === undefined) return;
     const values = Object.entries(fields).map(
       ([name, value]) => `${JSON.stringify(name)} is ${value}`,
     );
     const reason = `sent with null for values that JSON cannot hold: ${values.join(", ")}`;
-    const step = { stage: "send", handler: "", verdict: "passed", reason, at } as const;
-    this.#host.trace.step(event, step);
+    const at = this.#context.clock.now();
+    this.#context.trace.step(event, { stage: "send", handler: "", verdict: "passed", reason, at });
   }
+}
+
+/**
+ * `changed()` compares with the last event that the handler evaluated. An event that would replace
+ * a waiting one may also differ from what the receiver has.
+ */
+function matchAgainst(record: LogRecord, handler: ActiveHandler, event: AlertEvent): MatchVerdict {
+  if (event.level === OK && record.reassigned === "sent") return MATCHES;
+  const verdict = handler.match(event, record.latest.level);
+  const replaces = record.pending === "deferred" || (record.pending === "queued" && handler.groups);
+  if (verdict.kind !== "differs" || !replaces) return verdict;
+  return handler.match(event, record.levelBefore(event.level));
 }

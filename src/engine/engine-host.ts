@@ -588,6 +588,10 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     );
   }
 
+  get inhibitors(): TaskMaster["inhibitors"] {
+    return this.#master.inhibitors;
+  }
+
   #countingAlerts(alerts: AlertPort, { isReplay = false }: EngineOptions): AlertPort {
     return {
       publish: (event, scope, behind) => {
@@ -608,6 +612,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
       inhibited: (event) => alerts.inhibited?.(event),
       globals: (handlers) => alerts.globals(handlers),
       remember: (topic, state) => alerts.remember(topic, state),
+      takeInline: (topic) => alerts.takeInline?.(topic) ?? (() => {}),
       closeInline: (topic) => alerts.closeInline(topic),
       settled: () => alerts.settled(),
     };

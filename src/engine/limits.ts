@@ -194,3 +194,6 @@ export const QUERY_RETRY_MAX_MS = 60_000;
  */
 export const PAST_MOMENTS_MAX = 1_000;
 export const PAST_SAMPLES_MAX = 50_000;
+
+/** An alert that only its topic remembers inhibits for this long without a point, ms. */
+export const RESTORED_INHIBITION_MS = 5 * 60 * 1000;

@@ -219,6 +219,11 @@ export interface AlertPort {
   globals(handlers: readonly PropertyCall[]): GlobalHandlers;
   /** Stores a state without calling any handler. This keeps the two topics of a node in sync. */
   remember(topic: string, state: EventState): void;
+  /**
+   * Takes the alerts and notifications of an inline topic whose node has another number now.
+   * Returns the function that puts them into the new topic.
+   */
+  takeInline?(topic: string): (to: string) => void;
   /** Detaches the inline handlers; the state stays. */
   closeInline(topic: string): void;
   /** Resolves when everything published so far is durable. Rejects if the disk write fails. */

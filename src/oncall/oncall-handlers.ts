@@ -89,7 +89,12 @@ export class OnCallHandlers {
     this.#sync(defined);
     const kind = this.#relaying(checked.kind, topic, () => this.#first(defined));
     const { escalation: _, group: __, ...rest } = checked;
-    return { ...rest, kind, match: () => ({ kind: "differs" }), keepsAll: false };
+    return {
+      ...rest,
+      kind,
+      match: () => ({ kind: "differs", why: "each person on call has a handler of their own" }),
+      keepsAll: false,
+    };
   }
 
   remove(topic: string, id: string): void {
@@ -224,7 +229,7 @@ export class OnCallHandlers {
     return new Promise((resolve) => {
       const notification = notificationOf(delivery, resolve);
       signal.addEventListener("abort", () => handler.cancel(notification), { once: true });
-      handler.enqueue(notification, "alone");
+      handler.enqueue(notification);
     });
   }
 }

@@ -78,6 +78,8 @@ export class SqliteStore implements Store {
   /** The commits in the open transaction. */
   #waiting: Waiting[] = [];
   #waitingLength = 0;
+  /** Committed by `commitNow`, and waiting for the next flush. */
+  #unflushed: Waiting[] = [];
   #inTransaction = false;
   #cancelFlush: Cancel | undefined;
   /** The earliest time for the next flush, in monotonic ms. */
@@ -182,7 +184,8 @@ export class SqliteStore implements Store {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw new StorageError("the store is closed");
       if (writes.length === 0 && this.#waiting.length === 0) {
-        if (this.#flushing === undefined) resolve();
+        if (this.#unflushed.length > 0) this.#unflushed.push({ resolve, reject });
+        else if (this.#flushing === undefined) resolve();
         else this.#flushing.group.push({ resolve, reject });
         return;
       }
@@ -196,6 +199,19 @@ export class SqliteStore implements Store {
         throw error;
       }
     });
+  }
+
+  commitNow(): void {
+    if (this.#closed || !this.#inTransaction) return;
+    this.#unflushed = this.#commitGroup() ?? this.#unflushed;
+    this.#flushUnflushed();
+  }
+
+  #flushUnflushed(): void {
+    if (this.#unflushed.length === 0) return;
+    this.#isAwaited = true;
+    if (this.#flushing !== undefined) this.#isOverdue = true;
+    else this.#flushSoon();
   }
 
   async backup(): Promise<Blob> {
@@ -375,7 +391,8 @@ export class SqliteStore implements Store {
    * transaction or the commit fails.
    */
   #commitGroup(): Waiting[] | undefined {
-    if (!this.#inTransaction) return undefined;
+    if (!this.#inTransaction)
+      return this.#unflushed.length === 0 ? undefined : this.#takeCommitted();
     let isCommitted = false;
     try {
       for (const packed of this.#packed.values()) packed.flush();
@@ -389,7 +406,12 @@ export class SqliteStore implements Store {
       this.#rejectGroup(error);
       return undefined;
     }
-    return this.#takeGroup();
+    return this.#takeCommitted();
+  }
+
+  #takeCommitted(): Waiting[] {
+    const group = this.#takeGroup();
+    return this.#unflushed.length === 0 ? group : [...this.#unflushed.splice(0), ...group];
   }
 
   /** Checkpoints the whole WAL into the database and truncates it. */
@@ -424,7 +446,7 @@ export class SqliteStore implements Store {
     const took = end - start;
     const pauses = took >= FLUSH_PAUSE_MIN_MS && (group.length > 1 || this.#isOverdue);
     this.#pausedUntil = pauses ? end + Math.min(FLUSH_PAUSE_MAX_MS, took) : end;
-    if (this.#isOverdue && this.#inTransaction) this.#flushSoon();
+    if (this.#isOverdue && (this.#inTransaction || this.#unflushed.length > 0)) this.#flushSoon();
     this.#isOverdue = false;
   }
 
@@ -444,6 +466,7 @@ export class SqliteStore implements Store {
   #rejectGroup(error: StorageError): void {
     this.#forgetPacked();
     this.#reject(this.#takeGroup(), error);
+    this.#flushUnflushed();
   }
 
   #reject(group: readonly Waiting[], error: StorageError): void {

@@ -58,6 +58,8 @@ export interface Store {
    * Applies the writes immediately and resolves when they are on disk. Rejects with `StorageError`.
    */
   commit(writes: readonly Write[]): Promise<void>;
+  /** Makes all writes so far survive a kill of the process. It does not wait for the disk. */
+  commitNow?(): void;
   /**
    * Returns a consistent copy of the store that includes all earlier commits. The Blob must be
    * opened promptly. Rejects with `StorageError`.

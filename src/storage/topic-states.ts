@@ -74,7 +74,7 @@ export class StoredTopics implements TopicStore {
     this.#groups[isShared ? "own" : "shared"]?.writes.delete(key);
     this.#dropFailed(key);
     group.writes.set(key, write);
-    if (group.writes.size >= TOPIC_STATES_PER_COMMIT) this.#write(scope);
+
     return group.stored.promise;
   }
 
@@ -120,9 +120,13 @@ export class StoredTopics implements TopicStore {
 
   /** Submits all pending writes to the store. */
   close(): void {
+    this.flush();
+    this.#startRetry();
+  }
+
+  flush(): void {
     this.#write("own");
     this.#write("shared");
-    this.#startRetry();
   }
 
   #begin(scope: "own" | "shared"): Group {
@@ -145,7 +149,11 @@ export class StoredTopics implements TopicStore {
     if (group === undefined) return;
     delete this.#groups[scope];
     const { resolve, reject } = group.stored;
-    this.#commit(group.writes, () => scope === "own").then(() => {
+    // Large batches are split only now, so that no state is committed ahead of its notification.
+    const commits = inChunks(group.writes).map((writes) =>
+      this.#commit(writes, () => scope === "own"),
+    );
+    Promise.all(commits).then(() => {
       resolve();
       // The disk works again, so retry the failed writes now.
       if (this.#failed.size > 0) this.#startRetry();
@@ -227,3 +235,9 @@ export const NULL_TOPIC_STORE: TopicStore = {
   forget: () => {},
   close: () => {},
 };
+
+function inChunks(writes: ReadonlyMap<string, Write>): readonly ReadonlyMap<string, Write>[] {
+  if (writes.size <= TOPIC_STATES_PER_COMMIT) return [writes];
+  const chunks = Map.groupBy(writes, (_, i) => Math.floor(i / TOPIC_STATES_PER_COMMIT));
+  return [...chunks.values()].map((entries) => new Map(entries));
+}

@@ -3,23 +3,19 @@
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import type { Delivery, HandlerKind, HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
+import { isLater } from "#alert/incident.ts";
 import { CRITICAL, type Level } from "#alert/level.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits } from "#alert/limits.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import type {
-  DeferredEvent,
-  DeferredStore,
-  EventPosition,
-  Ownership,
-  TopicStore,
-} from "#alert/ports.ts";
+import type { Completion, Ownership, SendResult, TopicStore } from "#alert/ports.ts";
 import { AlertService } from "#delivery/alert-service.ts";
-import { owedEvents } from "#delivery/ownership/tables.ts";
+import { alertSteps, gatheredEvents, owedEvents, reminders } from "#delivery/ownership/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type Log, type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { compareTime, type Time } from "#lib/time.ts";
+import { MemoryStore } from "#storage/memory.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 
 export function event(overrides: Partial<AlertEvent> = {}): AlertEvent {
@@ -94,33 +90,34 @@ export class MemoryTopicStore implements TopicStore {
   close(): void {}
 }
 
-/** Rows as they are on disk. */
-export class MemoryOwed implements DeferredStore {
-  readonly rows = new Map<string, string>();
-
-  load(): readonly DeferredEvent[] {
-    return [...this.rows.values()].map((text) => owedEvents.decode(text));
-  }
-
-  async write(rows: Parameters<DeferredStore["write"]>[0]): Promise<void> {
-    for (const { key, owed } of rows) {
-      if (owed === undefined) this.rows.delete(key);
-      else this.rows.set(key, owedEvents.encode(owed));
-    }
+/** A database that survives a restart of the service. */
+export class MemoryDatabase extends MemoryStore {
+  /** The stored events: deferred, escalating, refreshed or gathered. */
+  get rows() {
+    const tables = [owedEvents, alertSteps, reminders, gatheredEvents];
+    return new Map(
+      tables.flatMap((table) =>
+        this.table(table)
+          .entries()
+          .map(([key, row]) => [table.name + key, row] as const),
+      ),
+    );
   }
 }
 
 /** Owns everything: accepts and sends at once, and remembers outcomes. */
 export class LocalOwnership implements Ownership {
-  readonly outcomes: { readonly ticket: number; readonly outcome: Outcome }[] = [];
+  readonly outcomes: { readonly ticket: number; readonly result: SendResult }[] = [];
+  readonly epoch = 0;
   readonly published: { readonly event: AlertEvent; readonly scope: string }[] = [];
   readonly forgotten: string[] = [];
-  readonly told = new Map<string, EventPosition>();
+  readonly told = new Map<string, Completion>();
   reminded = 0;
   /** The number that `pending` gives. */
   waiting = 0;
   readonly #service: AlertService;
   readonly #sends = new Map<number, { readonly event: AlertEvent; readonly handler: string }>();
+  readonly #started = new Set<number>();
   #ticket = 0;
 
   constructor(service: AlertService) {
@@ -131,14 +128,14 @@ export class LocalOwnership implements Ownership {
     this.published.push({ event: published, scope });
     for (const id of this.#service.accept(published, "raised")) {
       this.#sends.set(++this.#ticket, { event: published, handler: id });
-      this.#service.send(this.#ticket, published, id);
+      this.#startNext(published, id);
     }
   }
 
   /** Sends an event that an earlier start had accepted and not finished with. */
   takeUp(pending: AlertEvent, handler: string): void {
     this.#sends.set(++this.#ticket, { event: pending, handler });
-    this.#service.send(this.#ticket, pending, handler);
+    this.#startNext(pending, handler);
   }
 
   sendDeferred(owed: AlertEvent, handler: string): void {
@@ -153,13 +150,13 @@ export class LocalOwnership implements Ownership {
   resend(known: AlertEvent, handler: string, since: Time): void {
     const last = this.lastSent(known, handler)?.time ?? since;
     const time = compareTime(last.ms, last.ns, since.ms, since.ns) > 0 ? last : since;
-    this.sendDeferred({ ...known, time, toldTime: known.time }, handler);
+    this.sendDeferred({ ...known, time, toldTime: known.toldTime ?? known.time }, handler);
   }
 
   lastSent(
     { topic, id }: Pick<AlertEvent, "topic" | "id">,
     handler: string,
-  ): EventPosition | undefined {
+  ): Completion | undefined {
     return this.told.get(JSON.stringify([topic, id, handler]));
   }
 
@@ -169,23 +166,49 @@ export class LocalOwnership implements Ownership {
     );
   }
 
-  sendFinished(ticket: number, outcome: Outcome): void {
-    this.outcomes.push({ ticket, outcome });
+  sendFinished(ticket: number, result: SendResult): void {
+    this.outcomes.push({ ticket, result });
     const send = this.#sends.get(ticket);
     if (send === undefined) return;
     this.#sends.delete(ticket);
-    const { topic, id, time, level } = send.event;
-    if (outcome.kind === "sent") {
-      this.told.set(JSON.stringify([topic, id, send.handler]), { time, level });
+    const { event: sent, handler } = send;
+    if (result.kind === "done") {
+      const { newest = sent, entry } = result;
+      const { time, level } = isLater(newest.time, sent.time) ? newest : sent;
+      this.told.set(JSON.stringify([sent.topic, sent.id, handler]), { time, level, entry });
     }
-    const end = {
-      sent: "told",
-      rejected: "refused",
-      failed: "told",
-      retry: "failed",
-      slower: "failed",
-    } as const;
-    this.#service.ended(send.event, send.handler, end[outcome.kind]);
+    this.#service.ended(sent, handler, result.kind);
+    this.#startNext(sent, handler);
+  }
+
+  /** Events of one ID go to a handler one after the other. */
+  #startNext({ topic, id }: AlertEvent, handler: string): void {
+    for (const [ticket, send] of this.#sends) {
+      if (send.handler !== handler || send.event.topic !== topic || send.event.id !== id) continue;
+      if (!this.#started.has(ticket)) this.#service.send(this.#start(ticket), send.event, handler);
+      return;
+    }
+  }
+
+  #start(ticket: number): number {
+    this.#started.add(ticket);
+    return ticket;
+  }
+
+  isFirstOwner(): boolean {
+    return true;
+  }
+
+  isReady(): boolean {
+    return true;
+  }
+
+  peersKeepLog(): boolean {
+    return true;
+  }
+
+  holds(): boolean {
+    return false;
   }
 
   pending(): number {
@@ -286,10 +309,7 @@ export function bench(
     readonly limits?: Partial<DeliveryLimits>;
     readonly sections?: Readonly<Record<string, unknown>>;
     readonly store?: MemoryTopicStore;
-    readonly owed?: DeferredStore;
-    readonly reminders?: DeferredStore;
-    readonly gathered?: DeferredStore;
-    readonly steps?: DeferredStore;
+    readonly database?: MemoryDatabase;
     readonly disabled?: ReadonlySet<string>;
     readonly publicUrl?: string;
     readonly ackUrl?: HandlerServices["ackUrl"];
@@ -322,10 +342,7 @@ export function bench(
     log,
     random: new SeededRandom(1),
     limits: { ...DELIVERY_LIMITS, ...options.limits },
-    ...(options.owed === undefined ? {} : { owed: options.owed }),
-    ...(options.reminders === undefined ? {} : { reminders: options.reminders }),
-    ...(options.gathered === undefined ? {} : { gathered: options.gathered }),
-    ...(options.steps === undefined ? {} : { steps: options.steps }),
+    ...(options.database === undefined ? {} : { database: options.database }),
     ...(options.disabled === undefined ? {} : { disabled: options.disabled }),
   });
   const ownership = new LocalOwnership(service);

@@ -6,7 +6,6 @@ import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { EARLY_EVENTS_MAX, TRACE_EVALUATIONS_MAX } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { AlertService } from "#delivery/alert-service.ts";
-import { STAGES } from "#delivery/deliver.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { setLocalZone, UTC } from "#lib/zones/time-zone.ts";
 import {
@@ -185,19 +184,6 @@ describe("delivery", () => {
     expect(inside.sent.map((one) => one.event)).toEqual([late]);
   });
 
-  test("the stages are the documented list", () => {
-    expect(STAGES.map((stage) => stage.name)).toEqual([
-      "match",
-      "inhibit",
-      "silence",
-      "answer",
-      "own",
-      "order",
-      "send",
-      "record",
-    ]);
-  });
-
   test("handlers are asked in the order of their IDs, and each outcome is told once", async () => {
     const fake = new FakeKind();
     const { service, ownership } = bench([fake.kind()]);
@@ -205,7 +191,7 @@ describe("delivery", () => {
     expect(service.accept(event())).toEqual(["a", "b", "c"]);
     service.publish(event({ time: at(2000) }), "cluster");
     await quiet();
-    expect(ownership.outcomes.map((end) => end.outcome.kind)).toEqual(["sent", "sent", "sent"]);
+    expect(ownership.outcomes.map((end) => end.result.kind)).toEqual(["done", "done", "done"]);
     expect(new Set(ownership.outcomes.map((end) => end.ticket)).size).toBe(3);
   });
 
@@ -214,8 +200,7 @@ describe("delivery", () => {
     service.send(7, event(), "gone");
     expect(ownership.outcomes).toEqual([]);
     await quiet();
-    const error = 'no handler "gone" in topic "t"';
-    expect(ownership.outcomes).toEqual([{ ticket: 7, outcome: { kind: "rejected", error } }]);
+    expect(ownership.outcomes).toEqual([{ ticket: 7, result: { kind: "refused" } }]);
   });
 
   test("a permanent failure is traced as a failure, and is not left to a retry", async () => {
@@ -225,7 +210,7 @@ describe("delivery", () => {
     service.handlers.set(spec());
     service.publish(event(), "cluster");
     await quiet();
-    expect(ownership.outcomes.map(({ outcome }) => outcome.kind)).toEqual(["sent"]);
+    expect(ownership.outcomes.map(({ result }) => result.kind)).toEqual(["done"]);
     const [evaluation] = service.reports.trace("t", "cpu:host=h1");
     expect(evaluation?.steps.at(-1)).toMatchObject({
       verdict: "failed",
@@ -264,7 +249,7 @@ describe("delivery", () => {
     service.publish(event(), "cluster");
     await quiet();
     const error = 'unsupported action kind "future"';
-    expect(ownership.outcomes).toEqual([{ ticket: 1, outcome: { kind: "retry", error } }]);
+    expect(ownership.outcomes).toEqual([{ ticket: 1, result: { kind: "failed" } }]);
     expect(service.reports.handlerReports()[0]?.broken).toBe(error);
   });
 
@@ -294,8 +279,8 @@ describe("delivery", () => {
     expect(after.ids().toSorted()).toEqual(
       Array.from({ length: 20 }, (_, i) => `e${i}`).toSorted(),
     );
-    expect(ownership.outcomes.map(({ outcome }) => outcome.kind)).toEqual(
-      Array.from({ length: 20 }, () => "sent"),
+    expect(ownership.outcomes.map(({ result }) => result.kind)).toEqual(
+      Array.from({ length: 20 }, () => "done"),
     );
   });
 
@@ -460,7 +445,7 @@ describe("inline handlers", () => {
     fake.answer = async () => SENT;
     clock.advance(2_000);
     await quiet();
-    expect(ownership.outcomes.map(({ outcome }) => outcome.kind)).toEqual(["sent"]);
+    expect(ownership.outcomes.map(({ result }) => result.kind)).toEqual(["done"]);
   });
 
   test("wrong options are thrown and nothing is opened", () => {
@@ -550,7 +535,7 @@ describe("trace", () => {
     service.handlers.set(spec());
     service.publish(event(), "cluster");
     service.cancel(1);
-    service.ended(event(), spec().id, "told", "another");
+    service.ended(event(), spec().id, "done", "another");
     const [evaluation] = service.reports.trace("t", "cpu:host=h1");
     expect(evaluation?.steps.map(({ stage, reason }) => [stage, reason])).toEqual([
       ["own", "wanted"],
@@ -578,7 +563,7 @@ describe("trace", () => {
     const { service } = bench([new FakeKind().kind()]);
     service.handlers.set(spec());
     service.accept(event());
-    service.ended(event(), spec().id, "told", "another");
+    service.ended(event(), spec().id, "done", "another");
     const [evaluation] = service.reports.trace("t", "cpu:host=h1");
     expect(evaluation?.steps.at(-1)).toMatchObject({
       stage: "own",
@@ -611,7 +596,7 @@ describe("disabled kinds", () => {
     service.publish(event(), "cluster");
     await quiet();
     expect(service.reports.handlerReports("t")[0]?.broken).toBe("handler disabled");
-    expect(ownership.outcomes[0]?.outcome).toEqual({ kind: "retry", error: "handler disabled" });
+    expect(ownership.outcomes[0]?.result).toEqual({ kind: "failed" });
     expect(logged.map(({ message }) => message)).toContain("handler cannot run here");
     expect(fake.sent).toEqual([]);
   });
@@ -679,6 +664,7 @@ test("statistics name every handler", async () => {
         silences: 0,
         owed: 0,
         owed_given_up: 0,
+        sweep_repairs: 0,
       },
     },
     {

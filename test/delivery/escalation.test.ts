@@ -12,7 +12,7 @@ import {
   bench,
   event,
   FakeKind,
-  MemoryOwed,
+  MemoryDatabase,
   MemoryTopicStore,
   quiet,
   spec,
@@ -22,7 +22,7 @@ const MINUTE = 60;
 
 function begin(
   how: Partial<HandlerSpec>,
-  kept = { steps: new MemoryOwed(), store: new MemoryTopicStore() },
+  kept = { database: new MemoryDatabase(), store: new MemoryTopicStore() },
 ) {
   const fake = new FakeKind();
   const made = bench([fake.kind()], kept);
@@ -79,7 +79,7 @@ describe("after", () => {
     await raise(OK);
     await pass(60 * MINUTE);
     expect(told()).toEqual([]);
-    expect(kept.steps.rows.size).toBe(0);
+    expect(kept.database.rows.size).toBe(0);
   });
 
   test("the time counts from the beginning of the incident, across levels and a short recovery", async () => {
@@ -167,7 +167,7 @@ describe("after", () => {
       return { ...made, end };
     }
 
-    test("is sent, though the earlier alert is told just now", async () => {
+    test("stays open at the receiver, which gets no recovery in between", async () => {
       const { end, pass, raise, told } = slow();
       await raise(CRITICAL);
       await pass(2);
@@ -176,7 +176,9 @@ describe("after", () => {
       await raise(WARNING);
       await end();
       await pass(3);
-      expect(told().at(-1)).toBe(WARNING);
+      expect(told()).toEqual([CRITICAL]);
+      await raise(OK);
+      expect(told()).toEqual([OK]);
     });
 
     test("is sent once", async () => {
@@ -246,7 +248,7 @@ describe("repeat", () => {
     told();
     // A member that was away sends it again, and the owners find that the handler has sent newer ones.
     for (const handler of service.accept(earlier, "data time")) {
-      service.ended(earlier, handler, "overtaken");
+      service.ended(earlier, handler, "superseded");
     }
     await raise(CRITICAL);
     await pass(2);
@@ -262,7 +264,8 @@ describe("repeat", () => {
     const time = { ...toldTime, ns: 1 };
     const late = event({ id: "i", level: OK, time, toldTime, owedTo: "h1" });
     expect(service.accept(late, "data time", true)).toEqual(["h1"]);
-    service.ended(late, "h1", "told", "the other owner");
+    service.learned({ topic: "t", id: "i", handler: "h1" }, late, true);
+    service.ended(late, "h1", "done", "the other owner");
     await pass(2 * MINUTE);
     expect(told()).toEqual([]);
     expect(service.event("t", "i")).toMatchObject({ level: OK, time: toldTime });
@@ -277,7 +280,7 @@ describe("repeat", () => {
     await pass(1);
     service.mergeState("t", stateOf(event({ id: "i", level: OK, time: clock.now() })));
     answer.resolve(SENT);
-    await pass(2);
+    await pass(6);
     expect(told()).toEqual([CRITICAL, OK]);
   });
 

@@ -97,7 +97,7 @@ describe("a group", () => {
       details: "CRITICAL b says 3<br>\nWARNING a says 2<br>\n",
       message: "t is CRITICAL: 2 new\nCRITICAL b says 3\nWARNING a says 2",
     });
-    expect(ownership.outcomes.map(({ outcome }) => outcome.kind)).toEqual(["sent", "sent"]);
+    expect(ownership.outcomes.map(({ result }) => result.kind)).toEqual(["done", "done"]);
     expect(service.reports.handlerReports("t")[0]?.groups).toEqual([]);
     expect(service.reports.trace("t", "a")[0]?.steps.at(-1)?.reason).toBe(
       "sent: in a message with 1 others",
@@ -116,7 +116,9 @@ describe("a group", () => {
     expect(named()[1]).toEqual(["a"]);
     // b goes on, so the group is not well.
     expect(fake.sent[1]).toMatchObject({ previousLevel: CRITICAL, event: { level: CRITICAL } });
-    expect(fake.sent[1]?.event.message).toBe("t is CRITICAL: 1 over, 1 going on\nOK a says 0");
+    expect(fake.sent[1]?.event.message).toBe(
+      "t is CRITICAL: 1 resolved, 1 still firing\nOK a says 0",
+    );
     raise("b", OK);
     await pass(300);
     expect(fake.sent[2]?.event).toMatchObject({ level: OK, message: "b says 0" });
@@ -151,7 +153,7 @@ describe("a group", () => {
     expect(ownership.outcomes.length).toBe(5);
     expect(service.reports.trace("t", "blip").at(-1)?.steps.at(-1)).toMatchObject({
       verdict: "stopped",
-      reason: "left out: it was over before its group was due",
+      reason: "the receiver is up to date",
     });
     raise("flaps", OK);
     await pass(300);
@@ -166,10 +168,13 @@ describe("a group", () => {
     for (const [key, told] of first.ownership.told) ownership.told.set(key, told);
     // The alert comes again, because another handler still has to send it.
     const [{ event: alert } = {}] = first.ownership.published;
-    if (alert !== undefined) service.accept(alert, "data time");
+    if (alert === undefined) throw new Error("nothing was published");
+    service.acceptedEarlier(alert, OK);
+    expect(service.accept(alert, "data time")).toEqual([]);
     raise("b", CRITICAL);
     raise("a", OK);
-    await pass(30);
+    // The interval since the last message still holds.
+    await pass(300);
     expect(named()).toEqual([["b", "a"]]);
   });
 
@@ -255,8 +260,10 @@ describe("a group", () => {
     expect(fake.sent[0]?.event).toMatchObject({ message: "t 2 CRITICAL b", details: "<b>2</b>" });
     raise("c", CRITICAL);
     await pass(2);
-    expect(fake.sent[1]?.event.message).toBe("t is CRITICAL: 1 new, 2 going on\nCRITICAL c says 3");
-    expect(logged.some(({ message }) => message.includes("template does not fit"))).toBe(true);
+    expect(fake.sent[1]?.event.message).toBe(
+      "t is CRITICAL: 1 new, 2 still firing\nCRITICAL c says 3",
+    );
+    expect(logged.some(({ message }) => message.includes("group template failed"))).toBe(true);
   });
 
   test("goes out at once when its handler is removed, and moves on when that is defined anew", async () => {
@@ -333,7 +340,7 @@ describe("a group", () => {
     ownership.sendDeferred(event({ level: OK, time: at(2) }), "h1");
     // The other owner's message ended this event, but showed the recovery.
     service.accept(older, "data time");
-    service.ended(older, "h1", "told", "the other owner");
+    service.ended(older, "h1", "done", "the other owner");
     ownership.publish(event({ level: CRITICAL, time: at(3) }), "cluster");
     await pass(300);
     expect(fake.sent.map((one) => one.event.level)).toEqual([CRITICAL]);

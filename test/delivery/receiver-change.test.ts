@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { HandlerKind, HandlerSpec } from "#alert/handler.ts";
-import { INFO, levelName } from "#alert/level.ts";
+import { levelName } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { bench, event, quiet, spec } from "../alert/support.ts";
@@ -39,15 +39,12 @@ async function changed(
   );
   const { ownership, service } = bench(recorded, { sections });
   service.handlers.set(spec(before));
+  service.recovered();
   ownership.publish(event(), "cluster");
   await quiet();
   for (const other of others) service.handlers.set(spec({ ...other, id: "other" }));
-  const former = service.former.of("t", "h1");
-  if (former === undefined) throw new Error("the handler is attached");
-  service.handlers.set(spec(now));
   sent.length = 0;
-  const heard = service.events("t", INFO) ?? [];
-  await service.former.replaced({ former, successor: "h1", heard, why: "Changed." });
+  service.handlers.set(spec(now));
   await quiet();
   return sent;
 }

@@ -8,22 +8,22 @@ import {
   bench,
   event,
   FakeKind,
-  MemoryOwed,
+  MemoryDatabase,
   type MemoryTopicStore,
   quiet,
   spec,
 } from "../alert/support.ts";
 
 interface Kept {
-  readonly reminders?: MemoryOwed;
+  readonly reminders?: MemoryDatabase;
   readonly store?: MemoryTopicStore;
 }
 
 function begin(match = "", kept: Kept = {}, group?: object) {
   const fake = new FakeKind();
   fake.remindMs = 60_000;
-  const reminders = kept.reminders ?? new MemoryOwed();
-  const made = bench([fake.kind()], { ...kept, reminders });
+  const reminders = kept.reminders ?? new MemoryDatabase();
+  const made = bench([fake.kind()], { ...kept, database: reminders });
   const { service, clock } = made;
   service.handlers.set(spec({ match, group }));
   service.recovered();
@@ -93,7 +93,7 @@ describe("a receiver that forgets", () => {
   test("is reminded after a restart, also when it was away", async () => {
     const before = begin();
     await before.raise(CRITICAL);
-    await before.service.settled();
+    await before.pass(1);
     const { reminders, store } = before;
     const after = begin("", { reminders, store });
     const away: Outcome = { kind: "rejected", error: "no" };

@@ -28,7 +28,7 @@ test("another owner sends the recovery: the trouble is over", async () => {
   const recovery = event({ level: 0, time: { ms: 2_000_000, ns: 0 } });
   service.ended(recovery, "h1", "failed");
   expect(reasons()).toEqual(["no_team"]);
-  service.ended(recovery, "h1", "told", "other");
+  service.ended(recovery, "h1", "done", "other");
   expect(reasons()).toEqual([]);
   expect(service.reports.handlerHealth()).toMatchObject([{ health: "unused", reason: "" }]);
 });

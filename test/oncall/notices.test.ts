@@ -10,7 +10,7 @@ import {
   shiftNotificationEvent,
 } from "#oncall/notifications/shift-notification-event.ts";
 import { ShiftNotificationService } from "#oncall/notifications/shift-notification-service.ts";
-import { bench, FakeKind, MemoryOwed, MemoryTopicStore, quiet } from "../alert/support.ts";
+import { bench, FakeKind, MemoryDatabase, MemoryTopicStore, quiet } from "../alert/support.ts";
 import { oncallSite } from "./oncall-site.ts";
 
 const zone = "Europe/Berlin";
@@ -213,14 +213,14 @@ describe("on its way", () => {
 
   test("what a receiver did not accept is sent when it does, also by the next start, and no alert opens", async () => {
     const fake = new FakeKind();
-    const owed = new MemoryOwed();
+    const owed = new MemoryDatabase();
     const store = new MemoryTopicStore();
     fake.answer = async () => ({ kind: "retry", error: "no answer" });
-    const first = made(fake, { owed, store });
+    const first = made(fake, { database: owed, store });
     first.service.people.send("anna", notice());
     await quiet();
     expect(fake.taken).toEqual([]);
-    const next = made(fake, { owed, store });
+    const next = made(fake, { database: owed, store });
     fake.answer = async () => ({ kind: "sent" });
     for (let i = 0; i < 120 && fake.taken.length === 0; i++) {
       next.clock.advance(10_000);

@@ -7,7 +7,7 @@ import {
   bench,
   event,
   FakeKind,
-  MemoryOwed,
+  MemoryDatabase,
   MemoryTopicStore,
   quiet,
   spec,
@@ -25,7 +25,11 @@ export function person(id: string, ...afterMinutes: readonly number[]): Person {
 }
 
 /** The disk that a start finds, and its time, ms after the first start. */
-export const newDisk = () => ({ steps: new MemoryOwed(), store: new MemoryTopicStore(), ms: 0 });
+export const newDisk = () => ({
+  database: new MemoryDatabase(),
+  store: new MemoryTopicStore(),
+  ms: 0,
+});
 
 export function begin(
   options: object,

@@ -87,6 +87,9 @@ export class Acknowledgements {
   /** By topic and event ID: asked for every event. */
   readonly #topics = new Map<string, Map<string, Acknowledgement>>();
 
+  /** Changes with every acknowledgement that is made, changed or removed. */
+  version = 0;
+
   constructor(host: AcksHost) {
     this.#host = host;
   }
@@ -95,11 +98,13 @@ export class Acknowledgements {
   put(ack: Acknowledgement): void {
     const ids = this.#topics.get(ack.topic) ?? new Map<string, Acknowledgement>();
     this.#topics.set(ack.topic, ids.set(ack.id, ack));
+    this.version++;
   }
 
   remove(topic: string, id: string): void {
     const ids = this.#topics.get(topic);
     ids?.delete(id);
+    this.version++;
     if (ids?.size === 0) this.#topics.delete(topic);
   }
 

@@ -80,7 +80,7 @@ export class HistorySummer {
   /** Events are given in the order in which they are listed: the latest first. */
   add(event: HistoryEvent): void {
     // An inhibited event has changed nothing.
-    if (event.ends.some(({ stage }) => stage === "inhibit")) return;
+    if (event.ends.some(({ stage, handler }) => stage === "inhibit" && handler === "")) return;
     const { topic, id, level, previousLevel, time, message, taskName } = event;
     const key = JSON.stringify([topic, id]);
     const track = this.#tracks.get(key) ?? {

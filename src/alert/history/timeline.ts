@@ -1,10 +1,8 @@
 /** An alert's story in lists, beside its state: how its level changed, and what became of it at each handler since it began. */
 
-import type { PlannedStep } from "#delivery/escalation/escalator.ts";
-import { TOLD_ELSEWHERE } from "#delivery/in-flight.ts";
 import type { Time } from "#lib/time.ts";
 import { type Level, OK } from "../level.ts";
-import type { TraceEvaluation, TraceStep } from "../trace.ts";
+import { SENT_ELSEWHERE, type TraceEvaluation, type TraceStep } from "../trace.ts";
 import { type HistoryOutcome, outcomeOf } from "./entry.ts";
 
 export type StoryOutcome = HistoryOutcome | "waiting" | "elsewhere";
@@ -14,6 +12,12 @@ export interface HandlerEnd {
   readonly handler: string;
   readonly outcome: StoryOutcome;
   readonly reason: string;
+  readonly at: Time;
+}
+
+/** A notification that will be sent unless the alert is acknowledged. */
+export interface PlannedStep {
+  readonly handler: string;
   readonly at: Time;
 }
 
@@ -70,7 +74,7 @@ function endsOf(evaluations: readonly TraceEvaluation[]): readonly HandlerEnd[] 
 }
 
 function endOf(step: TraceStep): StoryOutcome {
-  if (step.stage === "own" && step.reason === TOLD_ELSEWHERE) return "told";
+  if (step.stage === "own" && step.reason === SENT_ELSEWHERE) return "told";
   if (step.stage === "own" && step.reason.startsWith("another owner")) return "elsewhere";
   return outcomeOf(step) ?? "waiting";
 }

@@ -57,6 +57,7 @@ export const CAPABILITIES: readonly string[] = [
   "handler exec retry",
   "node alert.exec.retry",
   "template Time.In",
+  "notification log",
 ];
 
 /**

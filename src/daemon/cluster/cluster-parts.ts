@@ -264,6 +264,7 @@ function makeOwnership(parts: Stamped, settings: ClusterSettings): OwnershipServ
       ...parts,
       log: log.with({ service: "alert" }),
       receiver: alerts,
+      peersKeepLog: () => isKnownToAll(membership, "notification log"),
       order: new RaisedOrder({
         leavesRoom: () => isKnownToAll(membership, "room after late notifications"),
         stateOf: ({ topic, id }) => alerts.event(topic, id),

@@ -25,6 +25,7 @@ import { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import { type KeyReport, mergeReports } from "#cluster/swim/packets/key-ring.ts";
 import type { ClusterSettings, LiveClusterSettings } from "#config/cluster-settings.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
+import { LOG_KINDS } from "#delivery/log/log-rows.ts";
 import { SetAside, setAsideKind } from "#delivery/ownership/suspension.ts";
 import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
@@ -59,6 +60,7 @@ import { readRpcTls } from "./rpc-tls.ts";
 /** The cluster's storage tables. */
 export const CLUSTER_KINDS: readonly AnyTableCodec[] = [
   ...OWNERSHIP_KINDS,
+  ...LOG_KINDS,
   ...REPLICATION_KINDS,
   setAsideKind,
 ] as readonly AnyTableCodec[];

@@ -10,8 +10,6 @@ import { AckLinks } from "#auth/ack-links.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import { AlertService } from "#delivery/alert-service.ts";
-import { alertSteps, gatheredEvents, reminders } from "#delivery/ownership/tables.ts";
-import { StoredDeferredEvents } from "#delivery/retry/retry-table.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { endPrograms } from "#handlers/programs.ts";
 import { AlertRates } from "#health/alert-rates.ts";
@@ -109,10 +107,7 @@ function openAlerts(
     disabled: disabledHandlers,
     services,
     store: config.alert["persist-topics"] ? new StoredTopics(store, clock) : NULL_TOPIC_STORE,
-    owed: new StoredDeferredEvents(store),
-    reminders: new StoredDeferredEvents(store, reminders),
-    gathered: new StoredDeferredEvents(store, gatheredEvents),
-    steps: new StoredDeferredEvents(store, alertSteps),
+    database: store,
     history: history.recorder,
     raised: (event, previousLevel) => rates.record(event, previousLevel),
     clock,

@@ -127,7 +127,7 @@ export function openTasks(
     log,
     runners: shared.runners,
     topics: cluster.topics,
-    pending: (topic) => cluster.ownership.pending(topic) + alerts.owedIn(topic),
+    pending: (topic) => cluster.ownership.pending(topic) + alerts.deferredIn(topic),
   });
   closers.push(() => deletedTasks.close());
   const receivedAlerts = new ReceivedAlerts({
@@ -145,6 +145,7 @@ export function openTasks(
     clock,
     handlers: cluster.handlers,
   });
+  alerts.setInhibition(engine.inhibitors);
   alerts.setEnded((task, id) => engine.forgetAlert(task, id));
   alerts.setStuck((topic, state) => stuck.why({ topic, state }));
   const handlers = withFarewells({
@@ -153,7 +154,7 @@ export function openTasks(
     story: (topic, id) => alerts.reports.story(topic, id),
     openAlerts,
     stuck,
-    former: alerts.former,
+
     clock,
   });
   return {

@@ -41,8 +41,12 @@ const DEFAULT_DETAILS = `{{ range .Events }}{{ .Level }} {{ .Message }}<br>
 function defaultMessage({ group, level, others, parts, url }: DigestSubject): string {
   const events = parts.map(({ event }) => event);
   if (others === 0 && events.length === 1) return events.map(({ message }) => message).join("");
-  const over = events.filter((event) => event.level === OK).length;
-  const counts = Object.entries({ new: events.length - over, over, "going on": others })
+  const resolved = events.filter((event) => event.level === OK).length;
+  const known = parts.filter(
+    (part) => part.event.level !== OK && part.event.level === part.previousLevel,
+  ).length;
+  const added = events.length - resolved - known;
+  const counts = Object.entries({ new: added, resolved, "still firing": others + known })
     .filter(([, count]) => count > 0)
     .map(([what, count]) => `${count} ${what}`);
   const lines = events.map((event) => `${levelName(event.level)} ${event.message}`);

@@ -1,154 +1,141 @@
 /**
- * A group: the event IDs of which a handler has not sent the newest event yet, and the time when their message is due.
- *
- * Every owner of the topic has the same groups, from the events that it accepts and their outcomes, so that another owner can
- * continue.
+ * One group of a handler: its level, which follows from the records of its alerts, and the time of
+ * its next message. Every owner of the topic has the same groups, so that any can continue.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { GroupPolicy } from "#alert/group-policy.ts";
-import type { Delivery } from "#alert/handler.ts";
-import { CRITICAL, type Level, OK } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { EndReason, Notification } from "../notification.ts";
-import type { Digest } from "./grouper.ts";
+import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
+import type { Sent } from "#alert/ports.ts";
+import type { Cancel } from "#lib/clock.ts";
+import type { LogRecord } from "../log/record.ts";
+import type { Notification } from "../notification.ts";
 
-/** An event ID in a group. */
-export interface GroupMember {
-  readonly group: Group;
-  /** The newest event of the ID that the handler wants. */
-  newest: Delivery;
-  /**
-   * Its number among the events that came, and that of the last one that was sent: nothing is left to send of that one and older
-   * ones.
-   */
-  number: number;
-  toldNumber: number;
-  /** Monotonic, ms. */
-  heardAt: number;
-  /** The last level that the handler sent; `undefined`: in doubt. */
-  known: Level | undefined;
-  /** The handler did not want the newest event, because it knew this level; absent: it wants the event. */
-  unwantedAfter: Level | undefined;
-  /** Notifications of it that this owner is to send, with the numbers of the events. */
-  readonly notifications: Map<Notification, number>;
-  /** The message that names it. */
-  digest: Digest | undefined;
-  /** The end of the last notification that was sent, or was not worth sending. */
-  lastEnd: { readonly outcome: Outcome; readonly why: EndReason };
-  /** The outcome of the newest event is known. */
-  isOver: boolean;
+/** What a record contributed when it was last counted. */
+interface Member {
+  /** The alert's level if the receiver knows of the alert, otherwise OK. */
+  readonly level: Level;
+  /** The alert fires, or its recovery is still to be sent. */
+  readonly isOpen: boolean;
+  readonly sent: Sent | undefined;
 }
 
-export class Group {
+export class NotificationGroup {
   readonly #policy: GroupPolicy;
-  /** The handler's event ID for it. */
+  readonly key: string;
+  /** The alert ID of its messages. */
   readonly id: string;
   readonly name: string;
-  readonly members = new Map<string, GroupMember>();
-  /**
-   * When the first event came that has not been sent since; `undefined`: computed when it is needed, as events end in thousands.
-   */
-  #openedAt: number | undefined = Number.POSITIVE_INFINITY;
-  /** When a message left last; monotonic, ms. */
-  toldAt = Number.NEGATIVE_INFINITY;
-  /** Until when others that it holds are waited for; monotonic, ms. */
-  gatherUntil: number | undefined;
-  /** The level of the last digest, and of the one under way. */
-  level: Level = OK;
-  saying: Level = OK;
+  readonly #members = new Map<LogRecord, Member>();
+  readonly #counts: [number, number, number, number] = [0, 0, 0, 0];
+  #open = 0;
 
-  constructor(policy: GroupPolicy, names: { readonly id: string; readonly name: string }) {
+  /** Records that will get a turn on some owner, oldest first, and since when. Monotonic, ms. */
+  readonly expected = new Map<LogRecord, number>();
+  /** The turns of this member that are in no message yet. */
+  readonly waiting = new Set<Notification>();
+  /** When the last message left. Monotonic, ms. */
+  sentAt = Number.NEGATIVE_INFINITY;
+  gatherUntil: number | undefined;
+  cancelTimer: Cancel | undefined;
+
+  /** The last message that the receiver accepted, and one of its records. */
+  last: { readonly level: Level; readonly atMs: number; readonly record: LogRecord } | undefined;
+  /** When a firing alert was last sent, and when the last reminder began. Wall clock, ms. */
+  firingAtMs = 0;
+  reminderAtMs = 0;
+
+  constructor(policy: GroupPolicy, key: string, topic: string, handler: string) {
+    const suffix = key === "" ? "" : `:${key}`;
     this.#policy = policy;
-    this.id = names.id;
-    this.name = names.name;
+    this.key = key;
+    this.id = `${topic}/${handler}${suffix}`;
+    this.name = `${topic}${suffix}`;
   }
 
   /** Monotonic, ms; infinite while there is nothing to send. */
   get dueAt(): number {
-    const { intervalMs, waitMs } = this.#policy;
-    this.#openedAt ??= this.untold().reduce(
-      (first, { heardAt }) => Math.min(first, heardAt),
-      Number.POSITIVE_INFINITY,
-    );
-    return Math.max(this.#openedAt + waitMs, this.toldAt + intervalMs);
+    const [openedAt = Number.POSITIVE_INFINITY] = this.expected.values();
+    return Math.max(openedAt + this.#policy.waitMs, this.sentAt + this.#policy.intervalMs);
   }
 
-  /** Members with something left to send. */
-  untold(): readonly GroupMember[] {
-    return [...this.members.values()].filter((member) => !isTold(member));
+  get isEmpty(): boolean {
+    return this.#members.size + this.waiting.size === 0;
   }
 
-  /**
-   * May the group be sent? An owner that takes over from a silent one is given its events one by one, and waits for the others
-   * as long as for the first time.
-   */
+  /** An owner that takes over gets the turns one by one, and waits for the rest once more. */
   isGathered(now: number): boolean {
-    if (now < this.dueAt) return false;
-    if (
-      this.untold().every(
-        ({ digest, notifications }) => notifications.size > 0 || digest !== undefined,
-      )
-    ) {
-      return true;
-    }
+    if (now < this.dueAt && this.expected.size > 0) return false;
+    if (this.waiting.size >= this.expected.size) return true;
     this.gatherUntil ??= now + this.#policy.waitMs;
     return now >= this.gatherUntil;
   }
 
-  add(
-    delivery: Delivery,
-    { now, number, known }: Pick<GroupMember, "number" | "known"> & { readonly now: number },
-  ): GroupMember {
-    const member: GroupMember = {
-      group: this,
-      newest: delivery,
-      number,
-      toldNumber: 0,
-      heardAt: now,
-      known,
-      unwantedAfter: undefined,
-      notifications: new Map(),
-      digest: undefined,
-      lastEnd: { outcome: SENT, why: "sent" },
-      isOver: false,
+  /** Counts a record anew. `now` is monotonic and `nowMs` by the wall clock. */
+  update(record: LogRecord, now: number, nowMs: number): void {
+    const { sent } = record;
+    const before = this.#members.get(record)?.sent;
+    this.#uncount(record);
+    const isKnown = record.sentLevel !== OK || record.isUnsure;
+    const level = isKnown ? record.latest.level : OK;
+    const owesRecovery = record.pending !== "no" || record.log.handler?.escalation !== undefined;
+    const isOpen = level !== OK || (isKnown && owesRecovery);
+    this.#members.set(record, { level, isOpen, sent });
+    this.#counts[level]++;
+    if (isOpen) this.#open++;
+    // Another member's clock may be ahead, or this one's was set back.
+    this.firingAtMs = Math.min(this.firingAtMs, nowMs);
+    this.reminderAtMs = Math.min(this.reminderAtMs, nowMs);
+    if (sent === undefined || sent === before) return;
+    const atMs = Math.min(sent.atMs, nowMs);
+    this.sentAt = Math.max(this.sentAt, now - (nowMs - atMs));
+    if (sent.level !== OK) this.firingAtMs = Math.max(this.firingAtMs, atMs);
+    if (atMs < Math.min(this.last?.atMs ?? 0, nowMs)) return;
+    this.last =
+      sent.groupLevel === undefined ? undefined : { level: sent.groupLevel, atMs, record };
+  }
+
+  remove(record: LogRecord): void {
+    this.#uncount(record);
+    this.#members.delete(record);
+    this.expected.delete(record);
+  }
+
+  /** The firing alerts that the receiver knows, other than these. */
+  othersThan(records: readonly LogRecord[]): { readonly count: number; readonly level: Level } {
+    const counts = [...this.#counts];
+    for (const record of records) (counts[this.#members.get(record)?.level ?? OK] as number)--;
+    const levels = [CRITICAL, WARNING, INFO].filter((level) => (counts[level] ?? 0) > 0);
+    return {
+      count: levels.reduce((sum: number, level) => sum + (counts[level] ?? 0), 0),
+      level: levels[0] ?? OK,
     };
-    this.members.set(delivery.event.id, member);
-    if (this.#openedAt !== undefined) this.#openedAt = Math.min(this.#openedAt, now);
-    return member;
   }
 
-  /** Something newer of an ID that it holds. */
-  renew(member: GroupMember, delivery: Delivery, now: number, number: number): void {
-    if (isTold(member)) member.heardAt = now;
-    member.newest = delivery;
-    member.number = number;
-    member.unwantedAfter = undefined;
-    member.isOver = false;
-    if (this.#openedAt !== undefined) this.#openedAt = Math.min(this.#openedAt, member.heardAt);
+  /**
+   * The record to send again if the last message has the wrong level and no other will correct it:
+   * two members sent at the same time, or an alert came back before its recovery was sent.
+   */
+  get staleRecord(): LogRecord | undefined {
+    const { last } = this;
+    if (last === undefined) return undefined;
+    if (last.level !== OK) {
+      return this.#open === 0 && last.record.sentLevel === OK ? last.record : undefined;
+    }
+    if (this.#counts[OK] === this.#members.size) return undefined;
+    for (const [record, { level }] of this.#members) if (level !== OK) return record;
+    return undefined;
   }
 
-  /** A message has left, or members went. */
-  reopen(): void {
-    this.#openedAt = undefined;
-  }
-
-  /** Is only the time of the last message left, and that long ago? */
-  isOver(now: number): boolean {
-    return this.members.size === 0 && now >= this.toldAt + this.#policy.intervalMs;
+  #uncount(record: LogRecord): void {
+    const member = this.#members.get(record);
+    if (member === undefined) return;
+    this.#counts[member.level]--;
+    if (member.isOpen) this.#open--;
   }
 }
 
-export function isTold({ number, toldNumber }: GroupMember): boolean {
-  return number <= toldNumber;
-}
-
-/** The last level that the handler sent, for an event of this level: where that is in doubt, any level is news. */
-export function knownBefore({ known }: GroupMember, level: Level): Level {
-  return known ?? (level === OK ? CRITICAL : OK);
-}
-
-/** The values of the tags that it is put together by. */
+/** The values of the `by` tags. */
 export function groupKey(by: readonly string[], tags: AlertEvent["tags"]): string {
   return by.length === 0 ? "" : by.map((tag) => `${tag}=${tags[tag] ?? ""}`).join(",");
 }

@@ -67,8 +67,6 @@ export const TOLD_WITHIN_MS = 1000;
 export const ROWS_COLLECTED_MAX = 256;
 /** The time for which removals of settled events are collected, ms. A kill in this time lets their events be sent again. */
 export const REMOVAL_WAIT_MS = 5;
-/** Writes that the disk refused are tried again after this, ms. */
-export const DISK_RETRY_MS = 1000;
 /** Rows of completions that others know, too, kept back to be written together; at this number they are. */
 export const SHARED_ROWS_MAX = 1000;
 /** On leaving, sends in flight may end within this; then they are passed on, ms. */

@@ -23,6 +23,7 @@ export type Output =
       readonly ticket: number;
       readonly event: AlertEvent;
       readonly handler: string;
+      readonly mayBeSent: boolean;
     }
   | { readonly kind: "write"; readonly number: number; readonly writes: readonly StoredWrite[] }
   | { readonly kind: "pull"; readonly from: MemberId; readonly request: PullRequest }

@@ -6,9 +6,8 @@
  * and taken out of the core's time.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
-import type { Outcome } from "#alert/outcome.ts";
-import type { EventPosition, EventSink, Ownership } from "#alert/ports.ts";
+import { type AlertEvent, eventKey } from "#alert/event.ts";
+import type { Completion, EventSink, Ownership, SendResult } from "#alert/ports.ts";
 import { lacksCapabilities } from "#cluster/capabilities/peer-capabilities.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { TopicOwners } from "#cluster/placement/ranking.ts";
@@ -34,6 +33,7 @@ import {
   batchTimeoutMs,
   CALL_TIMEOUT_MS,
   INLINE_MEET_MS,
+  INLINE_QUIET_MS,
   LEAVE_MAX_MS,
   STALL_MIN_MS,
 } from "./limits.ts";
@@ -43,6 +43,7 @@ import { rowKey } from "./pending/completions.ts";
 import { compareRows, type StoredWrite } from "./pending/journal.ts";
 import type { CoreOptions, PendingRow } from "./ports.ts";
 import { type Batch, type CompletionEntry, isSameBatch } from "./protocol/peer-messages.ts";
+import { positionAt } from "./stamp.ts";
 import { alertCompletions, pendingAlerts } from "./tables.ts";
 
 /** The membership, as far as it is needed. */
@@ -65,8 +66,10 @@ export interface OwnershipParts {
   readonly order?: RaisedOrder;
   /** Is it a task's own topic, and the task does not run? Absent: no topic is one. */
   readonly isClosed?: (topic: string) => boolean;
+  /** See `Ownership`. Absent: they do. */
+  readonly peersKeepLog?: () => boolean;
   /** See `CorePorts`. */
-  readonly settledByOwners?: (event: AlertEvent, told: readonly string[]) => void;
+  readonly settledByOwners?: (event: AlertEvent) => void;
 }
 
 export interface OwnershipOptions extends Omit<CoreOptions, "boot"> {
@@ -81,8 +84,6 @@ interface SettledWaiter {
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
-
-const ENDS = { sent: "sent", rejected: "refused" } as const;
 
 /** On leaving, what the hand-over itself takes at most beyond the sends in flight, ms. */
 const LEAVE_MARGIN_MS = 500;
@@ -109,6 +110,7 @@ export class OwnershipService implements Ownership {
   #timerAt = Number.POSITIVE_INFINITY;
   #cancelTimer: Cancel = () => {};
   #cancelBeat: Cancel = () => {};
+  #epochSeen = 0;
   #closed = false;
 
   /** Reads what an earlier start left on disk. Events may be published from now on. Throws `StorageError`. */
@@ -128,6 +130,7 @@ export class OwnershipService implements Ownership {
         cancel: (ticket) => receiver.cancel(ticket),
         heardPace: (...pace) => receiver.heardPace(...pace),
         ended: (...end) => receiver.ended(...end),
+        learned: (...completion) => receiver.learned(...completion),
         settledByOwners: (...settled) => settledByOwners?.(...settled),
       },
       random,
@@ -161,9 +164,11 @@ export class OwnershipService implements Ownership {
     serve(rpc, announceInline, (from, announcement) =>
       this.#answer(({ inline }) => inline.announcements.received(from, announcement)),
     );
-    rpc.onConnectionChange((member, state) =>
-      this.#input(({ topology }) => topology.link(member, state)),
-    );
+    rpc.onConnectionChange((member, state) => {
+      // The member may have restarted before anybody noticed that it was gone.
+      if (state === "up") this.#epochSeen = -1;
+      this.#input(({ topology }) => topology.link(member, state));
+    });
     membership.onChange((view) => this.#input(({ topology }) => topology.setView(view)));
     this.#beatAt = clock.monoMs();
     this.#cancelBeat = everyAligned(clock, SHARED_TICK_MS, () => this.#beat());
@@ -218,20 +223,20 @@ export class OwnershipService implements Ownership {
   }
 
   sendDeferred(event: AlertEvent, handlerId: string): void {
-    this.#input(({ intake }) => {
-      if (event.isReminder === true) intake.remind(event, handlerId);
-      else intake.sendDeferred(event, handlerId);
-    });
+    this.#input(({ intake }) => intake.sendDeferred(event, handlerId));
   }
 
   resend(event: AlertEvent, handlerId: string, since: Time): void {
     this.#input(({ intake }) => intake.resend(event, handlerId, since));
   }
 
-  lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): EventPosition | undefined {
-    const { completions } = this.#core.parts;
-    const last = completions.last(event.topic, event.id, handlerId)?.stamp;
-    return last && { time: { ms: last.ms, ns: last.ns }, level: last.level };
+  lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Completion | undefined {
+    const last = this.#core.parts.completions.last(event.topic, event.id, handlerId);
+    return last && { ...positionAt(last.stamp), entry: last.entry };
+  }
+
+  holds(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): boolean {
+    return this.#core.parts.events.has(eventKey(event));
   }
 
   isSending({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
@@ -296,11 +301,28 @@ export class OwnershipService implements Ownership {
     return this.owners(topic).acting.some((member) => member !== localId);
   }
 
-  sendFinished(ticket: number, outcome: Outcome, how?: "kept"): void {
-    const isFinal = outcome.kind === "sent" || outcome.kind === "rejected";
-    const end = how ?? (isFinal ? ENDS[outcome.kind] : "failed");
-    const newest = outcome.kind === "sent" ? outcome.newest : undefined;
-    this.#input(({ dispatch }) => dispatch.sendFinished(ticket, end, newest));
+  isFirstOwner(topic: string): boolean {
+    const { isAlone, self } = this.#core.parts;
+    return isAlone() || this.owners(topic).acting[0] === self;
+  }
+
+  isReady(topic: string): boolean {
+    const { dispatch, isAlone, runners } = this.#core.parts;
+    if (isAlone()) return true;
+    const metAt = runners.quietUntil(topic) - INLINE_QUIET_MS + INLINE_MEET_MS;
+    return dispatch.runner.mayClaim() === "yes" && this.#now() >= metAt;
+  }
+
+  get epoch(): number {
+    return this.#core.parts.rankings.epoch;
+  }
+
+  peersKeepLog(): boolean {
+    return this.#parts.peersKeepLog?.() ?? true;
+  }
+
+  sendFinished(ticket: number, result: SendResult): void {
+    this.#input(({ dispatch }) => dispatch.sendFinished(ticket, result));
   }
 
   /** Rejects with `StorageError` when the disk did not take what had to be written. */
@@ -419,6 +441,10 @@ export class OwnershipService implements Ownership {
     for (const output of this.#core.flush()) this.#perform(output);
     for (const output of this.#core.flushWaiting()) this.#perform(output);
     this.#lastSent = undefined;
+    if (this.#epochSeen !== this.epoch) {
+      this.#epochSeen = this.epoch;
+      this.#parts.receiver.ownersChanged();
+    }
     this.#wakeWaiters();
     this.#armTimer();
   }
@@ -449,7 +475,7 @@ export class OwnershipService implements Ownership {
         this.#sendBatch(output);
         return;
       case "start":
-        receiver.send(output.ticket, output.event, output.handler);
+        receiver.send(output.ticket, output.event, output.handler, output.mayBeSent);
         return;
       case "write":
         this.#write(output.number, output.writes);
@@ -581,8 +607,6 @@ function unsettledAlerts(store: Store): readonly PendingRow[] {
 
 function* storedCompletions(store: Store): Iterable<CompletionEntry> {
   for (const [, { topic, id, handlers }] of store.table(alertCompletions).entries()) {
-    for (const [handler, { stamp, by }] of Object.entries(handlers)) {
-      yield { topic, id, handler, stamp, by };
-    }
+    for (const [handler, one] of Object.entries(handlers)) yield { topic, id, handler, ...one };
   }
 }

@@ -19,14 +19,15 @@ export interface CorePorts
     | "cancel"
     | "ended"
     | "heardPace"
+    | "learned"
     | "levelBefore"
     | "overruled"
     | "record"
     | "takenOver"
     | "waitOf"
   > {
-  /** The owners of an event raised here have settled it; `told`: the handlers that have sent it. */
-  settledByOwners(event: AlertEvent, told: readonly string[]): void;
+  /** The owners of an event raised here have settled it. */
+  settledByOwners(event: AlertEvent): void;
 }
 
 export interface CoreOptions {

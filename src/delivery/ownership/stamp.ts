@@ -4,6 +4,7 @@
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
+import type { EventPosition } from "#alert/ports.ts";
 
 export interface Stamp {
   /** Data time: whole milliseconds and 0 … 999,999 ns, as in `lib/time.ts`. */
@@ -14,6 +15,10 @@ export interface Stamp {
 
 export function stampOf(event: Pick<AlertEvent, "time" | "level">): Stamp {
   return { ms: event.time.ms, ns: event.time.ns, level: event.level };
+}
+
+export function positionAt({ ms, ns, level }: Stamp): EventPosition {
+  return { time: { ms, ns }, level };
 }
 
 /** Negative when `a` is older. */

@@ -6,7 +6,7 @@
  */
 
 import { OK } from "#alert/level.ts";
-import type { DeferredEvent, EventPosition } from "#alert/ports.ts";
+import type { DeferredEvent } from "#alert/ports.ts";
 import { readLevel } from "#alert/replication/calls/wire-level.ts";
 import { wireCount, wireFlag, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
 import { readMember } from "#cluster/rpc/wire-member.ts";
@@ -14,7 +14,8 @@ import { jsonCodec, type TableCodec } from "#storage/store.ts";
 import { encodeAlert, encodeStamp, readAlert, readStamp } from "./calls/alert-payloads.ts";
 import type { Completion, CompletionRow } from "./pending/completions.ts";
 import type { PendingAlert } from "./ports.ts";
-import type { Stamp } from "./stamp.ts";
+import { encodeLogEntries, withLogEntries } from "./protocol/log-entry.ts";
+import { positionAt } from "./stamp.ts";
 
 const HANDLERS_MAX = 10_000;
 
@@ -58,14 +59,19 @@ export const alertCompletions: TableCodec<CompletionRow> = {
           [encodeStamp(stamp), by],
         ]),
       ),
+      log: encodeLogEntries(Object.values(handlers)),
     }),
   decode(text) {
     const raw = wireRecord(JSON.parse(text), "completions");
-    const handlers: Record<string, Completion> = {};
-    for (const [handler, value] of Object.entries(wireRecord(raw["handlers"], "handlers"))) {
+    const stored = wireRecord(raw["handlers"], "handlers");
+    const completions = Object.values(stored).map((value): Completion => {
       const [stamp, by] = wireList(value, "completion", 2);
-      handlers[handler] = { stamp: readStamp(stamp), by: readMember(by) };
-    }
+      return { stamp: readStamp(stamp), by: readMember(by) };
+    });
+    const names = Object.keys(stored);
+    const handlers = Object.fromEntries(
+      withLogEntries(completions, raw["log"]).map((one, i) => [names[i], one]),
+    );
     return { topic: wireText(raw["topic"], "topic"), id: wireText(raw["id"], "id"), handlers };
   },
 };
@@ -106,15 +112,11 @@ function ofHandlers(name: string): TableCodec<DeferredEvent> {
         since: wireCount(since, "since"),
         ...(row === undefined ? {} : { row: wireText(row, "row") }),
         ...(toldAt === undefined ? {} : { toldAt: wireCount(toldAt, "toldAt") }),
-        ...(last === undefined ? {} : { last: toldOf(readStamp(last)) }),
+        ...(last === undefined ? {} : { last: positionAt(readStamp(last)) }),
         ...(late === undefined ? {} : { lateMs: wireCount(late, "late") }),
       };
     },
   };
-}
-
-function toldOf({ ms, ns, level }: Stamp): EventPosition {
-  return { time: { ms, ns }, level };
 }
 
 export interface HybridClockRow {

@@ -36,10 +36,7 @@ export async function testHandler(handler: ActiveHandler, clock: Clock): Promise
   if (problem !== "") return problem;
   const over = { ...raised, level: OK, message: `The test of the handler ${id} is over.` };
   const end = { event: over, previousLevel: CRITICAL, standing: raised };
-  handler.enqueue(
-    notificationOf(end, () => {}),
-    "alone",
-  );
+  handler.enqueue(notificationOf(end, () => {}));
   return "";
 }
 
@@ -55,6 +52,6 @@ export function sendOnce(handler: ActiveHandler, event: AlertEvent, clock: Clock
       handler.cancel(notification);
       done(handler.reason || "it waits behind others: the receiver accepts fewer messages");
     });
-    handler.enqueue(notification, "alone");
+    handler.enqueue(notification);
   });
 }

@@ -12,8 +12,9 @@ export const WAIT_REASONS = {
   turn: "others are sent first",
   pace: "the receiver wants fewer",
   group: "sent together with others",
-  step: "the handler sends them later, unless somebody has them",
+  step: "sent later, unless they are acknowledged",
   silence: "silenced",
+  inhibition: "inhibited",
   failed: "the receiver could not be reached",
   refused: "the receiver refused them",
   order: "earlier events of the same IDs wait",
@@ -21,10 +22,13 @@ export const WAIT_REASONS = {
 
 export type WaitReason = keyof typeof WAIT_REASONS;
 
+export interface Waiting {
+  readonly reason: WaitReason;
+  readonly nextMs?: number | undefined;
+}
+
 /** Counts by reason, in the order above. */
-export function countWaits(
-  waits: Iterable<{ readonly reason: WaitReason; readonly nextMs?: number | undefined }>,
-): readonly Wait[] {
+export function countWaits(waits: Iterable<Waiting>): readonly Wait[] {
   const counts = new Map<WaitReason, { events: number; nextMs: number }>();
   for (const { reason, nextMs = Number.POSITIVE_INFINITY } of waits) {
     const known = counts.get(reason);

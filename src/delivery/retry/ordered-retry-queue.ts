@@ -1,9 +1,8 @@
 /**
- * Events for handlers that want every one: all of them, in order, not only the newest of an ID.
+ * The queue of handlers with `keep: all`, which get every event in order.
  *
- * The obstacles are the same as in `latest-retry-queue.ts`. While something of an ID is kept here, newer events of it are kept behind
- * it, and all go out one after the other when the way is free. An event that the receiver refuses while it takes the next one
- * will never be sent: it is given up and counted, like what is beyond the bound.
+ * While an event waits here, newer ones of its ID wait behind it. An event that the receiver rejects
+ * while it accepts the next one is given up and counted, like events beyond the limit.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -14,10 +13,14 @@ import {
   RECONCILE_TICK_MS,
   SUSPECT_TRIES,
 } from "#alert/limits.ts";
-import type { DeferredEvent, SendEnd } from "#alert/ports.ts";
+import type { DeferredEvent, DeferredStore, SendEnd } from "#alert/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
 import { compareTime } from "#lib/time.ts";
+import type { Decision } from "../due.ts";
+import type { Explanation } from "../explain.ts";
+import type { Waiting } from "../reports/waits.ts";
 import { isUnderWay, type Sendable, sendOff } from "./in-flight-deadline.ts";
-import type { HeldUp, OwedHost, Waiting } from "./latest-retry-queue.ts";
 import { PersistentEventTable } from "./persistent-event-table.ts";
 import {
   isSuspect,
@@ -27,12 +30,33 @@ import {
 } from "./receiver-backoff.ts";
 import { RetryBudget } from "./retry-budget.ts";
 
+export interface OrderedQueueDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly store: DeferredStore | undefined;
+  /** Changes whenever a silence begins or ends. */
+  silenceVersion(): number;
+  /** See `due`; `undefined` while there is no such handler. */
+  decide(event: AlertEvent, handler: string, previousLevel: Level): Decision | undefined;
+  send(event: AlertEvent, handler: string): void;
+  /** Does another live member keep the same queue? */
+  isShared(event: AlertEvent): boolean;
+  freeCapacity(topic: string, handler: string): number;
+  dropped(event: AlertEvent, handler: string, why: "unwanted" | "given up"): void;
+}
+
+export const BEHIND: Explanation = {
+  stage: "order",
+  verdict: "passed",
+  reason: "waits until earlier events of its ID are sent",
+};
+
 interface Entry extends DeferredEvent, Retry, Sendable {
   event: AlertEvent;
   since: number;
   readonly row: string;
   obstacle: Obstacle;
-  /** See `OwedEvents`. */
+  /** It waits only because a request failed. */
   isRetried: boolean;
   /** The event was sent late, which may end as before: the next ones wait for that. */
   isReleased: boolean;
@@ -47,7 +71,7 @@ export type Obstacle = "silenced" | "refused" | "behind others";
 type Lane = Entry[];
 
 export class OrderedRetryQueue {
-  readonly #deps: Omit<OwedHost, "areTogether" | "isTelling" | "missedAfter">;
+  readonly #deps: OrderedQueueDeps;
   readonly #lanes = new Map<string, Lane>();
   /** By row. */
   readonly #table: PersistentEventTable<Entry>;
@@ -55,7 +79,7 @@ export class OrderedRetryQueue {
   #silenceVersion = Number.NaN;
   #givenUp = 0;
 
-  constructor(host: Omit<OwedHost, "areTogether" | "isTelling" | "missedAfter">) {
+  constructor(host: OrderedQueueDeps) {
     this.#deps = host;
     this.#backoff = new ReceiverBackoff(host.clock);
     this.#table = new PersistentEventTable({
@@ -75,16 +99,14 @@ export class OrderedRetryQueue {
     return [...this.#table.all()].map(({ event }) => event);
   }
 
-  /** See `KeptEvents`. */
-  eventsFor(topic: string, handler: string): readonly AlertEvent[] {
-    return this.#table.eventsFor(topic, handler);
+  has({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
+    return this.#lanes.size > 0 && this.#lanes.has(laneKey(topic, id, handler));
   }
 
   get size(): number {
     return this.#table.size;
   }
 
-  /** See `OwedEvents`. */
   *waits(topic: string, handler: string): Iterable<Waiting> {
     const nextMs = this.#backoff.waitMs(topic, handler);
     for (const [first, ...behind] of this.#lanes.values()) {
@@ -97,14 +119,14 @@ export class OrderedRetryQueue {
     }
   }
 
-  /** See `OwedEvents`. */
-  *heldUp(): Iterable<HeldUp> {
-    for (const lane of this.#lanes.values()) {
-      for (const entry of lane) {
-        if (!entry.isRetried || entry.refusals > 0) continue;
-        const key = troubleKey(entry.event.topic, entry.handler);
-        yield { key, isSending: this.#isUnderWay(entry) };
-      }
+  /** Events that wait only because their receiver is unreachable. */
+  *heldUp(): Iterable<{ readonly key: string; readonly isSending: boolean }> {
+    for (const entry of this.#table.all()) {
+      if (!entry.isRetried || entry.refusals > 0) continue;
+      yield {
+        key: troubleKey(entry.event.topic, entry.handler),
+        isSending: this.#isUnderWay(entry),
+      };
     }
   }
 
@@ -116,7 +138,6 @@ export class OrderedRetryQueue {
     return this.#givenUp;
   }
 
-  /** See `OwedEvents`. */
   open(): void {
     this.#tick();
     this.#table.open();
@@ -127,7 +148,7 @@ export class OrderedRetryQueue {
   }
 
   settled(): Promise<void> {
-    return this.#table.settled((event) => this.#deps.isElsewhere(event));
+    return this.#table.settled((event) => this.#deps.isShared(event));
   }
 
   /** Must the event wait here, because older ones of its ID do? */
@@ -153,7 +174,7 @@ export class OrderedRetryQueue {
   }
 
   /** The event goes to the handler; nothing happens when it is not kept here. */
-  underWay(event: AlertEvent, handler: string): void {
+  markInFlight(event: AlertEvent, handler: string): void {
     const entry = this.#find(event, handler);
     if (entry === undefined) return;
     sendOff(entry, this.#deps.clock);
@@ -172,38 +193,38 @@ export class OrderedRetryQueue {
     }
   }
 
-  forgetHandler(topic: string, handler: string): void {
-    for (const entry of [...this.#table.all()]) {
-      if (entry.event.topic !== topic || entry.handler !== handler) continue;
-      this.#remove(entry);
-      this.#deps.dropped(entry.event, handler, "deleted");
-    }
+  /** Removes a handler's events and returns them, oldest first. */
+  take(topic: string, handler: string): readonly DeferredEvent[] {
+    if (this.isNothing) return [];
+    const taken = [...this.#table.all()].filter(
+      (entry) => entry.event.topic === topic && entry.handler === handler,
+    );
+    for (const entry of taken) this.#remove(entry);
     this.#backoff.forget(topic, handler);
+    return taken;
   }
 
-  /** See `KeptEvents`. */
-  renameHandlers(topic: string, ids: ReadonlyMap<string, string>): void {
-    const renamed = [...this.#table.all()].filter(
-      ({ event, handler }) => event.topic === topic && ids.has(handler),
-    );
-    for (const entry of renamed) this.#remove(entry);
-    for (const { event, handler, told = OK, since } of renamed) {
-      this.#add(event, ids.get(handler) ?? handler, told).since = since;
+  put(taken: readonly DeferredEvent[], topic: string, handler: string): void {
+    for (const { event, told = OK, since } of taken) {
+      this.#add({ ...event, topic }, handler, told).since = since;
     }
   }
 
   /**
-   * The handler wants only the newest events from now on: returns the one of each ID, and forgets all. `told`: as in `OwedEvent`.
+   * Offers all events to the other owners. One that was away would otherwise send a newer event
+   * first, which supersedes these. Events that still have to wait come back to every queue.
    */
-  takeNewest(topic: string, handler: string): readonly Pick<DeferredEvent, "event" | "told">[] {
-    const newest: Pick<DeferredEvent, "event" | "told">[] = [];
+  share(): void {
     for (const lane of [...this.#lanes.values()]) {
-      const [first, last] = [lane[0], lane.at(-1)];
-      if (first?.event.topic !== topic || first.handler !== handler || last === undefined) continue;
-      newest.push({ event: last.event, told: first.tries > 0 ? undefined : first.told });
-      for (const entry of [...lane]) this.#remove(entry);
+      const [first] = lane;
+      if (first === undefined || first.refusals > 0 || !this.#deps.isShared(first.event)) continue;
+      for (const entry of [...lane]) {
+        if (this.#isUnderWay(entry)) continue;
+        sendOff(entry, this.#deps.clock);
+        entry.isReleased = true;
+        this.#deps.send(entry.event, entry.handler);
+      }
     }
-    return newest;
   }
 
   retry(topic: string, handler: string): void {
@@ -219,7 +240,7 @@ export class OrderedRetryQueue {
   /** Called on every owner when a notification has ended. `told`: the level of its ID before the event. */
   ended(event: AlertEvent, handler: string, end: SendEnd, told: Level): void {
     const known = this.#find(event, handler);
-    if (end === "told") {
+    if (end === "done") {
       this.#backoff.recordSuccess(event.topic, handler, known);
       if (known !== undefined) this.#remove(known);
       const lane = this.#laneOf(event, handler);
@@ -229,16 +250,20 @@ export class OrderedRetryQueue {
       }
       if (known?.isReleased) this.#release(lane, this.#budget());
       if (this.size === 0) this.#backoff.clear();
-    } else if (end === "overtaken") {
+    } else if (end === "superseded" || end === "handed over") {
       if (known === undefined) return;
-      this.#giveUp(known);
+      if (end === "superseded") this.#giveUp(known);
+      else this.#remove(known);
       if (known.isReleased) this.#release(this.#laneOf(event, handler), this.#budget());
     } else {
       const entry = known ?? this.#add(event, handler, told);
-      if (known === undefined) entry.isRetried = end === "failed";
+      if (known === undefined) {
+        entry.isRetried = end === "failed" || this.#laneOf(event, handler)[0]?.isRetried === true;
+      }
       // An event that is sent late once more must be later than this time.
       if (isBefore(entry.event, event)) this.#replace(entry, event);
-      this.#rests(entry, "refused");
+      this.#rests(entry, end === "deferred" ? "behind others" : "refused");
+      if (end === "deferred") return;
       if (end === "refused") entry.refusals++;
       this.#backoff.recordFailure(entry);
     }
@@ -324,14 +349,14 @@ export class OrderedRetryQueue {
   }
 
   #budget(): RetryBudget {
-    return new RetryBudget((topic, handler) => this.#deps.freePlaces(topic, handler));
+    return new RetryBudget((topic, handler) => this.#deps.freeCapacity(topic, handler));
   }
 
   /** Sends events that nothing holds up any more, and tries a handler that failed with a few IDs. */
   #tick(): void {
     const tried = new Map<string, number>();
     const failing = new Set<string>();
-    const changedAt = this.#deps.silencesChangedAt();
+    const changedAt = this.#deps.silenceVersion();
     const mayBeFree = changedAt !== this.#silenceVersion;
     this.#silenceVersion = changedAt;
     const budget = this.#budget();
@@ -367,20 +392,20 @@ export class OrderedRetryQueue {
     for (const entry of [...lane]) {
       if (left === 0 || this.#isUnderWay(entry)) return;
       const { event, handler, told } = entry;
-      const free = this.#deps.isFree(event, handler, told);
+      const action = this.#deps.decide(event, handler, told ?? OK)?.action;
       const now = this.#deps.clock.now().ms;
       // Another owner may know of nothing before the event, and be sending it just now.
       if (entry.obstacle === "behind others" && now - entry.since < RECONCILE_TICK_MS) return;
-      if (free === "not yet") {
+      if (action === "wait") {
         for (const one of lane) if (one.obstacle === "behind others") one.obstacle = "silenced";
         entry.obstacle = "silenced";
         return;
       }
       // The time of a silence does not count.
-      if (free === "yes" && entry.obstacle === "silenced") entry.since = now;
+      if (action === "send" && entry.obstacle === "silenced") entry.since = now;
       if (now - entry.since >= DEFERRED_AGE_MAX_MS) this.#giveUp(entry);
-      else if (free === "absent") return;
-      else if (free === "never") {
+      else if (action === undefined) return;
+      else if (action === "nothing") {
         this.#remove(entry);
         this.#deps.dropped(event, handler, "unwanted");
       } else if (!budget.take(event.topic, handler)) {
@@ -389,7 +414,7 @@ export class OrderedRetryQueue {
         sendOff(entry, this.#deps.clock);
         entry.isReleased = true;
         left--;
-        this.#deps.tell(event, handler);
+        this.#deps.send(event, handler);
       }
     }
   }

@@ -1,13 +1,10 @@
-/**
- * Events that are kept for handlers, by key: on disk, and checked again and again for as long as there are any. Owed events,
- * reminders and steps differ in when an event is sent; they are kept in the same way.
- */
+/** Events on disk by key, with a timer that runs for as long as there are any. */
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import { FORGETTING, keyOf, RowWriter } from "./retry-store.ts";
+import { FORGETTING, RowWriter } from "./retry-store.ts";
 
 export interface KeptEventsParts {
   readonly clock: Clock;
@@ -65,13 +62,6 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
     return this.#entries.values();
   }
 
-  /** Events that a handler is owed, in the order in which they came. */
-  eventsFor(topic: string, handler: string): readonly AlertEvent[] {
-    return [...this.#entries.values()].flatMap((entry) =>
-      entry.event.topic === topic && entry.handler === handler ? [entry.event] : [],
-    );
-  }
-
   /** The entry may be written later than it is set. */
   set(key: string, entry: Entry): void {
     this.#entries.set(key, entry);
@@ -86,43 +76,6 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
     const isKnown = this.#entries.delete(key);
     if (isKnown) this.#rows.write(key);
     return isKnown;
-  }
-
-  /** `before`: but for events stamped after it. */
-  forgetTopic(topic: string, before = Number.POSITIVE_INFINITY): void {
-    this.forgetWhere(({ event }) => event.topic === topic && (event.raisedAt ?? 0) <= before);
-  }
-
-  forgetHandler(topic: string, handler: string): void {
-    this.forgetWhere((entry) => entry.event.topic === topic && entry.handler === handler);
-  }
-
-  /** Handlers of a topic have other IDs from now on, by their earlier ones. */
-  renameHandlers(topic: string, ids: ReadonlyMap<string, string>): void {
-    const renamed = [...this.#entries].flatMap(([key, entry]) => {
-      const handler = entry.event.topic === topic ? ids.get(entry.handler) : undefined;
-      return handler === undefined ? [] : [{ key, entry: { ...entry, handler } }];
-    });
-    for (const { key } of renamed) this.forget(key);
-    for (const { entry } of renamed) {
-      const key = keyOf(entry.event, entry.handler);
-      // The other handler has an entry of its own for the ID.
-      if (this.#entries.has(key)) continue;
-      this.set(key, entry);
-      this.write(key);
-    }
-  }
-
-  /** Forgets what is kept longest while there are more than `most`. */
-  keepNewest(most: number): void {
-    for (const key of this.#entries.keys()) {
-      if (this.#entries.size <= most) return;
-      this.forget(key);
-    }
-  }
-
-  forgetWhere(isGone: (entry: Entry) => boolean): void {
-    for (const [key, entry] of this.#entries) if (isGone(entry)) this.forget(key);
   }
 
   /** Resolves when all is on disk, or `isElsewhere`; rejects when the disk refuses it. */

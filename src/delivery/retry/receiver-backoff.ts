@@ -47,6 +47,15 @@ export class ReceiverBackoff {
     return this.#handlers.size === 0;
   }
 
+  /** Is every failing handler still in its pause? */
+  get areAllWaiting(): boolean {
+    const now = this.#clock.monoMs();
+    for (const { hasRecovered, nextAt } of this.#handlers.values()) {
+      if (hasRecovered || now >= nextAt) return false;
+    }
+    return this.#handlers.size > 0;
+  }
+
   recordFailure(retry: Retry): void {
     const key = handlerKey(retry.event.topic, retry.handler);
     const known = this.#handlers.get(key);

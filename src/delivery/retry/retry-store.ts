@@ -11,7 +11,10 @@ export class RowWriter {
   readonly #rowOf: (key: string) => DeferredEvent | undefined;
   /** To be written or removed. */
   readonly #changed = new Set<string>();
-  #writing: Promise<void> | undefined;
+  readonly #refused = new Set<string>();
+  /** Resolves when all commits so far have ended. */
+  #writing: Promise<unknown> = Promise.resolve();
+  #isScheduled = false;
   /** The error of the last write that failed. */
   #refusal: unknown;
 
@@ -26,7 +29,7 @@ export class RowWriter {
   }
 
   get areWritten(): boolean {
-    return this.#changed.size === 0;
+    return this.#changed.size + this.#refused.size === 0;
   }
 
   write(key: string): void {
@@ -36,41 +39,39 @@ export class RowWriter {
 
   /** Tries once more what could not be written. */
   writeAgain(): void {
-    if (this.#changed.size > 0) this.#writing ??= this.#writeAll();
+    for (const key of this.#refused) this.#changed.add(key);
+    this.#refused.clear();
+    if (this.#changed.size === 0 || this.#isScheduled) return;
+    this.#isScheduled = true;
+    const earlier = this.#writing;
+    this.#writing = this.#writeChanged().then(() => earlier);
   }
 
   /** Resolves when what is owed by now is on disk, or `isElsewhere`; rejects when the disk refuses it. */
   async settled(isElsewhere: (event: AlertEvent) => boolean = () => false): Promise<void> {
     await this.#writing;
-    for (const key of this.#changed) {
+    for (const key of this.#refused) {
       const owed = this.#rowOf(key);
       // A removal that is missing costs a repetition and no alert.
       if (owed !== undefined && !isElsewhere(owed.event)) throw this.#refusal;
     }
   }
 
-  async #writeAll(): Promise<void> {
+  /** It does not wait for earlier commits: the rows belong in one commit with the topic states. */
+  async #writeChanged(): Promise<void> {
     await Promise.resolve();
-    while (this.#changed.size > 0) {
-      const keys = [...this.#changed];
-      this.#changed.clear();
-      try {
-        await this.#store.write(keys.map((key) => ({ key, owed: this.#rowOf(key) })));
-      } catch (error) {
-        for (const key of keys) this.#changed.add(key);
-        this.#refusal = error;
-        this.#log.error("owed events are not on disk yet", { err: errorMessage(error) });
-        break;
-      }
+    this.#isScheduled = false;
+    const keys = [...this.#changed];
+    this.#changed.clear();
+    try {
+      await this.#store.write(keys.map((key) => ({ key, owed: this.#rowOf(key) })));
+    } catch (error) {
+      for (const key of keys) this.#refused.add(key);
+      this.#refusal = error;
+      this.#log.error("queued events are not on disk yet", { err: errorMessage(error) });
     }
-    this.#writing = undefined;
   }
 }
 
 /** Keeps nothing across restarts. */
 export const FORGETTING: DeferredStore = { load: () => [], write: () => Promise.resolve() };
-
-/** The key of what a handler is owed: one event of each ID. */
-export function keyOf({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): string {
-  return JSON.stringify([topic, handler, id]);
-}

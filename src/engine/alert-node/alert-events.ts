@@ -153,8 +153,7 @@ export class AlertEvents {
 
   /** See `AlertTopics`. */
   takeFrom(topic: string): () => void {
-    const states = this.#topics.takeFrom(topic);
-    return () => this.#topics.goOn(states);
+    return this.#topics.takeFrom(topic);
   }
 
   /** True if the task has a firing alert in any of these topics. */

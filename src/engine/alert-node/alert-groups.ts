@@ -194,6 +194,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     }
     for (const names of this.#gone) this.#events.resolveAs(names, at, { group, name, series });
     const state = this.#events.stateOf(group, name, series);
+    if (state !== undefined) this.#inhibiting?.release(state.id);
     if (state !== undefined && state.level !== OK) {
       const known = this.#resume(group, state);
       this.#events.takesOver(state);
@@ -280,6 +281,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       known.delay.load(savedList(hold).map((part) => (part === null ? null : savedNumber(part))));
     }
     known.id = savedText(id);
+    this.#inhibiting?.release(known.id);
     const state = known.id === "" ? undefined : this.#events.savedState(known.id);
     if (state !== undefined && isLater(state, known)) {
       known.resumeFrom(state);

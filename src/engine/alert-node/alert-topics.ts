@@ -71,11 +71,10 @@ export class AlertTopics {
     return level !== OK && task === this.#task;
   }
 
-  /** The open alerts of an own topic that the node had before its script was changed; they are not there any more. */
-  takeFrom(topic: string): readonly EventState[] {
-    const open = this.#alerts.openStates?.(topic) ?? [];
-    for (const state of open) this.#alerts.remember(topic, { ...state, level: OK });
-    return open;
+  /** Takes the node's inline topic from before a change. The result puts it into the current one. */
+  takeFrom(topic: string): () => void {
+    const put = this.#alerts.takeInline?.(topic);
+    return () => put?.(this.#own);
   }
 
   /** An alert that another task raised in the topic that the script names goes on with this one: the other may be gone. */
@@ -83,11 +82,6 @@ export class AlertTopics {
     if (this.#named === "" || state.task === undefined || state.task === this.#task) return;
     const named = this.#alerts.lastState(this.#named, state.id);
     if (named !== undefined) this.#alerts.remember(this.#named, { ...named, task: this.#task });
-  }
-
-  /** Makes the own topic go on with them. */
-  goOn(states: readonly EventState[]): void {
-    for (const state of states) this.#alerts.remember(this.#own, state);
   }
 
   /** True when no topic gets the events. */

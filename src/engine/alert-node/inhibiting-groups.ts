@@ -3,6 +3,7 @@
  * is not OK; nothing about inhibition is restored from a snapshot.
  */
 
+import type { EventState } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import type { Inhibitors, InhibitRule } from "./inhibitors.ts";
@@ -11,6 +12,8 @@ export class InhibitingGroups {
   readonly #rules: readonly InhibitRule[];
   readonly #inhibitors: Inhibitors;
   readonly #active = new Set<AlertGroup>();
+  /** Alerts that fire in the topics but have no group yet, with their tags. */
+  readonly #restored = new Map<string, NonNullable<EventState["tags"]>>();
 
   constructor(rules: readonly InhibitRule[], inhibitors: Inhibitors) {
     this.#rules = rules;
@@ -21,16 +24,37 @@ export class InhibitingGroups {
   follow(known: AlertGroup, level: Level = known.level): void {
     const active = level !== OK;
     if (this.#active.has(known) === active) return;
-    const tag = (key: string): string | undefined => known.group.series.tag(key);
-    for (const rule of this.#rules) {
-      if (active) this.#inhibitors.activate(rule, tag);
-      else this.#inhibitors.deactivate(rule, tag);
-    }
+    this.#set(active, (key) => known.group.series.tag(key));
     if (active) this.#active.add(known);
     else this.#active.delete(known);
   }
 
+  /** An alert that began after the last snapshot inhibits before its group has a point again. */
+  restore({ id, tags = {} }: EventState): void {
+    if (this.#restored.has(id)) return;
+    this.#restored.set(id, tags);
+    this.#set(true, (key) => tags[key]);
+  }
+
+  /** The alert's group has taken over. */
+  release(id: string): void {
+    const tags = this.#restored.get(id);
+    if (this.#restored.delete(id)) this.#set(false, (key) => tags?.[key]);
+  }
+
+  releaseAll(): void {
+    for (const id of this.#restored.keys()) this.release(id);
+  }
+
+  #set(active: boolean, tag: (key: string) => string | undefined): void {
+    for (const rule of this.#rules) {
+      if (active) this.#inhibitors.activate(rule, tag);
+      else this.#inhibitors.deactivate(rule, tag);
+    }
+  }
+
   clear(): void {
+    this.releaseAll();
     for (const known of this.#active) this.follow(known, OK);
   }
 }

@@ -7,6 +7,8 @@
  * one look-up per distinct tag list.
  */
 
+import type { AlertEvent } from "#alert/event.ts";
+
 /** One `.inhibit(category, tags…)`. */
 export interface InhibitRule {
   readonly category: string;
@@ -20,6 +22,8 @@ interface TagList {
 }
 
 export class Inhibitors {
+  /** Changes whenever an inhibition ends. */
+  version = 0;
   readonly #categories = new Map<string, TagList[]>();
 
   /** A group becomes active. Pair every call with `deactivate`. */
@@ -35,6 +39,11 @@ export class Inhibitors {
     const count = (list.active.get(key) ?? 0) - 1;
     if (count > 0) list.active.set(key, count);
     else list.active.delete(key);
+    this.version++;
+  }
+
+  inhibits({ category, tags }: Pick<AlertEvent, "category" | "tags">): boolean {
+    return category !== "" && this.isInhibited(category, (key) => tags[key]);
   }
 
   isInhibited(category: string, tag: (key: string) => string | undefined): boolean {

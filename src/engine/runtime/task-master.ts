@@ -69,7 +69,7 @@ export class TaskMaster {
   readonly memories = new TaskMemories();
   readonly #services: EngineServices;
   readonly #options: TaskMasterOptions;
-  readonly #inhibitors = new Inhibitors();
+  readonly inhibitors = new Inhibitors();
   readonly #filters: PointFilters;
   readonly #run = new PointRun();
   readonly #timer: MessageTimer;
@@ -100,7 +100,7 @@ export class TaskMaster {
     this.#deps = {
       services,
       specs: options.specs,
-      inhibitors: this.#inhibitors,
+      inhibitors: this.inhibitors,
       filters: this.#filters,
       run: this.#run,
       timer: this.#timer,

@@ -3,12 +3,11 @@
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, isOfIncident } from "#alert/acks/acknowledgement.ts";
 import type { EventState } from "#alert/event.ts";
-import type { HandlerEnd } from "#alert/history/timeline.ts";
+import type { HandlerEnd, PlannedStep } from "#alert/history/timeline.ts";
 import { hadBegun } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { coverageOf, type Silence, silenceStatus } from "#alert/silences/silence.ts";
-import type { PlannedStep } from "#delivery/escalation/escalator.ts";
 import type { Time } from "#lib/time.ts";
 import { ACK_RESOLVED_MS, ACK_SILENCE_MS } from "../limits.ts";
 import type { HttpServices } from "../services.ts";

@@ -13,7 +13,7 @@ import { levelName } from "#alert/level.ts";
 import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
 import type { HandlerReport } from "#delivery/active-handler.ts";
-import type { OpenGroup } from "#delivery/grouping/group-table.ts";
+import type { OpenGroup } from "#delivery/grouping/grouper.ts";
 import { WAIT_REASONS } from "#delivery/reports/waits.ts";
 import { formatTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";

@@ -12,6 +12,7 @@ import { type Level, OK } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
 import type { Ownership } from "#alert/ports.ts";
 import { AlertService } from "#delivery/alert-service.ts";
+import { UNCONNECTED } from "#delivery/unconnected-ownership.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import type { SideloadSource } from "#engine/io-ports.ts";
 import type { AnyNodeSpec } from "#engine/node.ts";
@@ -146,6 +147,7 @@ export class OfflineEngine {
 
   #ownership(): Ownership {
     return {
+      ...UNCONNECTED,
       publish: (event) => {
         const previousLevel = this.alerts.event(event.topic, event.id)?.level ?? OK;
         const wanted = new Set(this.alerts.accept(event, "raised"));
@@ -153,22 +155,11 @@ export class OfflineEngine {
           .handlerReports(event.topic)
           .filter(({ id }) => wanted.has(id));
         const handlers = notified.map(({ kind }) => kind);
+        // Nothing is sent, but later decisions depend on what would have been.
+        const { topic, id } = event;
+        for (const handler of wanted) this.alerts.learned({ topic, id, handler }, event, true);
         this.#raised({ event, previousLevel, handlers, handlerIds: notified.map(({ id }) => id) });
       },
-      repeated: (event) => event,
-      settled: () => Promise.resolve(),
-      pending: () => 0,
-      isOwner: () => true,
-      isHomeOwner: () => true,
-      isShared: () => false,
-      openInline() {},
-      closeInline() {},
-      forgetTopic() {},
-      sendFinished() {},
-      sendDeferred() {},
-      resend() {},
-      lastSent: () => undefined,
-      isSending: () => false,
     };
   }
 

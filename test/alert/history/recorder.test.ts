@@ -102,8 +102,8 @@ test("what another member has told is kept under its name", async () => {
   const { service, raise, history, clock } = world();
   await raise(CRITICAL);
   const told = event({ time: { ms: 1_001_000, ns: 0 } });
-  service.ended(told, "slack", "told", "m2");
-  service.ended(told, "slack", "told", "m2");
+  service.ended(told, "slack", "done", "m2");
+  service.ended(told, "slack", "done", "m2");
   const [one] = (await read(history, clock)).events;
   expect(one?.ends).toMatchObject([{ handler: "slack", verdict: "sent", by: "m2" }]);
 });

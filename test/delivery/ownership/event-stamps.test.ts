@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { DISK_RETRY_MS } from "#alert/limits.ts";
 import { EventStamps } from "#delivery/ownership/event-stamps.ts";
-import { DISK_RETRY_MS, HLC_RESERVE_MS, HLC_WARN_EVERY_MS } from "#delivery/ownership/limits.ts";
+import { HLC_RESERVE_MS, HLC_WARN_EVERY_MS } from "#delivery/ownership/limits.ts";
 import { HYBRID_CLOCK_ROW, hybridClock } from "#delivery/ownership/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { HLC_AHEAD_MAX_MS, lastOf, millisOf } from "#lib/hybrid-clock.ts";

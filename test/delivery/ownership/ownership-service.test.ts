@@ -1,14 +1,13 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
-import type { Outcome } from "#alert/outcome.ts";
-import type { EventOrder, EventSink } from "#alert/ports.ts";
+import { DISK_RETRY_MS } from "#alert/limits.ts";
+import type { EventOrder, EventSink, SendResult } from "#alert/ports.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { Rpc } from "#cluster/ports.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import {
-  DISK_RETRY_MS,
   NOTICES_PAUSE_MS,
   REMOVAL_WAIT_MS,
   ROWS_COLLECTED_MAX,
@@ -47,7 +46,7 @@ class Site implements EventSink {
   readonly cancelled: number[] = [];
   handlers: readonly string[] = ["h"];
   /** The outcome with which a send ends at once; when it is undefined, the test ends the send. */
-  outcome: Outcome | undefined = { kind: "sent" };
+  outcome: SendResult | undefined = { kind: "done" };
   onAccept: (event: AlertEvent) => void = () => {};
   onSend: (event: AlertEvent) => void = () => {};
 
@@ -91,8 +90,9 @@ class Site implements EventSink {
     this.cancelled.push(ticket);
   }
 
-  levelBefore(): Level {
-    return 0;
+  /** Every event repeats its level. Rows of changes are never collected. */
+  levelBefore({ level }: AlertEvent): Level {
+    return level;
   }
 
   waitOf(): undefined {}
@@ -108,6 +108,10 @@ class Site implements EventSink {
   heardPace(): void {}
 
   ended(): void {}
+
+  learned(): void {}
+
+  ownersChanged(): void {}
 
   recovered(): void {}
 
@@ -188,7 +192,7 @@ describe("a member alone", () => {
       for (const id of ["a", "b"]) site.service.publish(alert(id, ms), "cluster");
     await promises();
     expect(site.sends.map(({ id, ms }) => `${id}${ms}`)).toEqual(["a1", "b1"]);
-    site.service.sendFinished(site.sends[0]?.ticket ?? 0, { kind: "sent" });
+    site.service.sendFinished(site.sends[0]?.ticket ?? 0, { kind: "done" });
     await promises();
     expect(site.sends.map(({ id, ms }) => `${id}${ms}`)).toEqual(["a1", "b1", "a2"]);
   });
@@ -225,7 +229,7 @@ describe("a member alone", () => {
     for (const id of ["b", "c", "d"]) await publish(id);
     const settled = site.service.settled();
     for (const { ticket, id } of site.sends)
-      if (id === "b" || id === "c") site.service.sendFinished(ticket, { kind: "sent" });
+      if (id === "b" || id === "c") site.service.sendFinished(ticket, { kind: "done" });
     await promises();
     expect(store.puts.length).toBe(1);
     store.goOn();
@@ -273,8 +277,8 @@ describe("a member alone", () => {
       site.service.publish(alert("a"), scope);
       await site.service.settled();
       const [told, refusing] = site.sends;
-      site.service.sendFinished(told?.ticket ?? 0, { kind: "sent" });
-      site.service.sendFinished(refusing?.ticket ?? 0, { kind: "rejected", error: "no" });
+      site.service.sendFinished(told?.ticket ?? 0, { kind: "done" });
+      site.service.sendFinished(refusing?.ticket ?? 0, { kind: "refused" });
       await promises();
       const { clock, site: next } = alone(store, 2n);
       next.handlers = [...site.handlers, "new"];
@@ -332,8 +336,8 @@ describe("a member alone", () => {
     site.service.publish(alert("a"), "cluster");
     await site.service.settled();
     store.failing = true;
-    site.service.sendFinished(site.sends[0]?.ticket ?? 0, { kind: "sent" });
-    site.outcome = { kind: "sent" };
+    site.service.sendFinished(site.sends[0]?.ticket ?? 0, { kind: "done" });
+    site.outcome = { kind: "done" };
     site.service.publish(alert("b"), "cluster");
     await promises();
     expect(store.table(pendingAlerts).count()).toBe(1);
@@ -368,7 +372,7 @@ describe("a member alone", () => {
 
   test("a failed send is given up, and the next event of the ID goes on", async () => {
     const { clock, site, store } = alone();
-    site.outcome = { kind: "rejected", error: "no" };
+    site.outcome = { kind: "refused" };
     site.service.publish(alert("a", 1), "cluster");
     site.service.publish(alert("a", 2), "cluster");
     await promises();
@@ -387,7 +391,7 @@ describe("a member alone", () => {
       for (const id of ["a", "b", "c"]) site.service.publish(alert(id), "local");
       await site.service.settled();
       for (const { ticket } of site.sends.slice(0, 2)) {
-        site.service.sendFinished(ticket, { kind: "sent" });
+        site.service.sendFinished(ticket, { kind: "done" });
         await promises();
         clock.advance(1);
       }
@@ -422,7 +426,7 @@ describe("a member alone", () => {
 
     test("are written when the member stops", async () => {
       const { site, stored } = await twoSettled();
-      site.service.sendFinished(site.sends[2]?.ticket ?? 0, { kind: "sent" });
+      site.service.sendFinished(site.sends[2]?.ticket ?? 0, { kind: "done" });
       await site.service.close();
       expect(await stored()).toEqual([]);
     });
@@ -436,7 +440,7 @@ describe("a member alone", () => {
     for (const ms of [2, 3]) site.service.publish(alert("a", ms), "cluster");
     await promises();
     site.service.forgetTopic("t");
-    site.service.sendFinished(site.sends.at(-1)?.ticket ?? 0, { kind: "rejected", error: "no" });
+    site.service.sendFinished(site.sends.at(-1)?.ticket ?? 0, { kind: "refused" });
     await promises();
     expect(site.sends.map(({ ms }) => ms)).toEqual([1, 2]);
     expect(store.table(alertCompletions).count()).toBe(0);
@@ -514,7 +518,7 @@ describe("two members", () => {
     first.service.publish(alert("a"), "cluster");
     await second.service.settled();
     await promises();
-    first.service.sendFinished(first.sends[0]?.ticket ?? 0, { kind: "sent" });
+    first.service.sendFinished(first.sends[0]?.ticket ?? 0, { kind: "done" });
     await promises();
     clock.advance(NOTICES_PAUSE_MS);
     await promises();
@@ -525,7 +529,7 @@ describe("two members", () => {
     for (const member of members) member.reachable = false;
     first.service.publish(alert("b"), "cluster");
     await promises();
-    first.service.sendFinished(first.sends[1]?.ticket ?? 0, { kind: "sent" });
+    first.service.sendFinished(first.sends[1]?.ticket ?? 0, { kind: "done" });
     await promises();
     expect(rows().sort()).toEqual([1, 2]);
   });

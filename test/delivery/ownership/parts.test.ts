@@ -52,7 +52,7 @@ describe("the timer heap", () => {
 });
 
 describe("what is to be done", () => {
-  const one = { kind: "start", event: sampleAlert, handler: "h", brief: true } as const;
+  const one = { kind: "start", event: sampleAlert, handler: "h", mayBeSent: false } as const;
   const start = (ticket: number): Output => ({ ...one, ticket });
   const batch = { kind: "batch", number: 1, to: memberId(2) } as const;
   const told: Output = { ...batch, batch: { notices: [], events: [] } };

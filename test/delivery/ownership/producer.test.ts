@@ -23,6 +23,7 @@ function takenInAt(localId = memberId(1)): number | undefined {
       cancel() {},
       ended() {},
       heardPace() {},
+      learned() {},
       record() {},
       overruled() {},
       settledByOwners() {},

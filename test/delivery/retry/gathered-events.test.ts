@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { aggregate } from "#handlers/kinds/aggregate.ts";
 import { StorageError } from "#storage/store.ts";
-import { bench, event, MemoryOwed, quiet, spec } from "../../alert/support.ts";
+import { bench, event, MemoryDatabase, quiet, spec } from "../../alert/support.ts";
 
 const MINUTE_MS = 60_000;
 const SUM = spec({
@@ -11,8 +11,8 @@ const SUM = spec({
   options: { interval: "1m", topic: "sums", id: "all", message: "{{ .Count }}" },
 });
 
-function begin(gathered: MemoryOwed) {
-  const { service, clock, ownership } = bench([aggregate], { gathered });
+function begin(gathered: MemoryDatabase) {
+  const { service, clock, ownership } = bench([aggregate], { database: gathered });
   service.handlers.set(SUM);
   service.recovered();
   return {
@@ -39,7 +39,7 @@ test.each([
 ])(
   "events of an interval in which the process is %s are summed up by the next one",
   async (_, isEnded) => {
-    const disk = new MemoryOwed();
+    const disk = new MemoryDatabase();
     const before = begin(disk);
     await before.raise("a", "b");
     expect(disk.rows.size).toBe(2);
@@ -62,7 +62,7 @@ test.each([
 );
 
 test("a handler that is changed sums up what it has, and one that is gone leaves nothing", async () => {
-  const disk = new MemoryOwed();
+  const disk = new MemoryDatabase();
   const { service, raise, pass, sums } = begin(disk);
   await raise("a");
   service.handlers.set(SUM);
@@ -70,19 +70,19 @@ test("a handler that is changed sums up what it has, and one that is gone leaves
   await pass(MINUTE_MS);
   expect(sums()).toEqual(["1: a", "1: b"]);
   await raise("c");
-  const after = bench([aggregate], { gathered: disk });
+  const after = bench([aggregate], { database: disk });
   after.service.recovered();
   await quiet();
   expect(disk.rows.size).toBe(0);
 });
 
 test("a write is not acknowledged before its events are on disk", async () => {
-  const disk = new MemoryOwed();
+  const disk = new MemoryDatabase();
   const { raise, pass, sums } = begin(disk);
-  disk.write = () => Promise.reject(new StorageError("disk is full"));
+  disk.commit = () => Promise.reject(new StorageError("disk is full"));
   expect(raise("a")).rejects.toThrow("disk is full");
   await quiet();
-  Reflect.deleteProperty(disk, "write");
+  Reflect.deleteProperty(disk, "commit");
   await raise("b");
   expect(disk.rows.size).toBe(2);
   await pass(MINUTE_MS);

@@ -5,18 +5,18 @@ import { OK } from "#alert/level.ts";
 import { lateEvent } from "#delivery/ownership/dedup/resend-event.ts";
 import { OrderedRetryQueue } from "#delivery/retry/ordered-retry-queue.ts";
 import { silentLog } from "#lib/log.ts";
-import { bench, event, MemoryOwed } from "../../alert/support.ts";
+import { bench, event } from "../../alert/support.ts";
 
 test("an event that another owner brings as it was raised is the one that failed here", () => {
   const owed = new OrderedRetryQueue({
     clock: bench([]).clock,
     log: silentLog,
-    store: new MemoryOwed(),
-    silencesChangedAt: () => 0,
-    isFree: () => "yes",
-    tell() {},
-    isElsewhere: () => true,
-    freePlaces: () => 100,
+    store: undefined,
+    silenceVersion: () => 0,
+    decide: () => ({ action: "send", reason: "event" }),
+    send() {},
+    isShared: () => true,
+    freeCapacity: () => 100,
     dropped() {},
   });
   const raised = event({});

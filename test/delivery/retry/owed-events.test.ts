@@ -6,7 +6,7 @@ import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { DELETED_HANDLER_KEPT_MS, RECONCILE_TICK_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
-import { bench, call, event, FakeKind, MemoryOwed, quiet, spec } from "../../alert/support.ts";
+import { bench, call, event, FakeKind, MemoryDatabase, quiet, spec } from "../../alert/support.ts";
 
 const NOW_MS = 1_600_000_000_000;
 const HOUR_MS = 3_600_000;
@@ -26,9 +26,9 @@ const silence: SilenceChange = {
   version: { counter: 1, member: "m" },
 };
 
-function begin(match = "", owed = new MemoryOwed()) {
+function begin(match = "", owed = new MemoryDatabase()) {
   const fake = new FakeKind();
-  const made = bench([fake.kind()], { owed });
+  const made = bench([fake.kind()], { database: owed });
   const { service, clock } = made;
   service.handlers.set(spec({ match }));
   service.recovered();
@@ -78,14 +78,21 @@ describe("when a silence ends", () => {
     expect(service.reports.statistics()[0]?.values["owed"]).toBe(owed.rows.size);
   });
 
+  /** Ends a moment after a tick of the reconciler, so that an event can come before the next. */
+  const betweenTicks = {
+    ...silence,
+    silence: { ...silence.silence, ends: { ms: silence.silence.ends.ms + 1, ns: 0 } },
+  };
+
   test("the recovery of what was never told is not told alone", async () => {
     const { service, clock, raise, pass, told } = begin();
-    service.silences.put(silence);
+    service.silences.put(betweenTicks);
     await raise(CRITICAL);
     clock.advance(HOUR_MS - 100);
     await quiet();
     // Between the end of the silence and the next look.
-    await pass(101);
+    await pass(100);
+    await pass(1);
     await raise(OK);
     await pass(HOUR_MS);
     expect(told()).toEqual([]);
@@ -99,10 +106,10 @@ describe("when a silence ends", () => {
       const answers: ((outcome: Outcome) => void)[] = [];
       fake.answer = () => new Promise((answer) => answers.push(answer));
       await raise(CRITICAL, OK);
-      service.silences.put(silence);
-      await raise(CRITICAL);
       answers[0]?.(SENT);
       await quiet();
+      service.silences.put(silence);
+      await raise(CRITICAL);
       await pass(3_000);
       answers[1]?.(SENT);
       await quiet();
@@ -119,11 +126,12 @@ describe("when a silence ends", () => {
     async (before, silenced, slow, back) => {
       const { service, fake, raise, pass, told } = begin("changed() == TRUE");
       await raise(...before);
-      service.silences.put(silence);
+      service.silences.put(betweenTicks);
       await raise(silenced);
       // The next event comes between the end of the silence and the next look.
       await pass(HOUR_MS - 100);
-      await pass(101);
+      await pass(100);
+      await pass(1);
       const answer = Promise.withResolvers<Outcome>();
       fake.answer = () => answer.promise;
       await raise(slow, back);
@@ -169,7 +177,10 @@ describe("when a silence ends", () => {
     first.fake.answer = () => new Promise(() => {});
     await first.raise(CRITICAL, WARNING);
     const fake = new FakeKind();
-    const { ownership, service } = bench([fake.kind()], { owed: first.owed, store: first.store });
+    const { ownership, service } = bench([fake.kind()], {
+      database: first.owed,
+      store: first.store,
+    });
     service.handlers.set(spec({ match: "changed() == TRUE" }));
     for (const { event: pending } of first.ownership.published.slice(2)) {
       service.acceptedEarlier(pending, CRITICAL);
@@ -190,7 +201,7 @@ describe("when a silence ends", () => {
       await first.raise(CRITICAL);
       const [{ event: owed = event() } = {}] = first.ownership.published;
       const fake = new FakeKind();
-      const { clock, service } = bench([fake.kind()], { owed: first.owed });
+      const { clock, service } = bench([fake.kind()], { database: first.owed });
       service.handlers.set(spec({ keep }));
       service.accept(owed, "data time", false, ["other"]);
       service.recovered();
@@ -367,7 +378,7 @@ test("the trace says why an owed event is not told any more", async () => {
   await pass(1_000);
   expect(told()).toEqual([]);
   const step = service.reports.trace("t", event().id).at(-1)?.steps.at(-1);
-  expect(step?.reason).toBe("the match expression is false now");
+  expect(step?.reason).toBe("the match expression is false");
 });
 
 describe("a member that was removed from its cluster", () => {
@@ -542,7 +553,7 @@ test("after a crash that lost its state, what is owed is how things are: its rec
   before.service.silences.put(silence);
   await before.raise(CRITICAL);
   const { service } = begin("", before.owed);
-  const [{ topic = "", id = "" } = {}] = before.owed.load().map((owed) => owed.event);
+  const [{ topic = "", id = "" } = {}] = [...before.owed.rows.values()].map((row) => row.event);
   expect(service.event(topic, id)?.level).toBe(CRITICAL);
 });
 
@@ -556,7 +567,7 @@ describe("more events at once than a handler's queue takes", () => {
     const fake = new FakeKind();
     const { service, clock } = bench([fake.kind()], {
       limits: { waitingMax: 10 },
-      owed: new MemoryOwed(),
+      database: new MemoryDatabase(),
     });
     fake.answer = async () => {
       await new Promise<void>((resolve) => clock.after(300, resolve));

@@ -9,13 +9,13 @@ import { OrderedRetryQueue } from "#delivery/retry/ordered-retry-queue.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
-import { bench, event, FakeKind, MemoryOwed, quiet, spec } from "../../alert/support.ts";
+import { bench, event, FakeKind, MemoryDatabase, quiet, spec } from "../../alert/support.ts";
 
 const REFUSED: Outcome = { kind: "rejected", error: "401" };
 
-function begin(owed = new MemoryOwed(), pending?: AlertEvent) {
+function begin(owed = new MemoryDatabase(), pending?: AlertEvent) {
   const fake = new FakeKind();
-  const made = bench([fake.kind()], { owed });
+  const made = bench([fake.kind()], { database: owed });
   const { clock, service } = made;
   service.handlers.set(spec({ keep: "all" }));
   if (pending !== undefined) made.ownership.takeUp(pending, spec().id);
@@ -154,14 +154,14 @@ test("an event that is refused while the next is taken is given up and counted",
 test("beyond the bound the oldest is given up and counted", () => {
   const dropped: string[] = [];
   const owed = new OrderedRetryQueue({
-    isElsewhere: () => false,
+    isShared: () => false,
     clock: new VirtualClock(),
     log: silentLog,
-    store: new MemoryOwed(),
-    silencesChangedAt: () => 0,
-    isFree: () => "not yet",
-    freePlaces: () => 100,
-    tell: () => {},
+    store: undefined,
+    silenceVersion: () => 0,
+    decide: () => ({ action: "wait", reason: "silenced" }),
+    freeCapacity: () => 100,
+    send: () => {},
     dropped: (_event, _handler, why) => void dropped.push(why),
   });
   for (let i = 0; i < ORDERED_EVENTS_MAX + 5; i++) {

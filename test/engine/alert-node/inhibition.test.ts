@@ -50,6 +50,15 @@ test("an alert that still fires inhibits, also when it began after the last snap
   }
 });
 
+test("an alert that is in no snapshot inhibits before its next point, until it recovers", async () => {
+  const site = await afterKill(0, 2);
+  await site.write("service,h=x v=2 3000000000\n");
+  expect(topicsOf(site)).toEqual([]);
+  await site.write("host,h=x v=0 4000000000\n");
+  await site.write("service,h=x v=2 5000000000\n");
+  expect(topicsOf(site)).toEqual(["host", "service"]);
+});
+
 test("an inhibited alert stops inhibiting others when it recovers without an event", async () => {
   const site = new TestEngine();
   site.start("racks", alertOn("rack", ".inhibit('hosts', 'h')"));

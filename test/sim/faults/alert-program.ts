@@ -24,10 +24,9 @@ import { EventStamps } from "#delivery/ownership/event-stamps.ts";
 import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
 import type { Batch, PullAnswer } from "#delivery/ownership/protocol/peer-messages.ts";
-import { alertCompletions, alertSteps, reminders } from "#delivery/ownership/tables.ts";
+import { alertCompletions } from "#delivery/ownership/tables.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
-import { StoredDeferredEvents } from "#delivery/retry/retry-table.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { StoredTopics } from "#storage/topic-states.ts";
@@ -171,9 +170,7 @@ export class AlertProgram implements Program {
         section: () => undefined,
       },
       store: new StoredTopics(store, clock),
-      owed: new StoredDeferredEvents(store),
-      reminders: new StoredDeferredEvents(store, reminders),
-      steps: new StoredDeferredEvents(store, alertSteps),
+      database: store,
       clock,
       random,
       log,
@@ -202,14 +199,16 @@ export class AlertProgram implements Program {
           levelBefore: (event) => alerts.levelBefore(event),
           takenOver: (event) => alerts.takenOver(event),
           acceptedEarlier: (event, before) => alerts.acceptedEarlier(event, before),
-          send: (ticket, event, handler) => {
+          send: (ticket, event, handler, mayBeSent) => {
             witness.started(member, event, handler);
-            alerts.send(ticket, event, handler);
+            alerts.send(ticket, event, handler, mayBeSent);
           },
           cancel: (ticket) => alerts.cancel(ticket),
           waitOf: (ticket) => alerts.waitOf(ticket),
           heardPace: (topic, handler, pace) => alerts.heardPace(topic, handler, pace),
           ended: (...end) => alerts.ended(...end),
+          learned: (...completion) => alerts.learned(...completion),
+          ownersChanged: () => alerts.ownersChanged(),
           recovered: () => alerts.recovered(),
           leaving: (why) => alerts.leaving(why),
         },

@@ -51,7 +51,7 @@ class Member {
     const engine = { isRunning: (id: string) => this.tasks.has(id) };
     const { store, tasks } = this;
     const deps = { store, tasks, engine, runners, alerts, language, clock, log: silentLog };
-    const all = { ...deps, topics: service, pending: (topic: string) => service.owedIn(topic) };
+    const all = { ...deps, topics: service, pending: (topic: string) => service.deferredIn(topic) };
     this.deleted = new DeletedTasks(all as unknown as DeletedTasksDeps);
     this.deleted.open();
     return this.deleted;

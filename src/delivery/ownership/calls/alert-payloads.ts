@@ -63,6 +63,13 @@ export function readAlert(input: unknown): AlertEvent {
   if (raw["raisedAt"] !== undefined) wireCount(raw["raisedAt"], "event raisedAt");
   if (raw["raisedBy"] !== undefined) readMember(raw["raisedBy"]);
   if (raw["owedTo"] !== undefined) wireText(raw["owedTo"], "event owedTo");
+  if (raw["resend"] !== undefined) {
+    const { time, unsureAfter = time } = wireRecord(raw["resend"], "event resend");
+    for (const one of [time, unsureAfter]) {
+      const { ms, ns } = wireRecord(one, "event resend time");
+      readStamp([ms, ns, 0]);
+    }
+  }
   try {
     return decodeEvent(raw);
   } catch (error) {

@@ -3,6 +3,7 @@
  */
 
 import { defineCall, wireList, wireNothing, wireRecord } from "#cluster/rpc/define-call.ts";
+import { encodeLogEntries, withLogEntries } from "../protocol/log-entry.ts";
 import type { Batch, Before } from "../protocol/peer-messages.ts";
 import {
   encodeAlert,
@@ -20,11 +21,11 @@ export const deliverAlerts = defineCall<Batch, null>({
   number: 1,
   name: "deliver-alerts",
   parseRequest(input) {
-    const { notices, events, before } = wireRecord(input, "batch");
+    const { notices, events, before, log } = wireRecord(input, "batch");
     const said = before === undefined ? undefined : wireList(before, "before", ITEMS_MAX);
     return {
       ...(said === undefined ? {} : { before: said.map(readBefore) }),
-      notices: wireList(notices, "notices", ITEMS_MAX).map(readNotice),
+      notices: withLogEntries(wireList(notices, "notices", ITEMS_MAX).map(readNotice), log),
       events: wireList(events, "events", ITEMS_MAX).map(readAlert),
     };
   },
@@ -32,7 +33,12 @@ export const deliverAlerts = defineCall<Batch, null>({
 });
 
 export function encodeBatch({ notices, events, before }: Batch): unknown {
-  const batch = { notices: notices.map(encodeNotice), events: events.map(encodeAlert) };
+  const log = encodeLogEntries(notices);
+  const batch = {
+    notices: notices.map(encodeNotice),
+    events: events.map(encodeAlert),
+    ...(log === undefined ? {} : { log }),
+  };
   const isSaid = before?.some((one) => one !== undefined) === true;
   return isSaid ? { ...batch, before: before.map(encodeBefore) } : batch;
 }

@@ -4,6 +4,7 @@
 
 import { defineCall, wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
 import { readMember } from "#cluster/rpc/wire-member.ts";
+import { encodeLogEntries, withLogEntries } from "../protocol/log-entry.ts";
 import type { PullAnswer, PullRequest } from "../protocol/peer-messages.ts";
 import { encodeLane, encodeStamp, readLane, readStamp } from "./alert-payloads.ts";
 
@@ -23,23 +24,26 @@ export const pullCompletions = defineCall<PullRequest, PullAnswer>({
   },
   parseAnswer(input) {
     const raw = wireRecord(input, "completions");
+    const entries = wireList(raw["entries"], "entries", ENTRIES_MAX).map((item) => {
+      const parts = wireList(item, "entry", 5);
+      const lane = readLane(parts.slice(0, 3));
+      return { ...lane, stamp: readStamp(parts[3]), by: readMember(parts[4]) };
+    });
     return {
       boot: wireText(raw["boot"], "boot"),
       upTo: wireCount(raw["upTo"], "upTo"),
       next: wireCount(raw["next"], "next"),
       holds: wireList(raw["holds"], "holds", ENTRIES_MAX).map(readLane),
-      entries: wireList(raw["entries"], "entries", ENTRIES_MAX).map((item) => {
-        const parts = wireList(item, "entry", 5);
-        const lane = readLane(parts.slice(0, 3));
-        return { ...lane, stamp: readStamp(parts[3]), by: readMember(parts[4]) };
-      }),
+      entries: withLogEntries(entries, raw["log"]),
     };
   },
 });
 
 export function encodePullAnswer(answer: PullAnswer): unknown {
+  const log = encodeLogEntries(answer.entries);
   return {
     ...answer,
+    ...(log === undefined ? {} : { log }),
     holds: answer.holds.map(encodeLane),
     entries: answer.entries.map(({ topic, id, handler, stamp, by }) => [
       topic,

@@ -40,6 +40,7 @@ export class Acceptance {
       return;
     }
     held.role = "owner";
+    if (!held.solo) held.firstOwner = this.#host.rankings.of(held.event.topic).acting[0];
     held.receivedAt = this.#host.now();
     const { event, inline, only } = held;
     const accepted = ports.accept(event, orderOf(held), this.#isShared(held), only);

@@ -81,23 +81,8 @@ export class Intake {
     const stamp = stampOf(beforeLate(event, handler));
     const isTold = last !== undefined && compareStamps(stamp, last.stamp) <= 0;
     // A member that is alone may have raised events with data times that run backwards.
-    if (isTold && !this.#host.isAlone()) this.#host.ports.ended(event, handler, "told");
+    if (isTold && !this.#host.isAlone()) this.#host.ports.ended(event, handler, "done");
     else this.#publishLate(lateEvent(event, handler), handler);
-  }
-
-  /** Publishes an event again for a handler that has sent it: as a late event, later than the last one that the handler sent. */
-  remind(event: AlertEvent, handler: string): void {
-    const { completions, ports } = this.#host;
-    const last = completions.last(event.topic, event.id, handler)?.stamp;
-    const isReminded = last !== undefined && compareStamps(stampOf(event), last) < 0;
-    if (isReminded && last.level !== event.level && !this.#host.isAlone()) {
-      ports.ended({ ...event, isReminder: true }, handler, "overtaken");
-      return;
-    }
-    const { toldTime = event.time } = event;
-    const time = isReminded ? { ms: last.ms, ns: last.ns } : event.time;
-    const told = { ...event, time, toldTime, isReminder: true };
-    this.#publishLate(repeatedEvent(told, handler), handler);
   }
 
   /** Has a handler notify again of an alert that goes on: as an event later than `since` and than the last one that it sent. */
@@ -116,7 +101,7 @@ export class Intake {
     const key = eventKey(late);
     if (recent.has(key)) {
       // Another owner was faster, and it is over already.
-      ports.ended(late, handler, recent.toldOf(key).includes(handler) ? "told" : "failed");
+      ports.ended(late, handler, recent.toldOf(key).includes(handler) ? "done" : "deferred");
     } else this.publish(late, this.#host.isInline(late.topic) ? "local" : "cluster");
   }
 

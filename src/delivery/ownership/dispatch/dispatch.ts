@@ -5,16 +5,15 @@
  * the sends that have begun, and `failures.ts` those that failed.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
 import { PACE_LIMITS } from "#alert/limits.ts";
-import type { SendEnd } from "#alert/ports.ts";
+import type { SendEnd, SendResult } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Host } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { wasToldBefore } from "../dedup/resend-event.ts";
 import { addTold, type Held, type Lane, Lanes, type Work } from "../pending/pending-event.ts";
 import type { CompletionEntry, LaneId, Notice, PassNotice } from "../protocol/peer-messages.ts";
-import { compareStamps, type Stamp, stampOf } from "../stamp.ts";
+import { compareStamps, positionAt, type Stamp, stampOf } from "../stamp.ts";
 import { Failures } from "./failures.ts";
 import { LaneRunner } from "./send-queue-runner.ts";
 import { Sends } from "./sends.ts";
@@ -171,12 +170,7 @@ export class Dispatch {
     }
   }
 
-  /** `kept`: it has to wait with what its handler is owed, at all owners. `newest`: see `Outcome`. */
-  sendFinished(
-    ticket: number,
-    end: "sent" | "failed" | "refused" | "kept",
-    newest?: Pick<AlertEvent, "time" | "level">,
-  ): void {
+  sendFinished(ticket: number, result: SendResult): void {
     const work = this.sends.get(ticket);
     if (work === undefined) {
       this.#host.counts.add("send_unknown_ticket");
@@ -184,8 +178,8 @@ export class Dispatch {
     }
     this.sends.end(work);
     work.lane.endedAt = this.#host.now();
-    if (end === "sent") this.#sendSucceeded(work, newest ?? work.held.event);
-    else this.failures.failedHere(work, end);
+    if (result.kind === "done") this.#sendSucceeded(work, result);
+    else this.failures.failedHere(work, result.kind);
     this.runner.run(work.lane);
   }
 
@@ -227,14 +221,14 @@ export class Dispatch {
     }
   }
 
-  #sendSucceeded(work: Work, newest: Pick<AlertEvent, "time" | "level">): void {
+  #sendSucceeded(work: Work, result: SendResult & { readonly kind: "done" }): void {
     const host = this.#host;
     const { topic, id, handler } = work.lane;
     const { held } = work;
     if (!held.local) {
-      const told = stampOf(newest);
+      const told = stampOf(result.newest ?? held.event);
       const stamp = compareStamps(told, held.stamp) > 0 ? told : held.stamp;
-      const entry = { topic, id, handler, stamp, by: host.self };
+      const entry = { topic, id, handler, stamp, by: host.self, entry: result.entry };
       const isAlone = held.solo && host.isAlone();
       if (isAlone) host.completions.replace(entry);
       if (isAlone || host.completions.merge(entry)) {
@@ -257,8 +251,15 @@ export class Dispatch {
     const both = known?.by === self && compareStamps(known.stamp, entry.stamp) === 0;
     if (both && entry.by !== self && via !== "pull") counts.add("notice_late");
     const isNews = completions.merge(entry);
-    if (isNews) this.#host.persistence.learned(entry, true);
-    return isNews;
+    if (!isNews) return false;
+    this.#host.persistence.learned(entry, true);
+    const logEntry = completions.last(entry.topic, entry.id, entry.handler)?.entry;
+    this.#host.ports.learned(
+      entry,
+      { ...positionAt(entry.stamp), entry: logEntry },
+      via !== "pull",
+    );
+    return true;
   }
 
   #closeIfOlder(work: Work, entry: CompletionEntry, via: Via): void {
@@ -280,9 +281,9 @@ export class Dispatch {
     this.#host.counts.add(reason);
     this.lanes.remove(work);
     if (TOLD.has(reason)) addTold(held, work.handler);
-    const end = ENDS[reason];
-    if (end !== undefined) this.#host.ports.ended(held.event, work.handler, end, by);
-    if (end === "failed" || end === "refused") held.owed = [...held.owed, work.handler];
+    const end = endOf(work, reason);
+    this.#host.ports.ended(held.event, work.handler, end, by);
+    if (WAITING.has(end)) held.owed = [...held.owed, work.handler];
     if (held.settled) return;
     const { events, journal } = this.#host;
     if (held.works.length === 0 && !this.#isOwedHereAlone(held)) {
@@ -335,17 +336,20 @@ const TOLD: ReadonlySet<Reason> = new Set<Reason>([
   "superseded",
 ]);
 
-/**
- * The meaning of a reason for the handler that is owed the event. The other reasons are cared for elsewhere: by a newer event,
- * or by another owner.
- */
+/** Ends after which the event waits in the notification log. */
+const WAITING: ReadonlySet<SendEnd> = new Set<SendEnd>(["failed", "refused", "deferred"]);
+
 const ENDS: { readonly [R in Reason]?: SendEnd } = {
-  send_succeeded: "told",
-  done_elsewhere: "told",
-  already_done: "told",
-  superseded: "overtaken",
-  all_failed: "failed",
+  send_succeeded: "done",
+  done_elsewhere: "done",
+  already_done: "done",
+  superseded: "superseded",
   all_refused: "refused",
   passed_unanswered: "failed",
   held_full: "failed",
 };
+
+function endOf({ isAttempted }: Work, reason: Reason): SendEnd {
+  if (reason === "all_failed") return isAttempted ? "failed" : "deferred";
+  return ENDS[reason] ?? "handed over";
+}

@@ -20,13 +20,14 @@ export class Failures {
     this.#host = host;
   }
 
-  /** A send of this member failed: the next owner goes at once. `kept`: none is to try it now. */
-  failedHere(work: Work, how: "failed" | "refused" | "kept"): void {
+  /** A send of this member failed: the next owner goes at once. `deferred`: none is to try it now. */
+  failedHere(work: Work, how: "failed" | "refused" | "deferred"): void {
     const { counts, outbox, rankings } = this.#host;
     const { handler, held, lane } = work;
-    counts.add(how === "kept" ? "kept_behind" : "send_failed");
+    counts.add(how === "deferred" ? "kept_behind" : "send_failed");
     this.markPassed(work, how === "refused" ? "for good" : "for now");
-    if (how === "kept") work.failed = withAll(work.failed, rankings.of(lane.topic).acting);
+    if (how === "deferred") work.failed = withAll(work.failed, rankings.of(lane.topic).acting);
+    else work.isAttempted = true;
     if (!held.solo) {
       const [failed, never] = [[...work.failed], [...work.never]];
       const pass = { kind: "pass", event: held.event, handlers: [handler], failed, never } as const;
@@ -37,6 +38,8 @@ export class Failures {
 
   /** Other members could not send the event for this handler. */
   failedElsewhere(work: Work, { failed, never = failed }: PassNotice): void {
+    // An owner that defers an event names all owners as failed.
+    if (!failed.includes(this.#host.self)) work.isAttempted = true;
     work.never = withAll(work.never, never);
     work.failed = withAll(work.failed, failed);
     const { lane } = work;

@@ -11,7 +11,7 @@ import { HOLD_TRUST_DELAYS, HOLDS_AT_ONCE_MAX, HOLDS_PER_DELAY } from "../limits
 import type { Work } from "../pending/pending-event.ts";
 import type { LaneId } from "../protocol/peer-messages.ts";
 
-type SendsHost = Host<"completions" | "dispatch" | "outbox">;
+type SendsHost = Host<"completions" | "dispatch" | "outbox" | "pulls">;
 
 export class Sends {
   readonly #host: SendsHost;
@@ -74,7 +74,8 @@ export class Sends {
     host.counts.add(why);
     this.#countRank(work);
     const { event } = work.held;
-    host.outputs.push({ kind: "start", ticket, event, handler: work.handler });
+    const mayBeSent = this.#mayBeSent(work);
+    host.outputs.push({ kind: "start", ticket, event, handler: work.handler, mayBeSent });
     if (work.held.solo) return;
     const isExpected = why === "sent_by_rank_0" && !this.#isLate(work) && !this.#wasAnothers(work);
     if (!isExpected) this.sayHold(work);
@@ -161,6 +162,16 @@ export class Sends {
   /** The others have waited longer than this member for the next sends: it says at once when it begins with one. */
   hurry(): void {
     this.#hurriedUntil = this.#host.now() + this.#host.delayMs / HOLDS_PER_DELAY;
+  }
+
+  /** Has another owner's attempt failed, or did the first owner go silent with the event? */
+  #mayBeSent({ failed, held, never }: Work): boolean {
+    const { now, pulls, rankings, self } = this.#host;
+    for (const member of failed) if (!never.has(member)) return true;
+    const { firstOwner = self, receivedAt } = held;
+    if (firstOwner === self || never.has(firstOwner)) return false;
+    const answeredAgo = pulls.ages().get(firstOwner) ?? Number.POSITIVE_INFINITY;
+    return rankings.isAway(firstOwner) || now() - answeredAgo < receivedAt;
   }
 
   #countRank({ held, lane }: Work): void {

@@ -7,6 +7,7 @@
  * that tables are equal without listing them.
  */
 
+import type { LogEntry } from "#alert/ports.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { COMPLETION_IDS_MAX } from "../limits.ts";
@@ -16,6 +17,7 @@ import { compareStamps, type Stamp } from "../stamp.ts";
 export interface Completion {
   readonly stamp: Stamp;
   readonly by: MemberId;
+  readonly entry?: LogEntry | undefined;
 }
 
 /** All completions of one event ID of a topic: the row that is stored. */
@@ -63,10 +65,19 @@ export class Completions {
     return this.#rows.get(rowKey(topic, id))?.handlers.get(handler);
   }
 
-  /** Takes the entry if it is newer than what is known; true when it was. */
+  /** True when the entry is news. For equal stamps the smaller member ID wins, so tables converge. */
   merge(entry: CompletionEntry): boolean {
     const known = this.last(entry.topic, entry.id, entry.handler);
-    if (known !== undefined && !isNewer(entry, known) && !this.#takesOlder) return false;
+    if (known !== undefined && compareStamps(entry.stamp, known.stamp) === 0) {
+      // A released member passes a completion on without its log entry.
+      const by = entry.by < known.by ? entry.by : known.by;
+      const logEntry = known.entry ?? entry.entry;
+      if (by === known.by && logEntry === known.entry) return false;
+      this.replace({ ...entry, by, entry: logEntry });
+      return true;
+    }
+    const isOlder = known !== undefined && compareStamps(entry.stamp, known.stamp) < 0;
+    if (isOlder && !this.#takesOlder) return false;
     this.replace(entry);
     return true;
   }
@@ -81,7 +92,9 @@ export class Completions {
       this.#rows.set(key, row);
     }
     if (known !== undefined) this.#digest ^= hashOf(row, entry.handler, known);
-    const completion = { stamp: entry.stamp, by: entry.by };
+    const { stamp, by } = entry;
+    const completion =
+      entry.entry === undefined ? { stamp, by } : { stamp, by, entry: entry.entry };
     row.handlers.set(entry.handler, completion);
     this.#digest ^= hashOf(row, entry.handler, completion);
     row.changed = ++this.#sequence;
@@ -138,9 +151,7 @@ export class Completions {
       if (rows === options.max) return { entries, next: item.sequence + 1 };
       rows++;
       const { topic, id, handlers } = item.row;
-      for (const [handler, { stamp, by }] of handlers) {
-        entries.push({ topic, id, handler, stamp, by });
-      }
+      for (const [handler, one] of handlers) entries.push({ topic, id, handler, ...one });
     }
     return { entries, next: 0 };
   }
@@ -169,12 +180,6 @@ export class Completions {
 /** Key of a row in memory and in the store. */
 export function rowKey(topic: string, id: string): string {
   return JSON.stringify([topic, id]);
-}
-
-/** Newer stamp wins; equal stamps are the same event, and the smaller member ID is kept so that tables are equal. */
-function isNewer(entry: Completion, known: Completion): boolean {
-  const order = compareStamps(entry.stamp, known.stamp);
-  return order > 0 || (order === 0 && entry.by < known.by);
 }
 
 function hashOf(row: Row, handler: string, { stamp, by }: Completion): bigint {

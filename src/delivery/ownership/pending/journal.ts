@@ -40,6 +40,8 @@ export class Journal {
   #writes = new Map<string, StoredWrite>();
   /** Some of `#writes` must not wait. Removals of events' rows may, until `releaseRemovals`. */
   #isUrgent = false;
+  /** A change of level is among `#writes`. Its row belongs in one commit with its state. */
+  #hasChange = false;
   /** Completions that other members know, too; kept back to be written together. */
   readonly #shared = new Map<string, StoredWrite>();
   /** Events whose rows are among `#writes`, by row. */
@@ -92,6 +94,7 @@ export class Journal {
     if (held.row !== "") return;
     const { event, local } = held;
     const before = this.#levelBefore(event);
+    if (before !== event.level) this.#hasChange = true;
     const key = `${this.#boot} ${++this.#rows}`;
     held.row = key;
     const kind = "put-pending";
@@ -177,7 +180,7 @@ export class Journal {
    * rows takes its time, and holds up no event.
    */
   get isCollecting(): boolean {
-    return this.#eventCommits > 0 && this.#writes.size < ROWS_COLLECTED_MAX;
+    return this.#eventCommits > 0 && !this.#hasChange && this.#writes.size < ROWS_COLLECTED_MAX;
   }
 
   /** Are only removals of events' rows collected, which wait for more? */
@@ -193,6 +196,7 @@ export class Journal {
   /** The collected writes, to be committed together under this number; `undefined` when there are none. */
   take(number: number): readonly StoredWrite[] | undefined {
     this.#isUrgent = false;
+    this.#hasChange = false;
     if (this.#writes.size === 0) return undefined;
     const writes = [...this.#writes.values()];
     this.#committing.set(number, { writes: this.#writes, events: this.#unwritten });

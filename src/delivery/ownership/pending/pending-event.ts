@@ -46,6 +46,8 @@ export interface Held {
   only: readonly string[] | undefined;
   /** As a producer: what it said of the ID before; `first` = nothing. */
   before: Stamp | "first" | undefined;
+  /** The first acting owner when this member accepted it. */
+  firstOwner: MemberId | undefined;
   /** Kept until it is clear which producer is believed. */
   kept: Said | undefined;
   settled: boolean;
@@ -71,6 +73,8 @@ export interface Work {
    * made anew with each change.
    */
   never: ReadonlySet<MemberId>;
+  /** An owner has tried to send it. Otherwise `failed` only says that it has to wait. */
+  isAttempted: boolean;
   passedAt: number;
   ticket: number;
   /** While it is one of very many that wait for their receivers: the time of its next HOLD to the others; core time. */
@@ -126,6 +130,7 @@ export function newHeld(options: HoldHow & Pick<Held, "key" | "event" | "receive
     owed: NONE_TOLD,
     only: undefined,
     before: undefined,
+    firstOwner: undefined,
     kept: undefined,
     settled: false,
     row: "",
@@ -177,6 +182,7 @@ export class Lanes {
       state: "waiting",
       failed: NOBODY,
       never: NOBODY,
+      isAttempted: false,
       passedAt: 0,
       ticket: 0,
       holdAt: 0,

@@ -105,7 +105,7 @@ export class HeldEvents {
     const { owedTo } = held.event;
     // The owners keep an owed event that they cannot send, so this member need not.
     if (owedTo !== undefined && held.role === "watcher") {
-      this.#host.ports.ended(held.event, owedTo, "overtaken");
+      this.#host.ports.ended(held.event, owedTo, "handed over");
     }
     kept.letGo(held);
     held.settled = true;
@@ -129,7 +129,7 @@ export class HeldEvents {
     const { outbox, rankings, recent } = this.#host;
     const { event } = held;
     if (reason === "settled_by_owner" && !held.inline) {
-      this.#host.ports.settledByOwners(event, held.done);
+      this.#host.ports.settledByOwners(event);
     }
     if (reason === "lead_said_same" || reason === "lead_said_late") {
       recent.rememberDropped(held.key);

@@ -6,16 +6,11 @@
  * events that are sent at once cost no disk. Completions are always written; those that other members know, too, once per beat.
  */
 
+import { DISK_RETRY_MS } from "#alert/limits.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Host } from "../components.ts";
-import {
-  DISK_RETRY_MS,
-  REMOVAL_WAIT_MS,
-  SAFE_WAIT_MS,
-  SHARED_ROWS_MAX,
-  TOLD_WITHIN_MS,
-} from "../limits.ts";
+import { REMOVAL_WAIT_MS, SAFE_WAIT_MS, SHARED_ROWS_MAX, TOLD_WITHIN_MS } from "../limits.ts";
 import type { CompletionEntry } from "../protocol/peer-messages.ts";
 import type { WriteEnd } from "./journal.ts";
 import type { Held, Work } from "./pending-event.ts";

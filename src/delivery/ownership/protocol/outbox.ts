@@ -10,11 +10,11 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { Host } from "../components.ts";
 import type { Output } from "../outputs.ts";
 import { type Held, removeSource } from "../pending/pending-event.ts";
-import { stampOf } from "../stamp.ts";
+import { compareStamps, stampOf } from "../stamp.ts";
 import type { DoneNotice, Notice } from "./peer-messages.ts";
 import { PeerQueue } from "./peer-queue.ts";
 
-type OutboxHost = Host<"absences" | "events" | "journal">;
+type OutboxHost = Host<"absences" | "completions" | "events" | "journal">;
 
 export class Outbox {
   readonly #host: OutboxHost;
@@ -84,12 +84,17 @@ export class Outbox {
 
   /** Reports to the other owners that a handler has sent the event, or a newer one with this `stamp`. */
   tellDone(held: Held, handler: string, stamp = held.stamp): void {
-    this.tellOwners(held, { ...doneNotice(held.event, handler, this.#host.self), stamp });
+    this.tellOwners(held, this.#doneNotice(held.event, handler, stamp));
   }
 
   /** Informs a member that keeps a copy: these handlers have sent the event, and the copy may be forgotten. */
   tellSettled(member: MemberId, event: AlertEvent, done: readonly string[]): void {
     const { topic, id } = event;
+    // Without its log entry, an event that was left out would count as sent.
+    for (const handler of done) {
+      const notice = this.#doneNotice(event, handler);
+      if (notice.entry !== undefined) this.tell(member, notice);
+    }
     this.tell(member, { kind: "settled", topic, id, stamp: stampOf(event), done });
   }
 
@@ -102,7 +107,7 @@ export class Outbox {
     const { acting } = rankings.of(event.topic);
     if (acting[0] !== self || this.#host.now() - rankings.changedAt > 2 * fullSyncMs) return;
     for (const member of acting.slice(1)) {
-      for (const handler of done) this.tell(member, doneNotice(event, handler, self));
+      for (const handler of done) this.tell(member, this.#doneNotice(event, handler));
     }
   }
 
@@ -185,6 +190,14 @@ export class Outbox {
     }
   }
 
+  #doneNotice(event: AlertEvent, handler: string, stamp = stampOf(event)): DoneNotice {
+    const { completions, self } = this.#host;
+    const { topic, id } = event;
+    const last = completions.last(topic, id, handler);
+    const hasEntry = last?.entry !== undefined && compareStamps(last.stamp, stamp) >= 0;
+    return { kind: "done", topic, id, handler, ...(hasEntry ? last : { stamp, by: self }) };
+  }
+
   #drop(member: MemberId, queue: PeerQueue): void {
     const lost = queue.clear();
     if (lost > 0) this.#host.counts.add("notices_dropped_gone", lost);
@@ -220,9 +233,4 @@ export class Outbox {
     }
     return queue;
   }
-}
-
-function doneNotice(event: AlertEvent, handler: string, by: MemberId): DoneNotice {
-  const { topic, id } = event;
-  return { kind: "done", topic, id, handler, stamp: stampOf(event), by };
 }

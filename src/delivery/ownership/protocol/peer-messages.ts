@@ -8,7 +8,7 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import type { ReceiverRate } from "#alert/ports.ts";
+import type { LogEntry, ReceiverRate } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Stamp } from "../stamp.ts";
 
@@ -23,6 +23,8 @@ export interface LaneId {
 export interface CompletionEntry extends LaneId {
   readonly stamp: Stamp;
   readonly by: MemberId;
+  /** Absent when the event was sent as it was raised. */
+  readonly entry?: LogEntry | undefined;
 }
 
 export interface DoneNotice extends CompletionEntry {

@@ -3,11 +3,10 @@
  * time in ns]…]]`.
  */
 
-import type { AlertStory, StoryOutcome } from "#alert/history/timeline.ts";
+import type { AlertStory, PlannedStep, StoryOutcome } from "#alert/history/timeline.ts";
 import { readLevel } from "#alert/replication/calls/wire-level.ts";
 import { wireList, wireText } from "#cluster/rpc/define-call.ts";
 import { type Time, timeFromNanos, timeToNanos } from "#lib/time.ts";
-import type { PlannedStep } from "../../escalation/escalator.ts";
 
 /** Sanity limit. A real timeline has up to 16 evaluations and a few handlers. */
 const PARTS_MAX = 10_000;

@@ -1,0 +1,83 @@
+/** Creates the parts that turn events into notifications, and connects them. */
+
+import { type AlertEvent, originalOf } from "#alert/event.ts";
+import type { Store } from "#storage/store.ts";
+import type { DeliveryContext } from "./context.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import { due } from "./due.ts";
+import { GIVEN_UP, MATCH_FALSE, stopped } from "./explain.ts";
+import { FormerReceivers } from "./former-receivers.ts";
+import { HandlerLifecycle } from "./handler-lifecycle.ts";
+import { LogRecord } from "./log/record.ts";
+import { RecordUpdater } from "./log/record-updater.ts";
+import { Reconciler } from "./reconciler.ts";
+import { type OrderedQueueDeps, OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
+import { StoredDeferredEvents } from "./retry/retry-table.ts";
+import { HandlerRouter } from "./router.ts";
+import { EventSituation } from "./situation.ts";
+import { Sweeper } from "./sweeper.ts";
+
+export interface DeliveryComponents {
+  readonly updater: RecordUpdater;
+  readonly ordered: OrderedRetryQueue;
+  readonly reconciler: Reconciler;
+  readonly sweeper: Sweeper;
+  readonly dispatcher: Dispatcher;
+  readonly router: HandlerRouter;
+  readonly lifecycle: HandlerLifecycle;
+}
+
+export function createComponents(
+  context: DeliveryContext,
+  database: Store | undefined,
+): DeliveryComponents {
+  const updater = new RecordUpdater(context);
+  const ordered = new OrderedRetryQueue(orderedQueueDeps(context, database));
+  const reconciler = new Reconciler(context, { updater, ordered });
+  const formers = new FormerReceivers(context, updater);
+  const dispatcher = new Dispatcher(context, { updater, reconciler, ordered, formers });
+  const router = new HandlerRouter(context, { updater, reconciler, dispatcher, ordered });
+  const sweeper = new Sweeper(context, {
+    updater,
+    reconciler,
+    expire: (log) => lifecycle.expire(log),
+  });
+  const lifecycle: HandlerLifecycle = new HandlerLifecycle(context, {
+    reconciler,
+    sweeper,
+    ordered,
+    formers,
+  });
+  return { updater, ordered, reconciler, sweeper, dispatcher, router, lifecycle };
+}
+
+function orderedQueueDeps(context: DeliveryContext, database: Store | undefined): OrderedQueueDeps {
+  const { clock, log, records, registry, silences, trace } = context;
+  const recordOf = ({ topic, id }: AlertEvent, handler: string): LogRecord | undefined =>
+    records.find(records.logOf(topic, handler), id);
+  return {
+    clock,
+    log,
+    store: database && new StoredDeferredEvents(database),
+    silenceVersion: () => silences.changesUntil(clock.now()),
+    decide(event, id, previousLevel) {
+      const handler = registry.find(event.topic, id);
+      if (handler === undefined) return undefined;
+      const record = recordOf(event, id) ?? new LogRecord(handler.log, event.id);
+      const queued = { event, previousLevel, waitedMs: 0, isDeferred: true };
+      return due(new EventSituation(context, record, handler, queued));
+    },
+    send: (event, handler) => context.ownership.sendDeferred(event, handler),
+    isShared: ({ topic }) => context.ownership.isShared(topic),
+    freeCapacity: (topic, handler) => registry.find(topic, handler)?.freeCapacity ?? 0,
+    dropped(event, handler, why) {
+      const explanation = why === "given up" ? GIVEN_UP : stopped("match", MATCH_FALSE);
+      trace.step(event, { ...explanation, handler, at: clock.now() });
+      const record = recordOf(event, handler);
+      if (record === undefined) return;
+      record.finish(event.resend === undefined ? event : originalOf(event));
+      if (record.pending === "no") record.isUnsure = false;
+      records.save(record, "soon");
+    },
+  };
+}

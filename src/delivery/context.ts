@@ -1,0 +1,37 @@
+/** What the parts of delivery share. */
+
+import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";
+import type { AlertEvent } from "#alert/event.ts";
+import type { Ownership } from "#alert/ports.ts";
+import type { Silences } from "#alert/silences/silence.ts";
+import type { TopicTable } from "#alert/topic-table.ts";
+import type { Trace } from "#alert/trace.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import type { HandlerRegistry } from "./handler-registry.ts";
+import type { NotificationLog } from "./log/notification-log.ts";
+import type { PreviousLevels } from "./previous-levels.ts";
+
+export interface DeliveryContext {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly topics: TopicTable;
+  readonly levels: PreviousLevels;
+  readonly silences: Silences;
+  readonly acks: Acknowledgements;
+  readonly trace: Trace;
+  readonly registry: HandlerRegistry;
+  readonly records: NotificationLog;
+  /** Set after the start, before the first event is accepted. */
+  ownership: Ownership;
+  inhibition: Inhibition;
+}
+
+/** The alerts that inhibit others. */
+export interface Inhibition {
+  inhibits(event: Pick<AlertEvent, "category" | "tags">): boolean;
+  /** Changes whenever an inhibition ends. */
+  readonly version: number;
+}
+
+export const NO_INHIBITION: Inhibition = { inhibits: () => false, version: 0 };

@@ -1,0 +1,397 @@
+/**
+ * Sends notifications when `Ownership` gives this member a turn, and records their outcomes.
+ *
+ * `due` is evaluated immediately before each request leaves. For a plain handler the turn belongs to
+ * one event. Otherwise it is only a turn, and the record says what is sent.
+ */
+
+import { type AlertEvent, originalOf } from "#alert/event.ts";
+import type { Delivery } from "#alert/handler.ts";
+import { isLater } from "#alert/incident.ts";
+import { type Level, OK } from "#alert/level.ts";
+import { OVERLAP_CHECK_MS } from "#alert/limits.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { EventPosition, ReceiverRate, SendResult, Sent } from "#alert/ports.ts";
+import { SENT_ELSEWHERE } from "#alert/trace.ts";
+import type { ActiveHandler } from "./active-handler.ts";
+import type { DeliveryContext } from "./context.ts";
+import { type Decision, due } from "./due.ts";
+import { type Explanation, explain, stopped } from "./explain.ts";
+import type { FormerReceivers } from "./former-receivers.ts";
+import { LogRecord, positionOf } from "./log/record.ts";
+import type { RecordUpdater } from "./log/record-updater.ts";
+import { type EndReason, type Notification, notificationOf } from "./notification.ts";
+import type { Reconciler } from "./reconciler.ts";
+import { BEHIND, type OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
+import { EventSituation, RecordSituation } from "./situation.ts";
+
+export interface DispatcherDeps {
+  readonly updater: RecordUpdater;
+  readonly reconciler: Reconciler;
+  readonly ordered: OrderedRetryQueue;
+  readonly formers: FormerReceivers;
+}
+
+/** One turn of this member. */
+class Send implements Notification {
+  readonly id: string;
+  readonly level: Level;
+  readonly ticket: number;
+  /** The event under whose key the turn was given. */
+  readonly turn: AlertEvent;
+  readonly record: LogRecord;
+  /** Monotonic, ms. */
+  readonly startedAt: number;
+  handler: ActiveHandler;
+  /** The result of the last evaluation, and the event that it was about. */
+  decision: Decision = { action: "nothing", reason: "up-to-date" };
+  event: AlertEvent;
+  /** The request that has begun, and what the receiver had accepted before it. */
+  request: (Pick<Sent, "atMs" | "groupLevel"> & { readonly before: Sent | undefined }) | undefined;
+  readonly #dispatcher: Dispatcher;
+
+  constructor(
+    dispatcher: Dispatcher,
+    init: Pick<Send, "ticket" | "turn" | "record" | "startedAt" | "handler">,
+  ) {
+    this.#dispatcher = dispatcher;
+    this.id = init.turn.id;
+    this.level = init.turn.level;
+    this.ticket = init.ticket;
+    this.turn = init.turn;
+    this.event = init.turn;
+    this.record = init.record;
+    this.startedAt = init.startedAt;
+    this.handler = init.handler;
+  }
+
+  /** Is the turn for this very event? */
+  get isStream(): boolean {
+    const { escalation, groups, keepsAll } = this.handler;
+    if (escalation !== undefined || groups !== undefined) return false;
+    return this.turn.owedTo === undefined || (keepsAll && this.turn.isReminder !== true);
+  }
+
+  delivery(): Delivery | undefined {
+    return this.#dispatcher.deliveryOf(this);
+  }
+
+  begun({ event }: Delivery): void {
+    this.#dispatcher.begun(this, event.parts === undefined ? undefined : event.level);
+  }
+
+  ended(outcome: Outcome, why: EndReason): void {
+    this.#dispatcher.ended(this, outcome, why);
+  }
+}
+
+export class Dispatcher {
+  readonly #context: DeliveryContext;
+  readonly #deps: DispatcherDeps;
+  readonly #sends = new Map<number, Send>();
+
+  constructor(context: DeliveryContext, deps: DispatcherDeps) {
+    this.#context = context;
+    this.#deps = deps;
+  }
+
+  /** See `EventSink`. */
+  send(ticket: number, turn: AlertEvent, handlerId: string, mayBeSent: boolean): void {
+    const { levels, registry } = this.#context;
+    const { formers, ordered } = this.#deps;
+    const handler = registry.findToSend(turn.topic, handlerId);
+    if (handler === undefined) {
+      this.#finish(ticket, { kind: "refused" });
+      return;
+    }
+    // After a crash, older events may be in the queue although this one was never attempted.
+    if (handler.keepsAll && turn.owedTo === undefined && ordered.isBehind(turn, handlerId)) {
+      ordered.keep(turn, handlerId, levels.of(turn), "behind others");
+      this.#trace(turn, handlerId, BEHIND);
+      this.#finish(ticket, { kind: "deferred" });
+      return;
+    }
+    const send = this.#open(ticket, turn, handler);
+    const { record } = send;
+    this.#sends.set(ticket, send);
+    record.sends++;
+    if (mayBeSent) record.doubtEvent(turn);
+    if (record.log.formers === undefined || this.#evaluate(send).reason !== "receiver-changed") {
+      this.#enqueue(send);
+      return;
+    }
+    void formers.resolve(record, handler, send.event, turn.time).then(() => {
+      if (this.#sends.has(ticket)) this.#enqueue(send);
+    });
+  }
+
+  /** Internal handlers run on every owner and cannot fail, so the outcome is recorded at once. */
+  sendInternal(handler: ActiveHandler, turn: AlertEvent): void {
+    const send = this.#open(0, turn, handler);
+    const delivery = this.deliveryOf(send);
+    if (delivery === undefined) {
+      this.#deps.reconciler.defer(send.record);
+      return;
+    }
+    send.request = { atMs: this.#context.clock.now().ms, before: undefined };
+    this.#recordSent(send);
+    this.#deps.reconciler.wake(send.record);
+    const { owedTo: _, resend: __, ...event } = delivery.event;
+    const trace = (outcome: Outcome, why: EndReason): void =>
+      this.#trace(turn, handler.identity.id, explainEnd(outcome, why));
+    handler.enqueue(notificationOf({ ...delivery, event }, trace));
+  }
+
+  /** See `Notification`. */
+  deliveryOf(send: Send): Delivery | undefined {
+    const decision = this.#evaluate(send);
+    if (decision.action !== "send" || decision.reason === "receiver-changed") return undefined;
+    const { event, handler, record, turn } = send;
+    const previousLevel = send.isStream ? this.#levelBefore(send) : record.levelBefore(event.level);
+    const isLate = !send.isStream && turn.owedTo !== undefined;
+    const delivery = { event: isLate ? { ...event, owedTo: turn.owedTo } : event, previousLevel };
+    if (handler.remindMs === undefined) return delivery;
+    const standing = standingOf(record, handler, delivery);
+    return standing === undefined ? delivery : { ...delivery, standing };
+  }
+
+  begun(send: Send, groupLevel: Level | undefined): void {
+    const { clock, records } = this.#context;
+    const { event, record } = send;
+    const request = { atMs: clock.now().ms, before: record.sent };
+    send.request = groupLevel === undefined ? request : { ...request, groupLevel };
+    if (event.isReminder === true) return;
+    // From now on newer events wait for a turn of their own.
+    if (record.pending === "deferred" && record.event === event) record.pending = "queued";
+    if (record.isSending || event.level === record.sentLevel) return;
+    record.isSending = true;
+    records.save(record, "now");
+  }
+
+  ended(send: Send, outcome: Outcome, why: EndReason): void {
+    const { record, ticket, turn } = send;
+    this.#close(send);
+    if (why === "left out") {
+      this.#finish(ticket, this.#leaveOut(send));
+      return;
+    }
+    this.#trace(turn, send.handler.identity.id, explainEnd(outcome, why));
+    if (outcome.kind !== "sent") {
+      const isRefused = outcome.kind === "rejected";
+      if (send.request !== undefined && !isRefused) record.doubtEvent(send.event);
+      this.#finish(ticket, { kind: isRefused ? "refused" : "failed" });
+      return;
+    }
+    this.#checkOverlap(send, false);
+    const position = this.#recordSent(send);
+    const isPlain = send.isStream && record.log.formers === undefined;
+    const entry = isPlain ? undefined : record.entry();
+    this.#finish(ticket, entry ? { kind: "done", newest: position, entry } : { kind: "done" });
+  }
+
+  /** A handler was redefined. The notifications that had not begun continue there. */
+  transfer(handler: ActiveHandler, waiting: readonly Notification[]): void {
+    for (const notification of waiting) {
+      if (notification instanceof Send) notification.handler = handler;
+      handler.enqueue(notification);
+    }
+  }
+
+  /** See `EventSink`. */
+  waitOf(ticket: number): ReceiverRate | undefined {
+    const send = this.#sends.get(ticket);
+    return send?.handler.waitOf(send);
+  }
+
+  /** See `EventSink`. */
+  cancel(ticket: number): void {
+    const send = this.#sends.get(ticket);
+    if (send === undefined) return;
+    const { handler, record, turn } = send;
+    const isBegun = handler.waitOf(send) === undefined;
+    handler.cancel(send);
+    this.#close(send);
+    if (isBegun && send.request !== undefined) {
+      record.doubtEvent(send.event);
+      this.#checkOverlap(send, true);
+    }
+    const reason = isBegun ? SENT_ELSEWHERE : "another owner is sending it";
+    this.#trace(turn, handler.identity.id, stopped("own", reason));
+  }
+
+  /** Another owner has finished the event, perhaps before it was this member's turn. */
+  sentElsewhere(event: AlertEvent, handler: string): void {
+    if (this.#context.trace.lastStep(event, handler)?.verdict === "stopped") return;
+    this.#trace(event, handler, stopped("own", SENT_ELSEWHERE));
+  }
+
+  leftOutElsewhere(event: AlertEvent, handler: string): void {
+    this.#trace(
+      event,
+      handler,
+      stopped("match", "another owner found that it was not due any more"),
+    );
+  }
+
+  #open(ticket: number, turn: AlertEvent, handler: ActiveHandler): Send {
+    const { clock, records } = this.#context;
+    // The topic may have been deleted since. Its last events are still sent.
+    const record = records.find(handler.log, turn.id) ?? new LogRecord(handler.log, turn.id);
+    return new Send(this, { ticket, turn, record, handler, startedAt: clock.monoMs() });
+  }
+
+  #close({ record, ticket }: Send): void {
+    this.#sends.delete(ticket);
+    record.sends--;
+    if (!record.isSending) return;
+    record.isSending = false;
+    this.#context.records.save(record, "soon");
+  }
+
+  #enqueue(send: Send): void {
+    const { handler, turn } = send;
+    if (!send.isStream) {
+      const decision = this.#evaluate(send);
+      if (decision.action !== "send") {
+        this.ended(send, SENT, "left out");
+        return;
+      }
+      if (turn.owedTo !== undefined) this.#traceDecision(send);
+    }
+    handler.enqueue(send);
+    const dueMs = handler.groups?.dueMs(send);
+    if (dueMs === undefined) return;
+    const reason = `waits for others of its group, sent in ${Math.ceil(dueMs / 1000)} s`;
+    this.#trace(turn, handler.identity.id, { stage: "send", verdict: "passed", reason });
+  }
+
+  #evaluate(send: Send): Decision {
+    const { handler, record } = send;
+    if (!send.isStream && record.log.handler === handler) this.#deps.reconciler.prepare(record);
+    const situation = this.#situationOf(send);
+    const decision: Decision = this.#isOvertaken(send)
+      ? { action: "nothing", reason: "up-to-date" }
+      : due(situation);
+    send.decision = decision;
+    send.event = decision.action === "send" ? situation.eventFor(decision.reason) : situation.event;
+    if (decision.reason === "repeat") handler.groups?.beginReminders(record);
+    return decision;
+  }
+
+  #situationOf(send: Send): RecordSituation {
+    const { handler, record, turn } = send;
+    if (!send.isStream) return new RecordSituation(this.#context, record, handler, turn);
+    const waitedMs = this.#context.clock.monoMs() - send.startedAt;
+    const queued = { event: turn, previousLevel: this.#levelBefore(send), waitedMs };
+    return new EventSituation(this.#context, record, handler, queued);
+  }
+
+  /** Newer events have turns of their own, and a late event must not jump ahead of them. */
+  #isOvertaken({ handler, record, request, turn }: Send): boolean {
+    const isPlain = handler.escalation === undefined && !handler.groups && !handler.keepsAll;
+    if (!isPlain || turn.owedTo === undefined || request !== undefined) return false;
+    return record.pending === "queued" && isLater(record.latest.time, originalOf(turn).time);
+  }
+
+  #levelBefore({ handler, record, turn }: Send): Level {
+    if (turn.owedTo === undefined) return this.#context.levels.of(turn);
+    const queued = this.#deps.ordered.levelBefore(turn, handler.identity.id);
+    return queued ?? record.levelBefore(turn.level);
+  }
+
+  #recordSent({ event, handler, record, request, turn }: Send): EventPosition {
+    const { reconciler, updater } = this.#deps;
+    const original = event.owedTo === undefined ? event : originalOf(event);
+    const position = positionOf(original);
+    reconciler.succeeded(record);
+    if (event.takenBy !== undefined) record.ackBy = undefined;
+    const { decided, isUnsure, rows, sent } = record;
+    const key = isLater(position.time, turn.time) ? position.time : turn.time;
+    // Another member may have sent something newer meanwhile.
+    const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
+    if (event.isReminder !== true && isNewest) {
+      const { atMs = 0, groupLevel } = request ?? {};
+      const worst = record.worstWith(event.level);
+      const { level, time } = position;
+      // An older event that was sent last must not be replaced by the newer completion again.
+      const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
+      const accepted = { key: lastKey, time, level, worst, atMs, receiver: handler.receiverKey };
+      record.accept(groupLevel === undefined ? accepted : { ...accepted, groupLevel });
+    }
+    if (event.isReminder !== true) record.finish(position);
+    if (event.takenBy === undefined) updater.planRefresh(record, original, "self");
+    // A repeated level is not worth a write, unless a timer depends on it.
+    const isChange = record.sentLevel !== sent?.level || record.decided.level !== decided.level;
+    if (isChange || isUnsure || rows > 1 || handler.groups !== undefined) {
+      this.#context.records.save(record, "soon");
+    }
+    return position;
+  }
+
+  /** Nothing is due. A silence or inhibition keeps the event, for all owners. */
+  #leaveOut(send: Send): SendResult {
+    const { decision, event, record } = send;
+    const isMuted = decision.reason === "silenced" || decision.reason === "inhibited";
+    this.#traceDecision(send);
+    if (isMuted || decision.action === "send") return { kind: "deferred" };
+    if (this.#isOvertaken(send)) return { kind: "done", entry: record.entry() };
+    const newest = positionOf(event.owedTo === undefined ? event : originalOf(event));
+    if (record.finish(newest) || record.rows > 1) this.#context.records.save(record, "soon");
+    return { kind: "done", newest, entry: record.entry() };
+  }
+
+  /**
+   * A request that overlaps with another member's, for example after a pause of this process, may
+   * reach the receiver last. The other member's outcome may arrive a moment after this one.
+   */
+  #checkOverlap({ event, record, request, turn }: Send, isCancelled: boolean): void {
+    const { clock, ownership } = this.#context;
+    const overlaps =
+      isCancelled || record.sent !== request?.before || !ownership.isReady(turn.topic);
+    if (!overlaps || event.isReminder === true) return;
+    const requests = record.progress.successes + (isCancelled ? 0 : 1);
+    clock.after(OVERLAP_CHECK_MS, () => {
+      if (record.progress.successes !== requests || record.sentLevel === event.level) return;
+      record.isUnsure = true;
+      this.#deps.reconciler.wake(record);
+    });
+  }
+
+  /** Never within the call of `Ownership` that started the send. */
+  #finish(ticket: number, result: SendResult): void {
+    queueMicrotask(() => this.#context.ownership.sendFinished(ticket, result));
+  }
+
+  #traceDecision(send: Send): void {
+    this.#trace(
+      send.turn,
+      send.handler.identity.id,
+      explain(send.decision, this.#situationOf(send)),
+    );
+  }
+
+  #trace(event: AlertEvent, handler: string, { stage, verdict, reason }: Explanation): void {
+    const { clock, trace } = this.#context;
+    trace.step(event, { stage, verdict, reason, handler, at: clock.now() });
+  }
+}
+
+/** See `Delivery.standing`. */
+function standingOf(
+  record: LogRecord,
+  { identity, match }: ActiveHandler,
+  { event, previousLevel }: Delivery,
+): AlertEvent | undefined {
+  if (record.refresh !== undefined) return record.refresh.event;
+  // Without a record of it, the alert was sent by a release or by former owners.
+  const likely = identity.spec === undefined || event.level === OK ? previousLevel : OK;
+  const standing = { ...event, level: record.sent?.level ?? likely };
+  if (standing.level === OK) return undefined;
+  return record.sent !== undefined || match(standing, OK).kind === "matches" ? standing : undefined;
+}
+
+function explainEnd(outcome: Outcome, why: EndReason): Explanation {
+  const detail = outcome.kind === "sent" ? (outcome.note ?? "") : outcome.error;
+  const reason = detail === "" ? why : `${why}: ${detail}`;
+  return { stage: "send", verdict: why === "sent" ? "sent" : "failed", reason };
+}

@@ -1,0 +1,164 @@
+/**
+ * Decides what one handler has to send about one alert. This is the only place that does.
+ *
+ * The function is pure. The router calls it when an event arrives, the reconciler when an input
+ * changes, and the dispatcher once more immediately before a request leaves.
+ */
+
+import { type Level, OK } from "#alert/level.ts";
+
+/** The inputs of `due`. Times are wall-clock milliseconds, and `Infinity` means never. */
+export interface Situation {
+  readonly nowMs: number;
+
+  /** The level of the alert. */
+  readonly level: Level;
+  readonly isSilenced: boolean;
+  readonly isInhibited: boolean;
+  readonly isAcknowledged: boolean;
+
+  /** The handler has `after` or `repeat`, or notifies a person on call. */
+  readonly escalates: boolean;
+  readonly isGrouped: boolean;
+  /** The handler's `match` accepts the event that would be sent. */
+  readonly matches: boolean;
+
+  /** The level that the receiver last accepted, and the worst one since the alert began. */
+  readonly sent: Level;
+  readonly worst: Level;
+  /** The receiver may have accepted another level than `sent`. */
+  readonly isUnsure: boolean;
+  /** The level of the last event that was sent, left out, or rejected by `match`. */
+  readonly decided: Level;
+  /** An event passed `match` and is not sent yet. A deferred event stands for all before it. */
+  readonly pending: "no" | "queued" | "deferred";
+  /** The alert was sent to a receiver that the handler no longer uses. */
+  readonly isReceiverChanged: boolean;
+  /** The alert was reassigned to this handler. */
+  readonly isReassigned: boolean;
+  /** The last message of its group has the wrong level, and this alert is to correct it. */
+  readonly isGroupStale: boolean;
+  /** The receiver keeps incidents, and does not know of the acknowledgement yet. */
+  readonly hasAckToForward: boolean;
+
+  /** The escalation began again, although the receiver knows the alert. */
+  readonly isRestarted: boolean;
+  /** The alert fires again after it was acknowledged, and this handler reaches the assignee. */
+  readonly isBackForAssignee: boolean;
+  /** Another person on call is overdue too, and is notified first. */
+  readonly isBehindOthers: boolean;
+  readonly escalateAtMs: number;
+  readonly repeatAtMs: number;
+  /** When a receiver that expires alerts, such as Alertmanager, needs the alert again. */
+  readonly refreshAtMs: number;
+}
+
+export type SendReason =
+  | "event"
+  | "escalation"
+  | "worse"
+  | "repeat"
+  | "recovery"
+  | "back"
+  | "reassigned"
+  | "receiver-changed"
+  | "group"
+  | "acknowledgement"
+  | "refresh";
+
+export type WaitReason =
+  | "silenced"
+  | "inhibited"
+  | "acknowledged"
+  | "after"
+  | "on-call-order"
+  | "match"
+  | "notified";
+
+/** `known` and `match` finish a pending event without a notification. */
+export type IdleReason =
+  | "up-to-date"
+  | "known"
+  | "match"
+  | "never-notified"
+  | "not-on-call"
+  | "notified";
+
+export type Decision =
+  | { readonly action: "send"; readonly reason: SendReason }
+  /** Without `untilMs`, the wait ends when an input changes. */
+  | { readonly action: "wait"; readonly reason: WaitReason; readonly untilMs?: number }
+  | { readonly action: "nothing"; readonly reason: IdleReason };
+
+export function due(s: Situation): Decision {
+  if (s.isReceiverChanged) return s.isSilenced ? wait("silenced") : send("receiver-changed");
+  if (s.isReassigned && s.level !== OK) return send("reassigned");
+  const news = s.escalates ? escalationDue(s) : eventDue(s);
+  if (news.action === "send") return news;
+  const isOpen = s.level !== OK && s.sent !== OK;
+  // Nobody is paged by this or by a refresh, so nothing mutes them.
+  if (isOpen && s.hasAckToForward && s.isAcknowledged) return send("acknowledgement");
+  if (s.pending !== "no") return news;
+  const isGroupDue = s.isGroupStale && !(s.escalates && s.isAcknowledged) && s.matches;
+  if (isGroupDue) return unlessMuted(s, "group");
+  return isOpen && s.sent === s.level ? refreshDue(s, news) : news;
+}
+
+/** Handlers without escalation send events. */
+function eventDue(s: Situation): Decision {
+  if (s.pending === "no") return nothing("up-to-date");
+  if (s.isSilenced) return wait("silenced");
+  const mayRepeat = s.pending === "queued" && !(s.isGrouped && s.level === OK);
+  const isKnown = !s.isUnsure && s.decided === s.level && s.sent === s.level;
+  if (isKnown && !mayRepeat) return nothing("known");
+  if (!s.matches) return nothing("match");
+  return unlessInhibited(s, "event");
+}
+
+/** Handlers with escalation send an alert's state, for as long as nobody has acknowledged it. */
+function escalationDue(s: Situation): Decision {
+  if (s.level === OK) {
+    return s.sent !== OK || s.isUnsure ? unlessMuted(s, "recovery") : nothing("never-notified");
+  }
+  const isNotified = s.sent !== OK && !s.isUnsure && !s.isRestarted;
+  if (s.isAcknowledged) {
+    return s.isBackForAssignee && s.matches ? unlessMuted(s, "back") : wait("acknowledged");
+  }
+  const isWorse = isNotified && s.level > s.worst;
+  const atMs = isWorse ? s.nowMs : isNotified ? s.repeatAtMs : s.escalateAtMs;
+  if (atMs === Number.POSITIVE_INFINITY) return nothing(isNotified ? "notified" : "not-on-call");
+  if (atMs > s.nowMs) return wait(isNotified ? "notified" : "after", atMs);
+  // A match on the time of day may become true later.
+  if (!s.matches) return wait("match");
+  const decision = unlessMuted(s, isWorse ? "worse" : isNotified ? "repeat" : "escalation");
+  const isBehind = decision.action === "send" && !isNotified && s.isBehindOthers;
+  return isBehind ? wait("on-call-order") : decision;
+}
+
+function refreshDue(s: Situation, otherwise: Decision): Decision {
+  if (s.refreshAtMs === Number.POSITIVE_INFINITY) return otherwise;
+  if (s.refreshAtMs <= s.nowMs) return send("refresh");
+  if (otherwise.action !== "wait") return wait("notified", s.refreshAtMs);
+  return wait(otherwise.reason, Math.min(otherwise.untilMs ?? s.refreshAtMs, s.refreshAtMs));
+}
+
+function unlessMuted(s: Situation, reason: SendReason): Decision {
+  return s.isSilenced ? wait("silenced") : unlessInhibited(s, reason);
+}
+
+/** A recovery is never inhibited: the receiver would keep showing the alert. */
+function unlessInhibited(s: Situation, reason: SendReason): Decision {
+  return s.level !== OK && s.isInhibited ? wait("inhibited") : send(reason);
+}
+
+function send(reason: SendReason): Decision {
+  return { action: "send", reason };
+}
+
+function wait(reason: WaitReason, untilMs?: number): Decision {
+  return untilMs === undefined ? { action: "wait", reason } : { action: "wait", reason, untilMs };
+}
+
+function nothing(reason: IdleReason): Decision {
+  return { action: "nothing", reason };
+}

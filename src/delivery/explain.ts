@@ -1,0 +1,79 @@
+/** Puts a decision of `due` into the words of `alert trace`. */
+
+import type { AlertEvent } from "#alert/event.ts";
+import { SET_ASIDE } from "#alert/silences/silence.ts";
+import type { TraceStep } from "#alert/trace.ts";
+import type { Decision, IdleReason, SendReason, WaitReason } from "./due.ts";
+import type { RecordSituation } from "./situation.ts";
+
+export type Explanation = Pick<TraceStep, "stage" | "verdict" | "reason">;
+
+export const MATCH_FALSE = "the match expression is false";
+
+const SEND: Readonly<Record<SendReason, string>> = {
+  event: "deferred, now due",
+  escalation: "due: the alert is not acknowledged",
+  worse: "due: the alert got worse",
+  repeat: "due: repeat",
+  recovery: "due: the alert is resolved",
+  back: "due: the acknowledged alert is firing again",
+  reassigned: "due: the alert was reassigned",
+  "receiver-changed": "due: the handler has a new receiver",
+  group: "due: the level of the group has changed",
+  acknowledgement: "due: the alert was acknowledged",
+  refresh: "due: the receiver would expire the alert",
+};
+
+type FixedReason = Exclude<WaitReason | IdleReason, "silenced" | "inhibited" | "acknowledged">;
+
+const NOT_SENT: Readonly<Record<FixedReason, Explanation>> = {
+  after: { stage: "answer", verdict: "passed", reason: "waiting for an acknowledgement" },
+  "on-call-order": {
+    stage: "answer",
+    verdict: "passed",
+    reason: "waiting until the previous person on call is notified",
+  },
+  "not-on-call": stopped("answer", "not on call for this alert"),
+  notified: stopped("answer", "already notified, and the alert has not got worse"),
+  "never-notified": stopped("answer", "the alert was never sent, so its recovery is not sent"),
+  match: stopped("match", MATCH_FALSE),
+  known: stopped("match", "the receiver already has this level"),
+  "up-to-date": stopped("match", "the receiver is up to date"),
+};
+
+export function explain(decision: Decision, situation: RecordSituation): Explanation {
+  if (decision.action === "send") {
+    return { stage: "own", verdict: "passed", reason: SEND[decision.reason] };
+  }
+  switch (decision.reason) {
+    case "silenced":
+      return silencedBy(situation.silence ?? "");
+    case "inhibited":
+      return inhibited(situation.event);
+    case "acknowledged":
+      return stopped("answer", `acknowledged by ${situation.ack?.who ?? "somebody"}`);
+    default:
+      return NOT_SENT[decision.reason];
+  }
+}
+
+export function silencedBy(id: string): Explanation {
+  return stopped("silence", id === SET_ASIDE ? id : `silence ${id}`);
+}
+
+export function inhibited({ category }: Pick<AlertEvent, "category">): Explanation {
+  return stopped("inhibit", `an active alert inhibits category ${JSON.stringify(category)}`);
+}
+
+export function stopped(stage: TraceStep["stage"], reason: string): Explanation {
+  return { stage, verdict: "stopped", reason };
+}
+
+export const NEVER_NOTIFIED = NOT_SENT["never-notified"];
+export const NOT_ON_CALL = NOT_SENT["not-on-call"];
+export const HANDLER_DELETED = stopped("match", "the handler was deleted");
+export const GIVEN_UP: Explanation = {
+  stage: "send",
+  verdict: "failed",
+  reason: "given up: it has waited for too long",
+};

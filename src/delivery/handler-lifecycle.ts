@@ -1,0 +1,200 @@
+/**
+ * Connects handlers with their records. Records outlive a definition: a handler may be edited,
+ * renamed, or deleted and defined again, and a script's nodes may be renumbered.
+ */
+
+import type { HandlerSpec } from "#alert/handler.ts";
+import { DELETED_HANDLER_KEPT_MS } from "#alert/limits.ts";
+import type { DeferredEvent } from "#alert/ports.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { ActiveHandler } from "./active-handler.ts";
+import type { DeliveryContext } from "./context.ts";
+import { HANDLER_DELETED } from "./explain.ts";
+import type { FormerReceivers } from "./former-receivers.ts";
+import { successorsOf } from "./inline-handler-ids.ts";
+import type { HandlerLog } from "./log/handler-log.ts";
+import type { LogRecord } from "./log/record.ts";
+import type { Reconciler } from "./reconciler.ts";
+import type { OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
+import type { Sweeper } from "./sweeper.ts";
+
+export interface HandlerLifecycleDeps {
+  readonly reconciler: Reconciler;
+  readonly sweeper: Sweeper;
+  readonly ordered: OrderedRetryQueue;
+  readonly formers: FormerReceivers;
+}
+
+/** Everything that a log held, on its way to another one. */
+interface Taken extends Pick<HandlerLog, "previous" | "formers"> {
+  readonly from: HandlerLog;
+  readonly records: readonly LogRecord[];
+  readonly queued: readonly DeferredEvent[];
+}
+
+export class HandlerLifecycle {
+  readonly #context: DeliveryContext;
+  readonly #deps: HandlerLifecycleDeps;
+
+  constructor(context: DeliveryContext, deps: HandlerLifecycleDeps) {
+    this.#context = context;
+    this.#deps = deps;
+  }
+
+  /** A topic handler was attached. */
+  attached(handler: ActiveHandler): void {
+    const { clock, records } = this.#context;
+    const { log } = handler;
+    const { deletedAtMs, sinceMs } = log;
+    if (clock.now().ms - (deletedAtMs ?? Number.POSITIVE_INFINITY) >= DELETED_HANDLER_KEPT_MS) {
+      this.#discard(log);
+    }
+    log.deletedAtMs = undefined;
+    if (log.topic !== PEOPLE_TOPIC) log.sinceMs ??= clock.now().ms;
+    if (deletedAtMs !== undefined || sinceMs === undefined) records.store.saveHandler(log);
+    this.#activate(handler);
+  }
+
+  /** A topic handler is about to be replaced or deleted. */
+  detached(handler: ActiveHandler): void {
+    const { log } = handler;
+    log.handler = undefined;
+    if (handler.checked !== undefined || log.previous === undefined) log.previous = handler;
+  }
+
+  /** Its records are kept for a while, because tools redefine a handler by deleting it first. */
+  deleted({ log, identity: { spec } }: ActiveHandler): void {
+    const { clock, records, registry } = this.#context;
+    log.deletedAtMs = clock.now().ms;
+    records.store.saveHandler(log);
+    if (spec === undefined || log.topic === PEOPLE_TOPIC) return;
+    const renamed = registry.of(log.topic).find((other) => areAlike(other.identity.spec, spec));
+    if (renamed !== undefined) this.#give(this.#take(log), renamed);
+  }
+
+  /** A new handler may be a deleted one under another ID. */
+  defined(handler: ActiveHandler, spec: HandlerSpec): void {
+    for (const log of this.#context.records.of(spec.topic)) {
+      if (log.handler !== undefined || !areAlike(log.previous?.identity.spec, spec)) continue;
+      this.#give(this.#take(log), handler);
+    }
+  }
+
+  inlineClosing(topic: string): void {
+    for (const handler of this.#context.registry.of(topic)) this.detached(handler);
+  }
+
+  /** True if the topic had handlers before. */
+  inlineOpened(topic: string): boolean {
+    const { records, registry } = this.#context;
+    const handlers = registry.of(topic);
+    const before = [...records.of(topic)].flatMap((log) =>
+      log.previous ? [{ log, previous: log.previous }] : [],
+    );
+    const successors = successorsOf(
+      before.map(({ previous }) => previous),
+      handlers,
+    );
+    const moved = before.filter(({ log, previous }) => successors.get(previous)?.log !== log);
+    const taken = moved.map(({ log }) => this.#take(log));
+    for (const handler of handlers) {
+      handler.log.deletedAtMs = undefined;
+      this.#activate(handler);
+    }
+    for (const one of taken) this.#give(one, one.previous && successors.get(one.previous));
+    return before.length > 0;
+  }
+
+  /**
+   * Takes the records of an inline topic, and returns the function that puts them into another one.
+   * There are two steps because nodes may swap their numbers.
+   */
+  takeInline(from: string): (to: string) => void {
+    const { records, registry } = this.#context;
+    const taken = [...records.of(from)].map((log) => this.#take(log));
+    return (to) => {
+      const handlers = registry.of(to);
+      const successors = successorsOf(
+        taken.flatMap(({ previous }) => previous ?? []),
+        handlers,
+      );
+      for (const one of taken) {
+        // After a restart the earlier definition is unknown.
+        const sameId = handlers.find(({ log }) => log.id === one.from.id);
+        this.#give(one, one.previous === undefined ? sameId : successors.get(one.previous));
+      }
+    };
+  }
+
+  /** The configuration of the handler's service has changed, so a retry need not wait. */
+  reconfigured({ log }: ActiveHandler): void {
+    this.#deps.reconciler.retries.reset(log);
+    this.#deps.ordered.retry(log.topic, log.id);
+  }
+
+  /** A deleted handler has not come back. */
+  expire(log: HandlerLog): void {
+    this.#discard(log);
+    this.#context.records.removeLog(log);
+  }
+
+  #activate(handler: ActiveHandler): void {
+    const { clock, records } = this.#context;
+    const { formers, ordered, sweeper } = this.#deps;
+    const { groups, log } = handler;
+    log.handler = handler;
+    if (log.previous !== undefined) formers.replaced(log.previous, handler);
+    // Without `keep: all`, the newest event of each alert replaces the others.
+    for (const { event, told } of handler.keepsAll ? [] : ordered.take(log.topic, log.id)) {
+      const record = records.openRecord(log, event.id, told ?? event.level);
+      if (record.latest.time.ms <= event.time.ms) record.observe(event, true);
+      record.defer(clock.now().ms);
+      records.save(record, "now");
+    }
+    if (groups !== undefined) for (const record of log.records.values()) groups.track(record);
+    this.reconfigured(handler);
+    sweeper.scan(log);
+  }
+
+  #take(from: HandlerLog): Taken {
+    const { formers, previous } = from;
+    from.previous = undefined;
+    from.formers = undefined;
+    const queued = this.#deps.ordered.take(from.topic, from.id);
+    return { from, previous, formers, queued, records: this.#context.records.takeRecords(from) };
+  }
+
+  #give(taken: Taken, handler: ActiveHandler | undefined): void {
+    const { formers, ordered } = this.#deps;
+    const { from, previous, queued, records } = taken;
+    if (handler === undefined) {
+      if (previous !== undefined) void formers.removed(previous, records);
+      return;
+    }
+    const { log } = handler;
+    this.#context.records.addRecords(log, records, from);
+    ordered.put(queued, log.topic, log.id);
+    log.previous = previous;
+    if (taken.formers) log.formers = new Map([...taken.formers, ...(log.formers ?? [])]);
+    this.#activate(handler);
+  }
+
+  #discard(log: HandlerLog): void {
+    const { clock, trace } = this.#context;
+    const { formers, queued, records } = this.#take(log);
+    log.sinceMs &&= clock.now().ms;
+    for (const former of formers?.values() ?? []) void former.close();
+    const waiting = records.flatMap(({ deferredAtMs, event }) =>
+      deferredAtMs && event ? [event] : [],
+    );
+    for (const event of [...waiting, ...queued.map((one) => one.event)]) {
+      trace.step(event, { ...HANDLER_DELETED, handler: log.id, at: clock.now() });
+    }
+  }
+}
+
+/** Equal except for the ID. */
+function areAlike(a: HandlerSpec | undefined, b: HandlerSpec): boolean {
+  return a?.kind === b.kind && encodeJson({ ...a, id: "" }) === encodeJson({ ...b, id: "" });
+}

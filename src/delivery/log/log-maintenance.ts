@@ -1,0 +1,147 @@
+/** Applies to the notification log what happens besides events: merged states, acknowledgements, deletions. */
+
+import type { EventState } from "#alert/event.ts";
+import { type Level, OK } from "#alert/level.ts";
+import type { Completion, EventPosition, EventSink } from "#alert/ports.ts";
+import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { DeliveryComponents } from "../components.ts";
+import type { DeliveryContext } from "../context.ts";
+
+export class LogMaintenance {
+  readonly #context: DeliveryContext;
+  readonly #parts: DeliveryComponents;
+
+  constructor(context: DeliveryContext, parts: DeliveryComponents) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  /** States may be missing after a start: `persist-topics` is off, or a crash came first. */
+  afterLoad(): void {
+    const { records, topics } = this.#context;
+    const deferred = [...records.deferred].flatMap(({ event }) => event ?? []);
+    // Without the state, the alert's recovery would not be a change.
+    for (const event of [...deferred, ...this.#parts.ordered.events()]) {
+      const { topic, id, raisedAt } = event;
+      if (topic === PEOPLE_TOPIC || topics.event(topic, id) !== undefined) continue;
+      if (!topics.isDiscarded(topic, raisedAt)) topics.record(event, "data time");
+    }
+    for (const record of records.allRecords()) {
+      const isUsed = record.event !== undefined || record.refresh !== undefined;
+      if (!isUsed && topics.event(record.topic, record.id) === undefined) records.remove(record);
+    }
+  }
+
+  /** See `EventSink`. */
+  learned(key: Parameters<EventSink["learned"]>[0], completion: Completion, isLive: boolean): void {
+    const { ownership, records } = this.#context;
+    const log = records.logOf(key.topic, key.handler);
+    const known = records.find(log, key.id);
+    if (known !== undefined) {
+      this.#parts.reconciler.learned(known, completion, isLive);
+      return;
+    }
+    // Other records are opened by their events. These two need the alert without one.
+    const isNeeded = log?.handler?.groups !== undefined || log?.handler?.remindMs !== undefined;
+    if (log === undefined || !isNeeded || completion.level === OK) return;
+    if (!ownership.isOwner(key.topic)) return;
+    const record = records.openRecord(log, key.id, OK);
+    record.sent = undefined;
+    this.#parts.reconciler.learned(record, completion, isLive);
+  }
+
+  /** Another member's state has changed an alert's level. */
+  stateChanged(topic: string, state: EventState, before: Level): void {
+    const { reconciler, updater } = this.#parts;
+    for (const log of this.#context.records.of(topic)) {
+      const record = updater.stateChanged(log, state, before);
+      if (record !== undefined) reconciler.wake(record);
+    }
+  }
+
+  /** An alert's state was stored without being routed. */
+  recheck(topic: string, id: string): void {
+    for (const log of this.#context.records.of(topic)) {
+      const record = log.records.get(id);
+      if (record !== undefined) this.#parts.reconciler.wake(record);
+    }
+  }
+
+  /** An alert node has restored a state. `isUnsent`: the receivers were told that it is resolved. */
+  remembered(topic: string, { id }: EventState, isUnsent: boolean): void {
+    const { records } = this.#context;
+    for (const log of isUnsent ? records.of(topic) : []) records.openRecord(log, id, OK);
+    this.recheck(topic, id);
+  }
+
+  /** The event was handled elsewhere, so this member has nothing to send for it. */
+  markUpToDate(topic: string, event: EventPosition & { readonly id: string }): void {
+    const { records } = this.#context;
+    for (const log of records.of(topic)) {
+      const record = log.records.get(event.id);
+      if (record?.pending === "no" && record.finish(event)) records.save(record, "soon");
+    }
+  }
+
+  reassign(topic: string, id: string, handlerId: string): void {
+    const { records, registry, topics } = this.#context;
+    const state = topics.event(topic, id);
+    const handler = registry.find(topic, handlerId);
+    if (state === undefined || state.level === OK || handler === undefined) return;
+    const record = records.openRecord(handler.log, id, state.level);
+    record.reassigned = "due";
+    records.save(record, "now");
+    this.#parts.reconciler.wake(record);
+  }
+
+  forwardAck(topic: string, id: string, who: string): void {
+    const { ownership, records, registry, topics } = this.#context;
+    const state = topics.event(topic, id);
+    if (state === undefined || state.level === OK || !ownership.isOwner(topic)) return;
+    for (const handler of registry.of(topic)) {
+      if (!handler.forwardsAcks) continue;
+      const record = this.#parts.updater.assumeSent(handler.log, handler, state);
+      if (record === undefined || record.sentLevel === OK) continue;
+      record.ackBy = who;
+      records.save(record, "soon");
+      this.#parts.reconciler.wake(record);
+    }
+  }
+
+  /** This member leaves its cluster, whose other members refresh the alerts of named topics. */
+  stopRefreshes(): void {
+    const { records } = this.#context;
+    for (const record of records.allRecords()) {
+      if (record.refresh === undefined || !record.log.handler?.identity.spec) continue;
+      record.refresh = undefined;
+      records.save(record, "soon");
+    }
+  }
+
+  /** Other members have sent all of it. */
+  dropDeferred(): void {
+    const { records } = this.#context;
+    const { ordered } = this.#parts;
+    for (const { topic } of ordered.events()) ordered.forgetTopic(topic);
+    for (const record of records.allRecords()) {
+      if (record.pending === "no" && record.deferredAtMs === 0) continue;
+      record.skip(record.latest);
+      record.forgetSent();
+      record.deferredAtMs = 0;
+      records.save(record, "soon");
+    }
+  }
+
+  /** The topic was deleted, except for what is stamped after `before`. */
+  forgetTopic(topic: string, before = Number.POSITIVE_INFINITY): void {
+    const { records, topics } = this.#context;
+    this.#parts.ordered.forgetTopic(topic, before);
+    for (const log of records.of(topic)) {
+      for (const record of log.records.values()) {
+        const { raisedAt = 0 } = record.event ?? topics.event(topic, record.id) ?? {};
+        if (raisedAt <= before) records.remove(record);
+      }
+      if (log.handler === undefined && log.records.size === 0) this.#parts.lifecycle.expire(log);
+    }
+  }
+}

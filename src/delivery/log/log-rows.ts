@@ -1,0 +1,218 @@
+/**
+ * The stored form of the notification log.
+ *
+ * A record has one small row in `notification_log`. The events that it holds are in the tables that
+ * release 1.0.0 uses for them, so an upgrade needs no conversion and a rollback loses no
+ * notification.
+ */
+
+import { BEFORE_ALL } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { INFO, type Level, OK } from "#alert/level.ts";
+import type { DeferredEvent, Sent } from "#alert/ports.ts";
+import { wireCount, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
+import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
+import { encodeLogEntry, readLogEntry } from "../ownership/protocol/log-entry.ts";
+import { alertSteps, owedEvents, reminders } from "../ownership/tables.ts";
+import type { HandlerLog } from "./handler-log.ts";
+import { LogRecord, positionOf } from "./record.ts";
+
+interface RecordRow {
+  entry: unknown;
+  unsure?: boolean;
+  /** An event was pending. Unless it is stored too, the topic's state takes its place. */
+  queued?: boolean;
+  restarted?: boolean;
+  reassigned?: "due" | "sent";
+  ackBy?: string;
+}
+
+/** Key: `[topic, handler, alert ID]` as JSON. */
+export const notificationLog = jsonCodec("notification_log", (input): RecordRow => {
+  const { entry, unsure, queued, restarted, reassigned, ackBy } = wireRecord(input, "log record");
+  return {
+    entry,
+    unsure: unsure === true,
+    queued: queued === true,
+    restarted: restarted === true,
+    ...(reassigned === "due" || reassigned === "sent" ? { reassigned } : {}),
+    ...(ackBy === undefined ? {} : { ackBy: wireText(ackBy, "ackBy") }),
+  };
+});
+
+/** Key: `[topic, handler]` as JSON. */
+export const notificationHandlers = jsonCodec("notification_handlers", (input) => {
+  const { since, deleted } = wireRecord(input, "log handler");
+  const row = { since: wireCount(since, "since") };
+  return { ...row, ...(deleted === undefined ? {} : { deleted: wireCount(deleted, "deleted") }) };
+});
+
+export const LOG_KINDS = [notificationLog, notificationHandlers] as const;
+
+/** The index of a table is its bit in `LogRecord.rows`. */
+const TABLES = [
+  notificationLog,
+  owedEvents,
+  alertSteps,
+  reminders,
+] as readonly TableCodec<unknown>[];
+
+/** The writes that bring a record's rows up to date, or remove them. */
+export function recordWrites(record: LogRecord, what: "put" | "remove"): readonly Write[] {
+  const values =
+    what === "put"
+      ? [recordRow(record), deferredRow(record), escalationRow(record), refreshRow(record)]
+      : [];
+  const key = JSON.stringify([record.topic, record.log.id, record.id]);
+  const writes: Write[] = [];
+  let rows = 0;
+  TABLES.forEach((table, i) => {
+    const value = values[i];
+    if (value !== undefined) {
+      rows |= 1 << i;
+      writes.push(put(table, key, value));
+    } else if (record.rows & (1 << i)) writes.push(remove(table, key));
+  });
+  record.rows = rows;
+  return writes;
+}
+
+export function handlerWrite(log: HandlerLog, what: "put" | "remove"): Write {
+  const key = JSON.stringify([log.topic, log.id]);
+  if (what === "remove") return remove(notificationHandlers, key);
+  const deleted = log.deletedAtMs === undefined ? {} : { deleted: log.deletedAtMs };
+  return put(notificationHandlers, key, { since: Math.round(log.sinceMs ?? 0), ...deleted });
+}
+
+function recordRow(record: LogRecord): RecordRow {
+  const row: RecordRow = { entry: encodeLogEntry(record.entry()) };
+  if (record.isUnsure || record.isSending) row.unsure = true;
+  if (record.pending !== "no") row.queued = true;
+  if (record.escalation?.isRestarted) row.restarted = true;
+  if (record.reassigned !== "no") row.reassigned = record.reassigned;
+  if (record.ackBy !== undefined) row.ackBy = record.ackBy;
+  return row;
+}
+
+function deferredRow(record: LogRecord): DeferredEvent | undefined {
+  const { event, log, pending, deferredAtMs: since } = record;
+  // The ordered queue stores the events of `keep: all`.
+  if (event === undefined || (log.handler ?? log.previous)?.keepsAll === true) return undefined;
+  const isRecovery = pending === "no" && event.level === OK && since > 0;
+  if (pending !== "deferred" && !isRecovery) return undefined;
+  const isSure = !record.isUnsure && !record.isSending && !isRecovery;
+  return { event, handler: log.id, told: isSure ? record.decided.level : undefined, since };
+}
+
+function escalationRow(record: LogRecord): DeferredEvent | undefined {
+  const { escalation, event, sent } = record;
+  if (escalation === undefined || event === undefined) return undefined;
+  const isNotified = sent !== undefined && sent.level !== OK;
+  // INFO stands for "may have been notified".
+  const doubt = record.isUnsure || record.isSending ? INFO : OK;
+  return {
+    event,
+    handler: record.log.id,
+    told: isNotified ? sent.worst : doubt,
+    since: Math.max(0, Math.round(escalation.sinceMs)),
+    toldAt: isNotified && !escalation.isRestarted ? sent.atMs : undefined,
+    last: isNotified ? { time: sent.key, level: sent.level } : undefined,
+    lateMs: escalation.lateMs,
+  };
+}
+
+function refreshRow({ refresh, log }: LogRecord): DeferredEvent | undefined {
+  return refresh && { event: refresh.event, handler: log.id, told: refresh.event.level, since: 0 };
+}
+
+/** Reads the log. Events without a row in `notification_log` were stored by a release. */
+export function loadLog(store: Store, open: (topic: string, handler: string) => HandlerLog): void {
+  const recordOf = (
+    topic: string,
+    handler: string,
+    id: string,
+    table: { name: string },
+  ): LogRecord => {
+    const log = open(topic, handler);
+    const record = log.records.get(id) ?? new LogRecord(log, id);
+    log.records.set(id, record);
+    record.rows |= 1 << TABLES.findIndex(({ name }) => name === table.name);
+    return record;
+  };
+  const restarted = new Set<LogRecord>();
+  for (const [key, { since, deleted }] of store.table(notificationHandlers).entries()) {
+    const [topic = "", handler = ""] = JSON.parse(key) as string[];
+    Object.assign(open(topic, handler), { sinceMs: since, deletedAtMs: deleted });
+  }
+  for (const [key, row] of store.table(notificationLog).entries()) {
+    const [topic = "", handler = "", id = ""] = JSON.parse(key) as string[];
+    const record = recordOf(topic, handler, id, notificationLog);
+    Object.assign(record, readLogEntry(row.entry));
+    record.isUnsure = row.unsure === true;
+    record.pending = row.queued === true ? "queued" : "no";
+    record.reassigned = row.reassigned ?? "no";
+    record.ackBy = row.ackBy;
+    if (row.restarted === true) restarted.add(record);
+  }
+  const readers = [
+    [reminders, readRefresh],
+    [alertSteps, readEscalation],
+    [owedEvents, readDeferred],
+  ] as const;
+  for (const [table, read] of readers) {
+    for (const [, row] of store.table(table).entries()) {
+      if (row.row !== undefined) continue;
+      read(recordOf(row.event.topic, row.handler, row.event.id, table), row);
+    }
+  }
+  for (const { escalation } of restarted) if (escalation) escalation.isRestarted = true;
+}
+
+/** Does the record have its own row? Otherwise the older tables are all there is. */
+function hasRow(record: LogRecord): boolean {
+  return (record.rows & 1) !== 0;
+}
+
+function readRefresh(record: LogRecord, { event }: DeferredEvent): void {
+  // The receiver may have been restarted too.
+  record.refresh = { event, atMs: 0 };
+  if (hasRow(record)) return;
+  record.decided = positionOf(event);
+  record.sent = sentOf(event.level, 0);
+}
+
+function readEscalation(record: LogRecord, row: DeferredEvent): void {
+  const { event, since, told = OK, toldAt, last, lateMs = 0 } = row;
+  record.event = event;
+  if (!isLater(record.decided.time, event.time)) record.decided = positionOf(event);
+  const isRestarted = !hasRow(record) && toldAt === undefined && told > INFO;
+  if (event.level !== OK) {
+    record.escalation = { sinceMs: since, lateMs, isRestarted, isBegun: false, isSuspended: false };
+  }
+  // After a rollback, the release has written this row last.
+  if (isRestarted || (toldAt !== undefined && toldAt > (record.sent?.atMs ?? -1))) {
+    const key = last?.time ?? event.time;
+    record.sent = { ...sentOf(last?.level ?? told, toldAt ?? 0), worst: told, key, time: key };
+  } else if (!hasRow(record) && told !== OK) record.isUnsure = true;
+}
+
+function readDeferred(record: LogRecord, { event, told, since }: DeferredEvent): void {
+  if (event.isReminder === true) {
+    record.ackBy = event.takenBy;
+    return;
+  }
+  record.event = event;
+  record.pending = "deferred";
+  record.deferredAtMs = since;
+  if (hasRow(record)) return;
+  if (told === undefined) record.isUnsure = true;
+  else {
+    record.decided = { time: BEFORE_ALL, level: told };
+    record.sent ??= sentOf(told, 0);
+  }
+}
+
+/** A notification of which only the level is known. Any completion replaces it. */
+export function sentOf(level: Level, atMs: number, receiver = ""): Sent {
+  return { key: BEFORE_ALL, time: BEFORE_ALL, level, worst: level, atMs, receiver };
+}

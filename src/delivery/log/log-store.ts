@@ -1,0 +1,166 @@
+/** Writes the notification log to the database, with all changes of one turn in one commit. */
+
+import { DISK_RETRY_MS, LOG_WRITE_DELAY_MS } from "#alert/limits.ts";
+import { type Cancel, type Clock, untilBoundary } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import { isStorableKey } from "#storage/encode.ts";
+import { SHARED_STATES_STEP_MS } from "#storage/limits.ts";
+import type { Store, Write } from "#storage/store.ts";
+import type { HandlerLog } from "./handler-log.ts";
+import { handlerWrite, loadLog, recordWrites } from "./log-rows.ts";
+import type { LogRecord } from "./record.ts";
+
+export interface LogStoreDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Absent: the log is lost with the process. */
+  readonly database: Store | undefined;
+  /** Does another live member own the topic too? */
+  isShared(topic: string): boolean;
+  /** Passes the topic states that wait for their commit to the database. */
+  flushStates(): void;
+}
+
+export class LogStore {
+  readonly #deps: LogStoreDeps;
+  readonly #changed = new Set<LogRecord>();
+  /** Writes that do not depend on a record any more, and those that the disk refused, by row. */
+  readonly #writes = new Map<string, Write>();
+  /** The newest commit that writes each row, while that commit is in progress. */
+  readonly #committing = new Map<string, readonly Write[]>();
+  /** Topics with a change that is not durable yet, and that writers wait for. */
+  #urgent = new Set<string>();
+  #durable: Promise<void> = Promise.resolve();
+  #refusal: { readonly error: unknown; readonly topics: ReadonlySet<string> } | undefined;
+  #isUncommitted = false;
+  #nextCommit: Promise<void> | undefined;
+  #cancelTimer: Cancel | undefined;
+
+  constructor(deps: LogStoreDeps) {
+    this.#deps = deps;
+  }
+
+  load(open: (topic: string, handler: string) => HandlerLog): void {
+    if (this.#deps.database !== undefined) loadLog(this.#deps.database, open);
+  }
+
+  save(record: LogRecord, when: "now" | "soon"): void {
+    if (this.#deps.database === undefined) return;
+    this.#changed.add(record);
+    if (when === "now") this.#writeThisTurn(record.topic);
+    else if (this.#cancelTimer === undefined) {
+      // Other owners have the same records, so these can wait for the write of shared states.
+      const { clock, isShared } = this.#deps;
+      this.#writeAfter(
+        isShared(record.topic) ? untilBoundary(clock, SHARED_STATES_STEP_MS) : LOG_WRITE_DELAY_MS,
+      );
+    }
+  }
+
+  remove(record: LogRecord): void {
+    this.#changed.delete(record);
+    for (const write of recordWrites(record, "remove")) this.#queue(write);
+  }
+
+  saveHandler(log: HandlerLog): void {
+    if (log.sinceMs === undefined || this.#deps.database === undefined) return;
+    this.#queue(handlerWrite(log, "put"));
+    this.#writeThisTurn(log.topic);
+  }
+
+  removeHandler(log: HandlerLog): void {
+    if (log.sinceMs !== undefined) this.#queue(handlerWrite(log, "remove"));
+  }
+
+  /**
+   * Resolves when the changes saved for `now` survive a kill, together with the topic states and
+   * everything else of this turn. It does not wait for the disk. `undefined` if they do already.
+   */
+  committed(): Promise<void> | undefined {
+    if (!this.#isUncommitted) return undefined;
+    this.#nextCommit ??= Promise.resolve().then(() => {
+      this.#nextCommit = undefined;
+      this.#isUncommitted = false;
+      this.write();
+      this.#deps.flushStates();
+      this.#deps.database?.commitNow?.();
+    });
+    return this.#nextCommit;
+  }
+
+  /** Resolves when urgent changes are durable, or known to other owners. Rejects if neither. */
+  async settled(): Promise<void> {
+    if (this.#urgent.size > 0) this.write();
+    await this.#durable;
+    const refusal = this.#refusal;
+    if (refusal === undefined) return;
+    if ([...refusal.topics].some((topic) => !this.#deps.isShared(topic))) throw refusal.error;
+  }
+
+  /** Passes all changes to the database. */
+  write(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    const { database } = this.#deps;
+    for (const record of this.#changed) {
+      for (const write of recordWrites(record, "put")) this.#writes.set(rowOf(write), write);
+    }
+    this.#changed.clear();
+    const urgent = this.#urgent;
+    if (urgent.size > 0) this.#urgent = new Set();
+    // A row that cannot be stored must not make the others fail.
+    const writes = [...this.#writes.values()].filter(({ key }) => isStorableKey(key));
+    this.#writes.clear();
+    if (database === undefined || writes.length === 0) return;
+    for (const write of writes) this.#committing.set(rowOf(write), writes);
+    const ended = database.commit(writes).then(
+      () => this.#stored(writes),
+      (error: unknown) => this.#refused(writes, urgent, error),
+    );
+    const earlier = this.#durable;
+    if (urgent.size > 0) this.#durable = ended.then(() => earlier);
+  }
+
+  #stored(writes: readonly Write[]): void {
+    for (const write of writes) this.#isNewest(write, writes);
+    if (this.#writes.size === 0) this.#refusal = undefined;
+  }
+
+  #refused(writes: readonly Write[], urgent: ReadonlySet<string>, error: unknown): void {
+    for (const write of writes) {
+      const isReplaced = !this.#isNewest(write, writes) || this.#writes.has(rowOf(write));
+      if (!isReplaced) this.#writes.set(rowOf(write), write);
+    }
+    this.#refusal = { error, topics: urgent.union(this.#refusal?.topics ?? new Set()) };
+    this.#deps.log.error("the notification log is not on disk yet", { err: errorMessage(error) });
+    this.#writeAfter(DISK_RETRY_MS);
+  }
+
+  /** Ends the commit of a row. False if a later commit has written the row too. */
+  #isNewest(write: Write, commit: readonly Write[]): boolean {
+    const row = rowOf(write);
+    return this.#committing.get(row) === commit && this.#committing.delete(row);
+  }
+
+  #queue(write: Write): void {
+    if (this.#deps.database === undefined) return;
+    this.#writes.set(rowOf(write), write);
+    this.#writeAfter(LOG_WRITE_DELAY_MS);
+  }
+
+  /** This microtask runs before that of the topic states, so no state is ahead of the log. */
+  #writeThisTurn(topic: string): void {
+    this.#isUncommitted = true;
+    if (this.#urgent.size === 0) queueMicrotask(() => this.#urgent.size > 0 && this.write());
+    this.#urgent.add(topic);
+  }
+
+  #writeAfter(ms: number): void {
+    this.#cancelTimer ??= this.#deps.clock.after(ms, () => this.write());
+  }
+}
+
+function rowOf({ kind, key }: Write): string {
+  return kind.name + key;
+}

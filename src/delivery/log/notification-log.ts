@@ -1,0 +1,195 @@
+/**
+ * The notification log: one record for each topic, handler and alert ID. It is the only place that
+ * knows what a receiver has accepted. An alert without a record is up to date.
+ *
+ * Every owner of a topic keeps the log on disk. The member that sends an event replicates the
+ * outcome with the event's completion, and `merge` applies it on the other members.
+ */
+
+import { BEFORE_ALL, type EventState, firingSince } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { type Level, OK } from "#alert/level.ts";
+import { CLOCK_SKEW_MS } from "#alert/limits.ts";
+import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
+import { HandlerLog } from "./handler-log.ts";
+import { LogStore, type LogStoreDeps } from "./log-store.ts";
+import { LogRecord } from "./record.ts";
+
+export interface NotificationLogDeps extends LogStoreDeps {
+  stateOf(topic: string, id: string): EventState | undefined;
+  /** The newest completion of the key that this member knows. */
+  completionOf(topic: string, id: string, handler: string): Completion | undefined;
+}
+
+export class NotificationLog {
+  readonly store: LogStore;
+  /** Records with a notification that has to wait. */
+  readonly deferred = new Set<LogRecord>();
+  readonly #deps: NotificationLogDeps;
+  readonly #topics = new Map<string, Map<string, HandlerLog>>();
+
+  constructor(deps: NotificationLogDeps) {
+    this.#deps = deps;
+    this.store = new LogStore(deps);
+    this.store.load((topic, id) => this.open(topic, id));
+    for (const record of this.allRecords()) {
+      record.tags = record.event?.tags ?? deps.stateOf(record.topic, record.id)?.tags ?? {};
+      this.#track(record);
+    }
+  }
+
+  logOf(topic: string, handler: string): HandlerLog | undefined {
+    return this.#topics.get(topic)?.get(handler);
+  }
+
+  open(topic: string, handler: string): HandlerLog {
+    const logs = this.#topics.get(topic) ?? new Map<string, HandlerLog>();
+    const log = logs.get(handler) ?? new HandlerLog(topic, handler);
+    this.#topics.set(topic, logs.set(handler, log));
+    return log;
+  }
+
+  of(topic: string): Iterable<HandlerLog> {
+    return this.#topics.get(topic)?.values() ?? [];
+  }
+
+  *all(): Iterable<HandlerLog> {
+    for (const logs of this.#topics.values()) yield* logs.values();
+  }
+
+  *allRecords(): Iterable<LogRecord> {
+    for (const log of this.all()) yield* log.records.values();
+  }
+
+  /** Also finds a record that has moved since its event was queued. */
+  find(log: HandlerLog | undefined, id: string): LogRecord | undefined {
+    return log?.records.get(id) ?? (log?.handler ? undefined : log?.movedTo?.records.get(id));
+  }
+
+  /** A new record starts from the alert's earlier level, and from what the completions say. */
+  openRecord(log: HandlerLog, id: string, levelBefore: Level): LogRecord {
+    const known = log.records.get(id);
+    if (known !== undefined) return known;
+    const record = new LogRecord(log, id);
+    record.decided = { time: BEFORE_ALL, level: levelBefore };
+    record.tags = this.#deps.stateOf(log.topic, id)?.tags ?? {};
+    log.records.set(id, record);
+    this.sync(record);
+    return record;
+  }
+
+  /** Applies the completion that this member already has. */
+  sync(record: LogRecord): void {
+    const completion = this.#deps.completionOf(record.topic, record.id, record.log.id);
+    if (completion !== undefined) this.merge(record, completion, "stored");
+  }
+
+  /** Applies the outcome of another member, or of an earlier process. */
+  merge(record: LogRecord, completion: Completion, source: "live" | "pulled" | "stored"): void {
+    const { decided, sent } = completion.entry ?? this.#entryOf(record, completion, source);
+    const { isUnsure: wasUnsure, sent: own } = record;
+    const isNewSend = sent !== undefined && (own === undefined || isLater(sent.key, own.key));
+    if (isNewSend) record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent);
+    else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
+      // The same notification, as its sender describes it.
+      record.sent = { ...sent, atMs: own.atMs || sent.atMs };
+    }
+    // The sender left the event out, but did not know of this member's doubt.
+    const staysDue = wasUnsure && !isNewSend && decided.level === record.latest.level;
+    // Events that `match` rejects leave no completion, so an old one may be of an earlier alert.
+    const state = source === "live" ? undefined : this.#deps.stateOf(record.topic, record.id);
+    const isEarlier = state && state.level !== OK && isLater(firingSince(state), decided.time);
+    // This member has sent an older event since.
+    const isUndone =
+      !isNewSend && sent && own && own.level !== sent.level && isLater(sent.time, own.time);
+    const isChange = !staysDue && !isEarlier && !isUndone && record.finish(decided);
+    const hasTimer = isNewSend && record.rows > 1;
+    if (
+      isChange ||
+      hasTimer ||
+      wasUnsure !== record.isUnsure ||
+      record.sent?.level !== own?.level
+    ) {
+      this.save(record, "soon");
+    } else if (record.pending === "no" && this.deferred.has(record)) this.save(record, "soon");
+    else this.#track(record);
+  }
+
+  /** `now`: before the next request leaves, and before writes are acknowledged. */
+  save(record: LogRecord, when: "now" | "soon"): void {
+    if (record.isRemoved) return;
+    this.#track(record);
+    this.store.save(record, when);
+  }
+
+  remove(record: LogRecord): void {
+    if (record.isRemoved) return;
+    record.log.records.delete(record.id);
+    record.log.handler?.groups?.untrack(record);
+    record.resetProgress();
+    this.deferred.delete(record);
+    this.store.remove(record);
+  }
+
+  removeLog(log: HandlerLog): void {
+    this.takeRecords(log);
+    const logs = this.#topics.get(log.topic);
+    logs?.delete(log.id);
+    if (logs?.size === 0) this.#topics.delete(log.topic);
+    if (log.movedTo?.movedFrom === log) log.movedTo.movedFrom = undefined;
+    this.store.removeHandler(log);
+  }
+
+  takeRecords(log: HandlerLog): readonly LogRecord[] {
+    const records = [...log.records.values()];
+    for (const record of records) this.remove(record);
+    return records;
+  }
+
+  /** Adds records that were taken from another log, unless this one has newer ones. */
+  addRecords(log: HandlerLog, records: readonly LogRecord[], from: HandlerLog): void {
+    const { topic } = log;
+    from.movedTo = log;
+    log.movedFrom = from;
+    for (const record of records) {
+      const known = log.records.get(record.id);
+      if (known?.sent !== undefined) continue;
+      if (known !== undefined) this.remove(known);
+      const { event, refresh } = record;
+      record.log = log;
+      record.event = event && { ...event, topic };
+      record.refresh = refresh && { ...refresh, event: { ...refresh.event, topic } };
+      log.records.set(record.id, record);
+      this.save(record, "now");
+    }
+  }
+
+  #track(record: LogRecord): void {
+    record.log.handler?.groups?.track(record);
+    if (record.deferredAtMs > 0) this.deferred.add(record);
+    else this.deferred.delete(record);
+  }
+
+  /** A completion without an entry means that the event was sent as it was raised. */
+  #entryOf(record: LogRecord, { time, level }: Completion, source: string): LogEntry {
+    const { handler } = record.log;
+    const isStored = source === "stored";
+    const startsTimer = !isStored || record.escalation !== undefined || handler?.escalation;
+    const sent: Sent = {
+      key: time,
+      time,
+      level,
+      worst: record.worstWith(level),
+      atMs: startsTimer ? this.#deps.clock.now().ms : 0,
+      receiver: isStored ? "" : (handler?.receiverKey ?? ""),
+    };
+    return { decided: { time, level }, sent };
+  }
+
+  /** Timers must not depend on a sender whose clock is wrong. */
+  #byOwnClock(sent: Sent, completion: Completion): Sent {
+    const atMs = this.#deps.clock.now().ms;
+    const isJustSent = !isLater(completion.time, sent.key);
+    return isJustSent && Math.abs(atMs - sent.atMs) > CLOCK_SKEW_MS ? { ...sent, atMs } : sent;
+  }
+}

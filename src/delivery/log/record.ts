@@ -1,0 +1,247 @@
+/** One record of the notification log: what one handler's receiver knows of one alert ID. */
+
+import { type AlertEvent, BEFORE_ALL } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { CRITICAL, type Level, OK } from "#alert/level.ts";
+import type { EventPosition, LogEntry, Sent } from "#alert/ports.ts";
+import type { Time } from "#lib/time.ts";
+import type { HeapTimer } from "#lib/timer-heap.ts";
+import type { Decision, Situation } from "../due.ts";
+import type { Retry } from "../retry/receiver-backoff.ts";
+import type { HandlerLog } from "./handler-log.ts";
+
+/** The timer of a handler with `after` or `repeat`, while the alert fires. */
+export interface Escalation {
+  /** When the `after` delay began, by the wall clock; `AT_ONCE` skips the delay. */
+  sinceMs: number;
+  /** By how much the people before this one were notified late. */
+  lateMs: number;
+  /** See `Situation`. */
+  isRestarted: boolean;
+  /** The first notification was attempted. */
+  isBegun: boolean;
+  /** A silence keeps the on-call timers from starting. */
+  isSuspended: boolean;
+}
+
+export const AT_ONCE = 0;
+
+/** The reconciler's working state for a record. It is not stored. */
+export interface Progress {
+  decision: Decision | undefined;
+  timer: HeapTimer | undefined;
+  /** Nothing is submitted before this monotonic time. */
+  notBefore: number;
+  /** Submissions in a row that changed nothing, for example because the sender disagreed. */
+  idleRounds: number;
+  /** The time in the key of the last submission. The next key must be later. */
+  submitted: Time;
+  /** Since when the topic's state is ahead of the record. Monotonic, ms. */
+  behindSince: number | undefined;
+  /** Requests of this member that were accepted. */
+  successes: number;
+  retry: (Retry & { isRefused: boolean }) | undefined;
+}
+
+const NOTHING_DECIDED: EventPosition = { time: BEFORE_ALL, level: OK };
+
+export class LogRecord {
+  log: HandlerLog;
+  readonly id: string;
+  tags: AlertEvent["tags"] = {};
+
+  /** The newest event that is finished: sent, left out, or rejected by `match`. */
+  decided = NOTHING_DECIDED;
+  sent: Sent | undefined = undefined;
+  /** See `Situation`. Only a successful notification ends the doubt. */
+  isUnsure = false;
+  /** A request may leave this member. It is stored as doubt, because a crash hides the outcome. */
+  isSending = false;
+
+  /** The newest event that passed `match`, while it is pending or its alert escalates. */
+  event: AlertEvent | undefined = undefined;
+  pending: Situation["pending"] = "no";
+  /** When the notification first had to wait, by the wall clock; 0 if it did not. */
+  deferredAtMs = 0;
+  escalation: Escalation | undefined = undefined;
+  /** A handler that sent a reassigned alert also sends its recovery, whatever `match` says. */
+  reassigned: "no" | "due" | "sent" = "no";
+  /** The user whose acknowledgement the receiver has yet to get. */
+  ackBy: string | undefined = undefined;
+  /** For receivers that expire alerts: the event that they hold, and when to send it again. */
+  refresh: { readonly event: AlertEvent; readonly atMs: number } | undefined = undefined;
+
+  /** The turns of this member that have not ended. */
+  sends = 0;
+  /** The tables that hold a row of this record; see `log-rows.ts`. */
+  rows = 0;
+  #progress: Progress | undefined = undefined;
+
+  constructor(log: HandlerLog, id: string) {
+    this.log = log;
+    this.id = id;
+  }
+
+  get topic(): string {
+    return this.log.topic;
+  }
+
+  /** The newest event that the handler has evaluated. */
+  get latest(): EventPosition {
+    return this.pending === "no" || this.event === undefined ? this.decided : this.event;
+  }
+
+  get sentLevel(): Level {
+    return this.sent?.level ?? OK;
+  }
+
+  get isRemoved(): boolean {
+    return this.log.records.get(this.id) !== this;
+  }
+
+  /** The receiver has the alert, and its escalation has not begun again since. */
+  get isNotified(): boolean {
+    return this.sentLevel !== OK && this.escalation?.isRestarted !== true;
+  }
+
+  /** The receiver certainly has this level, and the alert has had no other since. */
+  knows(level: Level): boolean {
+    return !this.isUnsure && this.sentLevel === level && this.decided.level === level;
+  }
+
+  /** The level that a late notification reports as the previous one. */
+  levelBefore(level: Level): Level {
+    if (this.isUnsure) return otherLevel(level);
+    return this.decided.level === level ? this.sentLevel : this.decided.level;
+  }
+
+  get progress(): Progress {
+    this.#progress ??= {
+      decision: undefined,
+      timer: undefined,
+      notBefore: 0,
+      idleRounds: 0,
+      submitted: BEFORE_ALL,
+      behindSince: undefined,
+      successes: 0,
+      retry: undefined,
+    };
+    return this.#progress;
+  }
+
+  /** The progress, without allocating it for a record at rest. */
+  get knownProgress(): Progress | undefined {
+    return this.#progress;
+  }
+
+  resetProgress(): void {
+    if (this.#progress?.timer !== undefined) this.#progress.timer.live = false;
+    this.#progress = undefined;
+  }
+
+  /** True when the receiver has accepted this level at or after `since`. */
+  hasSent(level: Level, since: Time): boolean {
+    return this.sent?.level === level && !isLater(since, this.sent.time);
+  }
+
+  /** Takes the alert's newest event for a handler without escalation. */
+  observe(event: AlertEvent, matches: boolean): void {
+    if (matches) {
+      this.event = event;
+      if (this.pending === "no") this.pending = "queued";
+    } else if (this.pending === "no" || event.level !== this.latest.level) this.skip(event);
+  }
+
+  /** Finishes everything up to this event without a notification. */
+  skip(event: EventPosition): void {
+    this.decided = positionOf(event);
+    this.clearPending();
+  }
+
+  /**
+   * Makes an event of the current level pending again, unless the receiver has it. The record may
+   * have taken the level from a topic state, without a notification.
+   */
+  reopen(event: AlertEvent, nowMs: number): void {
+    if (this.pending !== "no" || event.level !== this.decided.level) return;
+    if (this.hasSent(event.level, event.time) && !this.isUnsure) return;
+    this.decided = { time: BEFORE_ALL, level: otherLevel(event.level) };
+    this.observe(event, true);
+    this.defer(nowMs);
+  }
+
+  defer(nowMs: number): void {
+    if (this.pending === "queued") this.pending = "deferred";
+    this.deferredAtMs ||= nowMs;
+  }
+
+  /** An event is finished, with or without a notification. Returns true if the level changed. */
+  finish(position: EventPosition): boolean {
+    const { decided, event } = this;
+    if (this.pending !== "no" && event !== undefined) {
+      const isReached = event.level === position.level && !isLater(event.time, position.time);
+      if (isReached || isLater(position.time, event.time)) this.clearPending();
+    }
+    if (isLater(decided.time, position.time)) return false;
+    this.decided = positionOf(position);
+    return decided.level !== position.level;
+  }
+
+  clearPending(): void {
+    if (this.pending === "no") return;
+    this.pending = "no";
+    this.event = undefined;
+    this.deferredAtMs = 0;
+  }
+
+  /** A request may have reached the receiver, with this event or the newest one. */
+  doubtEvent({ level, isReminder }: AlertEvent): void {
+    const { latest, log, sentLevel } = this;
+    const sendsNewest = log.handler?.groups !== undefined || log.handler?.escalation !== undefined;
+    const isOther = level !== sentLevel || (sendsNewest && latest.level !== sentLevel);
+    if (isOther && isReminder !== true) this.isUnsure = true;
+  }
+
+  /** The worst level of the alert once `level` is sent. */
+  worstWith(level: Level): Level {
+    const isNew = level === OK || this.escalation?.isRestarted === true || this.sentLevel === OK;
+    const worst = this.sent?.worst ?? OK;
+    return isNew || level > worst ? level : worst;
+  }
+
+  /** The receiver has accepted a notification, from any member. */
+  accept(sent: Sent): void {
+    this.sent = sent;
+    this.isUnsure = false;
+    if (this.pending === "no") this.deferredAtMs = 0;
+    if (this.escalation !== undefined) this.escalation.isRestarted = false;
+    if (sent.level !== OK) {
+      if (this.reassigned === "due") this.reassigned = "sent";
+      return;
+    }
+    this.reassigned = "no";
+    this.ackBy = undefined;
+    this.refresh = undefined;
+    if (this.event?.level === OK && this.pending === "no") this.event = undefined;
+  }
+
+  /** From now on the receiver counts as knowing no alert. The key stays, so no older entry wins. */
+  forgetSent(): void {
+    if (this.sent !== undefined) this.accept({ ...this.sent, level: OK, worst: OK });
+    this.isUnsure = false;
+  }
+
+  /** The part that is replicated. */
+  entry(): LogEntry {
+    return { decided: this.decided, sent: this.sent };
+  }
+}
+
+export function positionOf({ time, level }: EventPosition): EventPosition {
+  return { time, level };
+}
+
+/** A level after which `level` is a change. */
+export function otherLevel(level: Level): Level {
+  return level === OK ? CRITICAL : OK;
+}

@@ -1,0 +1,429 @@
+/**
+ * Evaluates `due` for a record whenever one of its inputs may have changed, and asks `Ownership`
+ * for a turn if something is due. The invariant is that nothing is due at rest.
+ *
+ * A missed wake-up only makes a notification late, because `Sweeper` checks every record too.
+ */
+
+import { ClockJumpDetector } from "#alert/clock-jump.ts";
+import { type AlertEvent, BEFORE_ALL, firingSince, originalOf } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { OK } from "#alert/level.ts";
+import {
+  BACKOFF_MAX_MS,
+  BACKOFF_MIN_MS,
+  CATCH_UP_MS,
+  RECONCILE_SLICE,
+  RECONCILE_TICK_MS,
+} from "#alert/limits.ts";
+import type { Completion, SendEnd } from "#alert/ports.ts";
+import { type Cancel, everyAligned } from "#lib/clock.ts";
+import type { ActiveHandler } from "./active-handler.ts";
+import type { DeliveryContext } from "./context.ts";
+import { type Decision, due, type SendReason } from "./due.ts";
+import { followClock, followSilence, noteAttempt } from "./escalation/timers.ts";
+import { explain } from "./explain.ts";
+import type { HandlerLog } from "./log/handler-log.ts";
+import type { LogRecord } from "./log/record.ts";
+import type { RecordUpdater } from "./log/record-updater.ts";
+import type { OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
+import { RetryBudget } from "./retry/retry-budget.ts";
+import { RetryScheduler } from "./retry/retry-scheduler.ts";
+import { RecordSituation } from "./situation.ts";
+import { WakeUps } from "./wake-ups.ts";
+
+export interface ReconcilerDeps {
+  readonly updater: RecordUpdater;
+  readonly ordered: OrderedRetryQueue;
+}
+
+export class Reconciler {
+  readonly retries: RetryScheduler;
+  readonly #context: DeliveryContext;
+  readonly #deps: ReconcilerDeps;
+  readonly #dirty = new Set<LogRecord>();
+  readonly #wakeUps: WakeUps;
+  readonly #clockJumps: ClockJumpDetector;
+  #budget: RetryBudget;
+  #budgetAt = 0;
+  /** Monotonic, ms. `undefined` before `open` and after `close`. */
+  #openedAt: number | undefined;
+  #isScheduled = false;
+  #cancelTicks: Cancel | undefined;
+
+  constructor(context: DeliveryContext, deps: ReconcilerDeps) {
+    this.#context = context;
+    this.#deps = deps;
+    this.retries = new RetryScheduler(context.clock);
+    this.#wakeUps = new WakeUps(context, (record) => this.wake(record));
+    this.#clockJumps = new ClockJumpDetector(context.clock);
+    this.#budget = this.#newBudget();
+  }
+
+  /** Handlers are attached, and the events of the last process are queued again. */
+  open(): void {
+    this.#openedAt = this.#context.clock.monoMs();
+    this.#schedule();
+    this.#keepTicking();
+  }
+
+  close(): void {
+    this.#openedAt = undefined;
+    this.#cancelTicks?.();
+    this.#cancelTicks = undefined;
+  }
+
+  wake(record: LogRecord): void {
+    this.#dirty.add(record);
+    this.#schedule();
+  }
+
+  /** Keeps the record's pending event until it can be sent. */
+  defer(record: LogRecord): void {
+    if (record.pending !== "no") {
+      record.defer(this.#context.clock.now().ms);
+      this.#context.records.save(record, "now");
+    }
+    this.wake(record);
+  }
+
+  /** Processes the wake-ups that are due. True if that has left nothing to do. */
+  drain(): boolean {
+    this.#wakeUps.collect();
+    return this.#runSlice();
+  }
+
+  /** Is no notification of the record in flight, and none waiting for its backoff? */
+  isReadyFor(record: LogRecord): boolean {
+    return this.mayRetry(record) && !this.isBusy(record);
+  }
+
+  mayRetry(record: LogRecord): boolean {
+    return this.retries.mayTry(record);
+  }
+
+  /** Is a notification on its way? Its end wakes the record. */
+  isBusy({ id, log, sends }: LogRecord): boolean {
+    const isSending = (one: HandlerLog): boolean =>
+      this.#context.ownership.isSending({ topic: one.topic, id }, one.id);
+    return sends > 0 || isSending(log) || (log.movedFrom !== undefined && isSending(log.movedFrom));
+  }
+
+  noteAttempt(record: LogRecord): void {
+    for (const moved of noteAttempt(this.#context, record)) this.wake(moved);
+  }
+
+  /** The receiver has accepted a request of this member. */
+  succeeded(record: LogRecord): void {
+    this.retries.recordSuccess(record);
+    const progress = record.knownProgress;
+    if (progress === undefined) return;
+    progress.successes++;
+    progress.idleRounds = 0;
+    progress.notBefore = 0;
+  }
+
+  /** See `EventSink`. */
+  learned(record: LogRecord, completion: Completion, isLive: boolean): void {
+    const before = record.sent?.key ?? BEFORE_ALL;
+    this.#deps.updater.learn(record, completion, isLive);
+    if (isLater(record.sent?.key ?? BEFORE_ALL, before)) {
+      this.retries.recordSuccess(record);
+      if (record.knownProgress) Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
+    }
+    this.#wakeUnlessIdle(record);
+  }
+
+  /** See `EventSink`. */
+  ended(record: LogRecord, event: AlertEvent, end: SendEnd, by: string | undefined): void {
+    const { clock, records } = this.#context;
+    if (record.isSending && record.sends === 0) {
+      record.isSending = false;
+      records.save(record, "soon");
+    }
+    record.log.handler?.groups?.unexpect(record);
+    if (event.owedTo !== undefined) {
+      const { progress } = record;
+      if (isLater(event.time, progress.submitted)) progress.submitted = event.time;
+    }
+    if (end === "failed") record.doubtEvent(event);
+    // The completion may be older than the event's arrival on this member.
+    if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);
+    const isOrdered = record.log.handler?.keepsAll === true && event.isReminder !== true;
+    if (end === "handed over" || (end === "done" && by !== undefined))
+      this.#leftToOthers(record, event, end);
+    else if (isOrdered) {
+      if (end === "failed") records.save(record, "soon");
+    } else if (end === "deferred") this.defer(record);
+    else if (end === "failed" || end === "refused") {
+      record.defer(clock.now().ms);
+      records.save(record, "now");
+      this.retries.recordFailure(record, end === "refused");
+      Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
+    }
+    this.#wakeUnlessIdle(record);
+  }
+
+  /** Brings a record up to date before `due` is evaluated for a turn. */
+  prepare(record: LogRecord): void {
+    const { handler } = record.log;
+    if (handler === undefined) return;
+    const state = this.#deps.updater.missedState(record);
+    // The event of a newer state has a turn of its own, unless it would replace a deferred one.
+    const replaces = record.pending === "deferred" || handler.escalation !== undefined;
+    if (state !== undefined && replaces) this.#deps.updater.catchUp(record, handler, state);
+    this.#adjust(record, handler);
+  }
+
+  /** Evaluates one record. True if that has asked for a notification. */
+  check(record: LogRecord, isRetry = false): boolean {
+    const { handler } = record.log;
+    if (handler === undefined || record.isRemoved) {
+      this.retries.forget(record);
+      this.#wakeUps.forget(record);
+      return false;
+    }
+    if (handler.keepsAll && this.#deps.ordered.has(record, record.log.id)) return false;
+    if (!this.#catchUp(record, handler)) return false;
+    this.#adjust(record, handler);
+    const situation = new RecordSituation(this.#context, record, handler);
+    const decision = due(situation);
+    const isAtRest = decision.action === "nothing" && record.pending === "no";
+    if (isAtRest && record.knownProgress === undefined && record.deferredAtMs === 0) return false;
+    if (this.isBusy(record)) return false;
+    const isChange = decision.reason !== record.progress.decision?.reason;
+    record.progress.decision = decision;
+    this.#keepTicking();
+    if (decision.action === "send")
+      return this.#submit(situation, record, decision.reason, isRetry);
+    this.retries.forget(record);
+    record.progress.idleRounds = 0;
+    if (decision.action === "wait") this.#wait(situation, record, decision, isChange);
+    else this.#finish(situation, record, decision);
+    return false;
+  }
+
+  /** False while the record waits for an event that the topic's state has got ahead of. */
+  #catchUp(record: LogRecord, handler: ActiveHandler): boolean {
+    const { clock, ownership } = this.#context;
+    const state = this.#deps.updater.missedState(record);
+    if (state === undefined) {
+      if (record.knownProgress !== undefined) record.progress.behindSince = undefined;
+      return true;
+    }
+    const { topic } = record;
+    if (this.isBusy(record)) return false;
+    const mayArrive = record.pending !== "deferred" && handler.escalation === undefined;
+    if (mayArrive && ownership.isShared(topic)) {
+      if (!ownership.isOwner(topic)) return false;
+      const { progress } = record;
+      progress.behindSince ??= clock.monoMs();
+      const leftMs = progress.behindSince + CATCH_UP_MS - clock.monoMs();
+      if (leftMs > 0 || ownership.holds({ ...state, topic })) {
+        return this.#later(record, Math.max(0, leftMs));
+      }
+    }
+    this.#deps.updater.catchUp(record, handler, state);
+    return true;
+  }
+
+  #adjust(record: LogRecord, handler: ActiveHandler): void {
+    const { clock, records } = this.#context;
+    this.#deps.updater.normalize(record, handler);
+    if (record.escalation === undefined) return;
+    if (followClock(record, clock.now().ms, 0)) records.save(record, "soon");
+    if (handler.escalation?.onCall !== undefined) followSilence(this.#context, record);
+  }
+
+  #submit(
+    situation: RecordSituation,
+    record: LogRecord,
+    reason: SendReason,
+    isRetry: boolean,
+  ): boolean {
+    const { clock, ownership, topics } = this.#context;
+    const { log, progress, topic } = record;
+    if (!this.#maySubmit(record, reason, isRetry)) return false;
+    const event = situation.eventFor(reason);
+    // The time under a silence does not count towards giving up.
+    if (progress.retry === undefined && record.deferredAtMs > 0)
+      record.deferredAtMs = clock.now().ms;
+    if (log.handler?.keepsAll === true && event.isReminder !== true) {
+      const { ordered } = this.#deps;
+      ordered.keep(event, log.id, record.levelBefore(event.level), "behind others");
+      if (record.pending !== "no") Object.assign(record, { pending: "queued", deferredAtMs: 0 });
+      return true;
+    }
+    if (record.pending === "queued") record.defer(clock.now().ms);
+    if (reason === "repeat") log.handler?.groups?.beginReminders(record);
+    this.noteAttempt(record);
+    const pauseMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** progress.idleRounds++);
+    progress.notBefore = clock.monoMs() + pauseMs;
+    this.#later(record, pauseMs);
+    // Owners agree on the start of an alert, but not on its newest event.
+    const state = record.escalation && topics.event(topic, record.id);
+    const since = state ? firingSince(state) : event.time;
+    const unsureAfter = record.sent?.key ?? BEFORE_ALL;
+    const resend = record.isUnsure ? { time: event.time, unsureAfter } : { time: event.time };
+    const key = isLater(progress.submitted, since) ? progress.submitted : since;
+    ownership.resend({ ...event, resend }, log.id, key);
+    return true;
+  }
+
+  #maySubmit(record: LogRecord, reason: SendReason, isRetry: boolean): boolean {
+    const { clock, ownership } = this.#context;
+    const { log, progress, topic } = record;
+    if (progress.retry !== undefined && !isRetry) return false;
+    // Any member passes a pending event to the owners. Everything else needs their knowledge.
+    if (reason !== "event" && !ownership.isHomeOwner(topic)) {
+      this.retries.forget(record);
+      this.#wakeUps.on(record, "owners");
+      return false;
+    }
+    // After a start or a pause, the alert may be over without this member knowing.
+    const isStarting = clock.monoMs() - (this.#openedAt ?? 0) < CATCH_UP_MS;
+    const isPaused = reason !== "event" && this.#clockJumps.isBehind;
+    if (isPaused || !ownership.isReady(topic) || (isStarting && ownership.isShared(topic))) {
+      return this.#later(record, 0);
+    }
+    const leftMs = progress.notBefore - clock.monoMs();
+    if (leftMs > 0) return this.#later(record, leftMs);
+    if (clock.monoMs() - this.#budgetAt >= RECONCILE_TICK_MS) this.#budget = this.#newBudget();
+    return this.#budget.take(topic, log.id) || this.#later(record, 0);
+  }
+
+  #wait(
+    situation: RecordSituation,
+    record: LogRecord,
+    decision: Decision & { readonly action: "wait" },
+    isChange: boolean,
+  ): void {
+    const { reason, untilMs } = decision;
+    const wakeUps = this.#wakeUps;
+    if (untilMs !== undefined) wakeUps.at(record, untilMs);
+    if (reason === "silenced" || record.log.handler?.escalation?.onCall !== undefined) {
+      wakeUps.on(record, "silences");
+    }
+    if (reason === "inhibited") wakeUps.on(record, "inhibition");
+    if (reason === "acknowledged") {
+      wakeUps.on(record, "acknowledgements");
+      const { until } = situation.ack ?? {};
+      if (until !== undefined) wakeUps.at(record, until.ms + 1);
+    }
+    // A match that has accepted the event before depends on the time.
+    const isTimed = reason === "match" && record.event?.level === situation.level;
+    if (isTimed || reason === "on-call-order") wakeUps.on(record, "tick");
+    const isMuted = reason === "silenced" || reason === "inhibited";
+    const isOwed = isMuted && (record.pending !== "no" || situation.level === OK);
+    if (isOwed ? record.pending === "queued" || !record.deferredAtMs : record.deferredAtMs > 0) {
+      if (isOwed) record.defer(this.#context.clock.now().ms);
+      else record.deferredAtMs = 0;
+      this.#context.records.save(record, "soon");
+    }
+    if (isChange && reason === "inhibited") this.#trace(situation, record, decision);
+  }
+
+  #finish(situation: RecordSituation, record: LogRecord, decision: Decision): void {
+    this.#wakeUps.forget(record);
+    if (record.pending === "no" && record.deferredAtMs === 0) return;
+    if (record.pending !== "no") {
+      this.#trace(situation, record, decision);
+      record.skip(record.latest);
+      // The level of its group may be out of date now.
+      this.wake(record);
+    }
+    record.deferredAtMs = 0;
+    this.#context.records.save(record, "soon");
+  }
+
+  /** Another member has finished the event, or is responsible for it now. */
+  #leftToOthers(record: LogRecord, event: AlertEvent, end: SendEnd): void {
+    if (event.takenBy !== undefined) record.ackBy = undefined;
+    else if (event.isReminder === true) {
+      this.#deps.updater.planRefresh(record, originalOf(event), "peer");
+    } else if (end === "handed over") {
+      record.finish(event.owedTo === undefined ? event : originalOf(event));
+      if (record.pending === "no") record.isUnsure = false;
+    } else return;
+    this.#context.records.save(record, "soon");
+  }
+
+  /** Nearly every event of a plain handler ends with nothing left to evaluate. */
+  #wakeUnlessIdle(record: LogRecord): void {
+    const { handler, formers } = record.log;
+    const isPlain = handler?.escalation === undefined && handler?.groups === undefined;
+    const isIdle = record.pending === "no" && !record.isUnsure && !record.refresh && !formers;
+    const isQuiet = record.ackBy === undefined && record.reassigned !== "due";
+    if (!isPlain || !isIdle || !isQuiet || record.knownProgress !== undefined) this.wake(record);
+  }
+
+  #later(record: LogRecord, afterMs: number): false {
+    if (afterMs <= 0) this.#wakeUps.on(record, "tick");
+    else this.#wakeUps.at(record, this.#context.clock.now().ms + afterMs);
+    this.#keepTicking();
+    return false;
+  }
+
+  #trace(situation: RecordSituation, record: LogRecord, decision: Decision): void {
+    const { clock, trace } = this.#context;
+    const step = { ...explain(decision, situation), handler: record.log.id, at: clock.now() };
+    trace.step(situation.event, step);
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#openedAt === undefined) return;
+    this.#isScheduled = true;
+    const run = (): void => {
+      this.#isScheduled = !this.#runSlice();
+      if (this.#isScheduled) this.#context.clock.after(0, run);
+    };
+    queueMicrotask(run);
+  }
+
+  /** True when no record is left. */
+  #runSlice(): boolean {
+    if (this.#openedAt === undefined) return true;
+    let left = RECONCILE_SLICE;
+    for (const record of this.#dirty) {
+      if (left-- === 0) return false;
+      this.#dirty.delete(record);
+      this.check(record);
+    }
+    return true;
+  }
+
+  #keepTicking(): void {
+    if (this.#cancelTicks !== undefined || this.#openedAt === undefined) return;
+    this.#clockJumps.begin();
+    this.#cancelTicks = everyAligned(this.#context.clock, RECONCILE_TICK_MS, () => this.#tick());
+  }
+
+  #tick(): void {
+    const { clock, records } = this.#context;
+    const backMs = this.#clockJumps.backMs();
+    for (const log of backMs > 0 ? records.all() : []) {
+      for (const record of log.records.values()) {
+        followClock(record, clock.now().ms, backMs);
+        if (record.escalation !== undefined) records.save(record, "soon");
+        this.wake(record);
+      }
+    }
+    this.#wakeUps.tick();
+    this.#runSlice();
+    if (this.retries.hasWork) {
+      this.#budget = this.#newBudget();
+      const release = (record: LogRecord): void => void this.check(record, true);
+      this.retries.runRound((record) => this.isBusy(record), release, this.#budget.full);
+    } else if (this.retries.isEmpty && this.#wakeUps.isEmpty) {
+      this.#cancelTicks?.();
+      this.#cancelTicks = undefined;
+    }
+  }
+
+  #newBudget(): RetryBudget {
+    this.#budgetAt = this.#context.clock.monoMs();
+    return new RetryBudget(
+      (topic, id) => this.#context.registry.find(topic, id)?.freeCapacity ?? 0,
+    );
+  }
+}

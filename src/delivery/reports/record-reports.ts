@@ -1,0 +1,77 @@
+/** Reads from the notification log what waits, and until when. */
+
+import type { PlannedStep } from "#alert/history/timeline.ts";
+import { OK } from "#alert/level.ts";
+import type { DeliveryComponents } from "../components.ts";
+import type { DeliveryContext } from "../context.ts";
+import { due } from "../due.ts";
+import type { HandlerLog } from "../log/handler-log.ts";
+import type { Reconciler } from "../reconciler.ts";
+import { handlerKey } from "../retry/receiver-backoff.ts";
+import { RecordSituation } from "../situation.ts";
+import type { Waiting } from "./waits.ts";
+
+export interface DeferredCounts {
+  /** Notifications that wait for anything but an unreachable receiver. */
+  readonly deferred: number;
+  readonly unreachable: number;
+  /** Those of `unreachable` that are not in flight, by `handlerKey`. */
+  readonly retried: ReadonlyMap<string, number>;
+}
+
+export function deferredCounts(
+  { records }: DeliveryContext,
+  { ordered, reconciler }: Pick<DeliveryComponents, "ordered" | "reconciler">,
+): DeferredCounts {
+  const heldUp = [...ordered.heldUp()];
+  for (const record of records.deferred) {
+    if (record.knownProgress?.retry?.isRefused !== false) continue;
+    const key = handlerKey(record.topic, record.log.id);
+    heldUp.push({ key, isSending: reconciler.isBusy(record) });
+  }
+  const retried = new Map<string, number>();
+  for (const { key, isSending } of heldUp) {
+    if (!isSending) retried.set(key, (retried.get(key) ?? 0) + 1);
+  }
+  const deferred = records.deferred.size + ordered.size - heldUp.length;
+  return { deferred, unreachable: heldUp.length, retried };
+}
+
+/** Why each record of a handler waits, by the reason that `due` gives now. */
+export function* waitsOf(
+  context: DeliveryContext,
+  reconciler: Reconciler,
+  log: HandlerLog,
+): Iterable<Waiting> {
+  const { handler } = log;
+  if (handler === undefined || handler.keepsAll) return;
+  for (const record of log.records.values()) {
+    const isFirst = record.escalation !== undefined && !record.isNotified;
+    if ((record.deferredAtMs === 0 && !isFirst) || reconciler.isBusy(record)) continue;
+    const situation = new RecordSituation(context, record, handler);
+    const decision = due(situation);
+    const retry = record.knownProgress?.retry;
+    if (decision.reason === "silenced") yield { reason: "silence" };
+    else if (decision.reason === "inhibited") yield { reason: "inhibition" };
+    else if (decision.action === "send" && retry !== undefined) {
+      const nextMs = reconciler.retries.waitMs(log);
+      yield { reason: retry.isRefused ? "refused" : "failed", nextMs };
+    } else if (decision.action === "send") yield { reason: "turn", nextMs: 0 };
+    else if (decision.action === "wait" && isFirst && decision.reason !== "match") {
+      yield { reason: "step", nextMs: Math.max(0, situation.escalateAtMs - situation.nowMs) };
+    }
+  }
+}
+
+/** The notifications that follow unless the alert is acknowledged, the next one first. */
+export function plannedOf(context: DeliveryContext, topic: string, id: string): PlannedStep[] {
+  const planned = context.registry.of(topic).flatMap((handler) => {
+    const record = handler.log.records.get(id);
+    if (record?.escalation === undefined || record.latest.level === OK) return [];
+    const s = new RecordSituation(context, record, handler);
+    const atMs = !record.isNotified ? s.escalateAtMs : s.level > s.worst ? 0 : s.repeatAtMs;
+    const at = { ms: Math.max(Math.round(atMs), s.nowMs), ns: 0 };
+    return Number.isFinite(atMs) ? [{ handler: handler.identity.id, at }] : [];
+  });
+  return planned.sort((a, b) => a.at.ms - b.at.ms);
+}

@@ -1,0 +1,253 @@
+/** Collects the inputs of `due`. Most decisions need few of them, so each is computed on demand. */
+
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
+import { type AlertEvent, eventOf, firingSince, originalOf } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { type Level, OK } from "#alert/level.ts";
+import { INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
+import { retold } from "#alert/synthetic-recovery.ts";
+import type { ActiveHandler } from "./active-handler.ts";
+import type { DeliveryContext } from "./context.ts";
+import type { SendReason, Situation } from "./due.ts";
+import { escalateAtMs, isBackForAssignee, isBehindOthers } from "./escalation/timers.ts";
+import { type LogRecord, otherLevel } from "./log/record.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** The situation of a record: what its receiver should know by now. */
+export class RecordSituation implements Situation {
+  protected readonly context: DeliveryContext;
+  protected readonly record: LogRecord;
+  protected readonly handler: ActiveHandler;
+  /** The late event that gave this member its turn. Its timers are believed. */
+  readonly #late: AlertEvent | undefined;
+  #event: AlertEvent | undefined;
+
+  constructor(
+    context: DeliveryContext,
+    record: LogRecord,
+    handler: ActiveHandler,
+    turn?: AlertEvent,
+  ) {
+    this.context = context;
+    this.record = record;
+    this.handler = handler;
+    this.#late = turn?.owedTo === undefined ? undefined : turn;
+  }
+
+  /** The newest event of the alert, as far as this member has it. */
+  get event(): AlertEvent {
+    this.#event ??= this.#findEvent();
+    return this.#event;
+  }
+
+  /** The event that is sent for this reason. */
+  eventFor(reason: SendReason): AlertEvent {
+    const { ackBy, refresh } = this.record;
+    const isUpkeep = reason === "acknowledgement" || reason === "refresh";
+    if (!isUpkeep) return this.event;
+    if (this.#late?.isReminder === true) return originalOf(this.#late);
+    if (reason === "refresh") return { ...(refresh?.event ?? this.event), isReminder: true };
+    return { ...this.event, isReminder: true, takenBy: ackBy ?? "" };
+  }
+
+  /** The ID of the silence that covers the alert. */
+  get silence(): string | undefined {
+    return this.context.silences.covering(this.event, this.context.clock.now());
+  }
+
+  get ack(): Acknowledgement | undefined {
+    return this.context.acks.of(this.record.topic, this.record.id);
+  }
+
+  get nowMs(): number {
+    return this.context.clock.now().ms;
+  }
+
+  get level(): Level {
+    return this.record.latest.level;
+  }
+
+  get isSilenced(): boolean {
+    return this.silence !== undefined;
+  }
+
+  get isInhibited(): boolean {
+    return this.context.inhibition.inhibits(this.event);
+  }
+
+  get isAcknowledged(): boolean {
+    return this.ack !== undefined;
+  }
+
+  get escalates(): boolean {
+    return this.handler.escalation !== undefined;
+  }
+
+  get isGrouped(): boolean {
+    return this.handler.groups !== undefined;
+  }
+
+  get matches(): boolean {
+    const { level, record } = this;
+    if (level === OK && (this.escalates || record.reassigned === "sent")) return true;
+    if (this.escalates) return record.event?.level === level && this.passes(OK);
+    // `changed()` is false only when the receiver certainly has this level.
+    return this.passes(level) || (!record.knows(level) && this.passes(otherLevel(level)));
+  }
+
+  get sent(): Level {
+    return this.record.sentLevel;
+  }
+
+  get worst(): Level {
+    return this.record.sent?.worst ?? OK;
+  }
+
+  get isUnsure(): boolean {
+    return this.record.isUnsure;
+  }
+
+  get decided(): Level {
+    return this.record.decided.level;
+  }
+
+  get pending(): Situation["pending"] {
+    return this.record.pending;
+  }
+
+  get isReceiverChanged(): boolean {
+    const { log, sent } = this.record;
+    const former = sent && log.formers?.get(sent.receiver);
+    if (former === undefined || sent?.level === OK) return false;
+    const isRecoveryRejected = this.level === OK && this.pending === "no" && !this.escalates;
+    return !isRecoveryRejected && !former.isReachedBy([this.handler], this.event);
+  }
+
+  get isReassigned(): boolean {
+    return this.record.reassigned === "due";
+  }
+
+  get isGroupStale(): boolean {
+    return this.handler.groups?.isStale(this.record) === true;
+  }
+
+  get hasAckToForward(): boolean {
+    return this.record.ackBy !== undefined || this.#late?.takenBy !== undefined;
+  }
+
+  get isRestarted(): boolean {
+    return this.record.escalation?.isRestarted === true;
+  }
+
+  get isBackForAssignee(): boolean {
+    const { ack } = this;
+    return ack !== undefined && isBackForAssignee(this.context, this.record, ack);
+  }
+
+  get isBehindOthers(): boolean {
+    return isBehindOthers(this.context, this.record);
+  }
+
+  get escalateAtMs(): number {
+    return this.#isDueAtPeer() ? 0 : escalateAtMs(this.context, this.record);
+  }
+
+  get repeatAtMs(): number {
+    const { escalation, groups } = this.handler;
+    const { record } = this;
+    const repeatMs = escalation?.repeatMs;
+    if (repeatMs === undefined || record.sent === undefined || !record.escalation) return NEVER;
+    const atMs = groups?.repeatAtMs(record, repeatMs) ?? record.sent.atMs + repeatMs;
+    return this.#late === undefined ? atMs : atMs - TIMER_TOLERANCE_MS;
+  }
+
+  get refreshAtMs(): number {
+    if (this.handler.remindMs === undefined) return NEVER;
+    const isRequested = this.#late?.isReminder === true && this.#late.level === this.level;
+    return isRequested ? 0 : (this.record.refresh?.atMs ?? NEVER);
+  }
+
+  /** The event has passed once, so an error only means that a topic state lacks its fields. */
+  protected passes(previousLevel: Level): boolean {
+    return this.handler.match(this.event, previousLevel).kind !== "differs";
+  }
+
+  /** A member that learned of the alert late starts its timer late. */
+  #isDueAtPeer(): boolean {
+    const late = this.#late;
+    if (late === undefined || late.isReminder === true || late.level !== this.level) return false;
+    const state = this.context.topics.event(late.topic, late.id);
+    const isEarlierAlert = state && isLater(firingSince(state), originalOf(late).time);
+    return !this.isRestarted && isEarlierAlert !== true;
+  }
+
+  #findEvent(): AlertEvent {
+    const { event, id, latest, tags, topic } = this.record;
+    const { level, time } = latest;
+    if (event?.level === level) return event;
+    const state = this.context.topics.event(topic, id);
+    if (state?.level === level) return eventOf(topic, state);
+    // The level came with another member's completion.
+    const known = state ?? { id, level, time, tags, message: id, details: "", duration: 0 };
+    return eventOf(topic, { ...known, level, time, toldTime: time, message: retold(known, level) });
+  }
+}
+
+export interface QueuedEvent {
+  readonly event: AlertEvent;
+  readonly previousLevel: Level;
+  readonly waitedMs: number;
+  /** It has waited in the queue of `keep: all`. */
+  readonly isDeferred?: boolean;
+}
+
+/** The situation of one event of Kapacitor's event stream, which no newer event replaces. */
+export class EventSituation extends RecordSituation {
+  readonly #queued: QueuedEvent;
+
+  constructor(
+    context: DeliveryContext,
+    record: LogRecord,
+    handler: ActiveHandler,
+    queued: QueuedEvent,
+  ) {
+    super(context, record, handler);
+    this.#queued = queued;
+  }
+
+  override get event(): AlertEvent {
+    return this.#queued.event;
+  }
+
+  override get level(): Level {
+    return this.#queued.event.level;
+  }
+
+  override get isReassigned(): boolean {
+    return false;
+  }
+
+  override get hasAckToForward(): boolean {
+    return false;
+  }
+
+  override get pending(): Situation["pending"] {
+    return "queued";
+  }
+
+  /** The alert node has checked inhibition a moment ago, and `keep: all` wants every event. */
+  override get isInhibited(): boolean {
+    const isOld = this.#queued.waitedMs >= INHIBIT_QUEUED_AFTER_MS;
+    return isOld && !this.handler.keepsAll && super.isInhibited;
+  }
+
+  /** A fresh event has passed `match`. Only an acknowledgement or a duplicate changes that. */
+  override get matches(): boolean {
+    const { level, record } = this;
+    const { isDeferred = false, previousLevel } = this.#queued;
+    if (isDeferred) return this.passes(previousLevel) || this.passes(otherLevel(level));
+    const isDuplicate = previousLevel !== level && record.knows(level);
+    return (!isDuplicate && !this.isAcknowledged) || super.matches;
+  }
+}

@@ -1,0 +1,26 @@
+/** Stands in for `Ownership` while the server starts. Handlers are attached then, but nothing is sent. */
+
+import type { Ownership } from "#alert/ports.ts";
+
+export const UNCONNECTED: Ownership = {
+  publish() {},
+  repeated: (event) => event,
+  openInline() {},
+  closeInline() {},
+  pending: () => 0,
+  isOwner: () => true,
+  isHomeOwner: () => true,
+  isFirstOwner: () => true,
+  isShared: () => false,
+  isReady: () => false,
+  epoch: 0,
+  peersKeepLog: () => true,
+  sendFinished() {},
+  settled: () => Promise.resolve(),
+  forgetTopic() {},
+  sendDeferred() {},
+  resend() {},
+  lastSent: () => undefined,
+  isSending: () => false,
+  holds: () => false,
+};
