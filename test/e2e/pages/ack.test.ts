@@ -145,7 +145,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     await take.waitFor();
     await page.getByRole("button", { name: "Reassign…" }).tap();
     await page.getByRole("button", { name: "second" }).tap();
-    await page.getByText("second is notified.").waitFor();
+    await page.getByText("Reassigned to second.").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
