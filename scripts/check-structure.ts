@@ -28,6 +28,7 @@ const SHARED_WITH_PAGES = [
   "tasks/threshold-rules/to-script.ts",
   "tasks/threshold-rules/to-prom-script.ts",
   "alert/receiver-name.ts",
+  "alert/trace-reasons.ts",
   "oncall/handoff-rule.ts",
 ];
 
@@ -83,11 +84,11 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 const MAY_ALSO_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "alert/replication/": ["storage", "cluster"],
   // These imports point the wrong way. Do not add to them.
-  "alert/group-policy.ts": ["delivery"],
+
   "alert/handler.ts": ["type:oncall"],
-  "alert/history/timeline.ts": ["delivery"],
+
   "alert/ports.ts": ["type:delivery"],
-  "alert/synthetic-recovery.ts": ["delivery"],
+
   "oncall/notifications/people-handlers.ts": ["delivery"],
   "oncall/oncall-handlers.ts": ["delivery"],
 };

@@ -3,10 +3,10 @@
  * key and the right form.
  */
 
-import { DigestTexts } from "#delivery/grouping/digest-texts.ts";
 import { parseGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { isRecord } from "#lib/is-record.ts";
+import { DigestTexts } from "./digest-texts.ts";
 import { GROUP_EVENTS_MAX, GROUP_TAGS_MAX, GROUP_TIME_MAX_MS } from "./limits.ts";
 
 export interface GroupPolicy {

@@ -20,9 +20,6 @@ import {
   TRACED_IDS_MAX,
 } from "./limits.ts";
 
-/** The reason of a step on an owner that did not have to send. The API and the UI show it as sent. */
-export const SENT_ELSEWHERE = "another owner has sent it";
-
 /** Where a decision was made. These are values of the API. */
 export type StageName =
   | "match"

@@ -12,7 +12,7 @@ import { type Level, OK } from "#alert/level.ts";
 import { OVERLAP_CHECK_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition, ReceiverRate, SendResult, Sent } from "#alert/ports.ts";
-import { SENT_ELSEWHERE } from "#alert/trace.ts";
+import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import { type Decision, due } from "./due.ts";
@@ -215,7 +215,7 @@ export class Dispatcher {
       record.doubtEvent(send.event);
       this.#checkOverlap(send, true);
     }
-    const reason = isBegun ? SENT_ELSEWHERE : "another owner is sending it";
+    const reason = isBegun ? SENT_ELSEWHERE : `${ANOTHER_OWNER} is sending it`;
     this.#trace(turn, handler.identity.id, stopped("own", reason));
   }
 
@@ -229,7 +229,7 @@ export class Dispatcher {
     this.#trace(
       event,
       handler,
-      stopped("match", "another owner found that it was not due any more"),
+      stopped("match", `${ANOTHER_OWNER} found that it was not due any more`),
     );
   }
 

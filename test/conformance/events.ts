@@ -1,9 +1,9 @@
 /** Alerts as users' data makes them at its worst. */
 
+import { DigestTexts } from "#alert/digest-texts.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { digestOf } from "#delivery/grouping/digest.ts";
-import { DigestTexts } from "#delivery/grouping/digest-texts.ts";
 import { event } from "../alert/support.ts";
 
 const MARKS = "_*[]<>&\n`~|#@channel";

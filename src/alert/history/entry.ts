@@ -12,6 +12,7 @@ import type { AlertEvent } from "../event.ts";
 import type { Level } from "../level.ts";
 import { HISTORY_FIELDS_MAX, HISTORY_TAGS_MAX, HISTORY_TEXT_MAX } from "../limits.ts";
 import type { StageName, TraceStep } from "../trace.ts";
+import { SUPERSEDED } from "../trace-reasons.ts";
 
 /** The outcome of an event at one handler: sent, failed, or the stage that stopped it before. */
 export interface HistoryEnd extends Omit<TraceStep, "at" | "by"> {
@@ -285,7 +286,7 @@ export function outcomeOf(
 ): HistoryOutcome | undefined {
   const { stage, verdict, reason } = step;
   if (verdict === "sent") return "told";
-  if (verdict === "failed") return reason.startsWith("superseded") ? "overtaken" : "failed";
+  if (verdict === "failed") return reason.startsWith(SUPERSEDED) ? "overtaken" : "failed";
   // Planned notifications are listed beside those that have ended.
   if (verdict === "passed") return stage === "answer" ? "unwanted" : undefined;
   return STOPPED[stage] ?? "unwanted";

@@ -2,7 +2,8 @@
 
 import type { Time } from "#lib/time.ts";
 import { type Level, OK } from "../level.ts";
-import { SENT_ELSEWHERE, type TraceEvaluation, type TraceStep } from "../trace.ts";
+import type { TraceEvaluation, TraceStep } from "../trace.ts";
+import { ANOTHER_OWNER, SENT_ELSEWHERE } from "../trace-reasons.ts";
 import { type HistoryOutcome, outcomeOf } from "./entry.ts";
 
 export type StoryOutcome = HistoryOutcome | "waiting" | "elsewhere";
@@ -75,6 +76,6 @@ function endsOf(evaluations: readonly TraceEvaluation[]): readonly HandlerEnd[] 
 
 function endOf(step: TraceStep): StoryOutcome {
   if (step.stage === "own" && step.reason === SENT_ELSEWHERE) return "told";
-  if (step.stage === "own" && step.reason.startsWith("another owner")) return "elsewhere";
+  if (step.stage === "own" && step.reason.startsWith(ANOTHER_OWNER)) return "elsewhere";
   return outcomeOf(step) ?? "waiting";
 }

@@ -5,11 +5,11 @@
  * are not over: so a service that keeps incidents has one for the group, which ends when all is well.
  */
 
+import type { DigestTexts } from "#alert/digest-texts.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { compareTime, type Time } from "#lib/time.ts";
-import type { DigestTexts } from "./digest-texts.ts";
 
 export interface DigestParts {
   readonly topic: string;

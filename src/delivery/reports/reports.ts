@@ -12,7 +12,8 @@ import type {
   HandlerHealth,
   HandlerTrouble,
 } from "#alert/ports.ts";
-import { SENT_ELSEWHERE, type TraceEvaluation } from "#alert/trace.ts";
+import type { TraceEvaluation } from "#alert/trace.ts";
+import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import { compareTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { HandlerReport } from "../active-handler.ts";

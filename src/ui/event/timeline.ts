@@ -1,5 +1,6 @@
 /** Builds the timeline of an alert from its trace. */
 
+import { ANOTHER_OWNER, SENT_ELSEWHERE, SILENCE_PREFIX, SUPERSEDED } from "#alert/trace-reasons.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type {
   Acknowledgement,
@@ -159,7 +160,7 @@ function isSettled(step: TraceStep, steps: readonly TraceStep[]): boolean {
 const isSent = ({ verdict }: TraceStep): boolean => verdict === "sent" || verdict === "failed";
 
 const isElsewhere = ({ stage, reason }: TraceStep): boolean =>
-  stage === "own" && reason.startsWith("another owner");
+  stage === "own" && reason.startsWith(ANOTHER_OWNER);
 
 /** The trace stage at which a handler waits for its escalation delay. */
 const ESCALATION_STAGE = "answer";
@@ -212,7 +213,7 @@ export function entryOf(step: TraceStep, known: AlertContext): StepLine {
   if (verdict === "failed") {
     const [what, more] = formatFailure(reason);
     // A superseded notification is not a failure.
-    const icon = reason.startsWith("superseded") ? "held" : "refused";
+    const icon = reason.startsWith(SUPERSEDED) ? "held" : "refused";
     return line(icon, what, by === "" ? more : `${more} Attempted by ${by}.`);
   }
   if (verdict === "passed" && handler === "") return line("moved", "Note.", reason);
@@ -221,7 +222,7 @@ export function entryOf(step: TraceStep, known: AlertContext): StepLine {
   if (stage === "match")
     return line("held", "did not match.", formatMismatch(handler, reason, known));
   if (stage === "inhibit") return line("held", "Inhibited.", `${capitalize(reason)}.`);
-  if (isElsewhere(step) && reason.endsWith("has sent it"))
+  if (isElsewhere(step) && reason === SENT_ELSEWHERE)
     return line("told", "notified.", "Sent by another member.");
   return isElsewhere(step)
     ? line("moved", "handled by another member.", `${capitalize(reason)}.`)
@@ -271,8 +272,8 @@ function waitingFor(handler: string, { health }: AlertContext): string {
 }
 
 export function formatSilence(reason: string, { silences }: AlertContext): string {
-  if (!reason.startsWith("silence ")) return `${capitalize(reason)}.`;
-  const id = reason.replace(/^silence /, "");
+  if (!reason.startsWith(SILENCE_PREFIX)) return `${capitalize(reason)}.`;
+  const id = reason.slice(SILENCE_PREFIX.length);
   const silence = silences.find((one) => one.id === id);
   if (silence === undefined) return "A silence matched this alert.";
   const { author, comment, ends } = silence;

@@ -4,15 +4,15 @@
  * Both see `.Events` (each as options of handlers see an event), `.Level`, `.Count`, `.Group`, `.Tags` and `.Others`.
  */
 
-import { handlerTemplateData } from "#alert/data.ts";
-import type { AlertEvent } from "#alert/event.ts";
-import type { Delivery } from "#alert/handler.ts";
-import { CRITICAL, type Level, levelName, OK } from "#alert/level.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 import { parseHtmlTemplate, parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError } from "#template/template-error.ts";
 import { GoStruct, stringMap } from "#template/values.ts";
+import { handlerTemplateData } from "./data.ts";
+import type { AlertEvent } from "./event.ts";
+import type { Delivery } from "./handler.ts";
+import { CRITICAL, type Level, levelName, OK } from "./level.ts";
 
 /** The subject of a digest. */
 export interface DigestSubject {
