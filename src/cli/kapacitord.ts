@@ -254,10 +254,14 @@ async function config(flags: Flags, shell: DaemonShell): Promise<number> {
  * would log.
  */
 async function check(path: string, flags: Flags, shell: DaemonShell): Promise<number> {
-  const { startMistakes } = await import("#daemon/preflight.ts");
+  const { preflightErrors } = await import("#daemon/preflight.ts");
   const { endpointTemplateWarnings } = await import("#daemon/endpoint-templates.ts");
   try {
-    const { config, notes } = load(flags, path, { shell, rooted: false, validate: startMistakes });
+    const { config, notes } = load(flags, path, {
+      shell,
+      rooted: false,
+      validate: preflightErrors,
+    });
     for (const note of [...notes, ...endpointTemplateWarnings(config.httppost)])
       shell.err(`note: ${note}\n`);
   } catch (error) {
@@ -361,9 +365,9 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
       ? "No configuration provided, using default settings"
       : `Using configuration at: ${path}`;
   shell.err(`${startupLine(systemClock.now().ms, using)}\n`);
-  const { startMistakes } = await import("#daemon/preflight.ts");
+  const { preflightErrors } = await import("#daemon/preflight.ts");
   const read = (): LoadedConfig =>
-    load(flags, path, { shell, rooted: false, validate: startMistakes });
+    load(flags, path, { shell, rooted: false, validate: preflightErrors });
   let loaded: LoadedConfig;
   try {
     loaded = read();

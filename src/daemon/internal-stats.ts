@@ -36,7 +36,7 @@ export interface Overview {
   readonly num_subscriptions: number;
 }
 
-export interface InternalStatsParts {
+export interface InternalStatsDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly engine: {
@@ -64,7 +64,7 @@ const FLOATS: ReadonlySet<string> = new Set(["uptime"]);
 
 export class InternalStats {
   readonly counters = { points_written: 0, points_dropped: 0, rounds_skipped: 0 };
-  readonly #parts: InternalStatsParts;
+  readonly #deps: InternalStatsDeps;
   readonly #settings: InternalStatsSettings;
   readonly #startMs: number;
   /** One probe series per measurement, used to ask the engine whether any task reads it. */
@@ -72,14 +72,14 @@ export class InternalStats {
   #cancel: Cancel = () => {};
   #round: Promise<void> | undefined;
 
-  constructor(parts: InternalStatsParts, settings: InternalStatsSettings) {
-    this.#parts = parts;
+  constructor(deps: InternalStatsDeps, settings: InternalStatsSettings) {
+    this.#deps = deps;
     this.#settings = settings;
-    this.#startMs = parts.clock.monoMs();
+    this.#startMs = deps.clock.monoMs();
   }
 
   open(): void {
-    this.#cancel = every(this.#parts.clock, this.#settings.intervalMs, () => {
+    this.#cancel = every(this.#deps.clock, this.#settings.intervalMs, () => {
       if (this.#round === undefined) void this.inject();
       else this.counters.rounds_skipped += 1;
     });
@@ -94,7 +94,7 @@ export class InternalStats {
   /** One round now. Never rejects. */
   async inject(): Promise<void> {
     const round = this.#inject().catch((error: unknown) =>
-      this.#parts.log.error("failed to write statistics", { err: errorMessage(error) }),
+      this.#deps.log.error("failed to write statistics", { err: errorMessage(error) }),
     );
     this.#round = round;
     await round;
@@ -106,7 +106,7 @@ export class InternalStats {
     const points = this.#points();
     for (let from = 0; from < points.length; from += STATISTICS_PER_WRITE) {
       const some = points.slice(from, from + STATISTICS_PER_WRITE);
-      const outcome = await this.#parts.engine.take({
+      const outcome = await this.#deps.engine.take({
         db,
         rp,
         size: some.length * STATISTIC_BYTES,
@@ -132,13 +132,13 @@ export class InternalStats {
   /** Points can be rejected because topic and task names are tags and may be too long. */
   #refused({ count, errors }: Pick<RefusedPoints, "count" | "errors">): void {
     if (this.counters.points_dropped === 0) {
-      this.#parts.log.error("failed to write statistics", { err: errors[0] });
+      this.#deps.log.error("failed to write statistics", { err: errors[0] });
     }
     this.counters.points_dropped += count;
   }
 
   #points(): readonly StructuredPoint[] {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const points: StructuredPoint[] = [];
     for (const { name, tags, values } of this.#wanted()) {
       const { names, types, fields } = fieldsOf(values);
@@ -152,7 +152,7 @@ export class InternalStats {
 
   /** Yields the statistics that some task reads, with all their tags. */
   *#wanted(): Iterable<Statistic> {
-    const { server, overview, memory, statistics, clock } = this.#parts;
+    const { server, overview, memory, statistics, clock } = this.#deps;
     const own = {
       host: server.hostname,
       cluster_id: server.clusterId,
@@ -176,7 +176,7 @@ export class InternalStats {
       probe = makeSeries(this.#settings.db, this.#settings.rp, name, {});
       this.#probes.set(name, probe);
     }
-    return this.#parts.engine.wantsOf(probe) !== false;
+    return this.#deps.engine.wantsOf(probe) !== false;
   }
 }
 

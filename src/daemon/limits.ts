@@ -34,7 +34,7 @@ export const STATISTICS_PER_WRITE = 1000;
 export const POST_MS_MAX = 60_000;
 
 /** Maximum bytes read from a response to a post, for error messages. */
-export const POST_ANSWER_BYTES_MAX = 16_384;
+export const POST_RESPONSE_BYTES_MAX = 16_384;
 
 /** Maximum size of a row template file. */
 export const ROW_TEMPLATE_BYTES_MAX = 1_048_576;

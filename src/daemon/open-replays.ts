@@ -18,7 +18,7 @@ import { backtestProcess } from "./process/backtest-process.ts";
 import type { Engine } from "./start/engine.ts";
 import type { Tasks } from "./start/tasks.ts";
 
-export interface ReplayParts {
+export interface ReplayServicesDeps {
   /** The `[replay]` directory. */
   readonly dir: string;
   readonly log: Log;
@@ -42,15 +42,15 @@ class ReplayingEngine extends InProcessEngine {
 }
 
 /** Rejects when the directory cannot be made or read. */
-export async function openReplays(parts: ReplayParts, closers: Closers) {
-  const { dir } = parts;
-  const { engine, services, options } = parts.engine;
-  const { tasks } = parts.tasks;
-  const { store, language, clock, random, topics } = parts.tasks.services;
-  const log = parts.log.with({ service: "replay" });
+export async function openReplays(deps: ReplayServicesDeps, closers: Closers) {
+  const { dir } = deps;
+  const { engine, services, options } = deps.engine;
+  const { tasks } = deps.tasks;
+  const { store, language, clock, random, topics } = deps.tasks.services;
+  const log = deps.log.with({ service: "replay" });
   const shared = { store, language, clock, random, log, tasks };
   const { queries } = services;
-  const { queries: rawQueries } = parts.engine.outside;
+  const { queries: rawQueries } = deps.engine.outside;
   const recordings = new RecordingService({ ...shared, points: engine, queries, rawQueries }, dir);
   const replays = new ReplayService({
     ...shared,
@@ -67,7 +67,7 @@ export async function openReplays(parts: ReplayParts, closers: Closers) {
         {
           ...services,
           alerts,
-          log: parts.log.with({ service: "kapacitor", task_master: name }),
+          log: deps.log.with({ service: "kapacitor", task_master: name }),
           taskFailed,
         },
         new SeriesTable({ seed: random.u32() }),
@@ -76,8 +76,8 @@ export async function openReplays(parts: ReplayParts, closers: Closers) {
     },
   });
   const runInChildProcess = backtestProcess(clock);
-  const asked = { queries, rawQueries, runInChildProcess };
-  const backtests = new BacktestService({ recordings, language, clock, random, ...asked });
+  const sources = { queries, rawQueries, runInChildProcess };
+  const backtests = new BacktestService({ recordings, language, clock, random, ...sources });
   await recordings.open();
   await replays.open();
   closers.push(() => recordings.close());

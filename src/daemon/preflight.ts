@@ -10,12 +10,12 @@ import { serverTls } from "#http/tls.ts";
 import { readRpcTls } from "./cluster/rpc-tls.ts";
 
 /** Returns each error with its position in the file, worded as at startup. Opens no port. */
-export function startMistakes({ config, positionOf }: LoadedConfig): readonly ConfigError[] {
+export function preflightErrors({ config, positionOf }: LoadedConfig): readonly ConfigError[] {
   const rpcTls = rpcTlsFiles(config.rpc);
   const found = [
     ...findUnavailable(config),
-    ...refusalsOf(() => serverTls(config)),
-    ...refusalsOf(() => rpcTls && readRpcTls(rpcTls)),
+    ...errorsOf(() => serverTls(config)),
+    ...errorsOf(() => rpcTls && readRpcTls(rpcTls)),
   ];
   return found.map(({ message, section = "", key }) => {
     const { source, position } = positionOf(section, key);
@@ -24,7 +24,7 @@ export function startMistakes({ config, positionOf }: LoadedConfig): readonly Co
   });
 }
 
-function refusalsOf(read: () => unknown): readonly ConfigError[] {
+function errorsOf(read: () => unknown): readonly ConfigError[] {
   try {
     read();
     return [];

@@ -12,9 +12,9 @@ import { declaredGlobals, declaredSections, type LoadedConfig } from "#config/lo
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { isLive, LIVE_SETTINGS, type LiveParts } from "./live-settings.ts";
+import { isLive, LIVE_SETTINGS, type LiveDeps } from "./live-settings.ts";
 
-export interface ReloadParts extends LiveParts {
+export interface ReloadDeps extends LiveDeps {
   /** Throws `ConfigError`. */
   readonly reread: () => LoadedConfig;
   readonly overrides: Pick<ConfigService, "rebase">;
@@ -23,59 +23,57 @@ export interface ReloadParts extends LiveParts {
    */
   readonly waitForRestart: (settings: readonly string[]) => void;
   /** Called after each reload with the errors in the file, or an empty list. */
-  readonly refused: (mistakes: readonly string[]) => void;
+  readonly refused: (errors: readonly string[]) => void;
   readonly log: Log;
 }
 
 export class ConfigReload {
   /** The configuration with which the daemon was started. */
   readonly #started: DaemonConfig;
-  readonly #parts: ReloadParts;
+  readonly #deps: ReloadDeps;
   /** The configuration from the last successful reload. */
   #known: DaemonConfig;
   #notes: readonly string[] = [];
 
-  constructor(started: DaemonConfig, parts: ReloadParts) {
+  constructor(started: DaemonConfig, deps: ReloadDeps) {
     this.#started = started;
     this.#known = started;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** Never rejects. */
   async run(): Promise<void> {
-    const { reread, overrides } = this.#parts;
+    const { reread, overrides } = this.#deps;
     try {
       const loaded = reread();
       const outcome = await overrides.rebase(loaded.config);
-      if (outcome.kind === "done") this.#take(loaded, outcome.changed);
-      this.#refuse(outcome.kind === "done" ? [] : [outcome.error]);
+      if (outcome.kind === "done") this.#apply(loaded, outcome.changed);
+      this.#reportErrors(outcome.kind === "done" ? [] : [outcome.error]);
     } catch (error) {
-      const mistakes = error instanceof ConfigError ? error.errors : [error];
-      this.#refuse(
-        mistakes.map((mistake) =>
-          mistake instanceof ConfigError ? mistake.brief : errorMessage(mistake),
-        ),
+      const errors = error instanceof ConfigError ? error.errors : [error];
+      this.#reportErrors(
+        errors.map((one) => (one instanceof ConfigError ? one.brief : errorMessage(one))),
       );
     }
   }
 
-  #refuse(mistakes: readonly string[]): void {
-    const { log, refused } = this.#parts;
-    for (const err of mistakes) log.error(REFUSED, { err });
-    refused(mistakes);
+  #reportErrors(errors: readonly string[]): void {
+    const { log, refused } = this.#deps;
+    for (const err of errors) log.error(REFUSED, { err });
+    refused(errors);
   }
 
-  #take(loaded: LoadedConfig, changed: readonly string[]): void {
-    const { log } = this.#parts;
+  #apply(loaded: LoadedConfig, changed: readonly string[]): void {
+    const { log } = this.#deps;
     const { config, notes } = loaded;
     // Compare with the previous file, so that a value set through the API stays unless the file
     // changes it.
-    for (const setting of LIVE_SETTINGS) setting.take(config, this.#known, this.#parts);
+    for (const setting of LIVE_SETTINGS) setting.apply(config, this.#known, this.#deps);
     this.#known = config;
     for (const note of notes) if (!this.#notes.includes(note)) log.info(note);
     this.#notes = notes;
     const waiting = waitingKeys(this.#started, loaded);
-    this.#parts.waitForRestart(waiting);
+    this.#deps.waitForRestart(waiting);
     if (waiting.length > 0)
       log.warn("changed settings hold after a restart only", { settings: waiting.join(", ") });
     log.info("configuration reloaded", { changed_sections: changed.join(", ") || "none" });

@@ -31,8 +31,8 @@ import type { RunOptions } from "./run-options.ts";
 import { type Alerting, openAlerting } from "./start/alerting.ts";
 import { openApi } from "./start/api.ts";
 import { type Base, openBase } from "./start/base.ts";
-import { askUserFunctions, openEngine } from "./start/engine.ts";
-import { openSelfAlerts } from "./start/self-monitoring.ts";
+import { loadUserFunctions, openEngine } from "./start/engine.ts";
+import { openSelfMonitoring } from "./start/self-monitoring.ts";
 import { openSubscriptions, ownAddress, type Subscribing } from "./start/subscriptions.ts";
 import { openTasks, type Tasks } from "./start/tasks.ts";
 
@@ -60,7 +60,7 @@ export async function wire(
   const { config, log } = base;
   const tls = serverTls(config);
   const alerting = openAlerting(base, closers);
-  const functions = await askUserFunctions(base);
+  const functions = await loadUserFunctions(base);
   let clusterIdChanged = (): void => {};
   let waiting: readonly string[] = [];
   let mistakes: readonly string[] = [];
@@ -148,7 +148,7 @@ export async function wire(
     scrapers,
   };
   await openApi(parts, tls, closers);
-  openSelfAlerts(parts, closers);
+  openSelfMonitoring(parts, closers);
   closers.push(watchDescriptors({ clock: options.clock, log }));
   return {
     subscriptions: subscribing.subscriptions,

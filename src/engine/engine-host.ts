@@ -333,8 +333,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
 
   failure(task: string): string {
     for (const node of this.#master.get(task)?.pipeline.nodes ?? []) {
-      const { currentFailure: currentTrouble, name } = node;
-      if (currentTrouble !== undefined) return `${name}: ${currentTrouble.message}`;
+      const { currentFailure, name } = node;
+      if (currentFailure !== undefined) return `${name}: ${currentFailure.message}`;
     }
     return "";
   }

@@ -95,12 +95,12 @@ export class HealthAggregator {
   #current(members: readonly AggregatedMember[], nowMs: number): ReadonlyMap<string, HealthIssue> {
     const there = new Set(members.filter(({ isThere }) => isThere).map(({ id }) => id));
     const all = new Map<string, HealthIssue>();
-    for (const [member, { atMs, issues: troubles }] of this.#reports) {
+    for (const [member, { atMs, issues }] of this.#reports) {
       if (!there.has(member) || nowMs - atMs > REPORT_HOLDS_MS) {
         this.#reports.delete(member);
         continue;
       }
-      for (const issue of troubles) {
+      for (const issue of issues) {
         const id = issueId(issue);
         if (issue.level > (all.get(id)?.level ?? OK)) all.set(id, issue);
       }

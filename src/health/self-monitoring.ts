@@ -69,13 +69,13 @@ export class SelfMonitoring implements HealthSource {
       .map(({ id, level, tags }) => ({ id, level, member: tags?.["member"] }));
   }
 
-  raise({ id, level, issue: trouble }: HealthChange): void {
+  raise({ id, level, issue }: HealthChange): void {
     const { alerts, clock } = this.#deps;
     const before = alerts.event(TROUBLE_TOPIC, id);
     const time = clock.now();
-    const message = trouble?.message ?? `Over: ${before?.message ?? id}`;
-    const kind = trouble?.kind ?? before?.tags?.["kind"] ?? "";
-    const member = trouble?.member ?? before?.tags?.["member"];
+    const message = issue?.message ?? `Over: ${before?.message ?? id}`;
+    const kind = issue?.kind ?? before?.tags?.["kind"] ?? "";
+    const member = issue?.member ?? before?.tags?.["member"];
     const lasted =
       before === undefined || before.level === OK
         ? 0n

@@ -366,8 +366,8 @@ export class TaskService {
   }
 
   async #finish(work: Promise<TaskEdit>): Promise<StoredTask> {
-    const { task, error, replicate: spread } = await work;
-    await this.#replicate(spread);
+    const { task, error, replicate } = await work;
+    await this.#replicate(replicate);
     if (error !== "") throw failed(error);
     // Starting only changes the row if it clears an earlier error.
     return task.error === "" ? task : (this.get(task.id) ?? task);

@@ -11,7 +11,7 @@ import { processEnvironment } from "#cli/environment.ts";
 import { readDirectory } from "#clients/sideload-files.ts";
 import { readConfigFile } from "#config/find-file.ts";
 import { loadConfig } from "#config/load.ts";
-import { OutsidePosts } from "#daemon/adapters/outside-posts.ts";
+import { HttpPosts } from "#daemon/adapters/outside-posts.ts";
 import { runCases } from "#daemon/offline/offline-cases.ts";
 import { readJson } from "#http/middleware/body.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -118,7 +118,7 @@ const KINDS: readonly Kind[] = [
     read(path) {
       const row = `data_dir = "/d"\n[[httppost]]\nendpoint = "e"\nrow-template-file = ${JSON.stringify(path)}`;
       const { config } = loadConfig({ file: { path: "k", text: row } });
-      const posts = new OutsidePosts({
+      const posts = new HttpPosts({
         clock: new VirtualClock(),
         guard: {},
         endpoints: () => config.httppost,

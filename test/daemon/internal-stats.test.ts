@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from "bun:test";
-import { InternalStats, type InternalStatsParts } from "#daemon/internal-stats.ts";
+import { InternalStats, type InternalStatsDeps } from "#daemon/internal-stats.ts";
 import { STATISTICS_PER_WRITE } from "#daemon/limits.ts";
 import type { SentChunk, WriteOutcome } from "#engine/ports.ts";
 import type { Statistic } from "#http/services.ts";
@@ -24,7 +24,7 @@ const STATISTICS: readonly Statistic[] = [
 ];
 
 function stats(
-  engine: InternalStatsParts["engine"],
+  engine: InternalStatsDeps["engine"],
   clock = new VirtualClock({ ms: 1_600_000_000_000, ns: 123 }),
   statistics: () => readonly Statistic[] = () => STATISTICS,
 ) {

@@ -7,7 +7,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";
-import { Outside } from "#daemon/adapters/engine-adapters.ts";
+import { EngineAdapters } from "#daemon/adapters/engine-adapters.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
@@ -47,7 +47,7 @@ describe.skipIf(missing !== undefined)(
       const log: LogEntry[] = [];
       const config = configOf(influxd.url);
       const common = { clock, random: new SeededRandom(1), log: logTo((e) => log.push(e)) };
-      const outside = new Outside({
+      const outside = new EngineAdapters({
         ...common,
         clock: systemClock,
         config: () => config,

@@ -14,7 +14,7 @@ import { InfluxSink } from "#clients/influx/point-sink.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";
 import { parseCidrs } from "#daemon/adapters/cidrs.ts";
-import { Outside } from "#daemon/adapters/engine-adapters.ts";
+import { EngineAdapters } from "#daemon/adapters/engine-adapters.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo, silentLog } from "#lib/log.ts";
@@ -66,7 +66,7 @@ function configOf(text: string): DaemonConfig {
 
 function open(text: string, blocked = "") {
   let config = configOf(text);
-  const outside = new Outside({
+  const outside = new EngineAdapters({
     clock: systemClock,
     random: new SeededRandom(1),
     log: silentLog,

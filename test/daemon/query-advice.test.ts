@@ -25,7 +25,7 @@ const environment = offlineEnvironment();
 function adviceOn(query: string): Promise<readonly string[]> {
   const script = `dbrp "p"."m"\nbatch\n    |queryProm('${query}')\n        .every(1h)\n    |alert()`;
   return queryHints(environment, { id: "cpu", script, type: "batch", vars: {} }, (spec) =>
-    queries.mistakeIn(spec),
+    queries.validate(spec),
   );
 }
 

@@ -5,7 +5,7 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import { declaredSections, loadConfig } from "#config/load.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
-import { isLive, LIVE_SETTINGS, type LiveParts } from "#daemon/live-settings.ts";
+import { isLive, LIVE_SETTINGS, type LiveDeps } from "#daemon/live-settings.ts";
 import { ConfigReload } from "#daemon/reload-config.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
@@ -142,8 +142,8 @@ function withKey(section: string, key: string): DaemonConfig {
 function given(to: DaemonConfig, from: DaemonConfig): readonly unknown[] {
   const taken: unknown[] = [];
   const take = (value: unknown): void => void taken.push(value);
-  const parts: LiveParts = { cluster: { reload: take }, logWriter: { setLevel: take } };
-  for (const setting of LIVE_SETTINGS) setting.take(to, from, parts);
+  const parts: LiveDeps = { cluster: { reload: take }, logWriter: { setLevel: take } };
+  for (const setting of LIVE_SETTINGS) setting.apply(to, from, parts);
   return taken;
 }
 

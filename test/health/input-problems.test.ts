@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";
-import { openPointInputs, type PointInputParts } from "#daemon/inputs/point-inputs.ts";
+import { openPointInputs, type PointInputDeps } from "#daemon/inputs/point-inputs.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { Closers } from "#lib/closers.ts";
 import { silentLog } from "#lib/log.ts";
@@ -14,7 +14,7 @@ test("a broker that nobody answers for is named", async () => {
   const at = `127.0.0.1:${NOBODY_PORT}`;
   const text = `data_dir = "/d"\n[storage]\n  boltdb = "/d/k.db"\n[replay]\n  dir = "/d/r"\n[task]\n  dir = "/d/t"\n[[mqtt-input]]\n  enabled = true\n  url = "tcp://user:secret@${at}"\n  topics = ["a"]\n  database = "d"\n`;
   const { config } = loadConfig({ environment: {}, flags: {}, file: { path: "k.conf", text } });
-  const parts = { clock: systemClock, log: silentLog, memberId: "m" } as PointInputParts;
+  const parts = { clock: systemClock, log: silentLog, memberId: "m" } as PointInputDeps;
   const inputs = await openPointInputs(config, parts, closers);
   try {
     await until("the broker's name", () => inputs.problems?.().length === 1);

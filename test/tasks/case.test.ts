@@ -3,14 +3,14 @@
  */
 
 import { describe, expect, test } from "bun:test";
-import { offlineSurroundings } from "#daemon/offline/offline-cases.ts";
+import { offlineDeps } from "#daemon/offline/offline-cases.ts";
 import { diffLines } from "#lib/diff-lines.ts";
 import { CHECKS, formatCase, parseCase, type Section } from "#tasks/test-runner/case-file.ts";
 import { runCase, updateCase } from "#tasks/test-runner/run-case.ts";
 import fc from "#test/support/fc.ts";
 
 const surroundings = {
-  ...offlineSurroundings(),
+  ...offlineDeps(),
   pathOf: (name: string): string => name,
 };
 

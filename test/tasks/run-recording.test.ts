@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deflateRawSync, gzipSync } from "node:zlib";
-import { offlineSurroundings } from "#daemon/offline/offline-cases.ts";
+import { offlineDeps } from "#daemon/offline/offline-cases.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { FROM_LAST_QUERY, openBatchRecording } from "#tasks/recordings/batch-reader.ts";
 import type { RecordedBatch } from "#tasks/recordings/recorded-batch.ts";
@@ -35,7 +35,7 @@ async function batchesIn(file: Uint8Array): Promise<readonly (readonly RecordedB
   return Promise.all(queries.map((batches) => Array.fromAsync(batches)));
 }
 
-const surroundings = offlineSurroundings();
+const surroundings = offlineDeps();
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 function run(script: string, files: readonly Uint8Array[], more: Partial<RecordedRun> = {}) {

@@ -20,9 +20,9 @@ type Check = () => Promise<void>;
 export async function checkSource(
   { name, id }: { readonly name: string; readonly id: string },
   config: DaemonConfig,
-  asking: RequestContext,
+  context: RequestContext,
 ): Promise<void> {
-  const checks = checksOf(name, config, asking).filter(([own]) => id === "" || own === id);
+  const checks = checksOf(name, config, context).filter(([own]) => id === "" || own === id);
   if (checks.length === 0) {
     throw new Error(absent(name, id));
   }
@@ -46,31 +46,35 @@ function absent(name: string, id: string): string {
 function checksOf(
   name: string,
   config: DaemonConfig,
-  asking: RequestContext,
+  context: RequestContext,
 ): readonly (readonly [id: string, check: Check])[] {
   switch (name) {
     case "kubernetes":
       return enabled(config.kubernetes).map((element) => [
         element.id,
-        async () => (await kubernetesOf(element)).check(asking),
+        async () => (await kubernetesOf(element)).check(context),
       ]);
     case "swarm":
       return enabled(config.swarm).map((element) => [
         element.id,
-        async () => (await swarmOf(element)).check(asking),
+        async () => (await swarmOf(element)).check(context),
       ]);
     case "prometheus":
-      return prometheusChecks(config, asking.clock, asking.signal ?? new AbortController().signal);
+      return prometheusChecks(
+        config,
+        context.clock,
+        context.signal ?? new AbortController().signal,
+      );
     case "scraper":
       return enabled(config.scraper).map((section) => {
         const of = { service: section["discoverer-service"], id: section["discoverer-id"] };
-        return [section.name, () => findTargets(of, config, asking)];
+        return [section.name, () => findTargets(of, config, context)];
       });
     default: {
       const service = DISCOVERY_SECTIONS.find((known) => known === name);
       if (service === undefined) return [];
       return enabled<{ readonly enabled: boolean; readonly id: string }>(config[service]).map(
-        ({ id }) => [id, () => findTargets({ service, id }, config, asking)],
+        ({ id }) => [id, () => findTargets({ service, id }, config, context)],
       );
     }
   }

@@ -47,12 +47,12 @@ import { Pace } from "#lib/yield.ts";
 import type { RawQueries } from "#tasks/recordings/record-query.ts";
 import type { SharedDuties } from "../cluster/open-cluster.ts";
 import { isBlocked } from "./cidrs.ts";
-import { OutsidePosts } from "./outside-posts.ts";
+import { HttpPosts } from "./outside-posts.ts";
 import { PrometheusQueries } from "./prometheus-queries.ts";
 import { Scalers } from "./scalers.ts";
 import { sideloadDocument } from "./sideload-document.ts";
 
-export interface OutsideOptions {
+export interface EngineAdaptersOptions {
   /** Returns the current configuration. A changed section is a new object. */
   config(): DaemonConfig;
   readonly clock: Clock;
@@ -64,7 +64,7 @@ export interface OutsideOptions {
   readonly duties: SharedDuties;
 }
 
-export class Outside implements IoPorts {
+export class EngineAdapters implements IoPorts {
   readonly queries: BatchSource & RawQueries;
   readonly prometheus: PrometheusQueries;
   readonly points: PointWriter;
@@ -73,7 +73,7 @@ export class Outside implements IoPorts {
   readonly udfs: UdfSource;
   readonly scalers: ScalerSource;
 
-  constructor(options: OutsideOptions) {
+  constructor(options: EngineAdaptersOptions) {
     const clients = new InfluxClients(options);
     const { clock, blocked, udfs } = options;
     this.udfs = udfs;
@@ -83,7 +83,7 @@ export class Outside implements IoPorts {
     this.prometheus = new PrometheusQueries(options);
     this.queries = new Queries(options, clients, this.prometheus);
     this.points = new Writers(options, clients);
-    const posts = new OutsidePosts({ clock, guard, endpoints: () => options.config().httppost });
+    const posts = new HttpPosts({ clock, guard, endpoints: () => options.config().httppost });
     this.posts = posts;
     const endpoint = (name: string): PostEndpoint | undefined => posts.endpoint(name);
     this.sideloads = new SideloadSources({
@@ -95,10 +95,10 @@ export class Outside implements IoPorts {
 
 /** A client per `[[influxdb]]` element, made when it is first needed. */
 class InfluxClients {
-  readonly #options: OutsideOptions;
+  readonly #options: EngineAdaptersOptions;
   readonly #known = new WeakMap<InfluxdbConfig, InfluxClient>();
 
-  constructor(options: OutsideOptions) {
+  constructor(options: EngineAdaptersOptions) {
     this.#options = options;
   }
 
@@ -138,11 +138,15 @@ class InfluxClients {
 
 class Queries implements BatchSource, RawQueries {
   readonly #clients: InfluxClients;
-  readonly #options: OutsideOptions;
+  readonly #options: EngineAdaptersOptions;
   readonly #slots = new WeakMap<InfluxClient, Semaphore>();
   readonly #prometheus: PrometheusQueries;
 
-  constructor(options: OutsideOptions, clients: InfluxClients, prometheus: PrometheusQueries) {
+  constructor(
+    options: EngineAdaptersOptions,
+    clients: InfluxClients,
+    prometheus: PrometheusQueries,
+  ) {
     this.#clients = clients;
     this.#prometheus = prometheus;
     this.#options = options;
@@ -160,10 +164,10 @@ class Queries implements BatchSource, RawQueries {
     return {
       sources: query.sources,
       run: ({ start, stop, groupOffset }, take, signal) => {
-        const asked = query.text(start, stop, groupOffset);
+        const queryText = query.text(start, stop, groupOffset);
         const pace = new Pace(this.#options.clock);
-        return this.#inTurn(cluster, signal, (client) =>
-          streamSeries(client, asked, take, { pace, signal, ...source }),
+        return this.#withSlot(cluster, signal, (client) =>
+          streamSeries(client, queryText, take, { pace, signal, ...source }),
         );
       },
     };
@@ -175,13 +179,13 @@ class Queries implements BatchSource, RawQueries {
     signal: AbortSignal,
   ): Promise<void> {
     const pace = new Pace(this.#options.clock);
-    return this.#inTurn(cluster, signal, (client) =>
+    return this.#withSlot(cluster, signal, (client) =>
       streamSeries(client, text, take, { pace, signal, ...source }),
     );
   }
 
   /** Rejects with `Error` when there is no such InfluxDB. */
-  async #inTurn(
+  async #withSlot(
     cluster: string,
     signal: AbortSignal,
     work: (client: InfluxClient) => Promise<void>,
@@ -204,7 +208,7 @@ class Queries implements BatchSource, RawQueries {
     return {
       run: (time, take, signal) => {
         const now = formatTime(time.ms, time.ns);
-        return this.#inTurn(cluster, signal, async (client) => {
+        return this.#withSlot(cluster, signal, async (client) => {
           const reader = new FluxCsvReader(time);
           const pace = new Pace(this.#options.clock);
           await client.fluxStream(
@@ -223,10 +227,10 @@ class Queries implements BatchSource, RawQueries {
 }
 
 class Writers implements PointWriter {
-  readonly #options: OutsideOptions;
+  readonly #options: EngineAdaptersOptions;
   readonly #clients: InfluxClients;
 
-  constructor(options: OutsideOptions, clients: InfluxClients) {
+  constructor(options: EngineAdaptersOptions, clients: InfluxClients) {
     this.#options = options;
     this.#clients = clients;
   }

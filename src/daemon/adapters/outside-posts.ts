@@ -14,7 +14,7 @@ import { redactSecrets, secretsOfUrl } from "#handlers/options/secrets.ts";
 import type { Clock } from "#lib/clock.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { mergeHeaders } from "#lib/http/http-headers.ts";
-import { POST_ANSWER_BYTES_MAX, POST_MS_MAX, ROW_TEMPLATE_BYTES_MAX } from "../limits.ts";
+import { POST_MS_MAX, POST_RESPONSE_BYTES_MAX, ROW_TEMPLATE_BYTES_MAX } from "../limits.ts";
 
 export interface PostOptions {
   /** Returns the current `[[httppost]]` entries. */
@@ -23,7 +23,7 @@ export interface PostOptions {
   readonly guard: AddressGuard;
 }
 
-export class OutsidePosts implements HttpPoster {
+export class HttpPosts implements HttpPoster {
   readonly #options: PostOptions;
   /** Cached per entry. A changed entry is a new object. */
   readonly #known = new WeakMap<HttppostConfig, PostEndpoint>();
@@ -58,8 +58,8 @@ export class OutsidePosts implements HttpPoster {
     const both = AbortSignal.any([signal, late.signal]);
     try {
       const sent = { service: "httpPost", url, headers, body };
-      const answer = await fetchGuarded(this.#options.guard, sent, both);
-      return { status: answer.status, body: await beginning(answer) };
+      const response = await fetchGuarded(this.#options.guard, sent, both);
+      return { status: response.status, body: await readBodyPrefix(response) };
     } catch (error) {
       throw new Error(redactSecrets(connectionError(error, both), secrets), { cause: error });
     } finally {
@@ -88,16 +88,16 @@ export function readTemplate(path: string): string {
 }
 
 /** The beginning of the body; the rest is not read. */
-async function beginning(answer: Response): Promise<string> {
+async function readBodyPrefix(response: Response): Promise<string> {
   const chunks: Uint8Array[] = [];
   let size = 0;
-  const reader = answer.body?.getReader();
-  while (reader !== undefined && size < POST_ANSWER_BYTES_MAX) {
+  const reader = response.body?.getReader();
+  while (reader !== undefined && size < POST_RESPONSE_BYTES_MAX) {
     const { done, value } = await reader.read();
     if (done) break;
     chunks.push(value);
     size += value.length;
   }
-  if (size >= POST_ANSWER_BYTES_MAX) await reader?.cancel();
-  return new TextDecoder().decode(Buffer.concat(chunks).subarray(0, POST_ANSWER_BYTES_MAX));
+  if (size >= POST_RESPONSE_BYTES_MAX) await reader?.cancel();
+  return new TextDecoder().decode(Buffer.concat(chunks).subarray(0, POST_RESPONSE_BYTES_MAX));
 }

@@ -43,12 +43,12 @@ export class PrometheusQueries {
     return {
       run: (range, take, signal) => {
         const element = prometheusOf(this.#options.config(), cluster);
-        const ask = async (): Promise<QueryStatus> => {
+        const query = async (): Promise<QueryStatus> => {
           const { clock } = this.#options;
           const access = await accessOf(element);
-          return queryPrometheus(access, questionOf(text, range), take, { clock, signal });
+          return queryPrometheus(access, requestOf(text, range), take, { clock, signal });
         };
-        return this.#slotsOf(element).run(ask, signal);
+        return this.#slotsOf(element).run(query, signal);
       },
     };
   }
@@ -57,7 +57,7 @@ export class PrometheusQueries {
    * Has the database validate a query. Returns `undefined` if the query is valid or the check times
    * out.
    */
-  async mistakeIn({ text, cluster }: PromSpec): Promise<string | undefined> {
+  async validate({ text, cluster }: PromSpec): Promise<string | undefined> {
     const { clock, config } = this.#options;
     const element = prometheusOf(config(), cluster);
     if (clock.monoMs() < (this.#silentUntilMs.get(element.name) ?? 0)) return undefined;
@@ -119,7 +119,7 @@ async function accessOf(element: PrometheusConfig): Promise<PrometheusAccess> {
   };
 }
 
-function questionOf(
+function requestOf(
   query: string,
   { time, steps }: PromRange,
 ): Parameters<typeof queryPrometheus>[1] {
@@ -150,13 +150,13 @@ export function prometheusChecks(
     .map((element) => [
       element.name,
       async () => {
-        const question = questionOf("vector(1)", { time: clock.now() });
+        const request = requestOf("vector(1)", { time: clock.now() });
         let points = 0;
         const take = (series: { readonly size: number }): Promise<void> => {
           points += series.size;
           return Promise.resolve();
         };
-        await queryPrometheus(await accessOf(element), question, take, { clock, signal });
+        await queryPrometheus(await accessOf(element), request, take, { clock, signal });
         if (points !== 1) throw new Error("it has no answer to vector(1)");
       },
     ]);

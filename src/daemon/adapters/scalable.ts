@@ -8,35 +8,35 @@ import { awsOf, kubernetesOf, swarmOf } from "./cloud-access.ts";
 
 /** The operations that the API of each platform offers. */
 export interface Scalable {
-  size(resource: ScaledResource, asking: RequestContext): Promise<number>;
-  resize(resource: ScaledResource, copies: number, asking: RequestContext): Promise<void>;
+  size(resource: ScaledResource, context: RequestContext): Promise<number>;
+  resize(resource: ScaledResource, replicas: number, context: RequestContext): Promise<void>;
 }
 
 export async function workloadsOf(element: DaemonConfig["kubernetes"][number]): Promise<Scalable> {
   const api = await kubernetesOf(element);
   return {
-    size: (workload, asking) => api.replicas(workload, asking),
-    resize: (workload, copies, asking) => api.setReplicas(workload, copies, asking),
+    size: (workload, context) => api.replicas(workload, context),
+    resize: (workload, replicas, context) => api.setReplicas(workload, replicas, context),
   };
 }
 
 export async function servicesOf(element: DaemonConfig["swarm"][number]): Promise<Scalable> {
   const api = await swarmOf(element);
   return {
-    size: ({ name }, asking) => api.replicas(name, asking),
-    resize: ({ name }, copies, asking) => api.setReplicas(name, copies, asking),
+    size: ({ name }, context) => api.replicas(name, context),
+    resize: ({ name }, replicas, context) => api.setReplicas(name, replicas, context),
   };
 }
 
 export async function groupsOf(element: DaemonConfig["ec2"][number]): Promise<Scalable> {
   const api = awsOf(element);
   return {
-    async size({ name }, asking) {
+    async size({ name }, context) {
       const named = { "AutoScalingGroupNames.member.1": name };
       const parameters = { Action: "DescribeAutoScalingGroups", ...named };
-      const answer = await api.call("autoscaling", parameters, asking);
+      const response = await api.call("autoscaling", parameters, context);
       const [group] = xmlAt(
-        answer,
+        response,
         "DescribeAutoScalingGroupsResult",
         "AutoScalingGroups",
         "member",
@@ -45,15 +45,15 @@ export async function groupsOf(element: DaemonConfig["ec2"][number]): Promise<Sc
       if (size === "") throw new Error(`there is no Auto Scaling group ${JSON.stringify(name)}`);
       return Number(size);
     },
-    async resize({ name }, copies, asking) {
+    async resize({ name }, replicas, context) {
       const parameters = {
         Action: "SetDesiredCapacity",
         AutoScalingGroupName: name,
-        DesiredCapacity: String(copies),
+        DesiredCapacity: String(replicas),
         // The autoscale node applies its own cooldowns.
         HonorCooldown: "false",
       };
-      await api.call("autoscaling", parameters, asking);
+      await api.call("autoscaling", parameters, context);
     },
   };
 }

@@ -17,7 +17,7 @@ export interface ScalerOptions {
   readonly duties: SharedDuties;
 }
 
-const NOBODYS_DUTIES: SharedDuties = {
+const UNSHARED_DUTIES: SharedDuties = {
   share() {},
   end() {},
   actingFor: () => "alone",
@@ -39,15 +39,15 @@ export class Scalers implements ScalerSource {
   open({ target, cluster, task, node, isReplay }: ScalerSpec): Scaler {
     this.#find(target, cluster);
     const { clock } = this.#options;
-    const duties = isReplay ? NOBODYS_DUTIES : this.#options.duties;
+    const duties = isReplay ? UNSHARED_DUTIES : this.#options.duties;
     const topic = `main:${task}:${node}`;
     duties.share(topic);
     return {
       duty: () => duties.actingFor(topic),
       size: async (resource, signal) =>
         (await this.#find(target, cluster)()).size(resource, { clock, signal }),
-      resize: async (resource, copies, signal) =>
-        (await this.#find(target, cluster)()).resize(resource, copies, { clock, signal }),
+      resize: async (resource, replicas, signal) =>
+        (await this.#find(target, cluster)()).resize(resource, replicas, { clock, signal }),
       done: (what, atMs) => duties.done(topic, what, atMs),
       times: () => duties.times(topic),
       close: () => duties.end(topic),

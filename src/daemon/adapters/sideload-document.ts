@@ -32,13 +32,13 @@ export async function sideloadDocument(
     late.abort(new Error(`no answer within ${POST_MS_MAX / 1000}s`)),
   );
   try {
-    const answer = await fetchGuarded(
+    const response = await fetchGuarded(
       guard,
       { method: "GET", url, headers, body: "" },
       late.signal,
     );
-    if (!answer.ok) throw new Error(`the answer is ${answer.status}`);
-    return await bounded(answer);
+    if (!response.ok) throw new Error(`the answer is ${response.status}`);
+    return await bounded(response);
   } catch (error) {
     const why = redactSecrets(connectionError(error, late.signal), secrets);
     throw new Error(`sideload: failed to read ${redactSecrets(source, secrets)}: ${why}`, {
@@ -49,10 +49,10 @@ export async function sideloadDocument(
   }
 }
 
-async function bounded(answer: Response): Promise<Uint8Array> {
+async function bounded(response: Response): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   let size = 0;
-  for await (const part of answer.body ?? []) {
+  for await (const part of response.body ?? []) {
     size += part.length;
     if (size > SIDELOAD_FILE_BYTES_MAX) {
       throw new Error(`the document is larger than ${SIDELOAD_FILE_BYTES_MAX} bytes`);

@@ -52,7 +52,7 @@ const ANONYMOUS_PREFIX = "main:";
 const isInline = (topic: string): boolean => topic.startsWith(ANONYMOUS_PREFIX);
 const isShared = (topic: string): boolean => !isInline(topic);
 
-export interface PartServices {
+export interface ClusterDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -66,7 +66,7 @@ export interface PartServices {
   readonly history: Pick<AlertHistory, "read" | "recorder">;
 }
 
-export interface ClusterParts extends Omit<PartServices, "silences" | "marks" | "history"> {
+export interface ClusterParts extends Omit<ClusterDeps, "silences" | "marks" | "history"> {
   readonly stamps: EventStamps;
   readonly ownership: OwnershipService;
   readonly replication: HandlerReplication;
@@ -77,18 +77,18 @@ export interface ClusterParts extends Omit<PartServices, "silences" | "marks" | 
   readonly shared: SharedRecords;
   readonly acks: AckService;
   readonly oncall: OncallService;
-  readonly notices: ShiftNotificationService;
+  readonly shiftNotifications: ShiftNotificationService;
   readonly silences: RecordReplication<SilenceChange>;
   readonly plans: PlanService;
   readonly marks: RecordReplication<MarkChange>;
   readonly history: ClusterHistory;
   readonly dutyTimes: LastRunTimes;
-  readonly troubles: HealthReporter;
+  readonly health: HealthReporter;
   readonly watch: MemberWatch;
 }
 
 export function makeParts(
-  { silences: silenceTable, marks: markTable, history: own, ...services }: PartServices,
+  { silences: silenceTable, marks: markTable, history: own, ...services }: ClusterDeps,
   settings: ClusterSettings,
   closers: Closers,
 ): ClusterParts {
@@ -142,7 +142,7 @@ export function makeParts(
     swaps: shared.of(swaps),
     calendarLinks: shared.of(calendarLinks),
     check: (handler) => alerts.handlers.check(handler),
-    send: (...notice) => alerts.people.try(...notice),
+    send: (...args) => alerts.people.try(...args),
     whyMute(spec) {
       const [section] = alerts.reports.switchedOff({ spec });
       return section === undefined ? undefined : `[${section}] is not enabled`;
@@ -150,12 +150,12 @@ export function makeParts(
   });
   closers.push(() => oncall.close());
   alerts.setRoster(oncall.roster);
-  const notices = new ShiftNotificationService({
+  const shiftNotifications = new ShiftNotificationService({
     ...services,
     oncall,
-    sender: noticeSender(services),
+    sender: shiftNotificationSender(services),
   });
-  closers.push(() => notices.close());
+  closers.push(() => shiftNotifications.close());
   const silences = new RecordReplication(parts, silenceTable, SILENCES);
   const plans = new PlanService({
     ...services,
@@ -166,7 +166,7 @@ export function makeParts(
   const marks = new RecordReplication(parts, markTable, MARKS);
   const history = new ClusterHistory({ ...parts, history: own });
   const dutyTimes = new LastRunTimes(parts);
-  const troubles = new HealthReporter({
+  const health = new HealthReporter({
     ...parts,
     ranking: () => ownership.owners(TROUBLE_TOPIC).ranking,
   });
@@ -187,13 +187,13 @@ export function makeParts(
     shared,
     acks,
     oncall,
-    notices,
+    shiftNotifications,
     silences,
     plans,
     marks,
     history,
     dutyTimes,
-    troubles,
+    health,
     watch: new MemberWatch(parts),
   };
 }
@@ -202,15 +202,15 @@ export function makeParts(
  * Sends shift notifications only when all members support them, because an older release would
  * treat them as alerts.
  */
-function noticeSender({
+function shiftNotificationSender({
   alerts: { people: handlers },
   membership,
-}: Pick<PartServices, "alerts" | "membership">): ShiftNotificationSender {
+}: Pick<ClusterDeps, "alerts" | "membership">): ShiftNotificationSender {
   return {
     get isOwner() {
       return handlers.isOwner && isKnownToAll(membership, "handler oncall");
     },
-    send: (...notice) => handlers.send(...notice),
+    send: (...args) => handlers.send(...args),
   };
 }
 
@@ -226,14 +226,14 @@ export function openParts(parts: ClusterParts): void {
     parts.shared,
     parts.acks,
     parts.oncall,
-    parts.notices,
+    parts.shiftNotifications,
     parts.silences,
     parts.plans,
     parts.marks,
     parts.topicReads,
     parts.history,
     parts.dutyTimes,
-    parts.troubles,
+    parts.health,
     parts.watch,
   ]) {
     part.open();
@@ -248,12 +248,12 @@ function ownersOf({ members }: ClusterView, { acting, home }: TopicOwners) {
 }
 
 /** True if all live members have the capability. */
-function isKnownToAll(membership: Cluster, word: string): boolean {
+function isKnownToAll(membership: Cluster, capability: string): boolean {
   const there = membership.view().members.filter(({ status }) => status === "alive");
-  return missingCapabilityError(there, () => [word]) === undefined;
+  return missingCapabilityError(there, () => [capability]) === undefined;
 }
 
-type Stamped = Omit<PartServices, "silences" | "marks" | "history"> & {
+type Stamped = Omit<ClusterDeps, "silences" | "marks" | "history"> & {
   readonly stamps: EventStamps;
 };
 

@@ -36,13 +36,13 @@ function gossipStatistics(
   counters: Readonly<Record<string, number>>,
   clock: Readonly<Record<string, number>>,
 ): readonly Statistic[] {
-  const original = {
+  const upstream = {
     dropped_member_events: counters["table-full"] ?? 0,
     dropped_user_events: counters["notes-dropped-queue-full"] ?? 0,
     query_handler_errors: 0,
   };
   return [
-    { name: "cluster", tags: {}, values: { ...original, ...clock } },
+    { name: "cluster", tags: {}, values: { ...upstream, ...clock } },
     { name: "gossip", tags: {}, values: counters },
   ];
 }
@@ -60,10 +60,10 @@ function memberStatistics(
     const shown = shownStatus(status);
     if (shown !== "removed") counts[shown]++;
   }
-  const told = members.filter(({ id }) => id !== localId && ages.has(id));
+  const synced = members.filter(({ id }) => id !== localId && ages.has(id));
   return [
     { name: "cluster_members", tags: {}, values: counts },
-    ...told.map(({ id }) => ({
+    ...synced.map(({ id }) => ({
       name: "cluster_member",
       tags: { member: id },
       values: { sync_age_ms: Math.round(ages.get(id) ?? 0) },

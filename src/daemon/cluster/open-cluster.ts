@@ -126,7 +126,7 @@ export interface OpenCluster {
   /** Checks the connectivity between members. */
   readonly doctor: ClusterDoctor;
   /** Coordinates health alerts across the cluster. */
-  readonly troubles: HealthReporter;
+  readonly health: HealthReporter;
   /** Detects members that are down, unreachable, or have clock skew. */
   readonly watch: MemberWatch;
   /** Reads topics for the API, from their owners if this member is not one. */
@@ -162,7 +162,7 @@ export interface OpenCluster {
   /** The encryption keys, and whether other members were seen to use them. */
   keyReport(): KeyReport;
   /** Advertises new addresses for InfluxDB subscriptions to the other members. */
-  tellDataAddresses(addresses: readonly string[]): void;
+  advertiseDataAddresses(addresses: readonly string[]): void;
   reload(settings: LiveClusterSettings): void;
   /** Leaves gracefully: hands off ownership, announces the departure, and closes. */
   close(): Promise<void>;
@@ -177,7 +177,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
     const joinTokens = makeJoinTokens(options);
     const aside = new SetAside({ store, log, clock: run.clock });
     const membership = await loadMembership(options, log, { joinTokens, aside }, () => parts);
-    followAside(aside, membership, alerts);
+    followSuspension(aside, membership, alerts);
     const problem = addressProblem(settings, membership);
     for (const warning of exposureWarnings(settings)) log.warn(warning);
     const rpc = makeRpc(options, log, membership);
@@ -206,8 +206,8 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
     });
     settingsChanges.open();
     openParts(parts);
-    await goOnAir(parts, problem, closers);
-    return faceOf(parts, {
+    await startNetworking(parts, problem, closers);
+    return facadeOf(parts, {
       doctor,
       joinTokens,
       aside,
@@ -229,14 +229,14 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
  * Stops the alerts of a member that was removed from its cluster, until it is in a cluster again or
  * an operator resumes it.
  */
-function followAside(aside: SetAside, membership: Cluster, alerts: AlertService): void {
+function followSuspension(aside: SetAside, membership: Cluster, alerts: AlertService): void {
   alerts.setAside(aside.isSo, "removed");
   aside.onChange((isSo, why) => alerts.setAside(isSo, why));
-  const look = (): void => {
+  const check = (): void => {
     if (!membership.isAlone) aside.joined();
   };
-  membership.onChange(look);
-  look();
+  membership.onChange(check);
+  check();
 }
 
 /** `parts` is a callback, because the services are created after the membership. */
@@ -268,7 +268,7 @@ function loadMembership(
     },
     async caughtUp(member) {
       await untilEqual(parts(), member);
-      refuseMisunderstood(parts(), member, defined);
+      checkCapabilities(parts(), member, defined);
     },
     rejectJoin: (token) => (joinTokens.consume(token) ? undefined : TOKEN_NEEDED),
   });
@@ -304,7 +304,7 @@ async function untilEqual(
 }
 
 /** Throws if a new member's release lacks a capability that the cluster's definitions need. */
-function refuseMisunderstood(
+function checkCapabilities(
   { membership }: ClusterParts,
   member: MemberId,
   defined: () => Iterable<Defined>,
@@ -365,7 +365,7 @@ function makeDoctor(
 }
 
 /** Accepts calls first, then announces this member to the others. */
-async function goOnAir(
+async function startNetworking(
   { rpc, membership }: ClusterParts,
   problem: Error | undefined,
   closers: Closers,
@@ -380,7 +380,7 @@ async function goOnAir(
   await membership.open(rpc, unreachable);
 }
 
-function faceOf(
+function facadeOf(
   parts: ClusterParts,
   more: Pick<
     OpenCluster,
@@ -395,7 +395,7 @@ function faceOf(
     membership,
     ownership,
     handlers: replication,
-    troubles: parts.troubles,
+    health: parts.health,
     watch: parts.watch,
     topics: replicatedTopics(parts.alerts, replication),
     topicReads: parts.topicReads,
@@ -415,7 +415,7 @@ function faceOf(
     statesTaken: () => topicSync.settled(),
     refreshStates: () => topicSync.refresh(),
     recover: () => ownership.recover(),
-    tellDataAddresses: (addresses) => membership.advertiseDataAddresses(addresses),
+    advertiseDataAddresses: (addresses) => membership.advertiseDataAddresses(addresses),
     statistics: () => clusterStatistics(parts, keyReport()),
     keyReport,
   };

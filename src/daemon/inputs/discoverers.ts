@@ -37,8 +37,8 @@ import {
 
 type Element<S extends Service> = DaemonConfig[S][number];
 type Find = (
-  asking: RequestContext,
-  told: (problem: string) => void,
+  context: RequestContext,
+  onProblem: (problem: string) => void,
 ) => Promise<readonly TargetGroup[]>;
 
 const GOOGLE_SCOPE = "https://www.googleapis.com/auth/compute.readonly";
@@ -51,7 +51,7 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
     refreshMs: 300_000,
     async open({ files }) {
       const places = new TargetSources();
-      return async (_, told) => places.find(await pathsOf(files), targetsIn, told);
+      return async (_, onProblem) => places.find(await pathsOf(files), targetsIn, onProblem);
     },
   },
   dns: {
@@ -61,7 +61,7 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
       const read = async (name: string) => [
         { targets: await targetsByDns(name, type || "SRV", port, new Resolver()), labels: {} },
       ];
-      return (_, told) => places.find(names, read, told);
+      return (_, onProblem) => places.find(names, read, onProblem);
     },
   },
   azure: {
@@ -81,7 +81,7 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
       );
       const subscription = element["subscription-id"];
       const source = { endpoint, subscription, port: port || 80, token: () => token.get() };
-      return (asking) => azureTargets(source, asking);
+      return (context) => azureTargets(source, context);
     },
   },
   consul: {
@@ -99,14 +99,14 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
         datacenter,
         services,
       };
-      return (asking) => consulTargets(source, asking);
+      return (context) => consulTargets(source, context);
     },
   },
   ec2: {
     refreshMs: 60_000,
     async open(element) {
       const api = awsOf(element);
-      return (asking) => ec2Targets(api, element.port || 80, asking);
+      return (context) => ec2Targets(api, element.port || 80, context);
     },
   },
   gce: {
@@ -124,16 +124,16 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
         filter,
         port: port || 80,
         tagSeparator: element["tag-separator"] || ",",
-        token: (asking: RequestContext) => token.get(asking),
+        token: (context: RequestContext) => token.get(context),
       };
-      return (asking) => gceTargets(source, asking);
+      return (context) => gceTargets(source, context);
     },
   },
   kubernetes: {
     refreshMs: 30_000,
     async open(element) {
       const api = await kubernetesOf(element);
-      return (asking) => kubernetesTargets(api, element, asking);
+      return (context) => kubernetesTargets(api, element, context);
     },
   },
   marathon: {
@@ -145,7 +145,7 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
         headers: bearer === "" ? {} : { Authorization: `Bearer ${bearer}` },
         tls: { ...(await tlsOf(element)), serverName: element["ssl-server-name"] },
       };
-      return (asking) => marathonTargets(source, asking);
+      return (context) => marathonTargets(source, context);
     },
   },
   triton: {
@@ -159,7 +159,7 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
         port: port || 9163,
         tls: { ...(await tlsOf(element)), serverName: element["ssl-server-name"] },
       };
-      return (asking) => tritonTargets(source, asking);
+      return (context) => tritonTargets(source, context);
     },
   },
 };
@@ -199,7 +199,7 @@ async function finding<S extends Exclude<Service, "static-discovery">>(
   const interval = (element as { readonly "refresh-interval"?: DurationNs })["refresh-interval"];
   return {
     refreshMs: milliseconds(interval ?? 0) || refreshMs,
-    find: async (told) => (await find({ clock }, told)).map(withoutEmpty),
+    find: async (onProblem) => (await find({ clock }, onProblem)).map(withoutEmpty),
   };
 }
 
@@ -214,8 +214,8 @@ function elementOf<S extends Service>(service: S, id: string, config: DiscoveryC
 
 /** Drops labels with empty values. */
 function withoutEmpty({ targets, labels }: TargetGroup): TargetGroup {
-  const said = Object.entries(labels).filter(([, value]) => value !== "");
-  return { targets, labels: Object.fromEntries(said) };
+  const nonEmpty = Object.entries(labels).filter(([, value]) => value !== "");
+  return { targets, labels: Object.fromEntries(nonEmpty) };
 }
 
 /** Expands `*` in file patterns. */

@@ -21,7 +21,7 @@ import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
-export interface KafkaInputParts {
+export interface KafkaInputDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly rp: string;
@@ -40,32 +40,32 @@ const BEHIND_MS = 60_000;
  * The interval for checking whether a task reads the database, in ms. Joining needs two checks in a
  * row, because tasks start one by one.
  */
-const LOOK_MS = 1_000;
+const TICK_MS = 1_000;
 /**
  * Number of checks without a task before leaving the group. A task that is redefined is gone only
  * briefly.
  */
-const UNWANTED_LOOKS = 10;
+const UNWANTED_TICKS = 10;
 
 export class KafkaInput {
   readonly #section: KafkaInputConfig;
-  readonly #parts: KafkaInputParts;
+  readonly #deps: KafkaInputDeps;
   readonly #cluster: KafkaCluster;
   readonly #reader: PartitionReader;
   #consumer: KafkaConsumer | undefined;
   #leaving: Promise<void> | undefined;
-  #cancelLooks: Cancel = () => {};
+  #cancelTicks: Cancel = () => {};
   /** Consecutive checks with a task (positive) or without one (negative). */
-  #looks = 0;
+  #streak = 0;
   /** `undefined` until the first attempt has ended. */
   #isConnected: boolean | undefined;
 
   readonly #problems = new InputProblems();
 
-  constructor(section: KafkaInputConfig, parts: KafkaInputParts) {
+  constructor(section: KafkaInputConfig, deps: KafkaInputDeps) {
     this.#section = section;
-    this.#parts = parts;
-    const { clock, log, rp, engine } = parts;
+    this.#deps = deps;
+    const { clock, log, rp, engine } = deps;
     const { brokers, database, begin } = section;
     const element = new SectionReader(section);
     const choice = kafkaSasl(element);
@@ -90,28 +90,28 @@ export class KafkaInput {
 
   /** Rejects for files that cannot be read. */
   async open(): Promise<number> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     await kafkaOptions(this.#cluster, clock);
-    this.#cancelLooks = everyAligned(clock, LOOK_MS, () => this.#look());
+    this.#cancelTicks = everyAligned(clock, TICK_MS, () => this.#tick());
     return 0;
   }
 
   async close(): Promise<void> {
-    this.#cancelLooks();
+    this.#cancelTicks();
     await this.#leave();
   }
 
-  #look(): void {
-    const { engine, rp, takesPart } = this.#parts;
+  #tick(): void {
+    const { engine, rp, takesPart } = this.#deps;
     if (!takesPart()) {
-      this.#looks = 0;
+      this.#streak = 0;
       if (this.#consumer !== undefined) void this.#leave();
       return;
     }
     const isWanted = engine.memoryMs({ db: this.#section.database, rp }) > 0;
-    this.#looks = isWanted ? Math.max(0, this.#looks) + 1 : Math.min(0, this.#looks) - 1;
-    if (this.#consumer === undefined && this.#looks >= 2) this.#join();
-    else if (this.#consumer !== undefined && this.#looks <= -UNWANTED_LOOKS) void this.#leave();
+    this.#streak = isWanted ? Math.max(0, this.#streak) + 1 : Math.min(0, this.#streak) - 1;
+    if (this.#consumer === undefined && this.#streak >= 2) this.#join();
+    else if (this.#consumer !== undefined && this.#streak <= -UNWANTED_TICKS) void this.#leave();
   }
 
   #join(): void {
@@ -120,7 +120,7 @@ export class KafkaInput {
     const consumer = new KafkaConsumer({
       group,
       topics,
-      clock: this.#parts.clock,
+      clock: this.#deps.clock,
       cluster: this.#cluster,
       sessionMs: milliseconds(this.#section["session-timeout"]),
       onAssigned: (partition) => reader.begin(partition),
@@ -129,11 +129,12 @@ export class KafkaInput {
       onRebalance: () => void reader.commit().catch(() => {}),
       onBatch: (batch) => reader.take(batch),
       onEndOffset: (partition, end) => reader.reaches(partition, end),
-      onStatus: (problem) => this.#tell(problem),
-      onPartitionError: (topic, partition, problem) => this.#tellPart(topic, partition, problem),
+      onStatus: (problem) => this.#reportStatus(problem),
+      onPartitionError: (topic, partition, problem) =>
+        this.#reportPartition(topic, partition, problem),
     });
     this.#consumer = consumer;
-    consumer.open().catch((error: unknown) => this.#tell(errorMessage(error)));
+    consumer.open().catch((error: unknown) => this.#reportStatus(errorMessage(error)));
   }
 
   /** Concurrent calls share one close. */
@@ -189,8 +190,8 @@ export class KafkaInput {
       });
   }
 
-  #tellPart(topic: string, partition: number | undefined, err: string | undefined): void {
-    const { log } = this.#parts;
+  #reportPartition(topic: string, partition: number | undefined, err: string | undefined): void {
+    const { log } = this.#deps;
     const part = partition === undefined ? "" : ` partition ${partition}`;
     this.#problems.set(`Kafka topic ${topic}${part}`, err);
     const [what, place] =
@@ -201,16 +202,16 @@ export class KafkaInput {
   }
 
   /** Logs only state changes, not every reconnection attempt. */
-  #tell(problem: string | undefined): void {
+  #reportStatus(problem: string | undefined): void {
     const isConnected = problem === undefined;
     this.#problems.set(`Kafka group ${this.#section.group}`, problem);
     if (isConnected === this.#isConnected) return;
     this.#isConnected = isConnected;
     const { group, brokers } = this.#section;
-    if (isConnected) this.#parts.log.info("reads its share of the partitions", { group });
+    if (isConnected) this.#deps.log.info("reads its share of the partitions", { group });
     else {
       const err = problem;
-      this.#parts.log.warn("Kafka is not read, tried again until it is", { brokers, group, err });
+      this.#deps.log.warn("Kafka is not read, tried again until it is", { brokers, group, err });
     }
   }
 }

@@ -14,7 +14,7 @@ import type { Log } from "#lib/log.ts";
 /** The batch size, the maximum number of pending batches, and the batch timeout in ms. */
 const [MESSAGES, PENDING, WAIT_MS] = [1_000, 10, 100];
 
-export interface MqttInputParts {
+export interface MqttInputDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly rp: string;
@@ -25,7 +25,7 @@ export interface MqttInputParts {
 
 export class MqttInput {
   readonly #section: MqttInputConfig;
-  readonly #parts: MqttInputParts;
+  readonly #deps: MqttInputDeps;
   readonly #subscription: MqttSubscription;
   readonly #messages: Batches<Message>;
   /** `undefined` until the first attempt has ended. */
@@ -33,11 +33,11 @@ export class MqttInput {
   readonly #problems = new InputProblems();
   readonly #counters = { messages: 0, messages_too_large: 0, connected: 0 };
 
-  constructor(section: MqttInputConfig, parts: MqttInputParts) {
+  constructor(section: MqttInputConfig, deps: MqttInputDeps) {
     const { url, username, password, topics, qos, database: db } = section;
-    const { clock, log, rp, engine } = parts;
+    const { clock, log, rp, engine } = deps;
     this.#section = section;
-    this.#parts = parts;
+    this.#deps = deps;
     const write = messageWriter(engine, messageFormat(section));
     this.#messages = new Batches({
       clock,
@@ -54,7 +54,7 @@ export class MqttInput {
         url,
         username,
         password,
-        clientId: section["client-id"] || parts.clientId,
+        clientId: section["client-id"] || deps.clientId,
         tls: {
           ca: section["ssl-ca"],
           cert: section["ssl-cert"],
@@ -68,8 +68,8 @@ export class MqttInput {
       qos: qos === "0" ? 0 : 1,
       take: (topic, value) => this.#take(topic, value),
       tooLarge: (topic, bytes) => this.#tooLarge(topic, bytes),
-      state: (problem) => this.#tell(problem),
-      refused: (topic, problem) => this.#tellTopic(topic, problem),
+      state: (problem) => this.#reportStatus(problem),
+      refused: (topic, problem) => this.#reportTopic(topic, problem),
     });
   }
 
@@ -93,7 +93,7 @@ export class MqttInput {
 
   async #take(topic: string, value: Uint8Array): Promise<void> {
     this.#counters.messages++;
-    this.#messages.add({ topic, value, timeMs: this.#parts.clock.now().ms });
+    this.#messages.add({ topic, value, timeMs: this.#deps.clock.now().ms });
     await this.#messages.capacity();
   }
 
@@ -103,25 +103,25 @@ export class MqttInput {
   #tooLarge(topic: string, bytes: number): void {
     if (this.#counters.messages_too_large++ > 0) return;
     const err = `it has ${bytes} bytes, at most ${MQTT_MESSAGE_BYTES_MAX} are taken`;
-    this.#parts.log.warn("a message is refused, further ones are counted", { topic, err });
+    this.#deps.log.warn("a message is refused, further ones are counted", { topic, err });
   }
 
-  #tellTopic(topic: string, err: string | undefined): void {
-    const { log } = this.#parts;
+  #reportTopic(topic: string, err: string | undefined): void {
+    const { log } = this.#deps;
     this.#problems.set(`MQTT topic ${topic}`, err);
     if (err === undefined) log.info("a topic is granted", { topic });
     else log.warn("a topic is refused and asked for again, the others are read", { topic, err });
   }
 
   /** Logs only state changes, not every reconnection attempt. */
-  #tell(problem: string | undefined): void {
+  #reportStatus(problem: string | undefined): void {
     const isConnected = problem === undefined;
     this.#problems.set(`MQTT broker ${URL.parse(this.#section.url)?.host ?? ""}`, problem);
     if (isConnected === this.#isConnected) return;
     this.#isConnected = isConnected;
     this.#counters.connected = isConnected ? 1 : 0;
     const { url } = this.#section;
-    if (isConnected) this.#parts.log.info("connected", { url });
-    else this.#parts.log.warn("no broker, tried again until there is one", { url, err: problem });
+    if (isConnected) this.#deps.log.info("connected", { url });
+    else this.#deps.log.warn("no broker, tried again until there is one", { url, err: problem });
   }
 }

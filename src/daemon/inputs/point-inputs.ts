@@ -17,7 +17,7 @@ import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
-export interface PointInputParts {
+export interface PointInputDeps {
   /** Used for default client IDs. */
   readonly memberId: string;
   readonly clock: Clock;
@@ -58,12 +58,12 @@ type Batching = Pick<
 /** Throws for invalid settings. */
 export async function openPointInputs(
   sections: Sections,
-  parts: PointInputParts,
+  deps: PointInputDeps,
   closers: Closers,
 ): Promise<PointInputs> {
   const open: { readonly name: string; readonly bind: string; readonly listener: Listener }[] = [];
-  for (const { name, bind, make } of wanted(sections, parts)) {
-    const log = parts.log.with({ service: name });
+  for (const { name, bind, make } of listenerSpecs(sections, deps)) {
+    const log = deps.log.with({ service: name });
     try {
       const listener = await make(log);
       const port = await listener.open();
@@ -86,16 +86,16 @@ export async function openPointInputs(
   };
 }
 
-interface Wanted {
+interface ListenerSpec {
   readonly name: string;
   readonly bind: string;
   /** Imports the listener's code on demand and creates it. Rejects if a file cannot be read. */
   readonly make: (log: Log) => Promise<Listener>;
 }
 
-function wanted(sections: Sections, parts: PointInputParts): readonly Wanted[] {
+function listenerSpecs(sections: Sections, deps: PointInputDeps): readonly ListenerSpec[] {
   const { collectd, graphite, opentsdb } = sections;
-  const { clock, engine } = parts;
+  const { clock, engine } = deps;
   const batches = (section: Batching, log: Log): PointBatches =>
     new PointBatches({
       clock,
@@ -148,7 +148,7 @@ function wanted(sections: Sections, parts: PointInputParts): readonly Wanted[] {
         });
       },
     })),
-    ...enabled(sections["mqtt-input"], (section, place) => ({
+    ...enabled(sections["mqtt-input"], (section, index) => ({
       name: "mqtt-input",
       bind: section.url,
       make: async (log) => {
@@ -159,7 +159,7 @@ function wanted(sections: Sections, parts: PointInputParts): readonly Wanted[] {
           log,
           rp,
           engine,
-          clientId: `${parts.memberId}-${place}`,
+          clientId: `${deps.memberId}-${index}`,
         });
       },
     })),
@@ -169,7 +169,7 @@ function wanted(sections: Sections, parts: PointInputParts): readonly Wanted[] {
       make: async (log) => {
         const { KafkaInput } = await import("./kafka-input.ts");
         const rp = section["retention-policy"] || sections["default-retention-policy"];
-        return new KafkaInput(section, { ...parts, log, rp });
+        return new KafkaInput(section, { ...deps, log, rp });
       },
     })),
   ];
@@ -177,8 +177,8 @@ function wanted(sections: Sections, parts: PointInputParts): readonly Wanted[] {
 
 function enabled<S extends { readonly enabled: boolean }>(
   sections: readonly S[],
-  listenerOf: (section: S, place: number) => Wanted,
-): readonly Wanted[] {
+  listenerOf: (section: S, index: number) => ListenerSpec,
+): readonly ListenerSpec[] {
   return sections.filter((section) => section.enabled).map(listenerOf);
 }
 

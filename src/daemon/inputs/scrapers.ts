@@ -18,7 +18,7 @@ import type { Labels } from "#ingest/prometheus/targets.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { DISCOVERY_SECTIONS, type DiscoveryConfig } from "./discovery-sections.ts";
-import type { PointInputParts, PointInputs } from "./point-inputs.ts";
+import type { PointInputDeps, PointInputs } from "./point-inputs.ts";
 
 type Section = DaemonConfig["scraper"][number];
 
@@ -35,10 +35,10 @@ const ACCEPT =
 /** Opens the configured scrapers, and reopens them when the configuration changes. */
 export async function openScrapers(
   overrides: ConfigService,
-  parts: PointInputParts,
+  deps: PointInputDeps,
   closers: Closers,
 ): Promise<PointInputs> {
-  const scrapers = new Scrapers(parts);
+  const scrapers = new Scrapers(deps);
   closers.push(() => scrapers.close());
   // Reopen all, because a scraper and its discovery section can change together.
   overrides.onCurrent((changed) => {
@@ -53,33 +53,33 @@ const SECTIONS = ["scraper", ...DISCOVERY_SECTIONS] as const;
 type Sections = Pick<DaemonConfig, "scraper"> & DiscoveryConfig;
 
 class Scrapers implements PointInputs {
-  readonly #parts: PointInputParts;
+  readonly #deps: PointInputDeps;
   readonly #limits = scrapeLimits();
   #open: readonly { readonly name: string; readonly scraper: Scraper }[] = [];
-  #turn: Promise<void> = Promise.resolve();
+  #reopening: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  constructor(parts: PointInputParts) {
-    this.#parts = parts;
+  constructor(deps: PointInputDeps) {
+    this.#deps = deps;
   }
 
   /**
    * Restarts all scrapers, one call at a time. A scraper that cannot start is logged and skipped.
    */
   reopen(config: Sections): Promise<void> {
-    this.#turn = this.#turn.then(async () => {
+    this.#reopening = this.#reopening.then(async () => {
       await this.#closeAll();
       if (this.#isClosed) return;
       const enabled = config.scraper.filter((section) => section.enabled);
       const opened = await Promise.all(enabled.map((section) => this.#start(section, config)));
       this.#open = opened.filter((one) => one !== undefined);
     });
-    return this.#turn;
+    return this.#reopening;
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#turn;
+    await this.#reopening;
     await this.#closeAll();
   }
 
@@ -99,8 +99,8 @@ class Scrapers implements PointInputs {
 
   async #start(section: Section, config: Sections) {
     const { name, db, rp } = section;
-    const { clock, engine } = this.#parts;
-    const log = this.#parts.log.with({ service: "scraper", scraper: name });
+    const { clock, engine } = this.#deps;
+    const log = this.#deps.log.with({ service: "scraper", scraper: name });
     const batching = { db, rp, size: 5_000, pending: 10, timeoutMs: 1_000 };
     try {
       const { discovererOf } = await import("./discoverers.ts");
@@ -113,7 +113,7 @@ class Scrapers implements PointInputs {
           clock,
         ),
         excluded: new Set(section.blacklist),
-        ask: await asking(section),
+        ask: await scrapeFunction(section),
         limits: this.#limits,
         points: new PointBatches({ ...batching, clock, log, take: (chunk) => engine.take(chunk) }),
         clock,
@@ -132,7 +132,7 @@ class Scrapers implements PointInputs {
  * Creates the function that scrapes a target. As in Prometheus, labels such as `__scheme__`
  * override the section.
  */
-async function asking(section: Section): Promise<ScraperOptions["ask"]> {
+async function scrapeFunction(section: Section): Promise<ScraperOptions["ask"]> {
   const { username, password, "bearer-token": bearer, "proxy-url": proxy } = section;
   const tls = await readTlsFiles({
     ca: section["ssl-ca"],
@@ -149,7 +149,7 @@ async function asking(section: Section): Promise<ScraperOptions["ask"]> {
         : "";
   const timeoutMs = milliseconds(section["scrape-timeout"]) || TIMEOUT_MS;
   return async (target, labels) => {
-    const answer = await fetch(urlOf(section, target, labels), {
+    const response = await fetch(urlOf(section, target, labels), {
       headers: {
         Accept: ACCEPT,
         // Lets exporters that query other systems respond before our timeout.
@@ -160,9 +160,9 @@ async function asking(section: Section): Promise<ScraperOptions["ask"]> {
       tls: { ...tls, ...(serverName === "" ? {} : { serverName }) },
       ...(proxy === "" ? {} : { proxy }),
     });
-    if (!answer.ok) throw new Error(`answers ${answer.status}`);
-    const type = answer.headers.get("content-type") ?? "";
-    const text = await boundedText(answer, SCRAPE_BYTES_MAX);
+    if (!response.ok) throw new Error(`answers ${response.status}`);
+    const type = response.headers.get("content-type") ?? "";
+    const text = await boundedText(response, SCRAPE_BYTES_MAX);
     return { text, isOpenMetrics: type.includes("application/openmetrics-text") };
   };
 }

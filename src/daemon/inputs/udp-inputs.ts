@@ -12,7 +12,7 @@ import { UdpListener } from "#ingest/udp.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 
-export interface UdpInputParts {
+export interface UdpInputDeps {
   readonly write: (chunk: WriteChunk) => Promise<WriteOutcome>;
   /** Used for entries that set no retention policy. */
   readonly defaultRetentionPolicy: string;
@@ -27,7 +27,7 @@ export interface UdpInputs {
 /** Opens the enabled ones. Throws `Error` naming the address when one cannot be bound. */
 export async function openUdpInputs(
   sections: readonly UdpConfig[],
-  { write, defaultRetentionPolicy, log }: UdpInputParts,
+  { write, defaultRetentionPolicy, log }: UdpInputDeps,
   closers: Closers,
 ): Promise<UdpInputs> {
   const open: { readonly bind: string; readonly listener: UdpListener }[] = [];

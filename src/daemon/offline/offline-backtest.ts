@@ -9,7 +9,7 @@ import { backtestCase } from "#tasks/backtest/backtest-case.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { varsFromJson } from "#tick/vars.ts";
 import { zoneOffsetMs } from "../process/machine-zone.ts";
-import { offlineSurroundings } from "./offline-cases.ts";
+import { offlineDeps } from "./offline-cases.ts";
 
 export interface OfflineBacktest {
   readonly script: string;
@@ -23,11 +23,11 @@ export interface OfflineBacktest {
 
 /** Uses this machine's time zone, like the daemon. Rejects with a user-facing message. */
 export function backtestOffline({ vars, type, ...run }: OfflineBacktest): Promise<BacktestReport> {
-  const surroundings = { ...offlineSurroundings(), zoneOffsetMs };
-  return backtest({ ...run, type, vars: varsFromJson(vars) }, surroundings);
+  const deps = { ...offlineDeps(), zoneOffsetMs };
+  return backtest({ ...run, type, vars: varsFromJson(vars) }, deps);
 }
 
 /** Returns a test case made of the data around the first alert. Rejects like `backtestOffline`. */
 export function caseOffline({ vars, type, ...run }: OfflineBacktest): Promise<string> {
-  return backtestCase({ ...run, type, vars: varsFromJson(vars) }, vars, offlineSurroundings());
+  return backtestCase({ ...run, type, vars: varsFromJson(vars) }, vars, offlineDeps());
 }

@@ -42,23 +42,23 @@ export interface CaseDifference {
 }
 
 /** Creates the dependencies of offline runs, which can be reused. Times are always in UTC. */
-export function offlineSurroundings(): OfflineDeps {
+export function offlineDeps(): OfflineDeps {
   return {
     kinds: HANDLER_KINDS,
     environment: offlineEnvironment(),
     specs: NODE_SPECS,
-    sideloads: new SideloadSources({ clock: new VirtualClock(), get: refuseToAsk }),
+    sideloads: new SideloadSources({ clock: new VirtualClock(), get: rejectRemoteSource }),
   };
 }
 
-function refuseToAsk(source: string): Promise<never> {
+function rejectRemoteSource(source: string): Promise<never> {
   return Promise.reject(new Error(`${source} is asked by a daemon only`));
 }
 
 /** Runs all cases at and below the paths. Throws when a path does not exist. */
 export async function* runCases(paths: readonly string[]): AsyncGenerator<CaseOutcome> {
-  const surroundings = offlineSurroundings();
-  for (const file of paths.flatMap(caseFiles)) yield await outcomeOf(file, surroundings);
+  const deps = offlineDeps();
+  for (const file of paths.flatMap(caseFiles)) yield await outcomeOf(file, deps);
 }
 
 const CASE_END = ".case";
@@ -83,14 +83,14 @@ function caseFiles(path: string): readonly string[] {
     .sort();
 }
 
-async function outcomeOf(file: string, surroundings: OfflineDeps): Promise<CaseOutcome> {
+async function outcomeOf(file: string, deps: OfflineDeps): Promise<CaseOutcome> {
   let text = "";
   try {
     text = readUserText(readFileSync(file), file);
     const testCase = parseCase(text);
     const folder = dirname(resolve(file));
     const pathOf = (name: string): string => resolve(folder, name);
-    return compared(file, testCase, await runCase(testCase, { ...surroundings, pathOf }));
+    return compared(file, testCase, await runCase(testCase, { ...deps, pathOf }));
   } catch (error) {
     return { file, problem: errorMessage(error), differences: [], updated: text };
   }

@@ -4,7 +4,7 @@ import { type LinePrecision, PRECISION_NS } from "#model/line-protocol/format.ts
 import { type RunReport, runRecording } from "#tasks/test-runner/run-recording.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { varsFromJson } from "#tick/vars.ts";
-import { offlineSurroundings } from "./offline-cases.ts";
+import { offlineDeps } from "./offline-cases.ts";
 
 export interface RecordingRun {
   readonly script: string;
@@ -33,7 +33,7 @@ export function runOverRecordings(run: RecordingRun): Promise<RunReport> {
       precision: precisionOf(run.precision ?? "ns"),
       files: run.data,
     },
-    offlineSurroundings(),
+    offlineDeps(),
   );
 }
 

@@ -14,7 +14,7 @@ import { thisProgram } from "./this-program.ts";
 /** The niceness of the child. At 19, it would starve next to a busy daemon. */
 const NICE = 10;
 /** The interval between memory checks, in ms. */
-const LOOK_MS = 100;
+const MEMORY_CHECK_MS = 100;
 const PAGE_BYTES = 4096;
 
 export function backtestProcess(clock: Clock): BacktestDeps["runInChildProcess"] {
@@ -35,15 +35,15 @@ export function backtestProcess(clock: Clock): BacktestDeps["runInChildProcess"]
       if (child.exitCode !== null || child.killed) return;
       isTooLarge = residentBytes(child.pid) > BACKTEST_MEMORY_BYTES_MAX;
       if (isTooLarge) end();
-      else cancel = clock.after(LOOK_MS, watch);
+      else cancel = clock.after(MEMORY_CHECK_MS, watch);
     };
-    let cancel = clock.after(LOOK_MS, watch);
+    let cancel = clock.after(MEMORY_CHECK_MS, watch);
     try {
-      quieten(child.pid);
-      const said = await new Response(child.stderr).text();
+      lowerPriority(child.pid);
+      const stderr = await new Response(child.stderr).text();
       const code = await child.exited;
       if (isTooLarge) throw new Error("it needs too much memory: choose a shorter time");
-      if (code !== 0) throw new Error(reasonIn(said));
+      if (code !== 0) throw new Error(reasonIn(stderr));
       return readReport(job);
     } finally {
       cancel();
@@ -58,7 +58,7 @@ function readReport({ report }: BacktestJob): Uint8Array<ArrayBuffer> {
   return new Uint8Array(readFileSync(report));
 }
 
-function quieten(pid: number): void {
+function lowerPriority(pid: number): void {
   try {
     setPriority(pid, NICE);
   } catch {
@@ -75,8 +75,8 @@ function residentBytes(pid: number): number {
   }
 }
 
-function reasonIn(said: string): string {
-  const line = said.trim().split("\n").at(-1) ?? "";
+function reasonIn(stderr: string): string {
+  const line = stderr.trim().split("\n").at(-1) ?? "";
   try {
     const { error } = JSON.parse(line) as { readonly error?: unknown };
     if (typeof error === "string") return error;

@@ -10,7 +10,7 @@ import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorCode } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
-const LOOK_MS = 10_000;
+const CHECK_INTERVAL_MS = 10_000;
 /** Warn above `HIGH` of the limit, and again only after usage has dropped below `LOW`. */
 const HIGH = 0.9;
 const LOW = 0.7;
@@ -29,7 +29,7 @@ export function watchDescriptors(
   const limit = descriptors.limit();
   if (limit === undefined) return () => {};
   let isHigh = false;
-  return everyAligned(clock, LOOK_MS, () => {
+  return everyAligned(clock, CHECK_INTERVAL_MS, () => {
     const used = descriptors.used();
     if (!isHigh && used >= HIGH * limit) {
       log.error("hardly any file descriptors are left: connections and files will be refused", {

@@ -117,7 +117,7 @@ function apiServices(parts: Parts): HttpServices {
       ),
       ...warningHints(engine.options.environment, task),
       ...(await queryHints(engine.options.environment, task, (query) =>
-        engine.outside.prometheus.mistakeIn(query),
+        engine.outside.prometheus.validate(query),
       )),
     ],
     history: cluster.history,

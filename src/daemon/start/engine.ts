@@ -20,7 +20,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { StoredSnapshots } from "#storage/task-snapshots.ts";
 import { Udfs } from "#udf/udfs.ts";
-import { Outside } from "../adapters/engine-adapters.ts";
+import { EngineAdapters } from "../adapters/engine-adapters.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import { zoneOffsetMs } from "../process/machine-zone.ts";
 import type { Alerting } from "./alerting.ts";
@@ -35,7 +35,7 @@ export interface UserFunctions {
 }
 
 /** Fetches each UDF's info, which is needed to validate the scripts that use it. */
-export async function askUserFunctions({ config, run, log }: Base): Promise<UserFunctions> {
+export async function loadUserFunctions({ config, run, log }: Base): Promise<UserFunctions> {
   const functions = Object.entries(config.udf.functions).map(([name, { timeout, ...how }]) => {
     return [name, { ...how, timeoutMs: milliseconds(timeout) }] as const;
   });
@@ -52,7 +52,7 @@ export async function askUserFunctions({ config, run, log }: Base): Promise<User
 
 export interface Engine {
   readonly engine: InProcessEngine;
-  readonly outside: Outside;
+  readonly outside: EngineAdapters;
   readonly udfs: UserFunctions["infos"];
   readonly snapshots: StoredSnapshots;
   /** The services that engines of replays share with the main one. */
@@ -74,7 +74,7 @@ export function openEngine(
     deadman: config.deadman,
     udfs: nodes,
   });
-  const outside = new Outside({
+  const outside = new EngineAdapters({
     clock,
     random,
     log: log.with({ service: "influxdb" }),
@@ -102,7 +102,7 @@ export function openEngine(
     {
       ...options,
       name: "main",
-      partitioned: dividedDatabases(config),
+      partitioned: partitionedDatabases(config),
       idleGroups: {
         forgetsSilent: config.task["forget-silent"],
         isMemoryShort: () => isMemoryShort(byteSize(config.task["memory-limit"]) || Infinity),
@@ -115,7 +115,7 @@ export function openEngine(
 }
 
 /** The databases fed by Kafka, whose points are partitioned among members. */
-function dividedDatabases(config: DaemonConfig): readonly Dbrp[] {
+function partitionedDatabases(config: DaemonConfig): readonly Dbrp[] {
   return config["kafka-input"]
     .filter(({ enabled }) => enabled)
     .map((section) => ({

@@ -23,7 +23,7 @@ import type { Engine } from "./engine.ts";
 import type { Subscribing } from "./subscriptions.ts";
 import type { Tasks } from "./tasks.ts";
 
-export interface WatchedParts {
+export interface MonitoredComponents {
   readonly base: Base;
   readonly alerting: Alerting;
   readonly cluster: OpenCluster;
@@ -33,11 +33,11 @@ export interface WatchedParts {
   readonly inputs: PointInputs;
 }
 
-export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
+export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers): void {
   const { base, alerting, cluster } = parts;
   const { config, run } = base;
   const { alert } = config;
-  const inputs = inputTroubles(parts);
+  const inputs = inputCheck(parts);
   const machine = new MachineCheck(
     dirname(config.storage.boltdb),
     {
@@ -46,7 +46,7 @@ export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
     },
     () => localMember(cluster),
   );
-  const tasks = taskTroubles(parts);
+  const tasks = taskCheck(parts);
   const rotas = new RotaCheck(rotaSources(parts), () => run.clock.now().ms);
   const lateMs = milliseconds(alert["late-after"]);
   const members = { watch: cluster.watch, view: () => cluster.membership.view() };
@@ -63,16 +63,16 @@ export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
       () => machine.check(),
       () => evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
       (nowMs) => rotas.check(nowMs),
-      () => busyTasks(alerting.rates, alert["alerts-per-hour-max"]),
+      () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"]),
     ],
   });
-  cluster.troubles.start(watch);
-  closers.push(() => cluster.troubles.close());
+  cluster.health.start(watch);
+  closers.push(() => cluster.health.close());
   openHeartbeat(parts, inputs, lateMs, closers);
 }
 
 /** Each member reports the contact methods that fail from its own position. */
-function rotaSources({ alerting, cluster: { oncall } }: WatchedParts): RotaCheckDeps {
+function rotaSources({ alerting, cluster: { oncall } }: MonitoredComponents): RotaCheckDeps {
   return {
     rotas: () => oncall.rotas(),
     roster: oncall.roster,
@@ -86,7 +86,7 @@ function localMember({ membership }: OpenCluster): { readonly id: string; readon
   return { id: localId, name };
 }
 
-function inputTroubles({ base, engine, subscribing, inputs }: WatchedParts): InputCheck {
+function inputCheck({ base, engine, subscribing, inputs }: MonitoredComponents): InputCheck {
   const { config } = base;
   const sources = {
     ownDatabase: config.stats.database,
@@ -103,7 +103,7 @@ function inputTroubles({ base, engine, subscribing, inputs }: WatchedParts): Inp
   return new InputCheck(sources, milliseconds(config.alert["silent-after"]));
 }
 
-function taskTroubles({ base, engine, tasks }: WatchedParts): TaskCheck {
+function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
   const host = engine.engine;
   return new TaskCheck(
     {
@@ -116,7 +116,7 @@ function taskTroubles({ base, engine, tasks }: WatchedParts): TaskCheck {
   );
 }
 
-function busyTasks(rates: AlertRates, max: number) {
+function noisyTasks(rates: AlertRates, max: number) {
   if (max === 0) return [];
   return rates.above(max).map(([name, alerts]) => {
     const message = `The task ${name} has raised ${alerts} alerts in the last hour`;
@@ -125,7 +125,7 @@ function busyTasks(rates: AlertRates, max: number) {
 }
 
 function openHeartbeat(
-  { base, alerting }: WatchedParts,
+  { base, alerting }: MonitoredComponents,
   inputs: InputCheck,
   lateMs: number,
   closers: Closers,

@@ -265,20 +265,20 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
 
   save(known: AlertGroup): unknown {
     if (isShared(known)) return 0;
-    const { id, delay: hold } = known;
-    return hold === undefined ? [id, known.save()] : [id, known.save(), hold.save()];
+    const { id, delay } = known;
+    return delay === undefined ? [id, known.save()] : [id, known.save(), delay.save()];
   }
 
   /** Restores the saved state, unless the topic has a newer event. */
   load(saved: unknown, group: Group): AlertGroup {
     if (saved === 0) return UNCHECKED;
     const parts = savedList(saved);
-    const [id, numbers, hold] = savedTuple(parts, parts.length === 3 ? 3 : 2);
+    const [id, numbers, delay] = savedTuple(parts, parts.length === 3 ? 3 : 2);
     const known = this.#make(group);
     known.load(savedList(numbers).map(savedNumber));
-    if (this.#holds && hold !== undefined) {
+    if (this.#holds && delay !== undefined) {
       known.delay = new LevelDelay(known.level);
-      known.delay.load(savedList(hold).map((part) => (part === null ? null : savedNumber(part))));
+      known.delay.load(savedList(delay).map((part) => (part === null ? null : savedNumber(part))));
     }
     known.id = savedText(id);
     this.#inhibiting?.release(known.id);

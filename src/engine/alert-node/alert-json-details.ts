@@ -87,10 +87,10 @@ function fieldsText({ shape, values }: Point): string {
     heads = headsOf(shape.names);
     fieldHeads.set(shape, heads);
   }
-  const { properties: members } = heads;
+  const { properties } = heads;
   let text = "";
-  for (let i = 0; i < members.length; i++) {
-    const { slot, head } = members[i] as Property;
+  for (let i = 0; i < properties.length; i++) {
+    const { slot, head } = properties[i] as Property;
     const value = values[slot];
     text += head + (typeof value === "number" ? numberText(value) : valueText(value));
   }
@@ -100,10 +100,10 @@ function fieldsText({ shape, values }: Point): string {
 function tagsText(tags: AlertSubject["tags"]): string {
   const names = Object.keys(tags);
   if (!sameStrings(names, lastTagHeads.names)) lastTagHeads = headsOf(names);
-  const { properties: members } = lastTagHeads;
+  const { properties } = lastTagHeads;
   let text = "";
-  for (let i = 0; i < members.length; i++) {
-    const { slot, head } = members[i] as Property;
+  for (let i = 0; i < properties.length; i++) {
+    const { slot, head } = properties[i] as Property;
     text += head + quoted(tags[names[slot] as string] ?? "");
   }
   return text;

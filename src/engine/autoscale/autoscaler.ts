@@ -181,7 +181,7 @@ export class Autoscaler extends ForwardingNode {
     desired: Change | undefined,
     { group, point, name, named }: { group: Group; point: Point; name: string; named: Named },
   ): void {
-    const { buffered: held } = this.#context;
+    const { buffered } = this.#context;
     let done: Change | undefined;
     const taken = this.#queue.add({
       lane: replicas,
@@ -190,12 +190,12 @@ export class Autoscaler extends ForwardingNode {
         done = await this.#scale(group, point, replicas, desired);
       },
       deliver: () => {
-        held.release(1);
+        buffered.release(1);
         if (done !== undefined) this.out.point(group, eventOf(group, point, { name, named, done }));
         else if (this.wantsProgress) this.out.progress?.(group, point.timeMs, point.timeNs);
       },
     });
-    if (taken) held.add(1);
+    if (taken) buffered.add(1);
     else this.#context.error("failed to scale", new Error("too many points are waiting"));
   }
 

@@ -94,7 +94,7 @@ export class BatchGate {
     const left = this.#open === undefined ? this.#waiting : [this.#open, ...this.#waiting];
     this.#open = undefined;
     this.#deferred = [];
-    for (const { done: answer } of left) answer();
+    for (const { done } of left) done();
     this.#waiting.length = 0;
   }
 
@@ -128,9 +128,9 @@ export class BatchGate {
   #begin(): boolean {
     const next = this.#waiting.shift();
     if (next === undefined) return false;
-    const { to, batch, done: answer } = next;
+    const { to, batch, done } = next;
     const group = batch.group();
-    this.#open = { to, group, points: batch.points(group), done: answer };
+    this.#open = { to, group, points: batch.points(group), done: done };
     to.beginBatch(group, batch.begin);
     return true;
   }

@@ -167,8 +167,8 @@ export class IdleGroups<T extends AgingTask> {
 }
 
 /** Number of sweeps without a message, minus the gap that the script allows for. */
-function idleOf({ ticks, graceMs: patienceMs }: AgingTask, group: Group): number {
-  return ticks.now - group.seen - Math.ceil(patienceMs / SWEEP_MS);
+function idleOf({ ticks, graceMs }: AgingTask, group: Group): number {
+  return ticks.now - group.seen - Math.ceil(graceMs / SWEEP_MS);
 }
 
 /** A group is never evicted before it has missed several of its usual gaps. */

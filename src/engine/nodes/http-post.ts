@@ -178,7 +178,7 @@ class HttpPost extends BatchCollectingNode {
     content: () => Content,
     forward: (code: number) => void,
   ): void {
-    const { buffered: held } = this.#context;
+    const { buffered } = this.#context;
     let code = 0;
     const taken = this.#queue.add({
       lane: group,
@@ -187,12 +187,12 @@ class HttpPost extends BatchCollectingNode {
         code = await this.#send(content);
       },
       deliver: () => {
-        held.release(points);
+        buffered.release(points);
         forward(code);
       },
     });
     if (taken) {
-      held.add(points);
+      buffered.add(points);
       return;
     }
     this.#dropped.value++;
@@ -287,18 +287,18 @@ export function rowTemplateErrors(name: string, source: string): readonly string
 function templateData({ name, tags, points }: Content): GoStruct {
   const values = points.map((point) => {
     const { names, types } = point.shape;
-    const held: Record<string, unknown> = {};
+    const buffered: Record<string, unknown> = {};
     point.series.tagKeys.forEach((key, i) => {
-      if (!Object.hasOwn(tags, key)) held[key] = point.series.tagValues[i];
+      if (!Object.hasOwn(tags, key)) buffered[key] = point.series.tagValues[i];
     });
     names.forEach((field, slot) => {
       const of = point.values[slot];
       const type = types[slot];
-      if (type === "float") held[field] = new GoFloat(of as number);
-      else held[field] = type === "duration" ? new GoDuration(of as number | bigint) : of;
+      if (type === "float") buffered[field] = new GoFloat(of as number);
+      else buffered[field] = type === "duration" ? new GoDuration(of as number | bigint) : of;
     });
-    held["time"] = new GoTime({ ms: point.timeMs, ns: point.timeNs });
-    return held;
+    buffered["time"] = new GoTime({ ms: point.timeMs, ns: point.timeNs });
+    return buffered;
   });
   return new GoStruct("httppost.row", { Name: name, Tags: stringMap(tags), Values: values });
 }

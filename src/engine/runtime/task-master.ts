@@ -245,8 +245,10 @@ export class TaskMaster {
 
   /** True if a partitioned source feeds the task. */
   isPartitioned({ dbrps }: Pick<TaskDefinition, "dbrps">): boolean {
-    const { partitioned: divided = [] } = this.#options;
-    return divided.length > 0 && dbrps.some((one) => divided.some((fed) => isSame(one, fed)));
+    const { partitioned = [] } = this.#options;
+    return (
+      partitioned.length > 0 && dbrps.some((one) => partitioned.some((fed) => isSame(one, fed)))
+    );
   }
 
   /**

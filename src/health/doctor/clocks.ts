@@ -21,18 +21,18 @@ export interface ClockContext {
 
 export function clockProblems(
   clocks: readonly ClockOffset[],
-  { reference: asked, others, nameOf }: ClockContext,
+  { reference, others, nameOf }: ClockContext,
 ): readonly Problem[] {
   const wrong = clocks.filter((one) => Math.abs(one.offsetMs) - one.errorMs > CLOCK_MAX_MS);
   const [first] = wrong;
   if (first !== undefined && others > 1 && wrong.length === others && areAlike(wrong)) {
     const offset = shown({ ...first, offsetMs: -first.offsetMs });
     const problem = `its clock is ${offset} those of all others`;
-    return [{ from: "all", to: asked, check: "clock", problem, advice: ADVICE }];
+    return [{ from: "all", to: reference, check: "clock", problem, advice: ADVICE }];
   }
   return wrong.map((one) => {
-    const problem = `its clock is ${shown(one)} that of ${asked}`;
-    return { from: asked, to: nameOf(one.to), check: "clock", problem, advice: ADVICE };
+    const problem = `its clock is ${shown(one)} that of ${reference}`;
+    return { from: reference, to: nameOf(one.to), check: "clock", problem, advice: ADVICE };
   });
 }
 

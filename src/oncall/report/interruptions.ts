@@ -127,11 +127,11 @@ export class InterruptionReader {
     const track = this.#tracks.get(key);
     this.#tracks.delete(key);
     if (track === undefined) return;
-    const { notices, holders, wasSent: isHeard, ...known } = track;
+    const { notices, holders, wasSent, ...known } = track;
     const sorted = notices.toSorted((a, b) => a.atMs - b.atMs);
     const [first] = sorted;
     if (first === undefined) {
-      if (isHeard) this.#others.push(track.beganMs);
+      if (wasSent) this.#others.push(track.beganMs);
       return;
     }
     const holder = joinHolders(holders).find(({ atMs }) => atMs >= first.atMs);

@@ -87,9 +87,9 @@ class Excerpt {
   text(): string {
     let last = "";
     return this.#lines
-      .map(({ directive: order, text }) => {
-        const before = order === last ? "" : `${order}\n`;
-        last = order;
+      .map(({ directive, text }) => {
+        const before = directive === last ? "" : `${directive}\n`;
+        last = directive;
         return `${before}${text}\n`;
       })
       .join("");

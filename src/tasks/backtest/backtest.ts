@@ -119,7 +119,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
   const {
     script,
     alerts,
-    evaluated: judged,
+    evaluated: values,
     answered,
     spec,
   } = instrumentScript(evaluated, new ThresholdPositions(run.script, Object.keys(vars)), () =>
@@ -154,7 +154,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
   await offline.settle(offline.engine.drain(task));
   await offline.settle(offline.engine.stop(task));
   if (offline.died !== undefined) throw new Error(offline.died);
-  const groups = alerts.map(({ topic }) => judged.get(topic) ?? new Map<string, EvaluatedGroup>());
+  const groups = alerts.map(({ topic }) => values.get(topic) ?? new Map<string, EvaluatedGroup>());
   const [first, last] = span(groups, answered);
   return {
     type: script.type,

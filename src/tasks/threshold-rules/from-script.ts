@@ -88,9 +88,9 @@ function isUnconditional({ resets, startWhen, flapping, category, limit }: Alert
 const UNITS_MS = [60_000, 1000];
 
 /** Treats `.for(5m)` on a single level like a preceding `stateDuration`. */
-function waitOf({ forRule: hold }: AlertOptions) {
-  if (hold === undefined || toFloat(hold.after) > 0) return undefined;
-  const ms = toFloat(hold.before) / MILLISECOND;
+function waitOf({ forRule }: AlertOptions) {
+  if (forRule === undefined || toFloat(forRule.after) > 0) return undefined;
+  const ms = toFloat(forRule.before) / MILLISECOND;
   const unit = UNITS_MS.find((one) => ms % one === 0) ?? 1;
   return {
     threshold: { operator: ">=", value: ms / unit, place: null },

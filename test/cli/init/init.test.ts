@@ -14,7 +14,7 @@ import { answersOf } from "#cli/init/questions.ts";
 import { readReceiver } from "#cli/init/receiver.ts";
 import { INIT_FLAGS } from "#cli/kapacitord-flags.ts";
 import { loadConfig } from "#config/load.ts";
-import { startMistakes } from "#daemon/preflight.ts";
+import { preflightErrors } from "#daemon/preflight.ts";
 
 describe("notification targets", () => {
   test.each([
@@ -91,7 +91,10 @@ test.each([
   const nothing = { notify: undefined, mailServer: undefined, influxdb: undefined };
   const answers = answersOf({ ...nothing, isShared: undefined, ...given });
   const text = initialConfig({ dataDir: '/a "b"', ...answers });
-  const { config, notes } = loadConfig({ file: { path: "k.conf", text }, validate: startMistakes });
+  const { config, notes } = loadConfig({
+    file: { path: "k.conf", text },
+    validate: preflightErrors,
+  });
   expect([config.data_dir, notes]).toEqual(['/a "b"', []]);
   expect(config.http["bind-address"]).toBe("influxdb" in given ? ":9092" : "127.0.0.1:9092");
   expect(config.alert["global-once"]).toBe(true);

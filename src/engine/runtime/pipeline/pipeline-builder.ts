@@ -112,8 +112,8 @@ export class PipelineBuilder {
     } catch (error) {
       throw error instanceof Error ? error : new Error(errorMessage(error));
     }
-    const { deps: around, expiry } = this.#pipeline;
-    const marks = expiry !== undefined || (around.tracksIdleGroups && node.tables.length > 0);
+    const { deps, expiry } = this.#pipeline;
+    const marks = expiry !== undefined || (deps.tracksIdleGroups && node.tables.length > 0);
     if (!marks) for (const edge of node.outEdges) edge.leaveNoMark();
   }
 
@@ -134,12 +134,12 @@ export class PipelineBuilder {
     const built = this.#plan.receivers[place];
     const to = built !== undefined && isList(built) ? (built[input] ?? built[0]) : built;
     assert(to !== undefined, "children are built before their parents");
-    const { deps: around, ticks } = this.#pipeline;
+    const { deps, ticks } = this.#pipeline;
     const edge = new Edge({
       from: node,
       into: child,
       to,
-      timer: around.timer,
+      timer: deps.timer,
       groups,
       ticks,
     });

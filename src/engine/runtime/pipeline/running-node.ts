@@ -162,8 +162,8 @@ export class RunningNode implements NodeContext {
 
   get #openJournal(): NodeJournal {
     if (this.#journal === undefined) {
-      const { log, deps: around } = this.#host;
-      this.#journal = new NodeJournal(log.with({ node: this.name }), around.services.clock);
+      const { log, deps } = this.#host;
+      this.#journal = new NodeJournal(log.with({ node: this.name }), deps.services.clock);
     }
     return this.#journal;
   }
