@@ -1,4 +1,4 @@
-/** Clock, dice, identity, process file, address ranges, signals. */
+/** The clock, randomness, identity, PID file, address ranges and signals. */
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import {
@@ -48,7 +48,7 @@ describe("system clock", () => {
     expect(Array.from({ length: 10 }, isNear)).toContain(true);
   });
 
-  test("a delay beyond 2^31 ms does not fire at once", async () => {
+  test("a delay beyond 2^31 ms does not fire immediately", async () => {
     let fired = false;
     const cancel = systemClock.after(2 ** 31 + 5, () => {
       fired = true;
@@ -158,7 +158,7 @@ describe("identity", () => {
     expect(() => open("file")).toThrow("file is a file; data_dir must be a folder");
   });
 
-  test("without rights the operator reads how to give them", () => {
+  test("a permission error explains how to fix the permissions", () => {
     const refused = Object.assign(new Error("EACCES"), { code: "EACCES" });
     expect(directoryProblem("/no where", refused, "kapacitor")).toBe(
       "the user kapacitor may not write there; as root: install -d -o kapacitor '/no where'",
@@ -167,7 +167,7 @@ describe("identity", () => {
   });
 });
 
-test("the process file holds the bare number and is removed by its undo", () => {
+test("the PID file contains only the number and is removed on cleanup", () => {
   const path = join(directory, "a", "b", "k.pid");
   const remove = writePidFile(path, 4711);
   expect(readFileSync(path, "utf8")).toBe("4711");
@@ -194,7 +194,7 @@ describe("address ranges", () => {
   });
 
   test.each([["10.0.0.0"], ["10.0.0.0/33"], ["::/129"], ["x/8"], ["1.2.3.4/8/8"], ["privat"]])(
-    "refuses %s",
+    "rejects %s",
     (range) => {
       expect(() => parseCidrs(range)).toThrow(`invalid CIDR address: ${range}`);
     },
@@ -286,7 +286,7 @@ describe("signals", () => {
     expect(stops()).toBe(1);
   });
 
-  test("hang-ups during a reload ask for one more, and a failed reload ends nothing", async () => {
+  test("SIGHUPs during a reload queue one more, and a failed reload does not stop the daemon", async () => {
     const { signals, reloads, stop, code, logged } = setUp();
     signals.send("SIGHUP");
     signals.send("SIGHUP");
@@ -311,7 +311,7 @@ test.each([
   ["[::]:9092", "http://box:9092"],
   ["127.0.0.1:1234", "http://127.0.0.1:1234"],
   ["[::1]:9092", "http://[::1]:9092"],
-])("bound to %p, receivers are told %p", (address, url) => {
+])("bound to %p, the API URL is %p", (address, url) => {
   const text = `hostname = "box"\ndata_dir = "/d"\n[http]\nbind-address = "${address}"`;
   const { config } = loadConfig({ file: { path: "k.conf", text } });
   expect(apiUrlOf(config)).toBe(`${url}/kapacitor/v1`);

@@ -45,13 +45,13 @@ test.each([
   ["gce", { name: "i1", zone: "z", tags: "http,web" }, ""],
   ["marathon", { app: "/web", task: "web.1" }, "GET /v2/apps/?embed=apps.tasks Bearer m"],
   ["triton", { machine: "web01", server: "44454c4c" }, "GET /v1/discover"],
-])("%s tells targets and what they are", async (service, labels, request) => {
+])("%s discovers targets and their labels", async (service, labels, request) => {
   const [first] = await targets(service);
   expect(first).toEqual({ targets: [`127.0.0.1:${mock.port}`], labels });
   if (request !== "") expect(mock.asked.at(-1)).toBe(request);
 });
 
-test("Azure tells the machines of uniform scale sets, too", async () => {
+test("Azure also discovers the machines of uniform scale sets", async () => {
   const all = await targets("azure");
   const labels = { resource_group: "rg2", location: "westus", scale_set: "web" };
   const at = [`127.0.0.1:${mock.port}`];
@@ -61,7 +61,7 @@ test("Azure tells the machines of uniform scale sets, too", async () => {
   ]);
 });
 
-test("tokens of Azure and Google are asked for, then sent", async () => {
+test("Azure and Google tokens are requested and then sent", async () => {
   await targets("azure");
   await targets("gce");
   const asked = mock.asked.filter((line) => !line.startsWith("POST"));
@@ -74,7 +74,7 @@ const resource =
   (text: string) =>
     text.replace('resource = "pod"', `resource = "${name}"${more}`);
 
-test("Kubernetes tells nodes, services and what stands behind them", async () => {
+test("Kubernetes discovers nodes, services and endpoints", async () => {
   const { port } = mock;
   expect(await targets("kubernetes", resource("node"))).toEqual([
     { targets: ["[fd00::1]:10250"], labels: { node: "n1" } },
@@ -94,12 +94,12 @@ test("Kubernetes tells nodes, services and what stands behind them", async () =>
   );
 });
 
-test("Consul tells all services where none is named, Marathon tasks with addresses of their own", async () => {
+test("Consul lists all services by default, and Marathon lists tasks with their own addresses", async () => {
   expect(await targets("consul", (text) => text.replace('services = ["web"]', ""))).toHaveLength(1);
   expect((await targets("marathon"))[1]?.targets).toEqual([`127.0.0.1:${mock.port}`]);
 });
 
-test("a broken file keeps no other from its targets, nor its own last ones", async () => {
+test("a broken file keeps its last targets and does not affect other files", async () => {
   const [good, bad] = [join(scratch, "good.yml"), join(scratch, "bad.json")];
   writeFileSync(good, "- targets: [a:1]\n");
   writeFileSync(bad, '[{"targets": ["b:1"]}]');
@@ -123,7 +123,7 @@ files = [${JSON.stringify(bad)}, ${JSON.stringify(join(scratch, "*.yml"))}]`;
   expect(check).rejects.toThrow("line 2");
 });
 
-test("a self-test tells whether there are targets, or why not", async () => {
+test("the service test reports whether there are targets, or why not", async () => {
   const text = `data_dir = "/nowhere"\n${mock.sections(keyFile)}`;
   const { config } = loadConfig({ file: { path: "test.toml", text } });
   const check = (name: string, id = "") =>
@@ -142,7 +142,7 @@ test("a self-test tells whether there are targets, or why not", async () => {
   expect(check("nerve")).rejects.toThrow("no [[nerve]] is enabled");
 });
 
-test("a scraper that names nothing is told what there is", async () => {
+test("a scraper without a discovery service gets an error that lists the choices", async () => {
   const { config } = loadConfig({ file: { path: "test.toml", text: 'data_dir = "/nowhere"' } });
   const open = (service: string) => discovererOf({ service, id: "x" }, config, systemClock);
   expect(open("nerve")).rejects.toThrow("want static-discovery, file-discovery, dns, azure,");

@@ -95,14 +95,14 @@ test("a round comes every interval until closed; uptime is in seconds", async ()
   expect(engine.chunks.length).toBe(1);
 });
 
-test("what no task wants is not written", async () => {
+test("statistics that no task reads are not written", async () => {
   const engine = sink(false);
   const { made } = stats(engine);
   await made.inject();
   expect(engine.chunks).toEqual([]);
 });
 
-test("a round during which the last one is still processed is left out and counted", async () => {
+test("a round is skipped and counted while the previous one is running", async () => {
   const gate = Promise.withResolvers<WriteOutcome>();
   const { made, clock } = stats({ take: () => gate.promise, wantsOf: () => true });
   made.open();

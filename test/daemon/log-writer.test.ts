@@ -26,8 +26,8 @@ const entry = (fields: Record<string, unknown>, message = "listening on"): Stamp
   time: TIME,
 });
 
-describe("form", () => {
-  test("a line as the original writes it", () => {
+describe("format", () => {
+  test("a line as upstream writes it", () => {
     expect(formatLogfmt(entry({ addr: "127.0.0.1:9092", protocol: "http" }))).toBe(
       'ts=2026-11-22T06:26:41.464Z lvl=info msg="listening on" service=http addr=127.0.0.1:9092 protocol=http',
     );
@@ -66,7 +66,7 @@ describe("form", () => {
   test.each([
     [LOG_VALUE_LENGTH_MAX, 0],
     [LOG_VALUE_LENGTH_MAX + 1, 1],
-  ])("a value of %d characters is cut by its mark alone: %d", (length, mark) => {
+  ])("a value of %d characters is truncated and marked: %d", (length, mark) => {
     const line = formatLogfmt(entry({ k: "x".repeat(length) }));
     expect(line.endsWith("…")).toBe(mark === 1);
     expect(line.slice(line.lastIndexOf("=") + 1).length).toBe(LOG_VALUE_LENGTH_MAX + mark);
@@ -78,7 +78,7 @@ describe("form", () => {
     );
   });
 
-  test("members of a group have a prefix, in JSON an object of their own", () => {
+  test("a group's fields get a prefix, or a nested object in JSON", () => {
     const field = new LogGroup({ v: 1.5, up: true, n: 2n ** 60n, s: "a b" });
     expect(formatLogfmt(entry({ field }))).toEndWith(
       ' field_v=1.5 field_up=true field_n=1152921504606846976 field_s="a b"',

@@ -24,12 +24,12 @@ test.each([
   ["Europe/Berlin", undefined],
   // It has had summer time, long ago.
   ["Asia/Tokyo", undefined],
-])("%s is known without the runtime, or not", (name, hours) => {
+])("%s has a fixed offset, or needs the runtime's zone data", (name, hours) => {
   const offsetMs = onlyOffsetMs(readFileSync(`/usr/share/zoneinfo/${name}`));
   expect(offsetMs).toBe(hours === undefined ? undefined : hours * 3_600_000);
 });
 
-test("what is no zone file tells nothing", () => {
+test("an invalid zone file gives no offset", () => {
   expect(onlyOffsetMs(Buffer.alloc(0))).toBeUndefined();
   expect(onlyOffsetMs(Buffer.from("UTC0"))).toBeUndefined();
 });

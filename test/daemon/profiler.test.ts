@@ -25,7 +25,7 @@ async function advanced<T>(running: Promise<T>, clock: VirtualClock, ms: number)
   return done;
 }
 
-test("what the process does is in its profile; another one is refused meanwhile", async () => {
+test("a profile shows the process's work, and a concurrent one is rejected", async () => {
   const clock = new VirtualClock();
   const profiler = processProfiler(clock);
   const running = profiler.cpu(1000, never);
@@ -41,7 +41,7 @@ test("what the process does is in its profile; another one is refused meanwhile"
   expect(again?.nodes.length).toBeGreaterThan(0);
 });
 
-test("a profile ends when its client goes, also one that has gone before", async () => {
+test("a profile ends when its client disconnects or has already disconnected", async () => {
   const profiler = processProfiler(new VirtualClock());
   const client = new AbortController();
   const running = profiler.cpu(1000, client.signal);

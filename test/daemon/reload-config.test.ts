@@ -55,7 +55,7 @@ function world() {
   return { overrides, store, levels, clusters, refused, change };
 }
 
-test("sections of handlers, InfluxDB, the log's level and keys of the cluster change; the rest waits, with its place", async () => {
+test("live settings are applied, and the others are reported with their positions", async () => {
   const { overrides, levels, clusters, change } = world();
   const seen: unknown[] = [];
   overrides.onChange("influxdb", (value) => void seen.push(value.map(({ name }) => name)));
@@ -74,7 +74,7 @@ test("sections of handlers, InfluxDB, the log's level and keys of the cluster ch
   expect(overrides.current().http["log-enabled"]).toBe(true);
 });
 
-test("a file with mistakes changes nothing, and each is told", async () => {
+test("a file with errors changes nothing, and each error is reported", async () => {
   const { overrides, clusters, levels, refused, change } = world();
   const before = overrides.current();
   const logged = await change(
@@ -93,7 +93,7 @@ test("a file with mistakes changes nothing, and each is told", async () => {
   expect(refused).toEqual([]);
 });
 
-test("when a part refuses its section, those that took theirs go back", async () => {
+test("when a component rejects its section, the others are rolled back", async () => {
   const { overrides, clusters, change } = world();
   const seen: unknown[] = [];
   overrides.onChange("influxdb", (value) => void seen.push(value[0]?.name));
@@ -111,7 +111,7 @@ test("when a part refuses its section, those that took theirs go back", async ()
   expect(overrides.current().influxdb[0]?.name).toBe("a");
 });
 
-test("what was changed through the API stays on top", async () => {
+test("API overrides keep precedence", async () => {
   const { overrides, store, change } = world();
   const action = { set: { channel: "#api" }, delete: [], add: {}, remove: [] };
   expect(await overrides.update({ section: "slack", element: "" }, action)).toEqual({
@@ -122,7 +122,7 @@ test("what was changed through the API stays on top", async () => {
   expect(store.table(configOverrides).count()).toBe(1);
 });
 
-/** Keys that the manual says hold without a restart: each reaches somebody, changed. */
+/** Every key that the manual lists as reloadable must be applied when it changes. */
 const { config } = loadConfig({ file: { path: "k.conf", text: 'data_dir = "/d"' } });
 
 /** A value that is not the default. */
@@ -149,16 +149,19 @@ function given(to: DaemonConfig, from: DaemonConfig): readonly unknown[] {
 
 const live = LIVE_SETTINGS.flatMap(({ section, keys }) => keys.map((key) => [section, key]));
 
-test.each(live)("[%s] %s is taken when it changes, and taken back", (section = "", key = "") => {
-  const other = withKey(section, key);
-  const [now, ...more] = given(other, config);
-  const [before] = given(config, other);
-  expect(more).toEqual([]);
-  expect([now, before]).not.toContain(undefined);
-  expect(now).not.toEqual(before);
-});
+test.each(live)(
+  "[%s] %s is applied when it changes and when it changes back",
+  (section = "", key = "") => {
+    const other = withKey(section, key);
+    const [now, ...more] = given(other, config);
+    const [before] = given(config, other);
+    expect(more).toEqual([]);
+    expect([now, before]).not.toContain(undefined);
+    expect(now).not.toEqual(before);
+  },
+);
 
-test("no other key of these sections reaches anybody", () => {
+test("no other key of these sections is applied", () => {
   const others = declaredSections()
     .filter(({ name }) => LIVE_SETTINGS.some(({ section }) => section === name))
     .flatMap((section) =>
@@ -170,7 +173,7 @@ test("no other key of these sections reaches anybody", () => {
   for (const other of others) expect(given(other, config)).toEqual([]);
 });
 
-test("the manual names them, and no others", () => {
+test("the manual lists exactly these keys", () => {
   const named = configurationTables().matchAll(/require a restart, except for (.*)\.$/gm);
   const keys = [...named].flatMap(([, list = ""]) => list.replaceAll("`", "").split(", "));
   expect(keys.sort()).toEqual(live.map(([, key = ""]) => key).sort());

@@ -52,7 +52,7 @@ const SECTIONS = {
 const WEB = { namespace: "default", kind: "deployments", name: "web" };
 
 describe.each(Object.keys(SECTIONS) as (keyof typeof SECTIONS)[])("%s", (target) => {
-  test("tells how many copies there are, and changes them", async () => {
+  test("reads and changes the replica count", async () => {
     cloud.copies.set("web", 0);
     const scaler = open(target, SECTIONS[target](cloud.url));
     expect(await scaler.size(WEB, signal)).toBe(0);
@@ -61,14 +61,14 @@ describe.each(Object.keys(SECTIONS) as (keyof typeof SECTIONS)[])("%s", (target)
     expect(cloud.changes).toEqual(["web -> 4"]);
   });
 
-  test("names what is not there", async () => {
+  test("reports a missing resource", async () => {
     const scaler = open(target, SECTIONS[target](cloud.url));
     const error = await scaler.size(WEB, signal).catch(String);
     expect(error).toMatch(/there is no Auto Scaling group "web"|not found/);
     expect(error).not.toContain("secret");
   });
 
-  test("is refused when no element is enabled, or none of that name", () => {
+  test("is rejected when no element is enabled, or none of that name", () => {
     expect(() => open(target, "")).toThrow(`there is no enabled [[${target}]]`);
     const text = SECTIONS[target](cloud.url);
     expect(() => open(target, text, "x")).toThrow(
@@ -103,7 +103,7 @@ test("a pod finds its cluster and the account that it was given", async () => {
   expect(accessFromPod({}, scratch)).rejects.toThrow("this is no pod");
 });
 
-test("keys come from the section, the environment, or a profile, as for Amazon's programs", async () => {
+test("credentials come from the section, the environment or a profile, as in the AWS SDKs", async () => {
   const path = join(scratch, "first-keys");
   writeFileSync(
     path,
@@ -165,7 +165,7 @@ test("keys come from a profile of the user's file", async () => {
   );
 });
 
-test("keys come from the role of the machine, asked for once while they hold", async () => {
+test("credentials come from the instance role and are cached until they expire", async () => {
   const asked: string[] = [];
   const path = "/latest/meta-data/iam/security-credentials/";
   const metadata = Bun.serve({

@@ -17,7 +17,7 @@ import { until } from "#test/support/until.ts";
 const closers = new Closers();
 afterEach(() => closers.close());
 
-test("labels of a target say how it is asked, and the exporter is told how long it has", async () => {
+test("a target's labels control the request, and the exporter gets the timeout", async () => {
   const asked: string[] = [];
   const exporter = Bun.serve({
     port: 0,

@@ -100,7 +100,7 @@ test("every address of this machine when no host is named", async () => {
   await sendUntil(ports[0], "m value=3", () => value("autogen") === 3);
 });
 
-test("an address that is taken ends the start, and what was opened is closed", async () => {
+test("an address in use fails the start, and closes what was opened", async () => {
   const { ports } = await open([section()]);
   const taken = `127.0.0.1:${ports[0]}`;
   await expect(open([section(), section({ "bind-address": taken })])).rejects.toThrow(

@@ -63,14 +63,14 @@ test("an interval counts from the start, in wall time", () => {
   expect(ticks).toEqual(["05:44:57.5Z", "05:45:17.5Z", "05:45:37.5Z"]);
 });
 
-test("an interval does not mind a clock that is set", () => {
+test("an interval ignores wall clock changes", () => {
   const { clock, ticks } = start({ every: 20 * SECOND }, `${DAY}05:00:00Z`);
   clock.shiftMs = -3_600_000;
   clock.advance(40_000);
   expect(ticks).toEqual(["04:00:20Z", "04:00:40Z"]);
 });
 
-test("ticks that a sleeping machine has missed are left out, not made up for", () => {
+test("ticks missed during a suspend are skipped", () => {
   const { clock, ticks } = start({ every: 20 * SECOND }, `${DAY}05:00:00Z`);
   clock.advance(10_000);
   clock.sleep(3_600_000);
@@ -124,7 +124,7 @@ describe("cron", () => {
   });
 
   test.each(["", "* * * *", "* * * * * * * *", "60 * * * *", "* * * * x", "@never"])(
-    "%p is none",
+    "%p is invalid",
     (cron) => {
       const spec = { every: 0, cron, align: false };
       expect(() => makeSchedule(spec)).toThrow(
@@ -134,7 +134,7 @@ describe("cron", () => {
   );
 });
 
-describe("where clocks change", () => {
+describe("at a daylight saving time change", () => {
   const spring = Date.parse("2026-03-29T01:00Z");
   const autumn = Date.parse("2026-10-25T01:00Z");
   const ahead = (ms: number): number => (ms >= spring && ms < autumn ? 2 : 1) * 3_600_000;
@@ -144,7 +144,7 @@ describe("where clocks change", () => {
     ["30 2,4 * * *", ["01:00", "02:30"], ["00:30", "03:30"]],
     ["0 30 2 * * * *", ["01:00"], ["00:30"]],
     ["@daily", [], []],
-  ])("%s is due once a night, right after an hour that is left out", (cron, inSpring, inAutumn) => {
+  ])("%s runs once per night, right after a skipped hour", (cron, inSpring, inAutumn) => {
     const next = cronTimes(cron, ahead);
     const night = (change: number): readonly string[] => {
       const times: string[] = [];
@@ -158,13 +158,13 @@ describe("where clocks change", () => {
     expect(night(autumn)).toEqual(inAutumn);
   });
 
-  test("what is due in an hour that comes twice is not done when the second begins", () => {
+  test("a job in a repeated hour does not run a second time", () => {
     const start = { ms: autumn + 600_000, ns: 0 };
     expect(cronTimes("30 2 * * *", ahead)(start)?.ms).toBe(Date.parse("2026-10-26T01:30Z"));
   });
 });
 
-test("a negative interval is refused", () => {
+test("a negative interval is rejected", () => {
   expect(() => makeSchedule({ every: -1, cron: "", align: false })).toThrow(
     "'every' must be greater than zero",
   );

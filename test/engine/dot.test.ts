@@ -42,7 +42,7 @@ describe("the DOT form", () => {
     );
   });
 
-  test("has no counter that the original's graphs lack; the statistics have all", () => {
+  test("has no counter that upstream's graphs lack; the statistics have all", () => {
     const t = new TestEngine();
     t.start("t1", "stream|from()|alert().topic('x')");
     expect(t.engine.dot("t1", "attributes")).toContain(
@@ -52,7 +52,7 @@ describe("the DOT form", () => {
     expect(t.engine.stats("t1")?.nodeStats["alert2"]).toHaveProperty("events_dropped");
   });
 
-  test("of an unknown task is nothing", () => {
+  test("of an unknown task is undefined", () => {
     expect(new TestEngine().engine.dot("x", "labels")).toBeUndefined();
   });
 });

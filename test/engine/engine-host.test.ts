@@ -16,7 +16,7 @@ import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine
 
 const COUNT = "stream\n|from().measurement('m')\n|httpOut('out')";
 
-/** A clock on which a millisecond passes with each look at it; timers fire in `turn`. */
+/** A clock that advances one millisecond on each read. Timers fire in `turn`. */
 class BusyClock implements Clock {
   readonly #waiting: (() => void)[] = [];
   #ms = 0;
@@ -61,14 +61,14 @@ async function settledNow<T>(promise: Promise<T>): Promise<T | "waiting"> {
 }
 
 describe("writing", () => {
-  test("answers with the number of lines, also those that nobody wants", async () => {
+  test("reports the number of lines, including those that no task reads", async () => {
     const t = new TestEngine();
     t.start("a", COUNT);
     expect(await t.write("m v=1 1\nother v=1 1\n")).toEqual({ kind: "written", points: 2 });
     expect(t.engine.stats("a")?.nodeStats["stream0"]).toMatchObject({ collected: 1, emitted: 1 });
   });
 
-  test("takes nothing of a body with a bad line", async () => {
+  test("rejects the whole body if a line is invalid", async () => {
     const t = new TestEngine();
     t.start("a", COUNT);
     const outcome = await t.write("m v=1 1\nbad\n");
@@ -89,7 +89,7 @@ describe("writing", () => {
     ]);
   });
 
-  test("works at most a slice, then returns to the event loop and goes on", async () => {
+  test("works at most a slice, then returns to the event loop and continues", async () => {
     const { t, turns } = busy();
     const answer = t.write(lines(1_000));
     expect(await settledNow(answer)).toBe("waiting");
@@ -110,7 +110,7 @@ describe("writing", () => {
     expect(order).toEqual(["first", "second"]);
   });
 
-  test("a large body lets others pass, and each is answered with its own", async () => {
+  test("a large write is interleaved with others, and each gets its own result", async () => {
     const { t, turns } = busy();
     const order: string[] = [];
     const large = t.write(lines(100_000)).then(({ kind }) => order.push(`large ${kind}`));
@@ -126,7 +126,7 @@ describe("writing", () => {
     expect(t.engine.stats("a")?.nodeStats["from1"]).toMatchObject({ collected: 100_001 });
   });
 
-  test("what was answered leaves its room to others", async () => {
+  test("a completed write frees its capacity", async () => {
     const { t, turns } = busy({ backlogBytesMax: 5_000 });
     const together = async (count: number): Promise<readonly string[]> => {
       const all = Array.from({ length: count }, () => t.write(lines(100)));
@@ -137,7 +137,7 @@ describe("writing", () => {
     expect(await together(2)).toEqual(["written", "written"]);
   });
 
-  test("lets go of finished bodies although others always wait", async () => {
+  test("releases finished bodies even if the queue is never empty", async () => {
     const { t, turn } = busy();
     let collected = 0;
     const gone = new FinalizationRegistry(() => collected++);
@@ -155,14 +155,14 @@ describe("writing", () => {
     }
     Bun.gc(true);
     await new Promise((resolve) => setImmediate(resolve));
-    // The stack may still name a few.
+    // A few may still be referenced from the stack.
     expect(collected).toBeGreaterThan(150);
   });
 
   test.each([
     ["bytes", { backlogBytesMax: 5_000 }],
     ["writes", { backlogWritesMax: 1 }],
-  ])("refuses what is beyond the bound of waiting %s, taking nothing", async (_name, bounds) => {
+  ])("rejects a whole write when the queue has too many %s", async (_name, bounds) => {
     const { t, turns } = busy(bounds);
     const first = t.write(lines(1_000));
     expect(await t.write(lines(1))).toEqual({ kind: "overloaded" });
@@ -181,7 +181,7 @@ describe("writing", () => {
     expect(BACKLOG_WRITES_MAX).toBeGreaterThan(1);
   });
 
-  test("the answer waits until the events that were raised are safe", async () => {
+  test("a write completes only when its events are durable", async () => {
     const t = new TestEngine();
     t.start("a", "stream\n|from()\n|alert().crit(lambda: \"v\" > 1.0).topic('x')");
     let safe: () => void = () => {};
@@ -195,7 +195,7 @@ describe("writing", () => {
     expect(await raising).toEqual({ kind: "written", points: 1 });
   });
 
-  test("a message that is repeated after the disk refused its alerts counts once", async () => {
+  test("a message retried after a disk failure counts once", async () => {
     const t = new TestEngine();
     t.start("all", "stream\n|from()\n|alert().crit(lambda: TRUE).topic('x')");
     const series = new StructuredSeries(keyOfTags("m", [], []));
@@ -225,7 +225,7 @@ describe("writing", () => {
     expect(collected()).toBe(3);
   });
 
-  describe("after the disk refused an alert", () => {
+  describe("after a disk failure", () => {
     const script = "stream\n|from()\n|alert().crit(lambda: \"v\" > 1.0).topic('x')";
 
     function refused(body: string): TestEngine {
@@ -244,7 +244,7 @@ describe("writing", () => {
       ["untimed", "m v=2\nm v=3\n"],
       ["many-line", 'm v=2,text="a\nb" 2\nm v=3,text="\\"\n" 3'],
     ])(
-      "a repeated write of %s points raises nothing, and is answered when the alert is safe",
+      "a retried write of %s points raises nothing, and succeeds once the alert is durable",
       async (_, body) => {
         const t = refused(body);
         expect(raised(t)).toEqual(["2", "3"]);
@@ -252,13 +252,13 @@ describe("writing", () => {
         t.alerts.safe = Promise.resolve();
         expect(await t.write(body)).toEqual({ kind: "written", points: 0 });
         expect(raised(t)).toEqual(["2", "3"]);
-        // From now on it is news again.
+        // From now on, the same lines count as new.
         await t.write(body);
         expect(raised(t)).toEqual(["2", "3", "2", "3"]);
       },
     );
 
-    test("what was added to a repeated write counts, and is itself known the next time", async () => {
+    test("new lines in a retried write are processed and remembered too", async () => {
       const t = refused("m v=2 2\n");
       expect(t.write("m v=2 2\nm v=3 3\nm v=4 4\n")).rejects.toThrow("disk is full");
       t.alerts.safe = Promise.resolve();
@@ -267,7 +267,7 @@ describe("writing", () => {
       expect(raised(t)).toEqual(["2", "3", "4", "5"]);
     });
 
-    test("the same line for another database is another one", async () => {
+    test("the same line for another database is not a duplicate", async () => {
       const t = refused("m v=2 2\n");
       t.alerts.safe = Promise.resolve();
       const body = new TextEncoder().encode("m v=2 2\n");
@@ -276,7 +276,7 @@ describe("writing", () => {
     });
   });
 
-  test("closing answers what waits as overloaded, and refuses later writes", async () => {
+  test("closing rejects queued and later writes as overloaded", async () => {
     const { t } = busy();
     const waiting = t.write(lines(1_000));
     await t.engine.close();
@@ -315,7 +315,7 @@ describe("kapacitorLoopback", () => {
     });
   });
 
-  test("two tasks that feed each other do not hold up the write for ever", async () => {
+  test("two tasks that feed each other do not hold up the write forever", async () => {
     const t = new TestEngine();
     t.engine.start(LOOP("db", "other"));
     t.engine.start(LOOP("other", "db"));
@@ -327,7 +327,7 @@ describe("kapacitorLoopback", () => {
 });
 
 describe("tasks", () => {
-  test("a running task is refused, a stopped one can start again", async () => {
+  test("a running task is rejected, a stopped one can start again", async () => {
     const t = new TestEngine();
     expect(t.start("a", COUNT)).toEqual({ kind: "started" });
     expect(t.start("a", COUNT)).toEqual({
@@ -338,7 +338,7 @@ describe("tasks", () => {
     expect(t.start("a", COUNT)).toEqual({ kind: "started" });
   });
 
-  test("a stop ends when the alerts of the task are safe, and not before", async () => {
+  test("a stop waits until the task's alerts are durable", async () => {
     const t = new TestEngine();
     t.start("a", COUNT);
     const safe = Promise.withResolvers<void>();
@@ -353,7 +353,7 @@ describe("tasks", () => {
     await stop;
   });
 
-  test("a script that cannot be read is refused with its error", () => {
+  test("a script that cannot be read is rejected with its error", () => {
     const t = new TestEngine();
     const outcome = t.start("a", "stream|nothing()");
     expect(outcome.kind === "refused" && outcome.error).toContain(
@@ -361,7 +361,7 @@ describe("tasks", () => {
     );
   });
 
-  test("a combination of types that never works is refused when the task is enabled", () => {
+  test("a combination of types that never works is rejected when the task is enabled", () => {
     const t = new TestEngine();
     const outcome = t.start("a", "stream|from()|where(lambda: 1 + 1.0 > 2.0)");
     expect(outcome.kind === "refused" && outcome.error).toStartWith(
@@ -369,7 +369,7 @@ describe("tasks", () => {
     );
   });
 
-  test("edges of different types are refused", () => {
+  test("edges of different types are rejected", () => {
     const t = new TestEngine();
     const script = "var a = stream|from()\nvar b = stream|from()|window().period(1s)\na|union(b)";
     expect(t.start("a", script)).toEqual({

@@ -69,7 +69,7 @@ describe("the fork", () => {
     expect(target.got).toEqual(["m"]);
   });
 
-  test("two forks do not take each other's routes", () => {
+  test("two forks do not share routes", () => {
     const [one, two] = [new Fork(), new Fork()];
     const [a, b] = [new Target(["m"]), new Target(["m"])];
     one.add(a);
@@ -87,7 +87,7 @@ describe("the fork", () => {
     ["one that wants all", [new Target(["m"]), new Target(["m"], new Set(["a"]))], true],
     ["two", [new Target(["m"], new Set(["a"])), new Target([""], new Set(["b"]))], ["a", "b"]],
     ["one that wants none", [new Target(["m"], NO_FIELDS)], []],
-  ])("asks for the fields of %s", (_name, targets, wants) => {
+  ])("requests the fields of %s", (_name, targets, wants) => {
     const fork = new Fork();
     targets.forEach((target) => fork.add(target));
     expect(fork.wants(point("m", {}, { v: 1 }, 0).series)).toEqual(wants);

@@ -25,13 +25,13 @@ test("grouped by name, another measurement is another group; these come last", (
   expect([...table.groups()]).toEqual([plain, cpu, mem]);
 });
 
-test("values that make one text are two groups when they are two lists", () => {
+test("different value lists are different groups, even if they concatenate equally", () => {
   const table = new GroupTable();
   const two = { byName: false, tagNames: ["a", "b"] };
   expect(table.find("m", two, ["x", "yz"])).not.toBe(table.find("m", two, ["xy", "z"]));
 });
 
-test("a removed group is over, and the next look-up makes another", () => {
+test("a removed group is marked, and the next lookup creates a new one", () => {
   const table = new GroupTable();
   const old = table.find("cpu", HOSTS, ["a"]);
   table.remove(old);
@@ -42,7 +42,7 @@ test("a removed group is over, and the next look-up makes another", () => {
   expect(table.size).toBe(1);
 });
 
-test("ten thousand groups, half of them removed and made anew, are all found", () => {
+test("ten thousand groups, half of them removed and made again, are all found", () => {
   const table = new GroupTable();
   const names = Array.from({ length: 10_000 }, (_, i) => `host-${i}`);
   const made = names.map((name) => table.find("cpu", HOSTS, [name]));
@@ -54,7 +54,7 @@ test("ten thousand groups, half of them removed and made anew, are all found", (
   expect(new Set(table.groups()).size).toBe(10_000);
 });
 
-test("a budget counts groups and has the last word", () => {
+test("a budget counts groups and can reject new ones", () => {
   let left = 1;
   const budget = {
     take() {

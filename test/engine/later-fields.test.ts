@@ -1,6 +1,6 @@
 /**
- * An alert asks for the fields that only its events show when it raises one. The events are the
- * same as those of an engine that reads all fields of every point, because a recording wants them.
+ * An alert parses deferred fields only when it raises an event. Its events must equal those of an
+ * engine that parses all fields.
  */
 
 import { describe, expect, test } from "bun:test";
@@ -105,7 +105,7 @@ async function eventsOf(scripts: readonly string[], isRecorded: boolean) {
   const t = new TestEngine();
   if (isRecorded) t.engine.tap(RECORDING);
   for (const [i, script] of scripts.entries()) {
-    // The memory of a topic would depend on the order of the tasks.
+    // A shared topic's state would depend on the order of the tasks.
     const own = script.replaceAll(".topic('t')", `.topic('t${i}')`);
     // The other scripts read the points that come back.
     const db = script.includes(FROM) ? "db" : "back";

@@ -64,7 +64,7 @@ describe("the limit on groups", () => {
   });
 });
 
-describe("the limit on points held back", () => {
+describe("the limit on buffered points", () => {
   const FAR = "period(1h).every(1h)";
   const TWO = "var a = stream|from().measurement('m') var b = stream|from().measurement('n')";
   const HOLDING: readonly (readonly [string, string, string])[] = [
@@ -152,7 +152,7 @@ describe("the limit on points held back", () => {
   ];
 
   test.each(LETTING_GO)(
-    "is never reached by a %s that lets go of what it held",
+    "is never reached by a %s that releases its points",
     async (_name, script) => {
       const t = new TestEngine({ limits: { ...NO_LIMITS, bufferedPointsMax: 12 } });
       expect(t.start("a", script)).toEqual({ kind: "started" });
@@ -192,7 +192,7 @@ describe("idle groups", () => {
     expect(cardinalities(t)).toEqual([0, 0, 2]);
   });
 
-  test("begin anew when they come back", async () => {
+  test("start over when they come back", async () => {
     const t = new TestEngine({ groupIdleMs: 4_000 });
     t.start("a", "stream|from().groupBy('h')|stateCount(lambda: TRUE)|httpOut('x')");
     await t.write("m,h=a v=1 1\nm,h=a v=1 2\n");
@@ -224,20 +224,17 @@ describe("idle groups", () => {
     ["join", `${TWO} a|join(b).as('a','b')|httpOut('x')`],
     ["join on", `${TWO} a|join(b|groupBy('h','k')).as('a','b').on('h')|httpOut('x')`],
     ["union", `${TWO} a|union(b)|httpOut('x')`],
-  ])(
-    "leave nothing behind in %s, also when one input never spoke of them",
-    async (_name, script) => {
-      const t = new TestEngine({
-        groupIdleMs: 4_000,
-        limits: { groupsMax: 200, bufferedPointsMax: 200 },
-      });
-      expect(t.start("a", script)).toEqual({ kind: "started" });
-      for (let round = 0; round < 20; round++) {
-        const fresh = lines(20, round + 1).replaceAll("h=h", `h=r${round}h`);
-        await t.write(`${fresh}n,h=other v=1 1\n`);
-        t.clock.advance(30_000);
-      }
-      expect(t.failed).toEqual([]);
-    },
-  );
+  ])("leave nothing behind in %s, even if one input never had them", async (_name, script) => {
+    const t = new TestEngine({
+      groupIdleMs: 4_000,
+      limits: { groupsMax: 200, bufferedPointsMax: 200 },
+    });
+    expect(t.start("a", script)).toEqual({ kind: "started" });
+    for (let round = 0; round < 20; round++) {
+      const fresh = lines(20, round + 1).replaceAll("h=h", `h=r${round}h`);
+      await t.write(`${fresh}n,h=other v=1 1\n`);
+      t.clock.advance(30_000);
+    }
+    expect(t.failed).toEqual([]);
+  });
 });

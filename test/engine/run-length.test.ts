@@ -31,7 +31,7 @@ describe("the length of runs", () => {
     expect(after(20, ms)).toBe(points);
   });
 
-  test("falls at once and recovers", () => {
+  test("falls immediately and recovers", () => {
     const run = new RunLength();
     after(20, 0, run);
     run.took(RUN_POINTS_MAX, RUN_MS * 10);

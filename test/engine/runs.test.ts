@@ -1,7 +1,4 @@
-/**
- * Points go to the tasks in runs, task by task. What a task sees, and what it answers, must not
- * depend on that.
- */
+/** Points are pushed to tasks in runs, which must not change any task's input or output. */
 
 import { describe, expect, test } from "bun:test";
 import { Fork, type ForkTarget } from "#engine/runtime/fork.ts";
@@ -64,7 +61,7 @@ describe("the fork", () => {
     fork.close();
   });
 
-  test("gives the part asked for, and seats only while the run lasts", () => {
+  test("pushes the requested range, and sets runIndex only during the run", () => {
     const fork = new Fork();
     const seen = new Seen("mem");
     fork.add(seen);
@@ -91,8 +88,8 @@ describe("the fork", () => {
   });
 });
 
-describe("what is known of a measurement's series", () => {
-  test("holds for those interned anew and those that are not interned, until a task stops", () => {
+describe("a measurement's cached route", () => {
+  test("holds for those interned again and those that are not interned, until a task stops", () => {
     const table = new SeriesTable();
     const fork = new Fork();
     const seen = new Seen("cpu");
@@ -247,24 +244,27 @@ describe("conditions shared by tasks", () => {
     [`${NEXT_TO_NONE}.noRecoveries()`, ".groupBy('host')"],
     [`${NEXT_TO_NONE}.stateChangesOnly()`, ".groupBy('host')"],
     [`.warn(lambda: "v" > 95.0)${NEXT_TO_NONE}`, ".groupBy('host')"],
-  ])("alerts judge all points, though most are passed over: %s %s", async (levels, grouping) => {
-    const lines = Array.from({ length: 1_500 }, (_, i) => {
-      const field = i % 211 === 3 ? 'w="x"' : `v=${(i * 7) % 97}.5`;
-      return `m,host=h${i % 3} ${field} ${i}000000000\n`;
-    });
-    const from = `stream|from().measurement('m')${grouping}`;
-    const tasks = ["", '|where(lambda: "v" > 30.0)', '|where(lambda: "v" > 30.0)'].map(
-      (filter, i) => `${from}${filter}|alert()${levels}.topic('t${i}')`,
-    );
-    const points = await pointsOf(lines.join(""));
-    const oneByOne = await outcomeOf(tasks, async (t) => {
-      for (const one of points) t.engine.push(one);
-    });
-    expect(oneByOne.events.every(({ length }) => length > 5)).toBe(true);
-    expect(await outcome(tasks, [lines.join("")])).toEqual(oneByOne);
-  });
+  ])(
+    "alerts evaluate all points, although most take the fast path: %s %s",
+    async (levels, grouping) => {
+      const lines = Array.from({ length: 1_500 }, (_, i) => {
+        const field = i % 211 === 3 ? 'w="x"' : `v=${(i * 7) % 97}.5`;
+        return `m,host=h${i % 3} ${field} ${i}000000000\n`;
+      });
+      const from = `stream|from().measurement('m')${grouping}`;
+      const tasks = ["", '|where(lambda: "v" > 30.0)', '|where(lambda: "v" > 30.0)'].map(
+        (filter, i) => `${from}${filter}|alert()${levels}.topic('t${i}')`,
+      );
+      const points = await pointsOf(lines.join(""));
+      const oneByOne = await outcomeOf(tasks, async (t) => {
+        for (const one of points) t.engine.push(one);
+      });
+      expect(oneByOne.events.every(({ length }) => length > 5)).toBe(true);
+      expect(await outcome(tasks, [lines.join("")])).toEqual(oneByOne);
+    },
+  );
 
-  test("a point that cannot be judged is an error in every task", async () => {
+  test("a point that cannot be evaluated is an error in every task", async () => {
     const { stats } = await outcome([where("one"), where("other")], [LINES]);
     const errors = stats.map((nodes) => nodes.find(({ name }) => name === "where2")?.errors);
     expect(errors).toEqual([86, 86]);

@@ -27,7 +27,7 @@ class Saved implements SnapshotStore {
 const count = (t: TestEngine): unknown =>
   t.engine.endpoint("a", "x")?.series?.map(({ values }) => values?.[0]?.[1]);
 
-describe("states of tasks", () => {
+describe("task snapshots", () => {
   test("are saved at the interval, so that a crash costs no more than that", async () => {
     const snapshots = new Saved();
     const t = new TestEngine({ snapshots, snapshotIntervalMs: 60_000 });
@@ -57,7 +57,7 @@ describe("states of tasks", () => {
     expect(count(after)).toEqual([2]);
   });
 
-  test("of alerts that were OK all along give way to what their topic learned after the save", async () => {
+  test("of alerts that were always OK yield to newer state in their topic", async () => {
     const snapshots = new Saved();
     const script = `stream|from().groupBy('h')|alert().crit(lambda: "v" > 5.0).topic('x')`;
     const before = new TestEngine({ snapshots, snapshotIntervalMs: 1_000 });
@@ -65,7 +65,7 @@ describe("states of tasks", () => {
     await before.write("m,h=a v=1 1\nm,h=b v=1 1\n");
     before.clock.advance(1_000);
     await before.write("m,h=a v=9 2\n");
-    // The process is gone: the events are safe, the state after the save is not.
+    // Simulate a crash: the events are durable, but the state since the last snapshot is lost.
     const after = new TestEngine({ snapshots });
     for (const [key, state] of before.alerts.states) after.alerts.states.set(key, state);
     after.start("a", script);
@@ -108,7 +108,7 @@ describe("states of tasks", () => {
     expect(values()).toEqual([["1970-01-01T00:00:10Z", 1]]);
   });
 
-  test("of a deadman tell silent groups from none, and end the alert of none", async () => {
+  test("of a deadman distinguish silent groups from no groups, and resolve the ungrouped alert", async () => {
     const snapshots = new Saved();
     const script = "stream|from().groupBy('h')|deadman(0.0, 10s).stateChangesOnly().topic('t')";
     let t = new TestEngine({ snapshots });
@@ -146,7 +146,7 @@ describe("states of tasks", () => {
     expect([t.failed.length, snapshots.saves]).toEqual([1, 0]);
   });
 
-  test("are neither taken up nor saved by replays", async () => {
+  test("are neither loaded nor saved by replays", async () => {
     const snapshots = new Saved();
     const t = new TestEngine({ snapshots });
     t.start("a", SCRIPT);
@@ -160,7 +160,7 @@ describe("states of tasks", () => {
     expect(snapshots.saves).toBe(1);
   });
 
-  test("are left out when the nodes are others now", async () => {
+  test("are ignored if the nodes have changed", async () => {
     const snapshots = new Saved();
     const t = new TestEngine({ snapshots });
     t.start("a", SCRIPT);
@@ -172,7 +172,7 @@ describe("states of tasks", () => {
     expect(count(after)).toEqual([1]);
   });
 
-  test("outlive a window's messages only in the nodes: what a join holds is not let go by a close", async () => {
+  test("keep what a join has buffered instead of flushing it at shutdown", async () => {
     const snapshots = new Saved();
     const script =
       "var a = stream|from().measurement('m') var b = stream|from().measurement('n') a|join(b).as('a','b').fill(0)|httpOut('x')";
@@ -219,7 +219,7 @@ describe("states of tasks", () => {
     },
   );
 
-  test("that cannot be read or stored are logged, and the task goes on", async () => {
+  test("that cannot be read or stored are logged, and the task continues", async () => {
     const snapshots = new Saved();
     snapshots.fails = true;
     const t = new TestEngine({ snapshots, snapshotIntervalMs: 1_000 });
@@ -234,7 +234,7 @@ describe("states of tasks", () => {
     );
   });
 
-  test("go beyond 2^53, infinities and negative zero", async () => {
+  test("preserve integers beyond 2^53, infinities and negative zero", async () => {
     const snapshots = new Saved();
     const script = "stream|from()|changeDetect('i', 'f', 'z')|httpOut('x')";
     const t = new TestEngine({ snapshots });

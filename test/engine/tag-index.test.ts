@@ -1,7 +1,6 @@
 /**
- * Tasks whose first condition is about tags are found by them. What they say and count must be as
- * if each had been asked about every point: the same tasks run in a second engine that cannot find
- * them so.
+ * Tasks that start with a tag condition are indexed. Their events and counters must equal those in
+ * a second engine without the index.
  */
 
 import { describe, expect, test } from "bun:test";
@@ -14,7 +13,7 @@ import type { NodeDefinition } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 
 const HOSTS = ["a", "b", "c"];
-/** In place of $H comes a host. */
+/** `$H` is replaced by a host name. */
 const SCRIPTS = [
   `stream|from().measurement('m')|where(lambda: "host" == '$H')|alert().post('x').crit(lambda: "v" > 5)`,
   `stream|from().measurement('m').where(lambda: "host" == '$H' AND "v" > 3)|alert().post('x').crit(lambda: "v" > 5)`,
@@ -101,7 +100,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** A second database keeps tasks from being found by tags: their points do not all come one way. */
+/** A second database disables the tag index, because the task then has several routes. */
 const ELSEWHERE = { db: "elsewhere", rp: "rp" };
 
 interface Told {
@@ -154,8 +153,8 @@ function countsOf(t: TestEngine, id: string): unknown {
   });
 }
 
-describe("tasks found by tags", () => {
-  test("say and count the same as if each were asked about every point", async () => {
+describe("tag-indexed tasks", () => {
+  test("produce the same events and counters as without the index", async () => {
     let events = 0;
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
@@ -169,7 +168,7 @@ describe("tasks found by tags", () => {
   });
 });
 
-describe("the tags that a condition asks for", () => {
+describe("the tags that a condition requires", () => {
   const t = new TestEngine();
   const conditionOf = (text: string): string => {
     const { nodes } = evaluateScript(`stream|from()|where(lambda: ${text})`, {

@@ -1,4 +1,4 @@
-/** A write whose alert could not be made safe is not acknowledged. */
+/** A write fails if its alert could not be stored durably. */
 
 import { expect, test } from "bun:test";
 import { TestEngine } from "#test/support/engine.ts";

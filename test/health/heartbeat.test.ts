@@ -1,4 +1,4 @@
-/** Calls to an outside service: what they say, and when there are none. */
+/** The heartbeat's requests, and when they stop. */
 
 import { afterAll, beforeEach, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
@@ -47,7 +47,7 @@ function heartbeat(more: Partial<HeartbeatDeps> = {}, urls = { url: at("/ok"), f
   });
 }
 
-test("while all is well the service is called with numbers, and nothing stays on the disk", async () => {
+test("a healthy member calls the service with its status, and leaves no file behind", async () => {
   await heartbeat().beat();
   expect(calls).toEqual([
     '/ok {"status":"ok","points-age-s":2,"late-alerts":0,"disk-writable":true}',
@@ -59,7 +59,7 @@ test.each([
   ["no points come", { pointsAgeMs: () => 600_001 }],
   ["an alert waits for too long", { lateAlerts: () => 1 }],
   ["the disk takes no writes", { directory: join(directory, "gone") }],
-])("while %s the other address is called, or none", async (_, trouble) => {
+])("while %s, only the failure URL is called", async (_, trouble) => {
   await heartbeat(trouble).beat();
   expect(calls).toEqual([]);
   await heartbeat(trouble, { url: at("/ok"), failUrl: at("/fail") }).beat();

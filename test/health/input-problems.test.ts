@@ -1,4 +1,4 @@
-/** An input that reads nothing says so where alerts about alerting itself come from. */
+/** An input that cannot read reports a health issue. */
 
 import { expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";
@@ -9,7 +9,7 @@ import { silentLog } from "#lib/log.ts";
 import { NOBODY_PORT } from "../support/nobody.ts";
 import { until } from "../support/until.ts";
 
-test("a broker that nobody answers for is named", async () => {
+test("an unreachable broker is reported", async () => {
   const closers = new Closers();
   const at = `127.0.0.1:${NOBODY_PORT}`;
   const text = `data_dir = "/d"\n[storage]\n  boltdb = "/d/k.db"\n[replay]\n  dir = "/d/r"\n[task]\n  dir = "/d/t"\n[[mqtt-input]]\n  enabled = true\n  url = "tcp://user:secret@${at}"\n  topics = ["a"]\n  database = "d"\n`;

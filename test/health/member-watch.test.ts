@@ -98,7 +98,7 @@ test("a member that connects before the view shows it is not cut off", () => {
   expect(watch.cutPairs()).toEqual([]);
 });
 
-test("clocks are told of members that are connected", () => {
+test("clock offsets are reported for connected members", () => {
   const { watch, link, readClock } = watching();
   for (const n of [1, 3]) link(n, "up");
   readClock(3, 120_000);

@@ -32,7 +32,7 @@ const moment = fc
   .integer({ min: 0, max: Date.UTC(2100, 0) / SECOND_MS })
   .map((seconds) => seconds * SECOND_MS);
 const calendars: fc.Arbitrary<Calendar> = fc.record({
-  // Programs that know its property do not agree on marks in it, and IDs of rotas have none.
+  // Parsers disagree on punctuation in this property, and rota IDs contain none.
   name: fc.constantFrom("storage: on call", "büro-1.a_b: on call"),
   at: moment,
   events: fc.array(
@@ -46,7 +46,7 @@ const calendars: fc.Arbitrary<Calendar> = fc.record({
   ),
 });
 
-test("a program reads what was written, from lines of at most 75 bytes", () => {
+test("an iCalendar parser reads the output, whose lines have at most 75 bytes", () => {
   fc.assert(
     fc.property(calendars, (calendar) => {
       const text = calendarText(calendar);
@@ -66,7 +66,7 @@ test("a program reads what was written, from lines of at most 75 bytes", () => {
 describe("of a rota", () => {
   const zone = "Europe/Berlin";
 
-  test("it has a name for each turn, and says nobody for a gap", async () => {
+  test("has a name for each shift, and marks gaps", async () => {
     const site = oncallSite("2027-03-15T09:00");
     await site.service.savePerson({ id: "anna", name: "Anna", zone });
     await site.service.savePerson({ id: "ben", zone, away: ["2027-03-16/2027-03-17"] });

@@ -1,6 +1,4 @@
-/**
- * The calendar of one rota as a naive reader would count it: turn by turn, on the clocks of luxon.
- */
+/** A naive reference implementation of a rota's schedule, computed shift by shift with luxon. */
 
 import { DateTime } from "luxon";
 
@@ -15,7 +13,7 @@ export interface Range {
 export interface NaiveTurn {
   readonly text: string;
   readonly days: number;
-  /** 1 is Monday; absent: turns begin on each day. */
+  /** 1 is Monday. Absent for daily shifts. */
   readonly weekday?: number;
   readonly hour: number;
   readonly minute: number;
@@ -47,7 +45,7 @@ interface CountedTurn {
   readonly until: number;
 }
 
-/** The earlier one where clocks show a time twice, a later one where they leave it out. */
+/** Picks the earlier instant for an ambiguous local time, and a later one for a skipped time. */
 function momentOf(day: DateTime, { hour, minute }: NaiveTurn): number {
   const shown = day.set({ hour, minute, second: 0, millisecond: 0 });
   return Math.min(...shown.getPossibleOffsets().map((one) => one.toMillis()));
@@ -58,10 +56,10 @@ export class LuxonCalendar {
   /** The later one counts. */
   swaps: NaiveSwap[] = [];
   #rota: NaiveRota;
-  /** A day on which a turn begins, and whose it is. */
+  /** The anchor: a day on which a shift starts, and its person. */
   #first: DateTime;
   #place = 0;
-  /** From the first on, as far as they were counted. */
+  /** The shifts computed so far. */
   #turns: CountedTurn[] = [];
 
   constructor(rota: NaiveRota, nowMs: number) {
@@ -74,7 +72,7 @@ export class LuxonCalendar {
   }
 
   /**
-   * The person who has the turn keeps it. If the new rota lacks this person, the next one gets it.
+   * The person on call keeps the shift. If the new rota lacks this person, the next one gets it.
    */
   edit(rota: NaiveRota, nowMs: number): void {
     const { day, order } = this.#turnAt(nowMs);
@@ -146,7 +144,7 @@ export class LuxonCalendar {
 
 const HALF_HOUR_MS = 30 * 60 * 1000;
 
-/** The last day on which a turn can have begun. */
+/** The latest possible handoff day. */
 function lastBegin({ turn, zone }: NaiveRota, ms: number): DateTime {
   let day = DateTime.fromMillis(ms, { zone }).startOf("day").set({ hour: 12 });
   const begins = (): boolean => turn.weekday === undefined || day.weekday === turn.weekday;

@@ -13,7 +13,7 @@ import { tablesOf, WELL } from "./oncall-site.ts";
 const NOON = Date.parse("2027-03-16T12:00Z");
 const MINUTE_MS = 60_000;
 
-test("all members answer alike for each moment, whichever of them was asked to change something", async () => {
+test("all members compute the same schedule, whichever of them made an edit", async () => {
   const network = new FakeNetwork();
   const random = new SeededRandom(3);
   const sites = [0, MINUTE_MS, -MINUTE_MS].map((aheadMs, i) => {

@@ -1,7 +1,4 @@
-/**
- * Hours that are proposed to a rule: when they are, on whose clocks they count, and how many alerts
- * are left.
- */
+/** When office hours are suggested for a rule, in which time zone, and how many alerts remain. */
 
 import { expect, test } from "bun:test";
 import { officeHoursFor } from "#oncall/report/office-hours.ts";
@@ -10,16 +7,16 @@ const HOUR = 3_600_000;
 /** 01:00 in Berlin, in winter. */
 const NIGHT = Date.parse("2027-01-12T00:00:00Z");
 
-/** Alerts that began so many hours after that and lasted for one, by themselves. */
+/** Unacknowledged one-hour alerts that start the given number of hours after `NIGHT`. */
 const alone = (...hours: readonly number[]) =>
   hours.map((hour) => ({ beganMs: NIGHT + hour * HOUR, overMs: NIGHT + (hour + 1) * HOUR }));
 
 const proposed = (wakes: Parameters<typeof officeHoursFor>[0], zone = "Europe/Berlin") =>
   officeHoursFor(wakes, zone);
 
-test("alerts of the day are left, on the clocks of people", () => {
+test("daytime alerts remain, in the team's time zone", () => {
   expect(proposed(alone(0, 1, 25, 12))).toEqual({ leaves: 1, idle: 4 });
-  // A day in Sydney, which is eleven hours ahead, but for the last one.
+  // All but the last are in the daytime in Sydney, which is eleven hours ahead.
   expect(proposed(alone(13, 14, 15, 22), "Australia/Sydney")).toMatchObject({ leaves: 1 });
   // 08:00 in Berlin is at 07:00 UTC in winter, and at 06:00 in summer.
   const summer = (Date.parse("2027-07-12T00:00:00Z") - NIGHT) / HOUR;

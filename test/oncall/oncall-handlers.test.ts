@@ -1,7 +1,4 @@
-/**
- * A handler of the kind `oncall` notifies whoever is on call, then the next, until somebody has the
- * alert.
- */
+/** An `oncall` handler escalates from person to person until the alert is acknowledged. */
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
@@ -9,7 +6,7 @@ import { oncall } from "#handlers/kinds/oncall.ts";
 import { bench, event, FakeKind, quiet, spec } from "../alert/support.ts";
 import { begin, person } from "./people-on-call.ts";
 
-test("the address in a notification says whom it reached", async () => {
+test("the acknowledgement URL identifies the person notified", async () => {
   const asked: (readonly [handler: string, person: string | undefined])[] = [];
   const made = bench([new FakeKind().kind(), oncall], {
     publicUrl: "https://kapacitor.example",
@@ -37,7 +34,7 @@ test("the address in a notification says whom it reached", async () => {
 });
 
 describe("on call", () => {
-  test("the first is notified in each way, then the next, then the handler for when nobody is left", async () => {
+  test("escalates through each contact method, then the next person, then the fallback", async () => {
     const { raise, pass, heard } = begin({ rota: "storage", next: "15m", otherwise: "ops" });
     await raise(CRITICAL);
     expect(heard()).toEqual(["anna-0 3"]);
@@ -53,7 +50,7 @@ describe("on call", () => {
     expect(heard().sort()).toEqual(["anna-0 0", "anna-1 0", "ben-0 0", "ops 0"]);
   });
 
-  test("nobody else is notified once somebody has the alert", async () => {
+  test("an acknowledgement stops the escalation", async () => {
     const { raise, pass, heard, service, clock } = begin({ rota: "storage", next: "15m" });
     await raise(CRITICAL);
     const now = clock.now();
@@ -73,7 +70,7 @@ describe("on call", () => {
     expect(heard()).toEqual(["anna-0 3", "anna-0 0"]);
   });
 
-  test("where nobody is on call, the other handler notifies at once", async () => {
+  test("the fallback is notified immediately if nobody is on call", async () => {
     const { raise, pass, heard } = begin({ rota: "storage", otherwise: "ops" }, []);
     await raise(WARNING);
     expect(heard()).toEqual([]);
@@ -82,7 +79,7 @@ describe("on call", () => {
     expect(heard()).toEqual(["ops 3"]);
   });
 
-  test("a turn that changes hands takes the open alerts along", async () => {
+  test("a takeover transfers the firing alerts", async () => {
     const { raise, pass, heard, roster, change } = begin({ rota: "storage" });
     await raise(CRITICAL);
     expect(heard()).toEqual(["anna-0 3"]);
@@ -104,7 +101,7 @@ describe("on call", () => {
   test.each([
     [{}, "oncall: a rota is required, for example rota: storage"],
     [{ rota: "x", next: -1 }, "oncall: next must not be negative; use a value such as next: 15m"],
-  ])("%j is refused", (options, error) => {
+  ])("%j is rejected", (options, error) => {
     const { service } = begin({ rota: "storage" });
     expect(service.handlers.check(spec({ kind: "oncall", options }))).toContain(error);
   });

@@ -24,7 +24,7 @@ export function tablesOf(shared: {
   };
 }
 
-/** All handlers could be defined and send, but for those of services that are off. */
+/** Handler checks that always pass, except for disabled services. */
 export const WELL = {
   check: () => undefined,
   send: async () => "",

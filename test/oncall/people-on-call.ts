@@ -37,7 +37,7 @@ export function begin(
   disk = newDisk(),
 ) {
   const told: string[] = [];
-  /** Ways whose receivers do not answer. */
+  /** Contact methods whose receivers fail. */
   const failing = new Set<string>();
   const fake = new FakeKind();
   const kind = fake.kind();

@@ -1,7 +1,4 @@
-/**
- * The report on the history: who was woken, when somebody had it, and how long a rule should have
- * waited.
- */
+/** The on-call report: who was woken, when alerts were acknowledged, and the suggested delays. */
 
 import { expect, test } from "bun:test";
 import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";
@@ -76,7 +73,7 @@ const report = (wakes: readonly Interruption[], more: Partial<Report> = {}): Rep
   ...more,
 });
 
-test("an alert is told with who was notified in which way, who had it, and its end", () => {
+test("an alert is listed with its notifications, its acknowledgement and its recovery", () => {
   const { wakes, others } = wakesOf(
     at(0, [OK, WARNING], { message: "getting full", ends: [told("slack", 0)] }),
     at(2, [WARNING, CRITICAL], {
@@ -114,7 +111,7 @@ Tue 16 March, 01:02  CRITICAL  db1 is full
   “old backups”`);
 });
 
-test("it is night where the person lives who was notified", () => {
+test("night is determined in the notified person's time zone", () => {
   const { wakes } = wakesOf(at(0, [OK, CRITICAL], { ends: [told("night:sue", 0)] }));
   const members = ["sue"];
   expect(summaryOf(report(wakes, { members }))).toEqual({
@@ -127,7 +124,7 @@ test("it is night where the person lives who was notified", () => {
   );
 });
 
-test("what is not over yet, and what nobody took, is said", () => {
+test("firing and unacknowledged alerts are marked", () => {
   const { wakes } = wakesOf(
     at(0, [OK, CRITICAL], { id: "a", ends: [told("night:anna", 0)] }),
     at(1, [OK, CRITICAL], { id: "b", ends: [told("night:ben", 1)] }),
@@ -143,7 +140,7 @@ test("what is not over yet, and what nobody took, is said", () => {
 const lasting = (...minutes: readonly number[]) =>
   minutes.map((length) => ({ beganMs: 0, overMs: length * MINUTE }));
 
-test("a rule waits as long as it takes to spare most of its short alerts, and no longer", () => {
+test("the suggested delay is the shortest that suppresses most short alerts", () => {
   const short = Array.from({ length: 30 }, () => 3);
   expect(suggestDelay(lasting(...short, 20, 30, 40, 50, 60, 70, 80))).toEqual({
     minutes: 5,
@@ -156,7 +153,7 @@ test("a rule waits as long as it takes to spare most of its short alerts, and no
   expect(suggestDelay([{ beganMs: 0 }, { beganMs: 0 }])).toBeUndefined();
 });
 
-test("what would be left is what lasts as long as the rule would wait", () => {
+test("the remaining alerts are those that last as long as the delay", () => {
   const lengths = fc.array(fc.integer({ min: 0, max: 100 }), { minLength: 2, maxLength: 50 });
   fc.assert(
     fc.property(lengths, (minutes) => {

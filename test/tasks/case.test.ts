@@ -42,12 +42,12 @@ describe("a case file", () => {
     ["-- task --\n-- out --\n-- out --\n", 'section "out" stands twice'],
     ["-- task --\n-- outt --\n", 'unknown section "outt"'],
     ["-- task --\n-- in --\n", `a case checks something: one of ${CHECKS.join(", ")}`],
-  ])("that is %j is refused", (text, error) => {
+  ])("that is %j is rejected", (text, error) => {
     expect(() => parseCase(text)).toThrow(error);
   });
 });
 
-describe("a difference", () => {
+describe("a diff", () => {
   test.each([
     ["equal texts have none", "a\nb\n", "a\nb\n", []],
     ["a missing line", "a\nb\n", "a\n", ["  a", "- b"]],
@@ -169,7 +169,7 @@ m v=2 10h
     expect([await run(text), await run(text)]).toEqual([{ out: "" }, { out: "" }]);
   });
 
-  test("tells nobody, and writes down whom it would have told", async () => {
+  test("sends nothing, and records the notifications it would have sent", async () => {
     const text = `-- task --
 stream
     |from()

@@ -43,7 +43,7 @@ describe("a cluster task", () => {
     }
   });
 
-  test("is refused while a member does not know what its script names, and can still be disabled", async () => {
+  test("is rejected while a member does not know what its script names, and can still be disabled", async () => {
     const cluster = await TaskCluster.open(2);
     const script = `${good}|swarmAutoscale()`;
     await define(cluster.at(1), { script });
@@ -55,7 +55,7 @@ describe("a cluster task", () => {
     await define(cluster.at(1), { id: "b" });
     await expect(edit(cluster.at(1), { script }, "b")).rejects.toThrow(message);
     expect(await edit(cluster.at(1), { status: "disabled" })).toMatchObject({ status: "disabled" });
-    // A task of this member alone is its own affair.
+    // A local task is not checked against other members.
     await define(cluster.at(1), { id: "c", script, cluster: false });
   });
 
@@ -81,7 +81,7 @@ describe("a cluster task", () => {
     expect(cluster.where("a")).toEqual([]);
   });
 
-  test("that was disabled and enabled while a member was away starts anew there", async () => {
+  test("that was disabled and enabled while a member was away starts over there", async () => {
     const cluster = await TaskCluster.open(2);
     await define(cluster.at(1));
     await cluster.kill(2);
@@ -111,7 +111,7 @@ describe("a cluster task", () => {
     expect(cluster.at(1).table.digest).toBe(digest);
   });
 
-  test("that does not start answers so where it is to run, and shows the error there", async () => {
+  test("that fails to start returns and shows the error on its assigned member", async () => {
     const cluster = await TaskCluster.open(2);
     expect(define(cluster.at(1), { script: `${good}|REFUSE()` })).rejects.toThrow("not allowed");
     await cluster.settle();
@@ -139,7 +139,7 @@ describe("a cluster task", () => {
     expect(cluster.at(1).running).toEqual([]);
   });
 
-  test("moves when a runner is gone, and back when it has returned for good", async () => {
+  test("moves when a runner is gone, and back when it has returned permanently", async () => {
     const cluster = await TaskCluster.open(3);
     await define(cluster.at(1));
     await cluster.settle();
@@ -254,7 +254,7 @@ describe("a cluster task", () => {
 });
 
 describe("IDs that are taken", () => {
-  test("by another member's own task are refused with its name", async () => {
+  test("by another member's own task are rejected with its name", async () => {
     const cluster = await TaskCluster.open(2);
     await cluster.at(2).tasks.create(change({ id: "a", script: good }));
     const error = `task a already exists on member ${memberId(2)} (host2:9092), as a task of that member alone; delete it there first`;
@@ -263,7 +263,7 @@ describe("IDs that are taken", () => {
     expect(cluster.at(1).table.keys()).toEqual([]);
   });
 
-  test("by the cluster are refused, whichever way it is asked", async () => {
+  test("by the cluster are rejected, whichever way it is asked", async () => {
     const cluster = await TaskCluster.open(2);
     await define(cluster.at(1));
     expect(define(cluster.at(2))).rejects.toThrow("task a already exists");
@@ -272,7 +272,7 @@ describe("IDs that are taken", () => {
     );
   });
 
-  test("by a member that was not there when it was made: that one's stays, and runs nothing of the cluster's", async () => {
+  test("by a member that was down at creation: its local task shadows the cluster task", async () => {
     const cluster = await TaskCluster.open(2);
     const [one, two] = [cluster.at(1), cluster.at(2)];
     await cluster.kill(2);
@@ -285,13 +285,13 @@ describe("IDs that are taken", () => {
     expect(one.running).toEqual(["a"]);
     expect(two.logged("a task of this member replaces the cluster's task here")).toBeDefined();
     expect(two.clusterTasks.members("a")?.map(({ id }) => id)).toEqual([memberId(1)]);
-    // Gone, it makes room.
+    // Deleting the local task lets the cluster task run.
     await two.tasks.delete("a");
     await cluster.settle();
     expect(cluster.where("a")).toEqual([1, 2]);
   });
 
-  test("a member's own task can be given to the cluster, but not be taken back", async () => {
+  test("a local task can become a cluster task, but not the reverse", async () => {
     const cluster = await TaskCluster.open(2);
     await cluster.at(1).tasks.create(change({ id: "a", script: good, status: "enabled" }));
     await edit(cluster.at(1), { cluster: true });
@@ -300,7 +300,7 @@ describe("IDs that are taken", () => {
     expect(edit(cluster.at(1), { cluster: false })).rejects.toThrow("belongs to the cluster");
   });
 
-  test("where nothing is shared, a cluster task is refused", () => {
+  test("where nothing is shared, a cluster task is rejected", () => {
     const services = fakeServices();
     const { tasks } = services;
     expect(tasks.create(change({ id: "a", script: good, cluster: true }))).rejects.toThrow(
@@ -331,7 +331,7 @@ describe("templates of cluster tasks", () => {
     }
   });
 
-  test("are updated on all members, and running tasks start anew with them", async () => {
+  test("are updated on all members, and running tasks start over with them", async () => {
     const cluster = await withTemplate();
     const where = cluster.where("a");
     const next = `${script}|log()`;
@@ -344,7 +344,7 @@ describe("templates of cluster tasks", () => {
     for (const n of where) expect(cluster.at(n).engine.running.get("a")?.script).toBe(next);
   });
 
-  test("one that a cluster task cannot run with is refused, wherever that task runs", async () => {
+  test("one that a cluster task cannot run with is rejected, wherever that task runs", async () => {
     const cluster = await withTemplate();
     for (const { templates } of cluster.all) {
       const update = templates.update("tm", template({ script: "var n int\nstream|from()" }));
@@ -424,7 +424,7 @@ describe("templates of cluster tasks", () => {
   });
 });
 
-describe("around cluster tasks", () => {
+describe("interaction with local tasks", () => {
   test("a start leaves them to the cluster", async () => {
     const services = fakeServices();
     const { tasks, store } = services;

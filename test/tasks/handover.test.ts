@@ -13,7 +13,7 @@ test("the producer waits until each item was taken", async () => {
   expect(seen).toEqual(["offer 1", "take 1", "offer 2", "take 2"]);
 });
 
-test("a producer that fails at once or after an item fails the reader", async () => {
+test("a producer that fails immediately or after an item fails the reader", async () => {
   const failing = (items: readonly number[]) =>
     new AsyncChannel<number>(async (take) => {
       for (const item of items) await take(item);

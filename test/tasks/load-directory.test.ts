@@ -91,7 +91,7 @@ test("tasks follow the dbrp that a changed template names", async () => {
   expect(tasks.get("a")?.dbrps).toEqual([{ db: "new", rp: "r" }]);
 });
 
-test("of many tasks that are loaded at once each is told of in its turn, and files of one task follow one another", async () => {
+test("concurrently loaded tasks report errors in order, and files for one task load sequentially", async () => {
   const names = Array.from({ length: 40 }, (_, i) => `t${String(i).padStart(2, "0")}`);
   const files = names.map((name, i) => [`tasks/${name}.tick`, i % 9 === 4 ? "stream|" : good]);
   const { services, directory } = world({
@@ -107,7 +107,7 @@ test("of many tasks that are loaded at once each is told of in its turn, and fil
   expect(names.filter((name) => !services.tasks.isExecuting(name))).toEqual(faulty);
 });
 
-test("a file beside a script says what the script cannot, and a disabled task stays so", async () => {
+test("a settings file next to a script is applied, and a disabled task stays disabled", async () => {
   const { services, directory, write } = world({
     "tasks/a.tick": "stream|from()",
     "tasks/a.yaml": "dbrps: [{db: d, rp: r}]\n",
@@ -146,7 +146,7 @@ test("a task may repeat the dbrp its template names, and may not name another", 
   expect(services.tasks.get("same")?.dbrps).toEqual([{ db: "d", rp: "r" }]);
 });
 
-test("files count in capitals; a code page is refused with its line, and what the file defined stays", async () => {
+test("extensions are case-insensitive, and a non-UTF-8 file is rejected with its line and keeps its definition", async () => {
   const { services, directory, write } = world({ "tasks/A.TICK": good, "tasks/b.tick": good });
   await directory.run();
   expect(services.engine.calls).toEqual(["start A", "start b"]);
@@ -257,7 +257,7 @@ test("a directory that is gone for a while deletes nothing", async () => {
   expect(services.tasks.get("a")?.status).toBe("enabled");
 });
 
-test("a handler that was refused is tried again until it passes, also after a long upgrade", async () => {
+test("a handler that was rejected is tried again until it passes, also after a long upgrade", async () => {
   const { services, directory } = world({
     "handlers/h.yaml": "topic: gated\nid: h\nkind: log\n",
   });
@@ -278,7 +278,7 @@ test("a handler that was refused is tried again until it passes, also after a lo
   directory.close();
 });
 
-test("people and rotas are loaded in the order in which they need each other, and go in the other order", async () => {
+test("people and rotas are loaded in dependency order and deleted in reverse", async () => {
   const zone = "zone: Europe/Berlin\n";
   const { services, directory, write, drop } = world({
     "people/anna.yaml": `${zone}ways: [{kind: ntfy, options: {topic: anna}}]\nx-desk: 12\n`,

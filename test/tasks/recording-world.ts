@@ -34,7 +34,7 @@ export interface WorldOptions {
   readonly dir?: string;
   readonly queries?: BatchSource;
   readonly rawQueries?: RawQueries;
-  /** In place of a clock that stands still. */
+  /** Replaces the default virtual clock. */
   readonly clock?: Clock;
 }
 
@@ -47,7 +47,7 @@ export class RecordingWorld {
   readonly tasks: TaskService;
   readonly recordings: RecordingService;
   readonly replays: ReplayService;
-  /** In this process. */
+  /** Runs backtests in this process. */
   readonly backtests: BacktestService;
   readonly language: Language;
   /** Engines of replays, in order. */

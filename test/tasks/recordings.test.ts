@@ -39,7 +39,7 @@ function ended(made: RecordingWorld, id: string) {
 }
 
 describe("a stream recording", () => {
-  test("holds what the task would get, in the original's format, until a later point arrives", async () => {
+  test("holds what the task would get, in upstream's format, until a later point arrives", async () => {
     const made = await world();
     await made.define("t", CPU);
     const running = await made.recordings.recordStream({ id: "r", task: "t", stop: at(100) });
@@ -176,7 +176,7 @@ test.each([
     "recording ID must contain only letters, numbers, '-', '.' and '_'. \"bad id\"",
   ],
   ["a known ID", { id: "known", task: "t" }, "failed", "recording already exists"],
-])("%s is refused", async (_, request, reason, message) => {
+])("%s is rejected", async (_, request, reason, message) => {
   const made = await world();
   await made.define("t", CPU);
   await made.recordings.recordStream({ id: "known", task: "t", stop: at(1) });
@@ -193,7 +193,7 @@ test("one recording more than may run at once is refused", async () => {
 });
 
 describe("the writer", () => {
-  test("tells of a full disk and takes points on without harm", async () => {
+  test("reports a full disk and keeps accepting points safely", async () => {
     const writer = new StreamRecordingWriter("/dev/full");
     writer.add(point("cpu", {}, { v: 1 }, 1));
     await expect(writer.end()).rejects.toThrow("ENOSPC");
@@ -201,7 +201,7 @@ describe("the writer", () => {
     for (let i = 0; i < 10_000; i++) writer.add(point("cpu", {}, { v: 1 }, 1));
   });
 
-  test("fails when more waits for the disk than may", async () => {
+  test("fails when too much data is waiting for the disk", async () => {
     const made = await world();
     const writer = new StreamRecordingWriter(made.path("slow.srpl"));
     const long = point("cpu", {}, { s: "x".repeat(60_000) }, 1);
@@ -232,7 +232,7 @@ describe("deleting", () => {
   });
 });
 
-test("at start, what ran has failed, unknown files are taken in and others ignored", async () => {
+test("at startup, running recordings fail, unknown recordings are imported, and other files are ignored", async () => {
   const first = await world();
   const running = {
     type: "stream",

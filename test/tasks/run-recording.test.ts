@@ -79,7 +79,7 @@ describe("a stream recording", () => {
     expect(report.errors).toEqual([]);
   });
 
-  test("is moved so that its first point falls where it is told", async () => {
+  test("is shifted so that its first point is at the given time", async () => {
     const { outputs } = await run(WINDOW, [CPU], { from: "1971-01-01T00:00:00Z" });
     expect(outputs).toEqual({ m: series("1971-01-01T00:00:10Z", 2) });
   });
@@ -147,7 +147,7 @@ describe("a stream recording", () => {
     expect((outputs["j"] as { series: unknown }).series).not.toBeNull();
   });
 
-  test("keeps values that JSON has no form for as they are, and tells the rest", async () => {
+  test("keeps values that JSON cannot represent, and reports the rest", async () => {
     const script = `stream|from()|httpOut('good')|eval(lambda: "v" / 0.0).as('x')|httpOut('bad')`;
     const { outputs } = await run(script, [CPU]);
     expect(outputs["bad"]).toMatchObject({ series: [{ columns: ["time", "x"] }] });
@@ -155,14 +155,14 @@ describe("a stream recording", () => {
     expect(outputs["good"]).toMatchObject({ series: [{ name: "cpu" }] });
   });
 
-  test("tells what went wrong in which node", async () => {
+  test("reports errors by node", async () => {
     const script = `stream|from()|eval(lambda: "w" + 1.0).as('x')|combine(lambda: TRUE, lambda: TRUE).as('a','b').max(0)`;
     const { errors } = await run(script, [CPU]);
     expect(errors.map(({ node }) => node)).toEqual(["eval2", "eval2", "eval2"]);
     expect(errors[0]?.error).toStartWith("error evaluating expression: ");
   });
 
-  test("tells why a task died, and what came out until then", async () => {
+  test("reports why a task failed, and its output until then", async () => {
     const script = `stream|from()|httpOut('x')|combine(lambda: TRUE, lambda: TRUE).as('a','b').tolerance(10s).max(0)`;
     const { errors } = await run(script, [CPU]);
     expect(errors).toEqual([
@@ -179,7 +179,7 @@ describe("a stream recording", () => {
     ["telegraf\n", "invalid replay file format, expected another line"],
     [line("cpu v= 1"), "cpu v= 1"],
     [line(`cpu v="${"x".repeat(65_536)}" 1`), "line 3 of the recording is longer than 65536 bytes"],
-  ])("that is broken (%#) is refused", async (text, error) => {
+  ])("that is broken (%#) is rejected", async (text, error) => {
     await expect(run(WINDOW, [bytes(text)])).rejects.toThrow(error);
   });
 
@@ -193,7 +193,7 @@ describe("a stream recording", () => {
   test.each([
     [[], "a stream task takes one recording, got 0"],
     [[CPU, CPU], "a stream task takes one recording, got 2"],
-  ])("must be one", async (files, error) => {
+  ])("must be a single file", async (files, error) => {
     await expect(run(WINDOW, files)).rejects.toThrow(error);
   });
 });
@@ -254,7 +254,7 @@ describe("a batch recording", () => {
     expect(stats["join4"]).toMatchObject({ collected: 4, emitted: 2 });
   });
 
-  test("of the original, or of ours, begins with the query that is declared last", async () => {
+  test("of upstream, or of ours, begins with the query that is declared last", async () => {
     const wanted = [[at(10), 4, 40]];
     for (const made of [{ isByGo: true }, { comment: FROM_LAST_QUERY }]) {
       const { outputs } = await run(TWO, [zipOf([SECOND, FIRST], made)]);
@@ -304,14 +304,14 @@ describe("a batch recording", () => {
     ['{"points":[{"time":"2015-10-18T00:00:00Z","fields":{"v":[]}}]}', 'field "v" must be'],
     ['{"tags":{"a":1}}', 'tag "a" must be a string'],
     ['{"name":1}', '"name" must be a string'],
-  ])("with %s is refused", async (text, error) => {
+  ])("with %s is rejected", async (text, error) => {
     await expect(batchesIn(bytes(text))).rejects.toThrow(error);
   });
 });
 
 /**
- * A ZIP as a recording has it: entries `0`, `1`, …, deflated; without more as release 0ee3ea4 wrote
- * it.
+ * Builds a recording ZIP with deflated entries `0`, `1`, …, by default in the format of release
+ * 0ee3ea4.
  */
 function zipOf(
   entries: readonly string[],
@@ -361,7 +361,7 @@ function storedBlock(text: string): Buffer {
 describe("an archive", () => {
   const GOOD = zipOf(["one", "two"]);
 
-  test("is refused when an entry holds more than it says", async () => {
+  test("is rejected when an entry holds more than it says", async () => {
     const lying = Uint8Array.from(GOOD);
     expect([...(await unzip(written(GOOD))).keys()]).toEqual(["0", "1"]);
     lying[Buffer.from(GOOD).indexOf("504b0102", 0, "hex") + 24] = 2;
@@ -370,7 +370,7 @@ describe("an archive", () => {
     );
   });
 
-  test("of any bytes is read or refused, never more", async () => {
+  test("of arbitrary bytes is either read or rejected", async () => {
     const flips = fc.array(fc.tuple(fc.nat(GOOD.length - 1), fc.nat(255)), { maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(flips, fc.nat(GOOD.length), async (changes, length) => {

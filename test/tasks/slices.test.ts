@@ -1,7 +1,4 @@
-/**
- * Lists of tasks are read in slices: neither rows nor scripts of one are many, and all rows come
- * once.
- */
+/** Task lists are read in slices of limited size, and every row appears once. */
 
 import { expect, test } from "bun:test";
 import { MemoryStore } from "#storage/memory.ts";

@@ -106,7 +106,7 @@ export class TaskCluster {
     return cluster;
   }
 
-  /** A member that belongs to nobody, or one that starts again with what is on its disk. */
+  /** Creates a new member, or restarts one from its store. */
   make(n: number, store?: MemoryStore): TaskMemberSite {
     const member = this.network.add(n);
     const numbers = this.all.map((_, i) => i + 1);
@@ -129,7 +129,7 @@ export class TaskCluster {
     await this.settle();
   }
 
-  /** The members that are there see who is dead. */
+  /** Updates the live members' views with the dead ones. */
   see(dead: readonly number[] = []): void {
     const numbers = this.all.map((_, i) => i + 1);
     const statuses = Object.fromEntries(dead.map((n) => [n, "dead" as const]));

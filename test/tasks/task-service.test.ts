@@ -56,7 +56,7 @@ describe("a start after a restart", () => {
     expect(services.engine.calls).toEqual(["start a", "start b"]);
   });
 
-  test("goes on after a failure, which stays with the task and is logged", async () => {
+  test("continues after a failure, which stays with the task and is logged", async () => {
     const services = await restarted([{ id: "a", script: `${good}|REFUSE()` }, { id: "b" }]);
     expect(services.engine.isRunning("b")).toBe(true);
     const failed = services.tasks.get("a");
@@ -66,7 +66,7 @@ describe("a start after a restart", () => {
     expect(entry?.fields).toMatchObject({ task: "a" });
   });
 
-  test("names no more enabled tasks that do not run than it is asked for", async () => {
+  test("lists no more failing tasks than requested", async () => {
     const script = `${good}|REFUSE()`;
     const off = { id: "a", script, status: "disabled", error: "was broken" } as const;
     const { tasks } = await restarted([off, { id: "b", script }, { id: "c", script }]);
@@ -80,7 +80,7 @@ describe("a start after a restart", () => {
   });
 });
 
-test("only who enables a task hears what its handlers lack: what is stored runs without them", async () => {
+test("missing handler configuration fails only an explicit enable, not a restart", async () => {
   const services = fakeServices();
   const started: string[] = [];
   const tasks = new TaskService({
@@ -186,7 +186,7 @@ describe("an engine that takes evaluated scripts", () => {
   });
 });
 
-test("a definition is on disk before the engine or the client hears of it", async () => {
+test("a definition is on disk before the task starts or the request returns", async () => {
   const services = fakeServices();
   let release = (): void => {};
   const disk = new Promise<void>((resolve) => {
@@ -207,7 +207,7 @@ test("a definition is on disk before the engine or the client hears of it", asyn
   expect(services.engine.calls).toEqual(["start a"]);
 });
 
-test("a disk that fails refuses the definition and starts nothing", async () => {
+test("a disk that fails rejects the definition and starts nothing", async () => {
   const services = fakeServices();
   const store = committing(services, () => Promise.reject(new Error("disk full")));
   const tasks = new TaskService({ ...services, store });
@@ -260,7 +260,7 @@ test("the engine's failure report stays with the task", async () => {
   await tasks.recordFailure("unknown", "x");
 });
 
-test("the engine's failure report waits while the disk refuses it", async () => {
+test("the engine's failure report waits while the disk rejects it", async () => {
   const services = fakeServices();
   const { store, engine, clock, logged } = services;
   const ending = new AbortController();
@@ -285,7 +285,7 @@ test("the engine's failure report waits while the disk refuses it", async () => 
   expect(tasks.get("a")?.error).toBe("from1: division by zero");
 });
 
-test("deleting a task forgets its anonymous topics and no others", async () => {
+test("deleting a task forgets its inline topics and no others", async () => {
   const services = fakeServices();
   services.topics.states.set("main:a:alert2", []);
   services.topics.states.set("main:ab:alert2", []);
@@ -300,7 +300,7 @@ test("deleting a task forgets its anonymous topics and no others", async () => {
 });
 
 describe("KeyedLock", () => {
-  test("refuses one more than may wait for a key, and takes others", async () => {
+  test("rejects one more than may wait for a key, and takes others", async () => {
     const lock = new KeyedLock();
     let release = (): void => {};
     const held = new Promise<void>((resolve) => {
@@ -314,7 +314,7 @@ describe("KeyedLock", () => {
     expect(await lock.run(["a"], () => Promise.resolve("a"))).toBe("a");
   });
 
-  test("holders of crossing keys do not wait for each other for ever", async () => {
+  test("holders of crossing keys do not wait for each other forever", async () => {
     const lock = new KeyedLock();
     const order: string[] = [];
     const work = (name: string) => async () => {

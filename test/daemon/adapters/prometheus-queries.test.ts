@@ -48,7 +48,7 @@ const both = (): string => `
   token = "t0ken"
 `;
 
-test("a question goes to the default database, one that names another goes there", async () => {
+test("a query goes to the default database unless it names another", async () => {
   const queries = queriesOf(both());
   await queries.open({ text: "up", cluster: "" }).run(now, take, never);
   const steps = { count: 10, distance: 60_000_000_000 };
@@ -68,7 +68,7 @@ test("a question goes to the default database, one that names another goes there
   ]);
 });
 
-test("a database that hangs holds up no question to another", async () => {
+test("a hanging database does not block queries to another", async () => {
   const queries = queriesOf(both());
   const stop = new AbortController();
   const stuck = queries.open({ text: "up", cluster: "there" }).run(now, take, stop.signal);
@@ -82,7 +82,7 @@ test("a database that hangs holds up no question to another", async () => {
   await expect(stuck).rejects.toThrow("the task was stopped");
 });
 
-test("without a section there is one on this machine, and none when that is off", () => {
+test("the default Prometheus is on localhost, and can be disabled", () => {
   expect(configOf("").prometheus.map(({ url }) => url)).toEqual(["http://localhost:9090"]);
   expect(() => queriesOf("").open({ text: "up", cluster: "" })).not.toThrow();
   const off = queriesOf("[[prometheus]]\n  enabled = false");
@@ -90,7 +90,7 @@ test("without a section there is one on this machine, and none when that is off"
   expect(() => off.open({ text: "up", cluster: "x" })).toThrow('no [[prometheus]] "x" is');
 });
 
-test("the service test asks for a number", async () => {
+test("the service test runs a trivial query", async () => {
   const config = configOf(`[[prometheus]]\n  url = "${mock.url}"`);
   const asking = { clock: systemClock, signal: never };
   await checkSource({ name: "prometheus", id: "" }, config, asking);
@@ -108,6 +108,6 @@ test.each([
     "one of several [[prometheus]] must be the default",
   ],
   ['name = "a"\n[[prometheus]]\nname = "a"', 'two [[prometheus]] have the name "a"'],
-])("a section with %s is refused", (lines, text) => {
+])("a section with %s is rejected", (lines, text) => {
   expect(() => configOf(`[[prometheus]]\n${lines}`)).toThrow(text);
 });

@@ -1,4 +1,4 @@
-/** A check-up names open alerts that no task ends, in one line for each task. */
+/** The doctor reports orphaned alerts, with one finding per task. */
 
 import { expect, test } from "bun:test";
 import type { MemberId } from "#cluster/ports.ts";
@@ -13,7 +13,7 @@ function alert(id: string, task: string): OpenAlert {
   };
 }
 
-test("a task that is gone is named once, with its first alerts and what ends them", async () => {
+test("a deleted task is reported once, with its first alerts and the command to resolve them", async () => {
   const open = [
     ...Array.from({ length: 8 }, (_, i) => alert(`web${i}`, "old")),
     alert("db1", "disk"),
@@ -38,7 +38,7 @@ test("a task that is gone is named once, with its first alerts and what ends the
   ]);
 });
 
-test("a check-up says what alerts about alerting say, and repeats nothing that it finds by itself", async () => {
+test("the doctor lists health alerts, except those it checks itself", async () => {
   const told = (kind: string, message: string): OpenAlert => {
     const { state } = alert(`${kind}:a`, "");
     return { topic: "kapacitor", state: { ...state, message, tags: { kind } } };

@@ -38,7 +38,7 @@ test("a whole backup is restored", async () => {
   expect(await restore(BACKUP)).toBe("restored");
 });
 
-test("records that members shared come back, as those of no cluster", async () => {
+test("replicated records are restored without their cluster ID", async () => {
   const open = (name: string) =>
     SqliteStore.open(join(directory, name), STORED_KINDS, systemClock, silentLog);
   const record = {
@@ -61,7 +61,7 @@ test("records that members shared come back, as those of no cluster", async () =
   await restored.close();
 });
 
-test("whatever page is damaged, the backup is refused and nothing is made", async () => {
+test("whatever page is damaged, the backup is rejected and nothing is made", async () => {
   for (let at = PAGE_BYTES; at < BACKUP.length; at += PAGE_BYTES) {
     const damaged = Buffer.from(BACKUP).fill("X", at, at + 64);
     expect([at, await restore(damaged)]).toEqual([
@@ -71,7 +71,7 @@ test("whatever page is damaged, the backup is refused and nothing is made", asyn
   }
 });
 
-test("a backup that was cut short is refused, also when it is only tried", async () => {
+test("a truncated backup is rejected, also in a dry run", async () => {
   const cut = BACKUP.subarray(0, PAGE_BYTES * 5);
   expect(await restore(cut)).toContain("is damaged");
   const backup = join(directory, "back up?.db");

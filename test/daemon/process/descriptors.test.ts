@@ -5,7 +5,7 @@ import { watchDescriptors } from "#daemon/process/descriptors.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
 
-test("one line names the limit and how to raise it, and the next one comes after it was well", () => {
+test("one warning names the limit and the fix, and repeats only after usage has dropped", () => {
   const clock = new VirtualClock();
   const logged: unknown[] = [];
   let used = 10;
@@ -26,7 +26,7 @@ test("one line names the limit and how to raise it, and the next one comes after
   });
 });
 
-test("of this process the system says both", () => {
+test("the system reports this process's limit and usage", () => {
   const clock = new VirtualClock();
   const stop = watchDescriptors({ clock, log: logTo(() => expect.unreachable()) });
   clock.advance(60_000);

@@ -1,7 +1,4 @@
-/**
- * The default texts of events are put together by hand; the templates they stand for are the
- * evaluate.
- */
+/** The fast paths for default event texts are compared with the templates that they replace. */
 
 import { expect, test } from "bun:test";
 import {
@@ -16,7 +13,9 @@ import { makeSeries } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape } from "#model/shape.ts";
 import fc from "#test/support/fc.ts";
 
-/** Say the same as the default ones, in other words. */
+/**
+ * Templates that are equivalent to the defaults, but written differently to bypass the fast paths.
+ */
 const SPELT_OUT = {
   id: "{{ $.Name }}:{{ $.Group }}",
   message: "{{ $.ID }} is {{ $.Level }}",
@@ -93,7 +92,7 @@ const subject: fc.Arbitrary<Given> = fc.record({
   level: fc.constantFrom(0, 1, 2, 3),
 });
 
-test("default texts are what their templates would have made of any event", () => {
+test("the fast paths produce the same texts as the default templates", () => {
   fc.assert(
     fc.property(fc.array(subject, { minLength: 1, maxLength: 3 }), word, (all, server) => {
       const quick = textsOf(DEFAULT_TEMPLATES, server);

@@ -25,7 +25,7 @@ function state(id: string, level: EventState["level"], seconds: number): EventSt
 }
 
 describe("an alert node", () => {
-  test("takes up the state of its anonymous topic: a lasting condition stays quiet", async () => {
+  test("resumes from its inline topic, so a lasting condition sends nothing", async () => {
     const t = new TestEngine();
     t.alerts.states.set("main:a:alert2\nm:h=x", state("m:h=x", 3, 10));
     t.start("a", SCRIPT(".post('u')"));
@@ -35,7 +35,7 @@ describe("an alert node", () => {
     ]);
   });
 
-  test("prefers the anonymous topic's state to the named one's", async () => {
+  test("prefers the inline topic's state to the named topic's", async () => {
     const t = new TestEngine();
     t.alerts.states.set("main:a:alert2\nm:h=x", state("m:h=x", 0, 10));
     t.alerts.states.set("named\nm:h=x", state("m:h=x", 3, 10));
@@ -44,21 +44,21 @@ describe("an alert node", () => {
     expect(t.alerts.events.map(({ topic }) => topic)).toEqual(["main:a:alert2", "named"]);
   });
 
-  test("tells members of the cluster about named topics only", async () => {
+  test("publishes only named topics to the cluster", async () => {
     const t = new TestEngine();
     t.start("a", SCRIPT(".post('u').topic('named')"));
     await t.write("m,h=x v=2 20000000000\n");
     expect(t.alerts.scopes).toEqual(["local", "cluster"]);
   });
 
-  test("tells them nothing of a replay: they do not run it", async () => {
+  test("publishes nothing to the cluster in a replay", async () => {
     const t = new TestEngine({ isReplay: true });
     t.start("a", SCRIPT(".topic('named')"));
     await t.write("m,h=x v=2 20000000000\n");
     expect(t.alerts.scopes).toEqual(["local"]);
   });
 
-  test("hands its inline handlers over with their own calls, and takes its own back out", () => {
+  test("separates the properties of its inline handlers from its own", () => {
     const t = new TestEngine();
     t.start("a", SCRIPT(".post('u').header('k', 'v').id('x').post('w')"));
     const handlers = t.alerts.inline.get("main:a:alert2") ?? [];
@@ -68,7 +68,7 @@ describe("an alert node", () => {
     ]);
   });
 
-  test("tells global handlers without naming any, with all fields of the point", async () => {
+  test("notifies global handlers, with all fields of the point", async () => {
     const t = new TestEngine();
     t.alerts.global = { kinds: ["slack"], stateChangesOnly: false };
     t.start("a", SCRIPT(""));
@@ -90,7 +90,7 @@ describe("an alert node", () => {
     expect(t.alerts.events.length).toBe(events);
   });
 
-  test("tells the types of fields, so that a whole float is told from an int", async () => {
+  test("includes field types, so that a whole float differs from an int", async () => {
     const t = new TestEngine();
     t.start("a", "stream|from()|alert().crit(lambda: TRUE).topic('x')");
     await t.write('m f=2,i=2i,s="x" 1\n');
@@ -113,7 +113,7 @@ describe("an alert node", () => {
     expect(t.alerts.states.get("named\nm:h=x")?.level).toBe(namedAfter);
   });
 
-  test("an alert of an earlier release is known to be the one of the named topic", async () => {
+  test("links an alert from an older release to the named topic", async () => {
     const t = new TestEngine();
     for (const topic of ["main:a:alert2", "named"]) {
       t.alerts.states.set(`${topic}\nm:h=x`, state("m:h=x", 3, 10));
@@ -135,19 +135,19 @@ describe("an alert node", () => {
     expect(t.alerts.events.map(({ level }) => level)).toEqual([3]);
   });
 
-  test("closes its anonymous topic when the task stops", async () => {
+  test("closes its inline topic when the task stops", async () => {
     const t = new TestEngine();
     t.start("a", SCRIPT(".post('u')"));
     await t.engine.stop("a");
     expect([...t.alerts.inline.keys()]).toEqual([]);
   });
 
-  test("refuses a broken template", () => {
+  test("rejects a broken template", () => {
     const t = new TestEngine();
     expect(t.start("a", SCRIPT(".id('{{ .Name')")).kind).toBe("refused");
   });
 
-  test("tells an event in plain words when its template fails, and counts the error", async () => {
+  test("sends a default text when its template fails, and counts the error", async () => {
     const t = new TestEngine();
     t.start("a", SCRIPT(".message('{{ .Nope }}').topic('x')"));
     await t.write("m,h=x v=2 1\n");
@@ -203,7 +203,7 @@ describe("an alert node", () => {
   });
 });
 
-describe("a script that is changed while an alert is open", () => {
+describe("a script that is changed while an alert is firing", () => {
   const script = (id: string, topic: string) =>
     SCRIPT(
       `.id('${id}{{ index .Tags "h" }}').message('{{ .ID }} is {{ .Level }}').topic('${topic}')`,
@@ -213,8 +213,8 @@ describe("a script that is changed while an alert is open", () => {
     afterChange(script("", "old"), changed, values);
 
   /**
-   * The events of the changed script: topic, ID, level and message. `over`: a topic that knows the
-   * ID as OK.
+   * Returns the changed script's events as topic, ID, level and message. `over` is a topic in which
+   * the ID is OK.
    */
   async function afterChange(
     first: string,
@@ -240,11 +240,11 @@ describe("a script that is changed while an alert is open", () => {
     return t.alerts.events.map(({ topic, id, level, message }) => [topic, id, level, message]);
   }
 
-  test("raises nothing anew where its alerts have the same names", async () => {
+  test("sends nothing if the alert keeps its ID and topics", async () => {
     expect(await after(script("", "old"), 2, 2)).toEqual([]);
   });
 
-  test("ends the alert also in the node's own topic, which the node has since a receiver gets all alerts", async () => {
+  test("also resolves the alert in an inline topic added by a global handler", async () => {
     const snapshots = new MemorySnapshots();
     const before = new TestEngine({ snapshots });
     before.start("a", script("", "old"));
@@ -306,7 +306,7 @@ describe("a script that is changed while an alert is open", () => {
         for (const [key, known] of states) t.alerts.states.set(key, known);
         t.start("a", script(id, "old"));
         if (lines !== "") await t.write(lines);
-        // As an edit does it.
+        // Restart the task, as an edit does.
         await t.engine.stop("a");
         return t.alerts.events.map((event) => `${event.topic} ${event.id} ${event.level}`);
       };
@@ -325,7 +325,7 @@ describe("a script that is changed while an alert is open", () => {
     },
   );
 
-  test("raises the alert under its new name when the task stops before there is data of it", async () => {
+  test("migrates the alert even if the task restarts before the group gets data", async () => {
     const snapshots = new MemorySnapshots();
     const first = new TestEngine({ snapshots });
     first.start("a", script("", "old"));

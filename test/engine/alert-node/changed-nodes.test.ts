@@ -1,6 +1,6 @@
 /**
- * A script gets other nodes while an alert is open: nothing is known of its groups any more, and
- * the alert ends nevertheless.
+ * When a script's nodes change while an alert is firing, its saved groups are lost, but the alert
+ * must still resolve.
  */
 
 import { expect, test } from "bun:test";
@@ -37,7 +37,7 @@ async function raised(first: string, second: string, ...values: readonly number[
   return { events: t.alerts.events.map((e) => `${e.topic} ${e.id} ${e.level}`), open };
 }
 
-test("a script's own handlers, whose alert has another number, tell the end", async () => {
+test("inline handlers get the recovery after their node is renumbered", async () => {
   const script = (more: string) => `${FROM}${more}${alert("x", ".post('u')")}`;
   const ends = { events: ["main:a:alert3 x 0"], open: [] };
   expect(await raised(script(""), script(EVAL), 0)).toEqual(ends);
@@ -53,7 +53,7 @@ test("two alerts keep their own handlers apart", async () => {
   ).toEqual(["main:a:alert3 x 0"]);
 });
 
-test("an alert that is called otherwise now ends under its old name", async () => {
+test("an alert with a new ID is resolved under its old ID", async () => {
   const script = (more: string, id: string, topic: string) =>
     `${FROM}${more}${alert(id, `.topic('${topic}')`)}`;
   const first = script("", "x", "t");
@@ -64,7 +64,7 @@ test("an alert that is called otherwise now ends under its old name", async () =
   expect((await raised(first, script(EVAL, "x", "new"), 0)).events).toEqual(["t x 0"]);
 });
 
-test("the alert of a node that is gone ends with data of its group, and that of another node goes on", async () => {
+test("a removed node's alert resolves on its group's next point, and other nodes' alerts continue", async () => {
   const one = alert("x", ".topic('t')");
   const other = alert("y", ".topic('t')");
   const script = (...alerts: readonly string[]) =>
@@ -78,7 +78,7 @@ test("the alert of a node that is gone ends with data of its group, and that of 
   );
 });
 
-test("the alert of another measurement ends, and its recovery is none of the new one's", async () => {
+test("the alert of the old measurement resolves, without affecting the new one", async () => {
   const script = (measurement: string, id = "{{ .Name }}") =>
     `${FROM}.measurement('${measurement}')${alert(id, ".topic('t')")}`;
   expect(await raised(script("m"), script("n"), 0)).toEqual({ events: ["t m 0"], open: [] });
@@ -87,11 +87,11 @@ test("the alert of another measurement ends, and its recovery is none of the new
     "t n 3",
     "t n 0",
   ]);
-  // Called alike, it is the same alert.
+  // With the same ID, it is the same alert.
   expect((await raised(script("m", "x"), script("n", "x"), 2, 0)).events).toEqual(["t x 0"]);
 });
 
-test("alerts of groups that the script does not make any more end with its next data", async () => {
+test("alerts of groups that the script no longer creates resolve on its next point", async () => {
   const script = (groups: string, id = "{{ .Name }}:{{ .Group }}") =>
     `stream|from().groupBy(${groups})${alert(id, ".topic('t')")}`;
   const [byOne, byTwo] = [script("'h'"), script("'h', 'g'")];

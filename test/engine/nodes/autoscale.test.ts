@@ -39,7 +39,7 @@ function memory(): SnapshotStore {
   };
 }
 
-test("after a restart the number is asked for anew, and cool-downs go on", async () => {
+test("after a restart, the replica count is fetched again and cooldowns continue", async () => {
   const snapshots = memory();
   const before = await setup({ snapshots });
   await before.point(10, 3);
@@ -52,7 +52,7 @@ test("after a restart the number is asked for anew, and cool-downs go on", async
   expect(scalers.asked).toEqual(["size web", "resize web 5"]);
 });
 
-test("a failure is counted, and the cluster left alone for a while", async () => {
+test("a failure is counted and starts a backoff", async () => {
   const { t, scalers, point, stats } = await setup();
   scalers.error = new Error("no route");
   for (let second = 1; second <= 5; second++) await point(second, 3);
@@ -65,7 +65,7 @@ test("a failure is counted, and the cluster left alone for a while", async () =>
   expect(scalers.copies.get("web")).toBe(3);
 });
 
-test("what somebody else has set is found, and set as the script wants it", async () => {
+test("an external change is detected and corrected", async () => {
   const { t, scalers, point } = await setup();
   await point(1, 3);
   scalers.copies.set("web", 1);
@@ -77,7 +77,7 @@ test("what somebody else has set is found, and set as the script wants it", asyn
   expect(scalers.asked).toEqual(["size web", "resize web 3", "size web", "resize web 3"]);
 });
 
-test("a change that failed is no change: the number is asked for anew", async () => {
+test("after a failed change, the replica count is fetched again", async () => {
   const { t, scalers, point, stats } = await setup();
   await point(1, 1);
   scalers.error = new Error("conflict");
@@ -89,7 +89,7 @@ test("a change that failed is no change: the number is asked for anew", async ()
   expect(stats()).toMatchObject({ errors: 1, increase_events: 1, cooldown_drops: 0 });
 });
 
-test("another member scales until this one takes over, which knows when something was last changed", async () => {
+test("a member that takes over scaling knows the time of the last change", async () => {
   const { scalers, point, stats } = await setup();
   scalers.duty = "other";
   await point(10, 3);
@@ -107,7 +107,7 @@ test("another member scales until this one takes over, which knows when somethin
   expect([...scalers.times.values()]).toEqual([75_000, 76_000]);
 });
 
-test("a replay tells what it would change, and changes nothing", async () => {
+test("a replay reports changes without making them", async () => {
   const { t, scalers, point } = await setup({ name: "some-replay" });
   expect(scalers.opened[0]?.isReplay).toBe(true);
   await point(10, 3);
@@ -145,7 +145,7 @@ test("barriers and deletions keep their place behind points that wait", async ()
   expect(seen).toEqual(["h=a 5", "barrier h=a 1005", "delete h=a"]);
 });
 
-test("a stop waits for the change under way and gives the duty back", async () => {
+test("a stop waits for the change in progress and releases the duty", async () => {
   const { t, scalers } = await setup();
   const written = t.write("m v=2i 1000000000\n");
   await Promise.all([written, t.engine.stop("a")]);

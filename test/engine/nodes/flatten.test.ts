@@ -14,7 +14,7 @@ const fieldsOf = (held: readonly Held[]): Fields => ({
   values: held.map(([, , value]) => value),
 });
 
-/** As it is meant: a map keeps a name at its first place, with its last value. */
+/** The reference implementation: a `Map` keeps a name's first position and its last value. */
 function inOneMap(parts: readonly (readonly Held[])[]): Fields {
   const all = new Map<string, Held>();
   for (const held of parts.flat()) all.set(held[0], held);

@@ -50,7 +50,7 @@ function setup(script = "stream|from().groupBy('h')|httpPost('http://localhost/'
 }
 
 describe("order", () => {
-  test("of one group one post follows the other; of several they go at once", async () => {
+  test("posts are sequential within a group and concurrent across groups", async () => {
     const { t, waiting, bodies } = setup();
     await t.write("m,h=a v=1 1\nm,h=a v=2 2\nm,h=b v=3 3\n");
     expect(bodies()).toEqual(["1", "3"]);
@@ -59,7 +59,7 @@ describe("order", () => {
     expect(bodies()).toEqual(["1", "3", "2"]);
   });
 
-  test("data goes on in the order in which it came, whatever was answered first", async () => {
+  test("data is forwarded in its original order, whichever response comes first", async () => {
     const { t, seen, waiting } = setup();
     await t.write("m,h=a v=1 1\nm,h=b v=2 2\nm,h=c v=3 3\n");
     waiting[2]?.(200);
@@ -72,7 +72,7 @@ describe("order", () => {
     expect(t.errors()).toEqual(["http_post2: failed to POST data: gone"]);
   });
 
-  test("at most so many posts are under way", async () => {
+  test("concurrent posts are limited", async () => {
     const { t, waiting, posts } = setup();
     const lines = Array.from({ length: POSTS_IN_FLIGHT_MAX + 1 }, (_, i) => `m,h=${i} v=1 1`);
     await t.write(lines.join("\n"));
@@ -97,7 +97,7 @@ describe("order", () => {
   });
 });
 
-test("what is too much is dropped and counted, and the rest goes on", async () => {
+test("excess posts are dropped and counted", async () => {
   const { t, seen, waiting, node } = setup("stream|from()|httpPost('http://localhost/')|see()");
   const lines = Array.from({ length: POSTS_WAITING_MAX + 5 }, (_, i) => `m v=${i} 1`);
   await t.write(lines.join("\n"));
@@ -108,7 +108,7 @@ test("what is too much is dropped and counted, and the rest goes on", async () =
 });
 
 describe("stopping", () => {
-  test("waits for what is under way and passes it on before the end", async () => {
+  test("waits for what is in progress and passes it on before the end", async () => {
     const { t, seen, waiting } = setup();
     await t.write("m,h=a v=1 1\n");
     let stopped = false;
@@ -128,7 +128,7 @@ describe("stopping", () => {
     expect(t.start("t", "stream|from()")).toEqual({ kind: "started" });
   });
 
-  test("again, meanwhile, waits for the same", async () => {
+  test("twice waits for the same drain", async () => {
     const { t, waiting } = setup();
     await t.write("m,h=a v=1 1\n");
     const ended: string[] = [];

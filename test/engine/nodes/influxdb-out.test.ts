@@ -35,7 +35,7 @@ test.each([
   ]);
 });
 
-test("an InfluxDB that is not configured refuses the task", () => {
+test("an InfluxDB that is not configured rejects the task", () => {
   const t = new TestEngine();
   t.outside.points.open = () => {
     throw new Error("no InfluxDB is configured and enabled");

@@ -1,4 +1,4 @@
-/** Alerts on answers in PromQL: what ends them, what does not, and what a start finds. */
+/** Alerts on PromQL results: what resolves them, and how they survive a restart. */
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
@@ -26,7 +26,7 @@ class World {
     expect(this.t.engine.start(taskOf(id, script, {}, "batch"))).toEqual({ kind: "started" });
   }
 
-  /** The next question is answered so; gives the events that come of it. */
+  /** Sets the next query's result, and returns the events that it causes. */
   async answers(answer: FakeResult, isWhole = true, remarks: readonly string[] = []) {
     const { alerts, outside, clock } = this.t;
     const before = alerts.events.length;
@@ -47,8 +47,8 @@ const of = (job: string, value = 1, name = "errors"): FakeSeries => ({
   values: [[new Date(0).toISOString(), value]],
 });
 
-describe("a series that an answer lacks", () => {
-  test("ends its alert, with the values that came last", async () => {
+describe("a series that is missing from a result", () => {
+  test("resolves its alert with the last values", async () => {
     const world = new World(OWN);
     expect(await world.answers(giving(of("a", 2), of("b")))).toHaveLength(2);
     expect(await world.answers(giving(of("b")))).toEqual([["errors:job=a", 0, { value: 2 }]]);
@@ -57,7 +57,7 @@ describe("a series that an answer lacks", () => {
     expect(await world.answers(giving(of("a", 5)))).toEqual([["errors:job=a", 3, { value: 5 }]]);
   });
 
-  test("ends nothing when the answer is partial or has failed", async () => {
+  test("resolves nothing if the result is partial or the query failed", async () => {
     const world = new World(OWN);
     await world.answers(giving(of("a")));
     expect(await world.answers(giving(), false, ["store-1 is down"])).toEqual([]);
@@ -83,20 +83,20 @@ test("the rule report lists pending and firing alerts, but not resolved ones", a
   expect(await activeAfter()).toEqual([]);
 });
 
-test("what a database remarks on a question is logged once", async () => {
+test("a query's warnings are logged once", async () => {
   const world = new World(OWN);
   for (let i = 0; i < 3; i++) await world.answers(giving(), true, ["PromQL info: no counter"]);
   const remarks = world.t.log.filter(({ fields }) => "remarks" in fields);
   expect(remarks.map(({ fields }) => fields["remarks"])).toEqual(["PromQL info: no counter"]);
 });
 
-test("series that differ in their names alone are refused with what to do", async () => {
+test("series that differ only in their names are rejected with a hint", async () => {
   const world = new World(OWN);
   await world.answers(giving(of("a"), of("a", 1, "warnings")));
   expect(world.t.errors().join()).toContain("errors and warnings have equal labels: say .groupBy");
 });
 
-describe("after a start that remembers nothing, the first whole answer ends what is over", () => {
+describe("after a restart without a snapshot, the first complete result resolves missing alerts", () => {
   test.each([
     ["its own topic", OWN],
     ["a topic with a name", NAMED],
@@ -130,7 +130,7 @@ describe("after a start that remembers nothing, the first whole answer ends what
     ['{{ .Level }}: {{ index .Fields "value" }} errors', "OK: 1 errors"],
     ['{{ index .Fields "value" }} errors', "OK: 1 errors"],
     ["{{ .ID }} is {{ .Level }}", "errors:job=a is OK"],
-  ])("and says of it what is known: %s", async (message, told) => {
+  ])("with the data that is still known: %s", async (message, told) => {
     const script = `${NAMED}.message('${message}')`;
     const before = new World(script);
     await before.answers(giving(of("a")));
@@ -140,7 +140,7 @@ describe("after a start that remembers nothing, the first whole answer ends what
   });
 });
 
-test("after a start that remembers, an alert that ended is raised again when its series comes back", async () => {
+test("after a restart with a snapshot, a resolved alert fires again when its series returns", async () => {
   let saved: TaskSnapshot | undefined;
   const snapshots: SnapshotStore = {
     load: () => saved,

@@ -1,7 +1,4 @@
-/**
- * Query nodes over a fake database: answers into batches, failures, ticks that come too early,
- * slices, stops.
- */
+/** Query nodes with a fake database: results, failures, overlapping ticks, slices and stops. */
 
 import { describe, expect, test } from "bun:test";
 import { SLICE_CHECK_POINTS } from "#engine/limits.ts";
@@ -58,7 +55,7 @@ const m = (...seconds: readonly number[]) => ({
   values: rows(...seconds),
 });
 
-describe("an answer", () => {
+describe("a query result", () => {
   test("becomes one batch per series, whose bound is the end of the range", async () => {
     const { t, seen, node, queries } = start(SEE);
     queries.answers.push(giving({ ...m(3, 7), tags: { h: "a" } }, { ...m(4), tags: { h: "b" } }));
@@ -97,7 +94,7 @@ describe("an answer", () => {
     ]);
   });
 
-  test("of which the task dies does not keep its connection to the database", async () => {
+  test("releases its database connection if the task fails", async () => {
     const two = "combine(lambda: TRUE, lambda: TRUE).as('a', 'b').tolerance(1h)";
     const { t, queries } = start(`${RAW}|${two}.max(1)`);
     let isOver = false;
@@ -121,7 +118,7 @@ describe("an answer", () => {
     expect(node("http_out2")["working_cardinality"]).toBe(1);
   });
 
-  test("is grouped anew by itself, also when the next ends in the same hour", async () => {
+  test("is grouped again by itself, also when the next ends in the same hour", async () => {
     const { t, seen, queries } = start(
       "batch|query('SELECT mean(v) FROM db.rp.m').period(1h).every(10s).groupBy(time(1h), 'h')|groupBy('none')|see()",
     );
@@ -149,7 +146,7 @@ describe("an answer", () => {
   test.each([
     ["after top", "|top(1, 'v')"],
     ["after a join", "|join(b).as('a', 'b')"],
-  ])("%s is grouped anew by itself, too", async (_, between) => {
+  ])("%s is grouped again by itself, too", async (_, between) => {
     const hourly = `batch|query('SELECT mean(v) FROM db.rp.m').period(1h).every(10s).groupBy(time(1h), 'h')`;
     const { t, seen, queries } = start(
       `var b = ${hourly} ${hourly}${between}|eval(lambda: 'x').as('k').tags('k').keep()|groupBy('k')|see()`,
@@ -187,7 +184,7 @@ describe("a query that fails", () => {
     throw new Error("no such thing");
   };
 
-  test("is logged and counted, and the next tick goes on", async () => {
+  test("is logged and counted, and the next tick continues", async () => {
     const { t, seen, node, queries } = start(SEE);
     queries.answers.push(failing, giving(m(1)));
     t.clock.advance(10_000);
@@ -204,7 +201,7 @@ describe("a query that fails", () => {
     throw Object.assign(new Error("connection refused"), { retryable: true });
   };
 
-  test("is asked again about the same time when no answer came", async () => {
+  test("is retried for the same time if there was no response", async () => {
     const { t, seen, queries } = start(`${RAW.replace("every(10s)", "every(1h)")}|see()`);
     queries.answers.push(away, away, giving(m(1)));
     t.clock.advance(3_600_000);
@@ -223,7 +220,7 @@ describe("a query that fails", () => {
     expect(queries.asked.length).toBe(3);
   });
 
-  test("makes way for the next one", async () => {
+  test("is no longer retried when the next one is due", async () => {
     const { t, seen, queries } = start(SEE);
     for (let i = 0; i < 4; i++) queries.answers.push(away);
     queries.answers.push(giving(m(1)));
@@ -234,7 +231,7 @@ describe("a query that fails", () => {
     expect(seen).toEqual(["begin  20000", '{"v":1}', "end "]);
   });
 
-  test("leaves whole what it gave before", async () => {
+  test("keeps the series received before the failure", async () => {
     const { t, seen, queries } = start(SEE);
     queries.answers.push(async (take, signal) => {
       await giving(m(1))(take, signal);
@@ -295,7 +292,7 @@ describe("stopping", () => {
     expect(queries.asked.length).toBe(1);
   });
 
-  test("finishes the batch that is under way", async () => {
+  test("finishes the batch that is in progress", async () => {
     const clock = new SlowClock();
     const { t, seen, queries } = start(SEE, { otherClock: clock });
     const count = 1_000;
@@ -309,7 +306,7 @@ describe("stopping", () => {
   });
 });
 
-/** A clock on which a millisecond passes with each look at it; timers fire in `pass`. */
+/** A clock that advances one millisecond on each read. Timers fire in `pass`. */
 class SlowClock implements Clock {
   readonly #timers = new Set<{ readonly at: number; readonly run: () => void }>();
   #ms = 0;
@@ -338,7 +335,7 @@ class SlowClock implements Clock {
 }
 
 describe("a large batch", () => {
-  test("goes in slices, and nothing of the task comes between", async () => {
+  test("is pushed in slices, without other messages in between", async () => {
     const clock = new SlowClock();
     const script = `var q = ${RAW}\nq|see()\nq|stats(1s)|see()`;
     const { seen, queries } = start(script, { otherClock: clock });

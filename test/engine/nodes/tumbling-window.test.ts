@@ -1,6 +1,6 @@
 /**
- * Windows whose points are worked on as they come must give what windows give that keep their
- * points. A window with two nodes below it keeps them, so it is the oracle.
+ * Incremental windows must give the same results as buffering windows. A window with two children
+ * always buffers, so it is the oracle.
  */
 
 import { describe, expect, test } from "bun:test";
@@ -61,7 +61,7 @@ class Kept implements SnapshotStore {
   }
 }
 
-describe("a window whose points go out once", () => {
+describe("a tumbling window", () => {
   test.each([
     ["", ".period(10s).every(10s)", "mean"],
     ["", ".period(10s).every(10s).align()", "mean"],
@@ -70,7 +70,7 @@ describe("a window whose points go out once", () => {
     ["|barrier().idle(3s)", ".period(10s).every(10s)", "mean"],
     ["|barrier().idle(3s)", ".period(10s).every(10s).align()", "sum"],
     ["|barrier().idle(3s).delete(TRUE)", ".period(10s).every(10s)", "count"],
-  ])("gives the same without keeping them: %s %s %s", async (before, window, fn) => {
+  ])("gives the same results without buffering: %s %s %s", async (before, window, fn) => {
     for (let seed = 1; seed <= 8; seed++) {
       const random = new SeededRandom(seed);
       const t = new TestEngine();
@@ -96,7 +96,7 @@ describe("a window whose points go out once", () => {
     }
   });
 
-  test.each(["mean", "sum", "count"])("goes on after a restart at any point: %s", async (fn) => {
+  test.each(["mean", "sum", "count"])("continues after a restart at any point: %s", async (fn) => {
     const [folds] = pair("", ".period(10s).every(10s)", fn);
     const all = [
       ...lines(new SeededRandom(3), 60),
@@ -123,11 +123,11 @@ describe("a window whose points go out once", () => {
   test.each([
     [".period(10s).every(10s)", 2, []],
     [".period(10s).every(10s)", 3, ["window2: the task holds more than 4 points"]],
-    // Saved with its points, of which the two that it can use are not kept any more.
+    // Saved with its points. The two usable ones are aggregated on load.
     [".period(10s).every(10s).fillPeriod()", 2, []],
     [".period(10s).every(10s).fillPeriod()", 3, ["window2: the task holds more than 4 points"]],
   ])(
-    "counts what it cannot use among the points held, also after a restart: %s, %p more",
+    "counts unusable points as buffered, also after a restart: %s, %p more",
     async (before, more, errors) => {
       const snapshots = new Kept();
       const first = new TestEngine({ snapshots });
@@ -161,13 +161,13 @@ describe("a window whose points go out once", () => {
 
   const [KEEPS, FOLDS] = [".period(10s).every(10s).fillPeriod()", ".period(10s).every(10s)"];
 
-  test("takes up a window that was saved with its points", async () => {
+  test("restores a window that was saved with its points", async () => {
     const t = await changed(script(KEEPS), script(FOLDS));
     expect(t.alerts.events.map(({ fields }) => fields)).toEqual([{ x: 3 }]);
     expect(t.errors()).toEqual([]);
   });
 
-  test("saved without its points, goes on with later ones when the script wants them kept", async () => {
+  test("saved without its points, continues with later ones when the script wants them kept", async () => {
     const t = await changed(script(FOLDS), script(KEEPS));
     expect(t.alerts.events.map(({ fields }) => fields)).toEqual([{ x: 6 }]);
     expect(t.errors()).toEqual([]);

@@ -82,12 +82,12 @@ describe("@f()", () => {
     ["stream|from()@f().range(1.0, /x/)", "unexpected arg to Range, got regex expected DURATION"],
     ["stream|from()@g()", 'no method or property "g" on *pipeline.FromNode'],
     ["stream|from()|f()", "Use '@' operator instead: 'node@f(..)'"],
-  ])("%s is refused", (script, error) => {
+  ])("%s is rejected", (script, error) => {
     const outcome = engineWith().engine.start("t", script);
     expect(outcome.kind === "refused" ? outcome.error : "").toContain(error);
   });
 
-  test("a task whose function refuses its options fails", async () => {
+  test("a task whose function rejects its options fails", async () => {
     const { engine, udfs } = engineWith();
     engine.start("t", "stream|from()@f()");
     udfs.opened[0]?.receiver.failed(new Error("no such field"), "refused");
@@ -95,7 +95,7 @@ describe("@f()", () => {
     expect(udfs.given).toEqual(["close"]);
   });
 
-  test("a function that breaks is started again after growing pauses, and the task says why it waits", async () => {
+  test("a crashed UDF is restarted with backoff, and the task reports why", async () => {
     const { engine, udfs } = engineWith();
     engine.start("t", "stream|from()@f()");
     udfs.opened[0]?.receiver.ready();
@@ -112,7 +112,7 @@ describe("@f()", () => {
     expect(udfs.opened[4]?.spec.delayMs).toBe(1_000);
   });
 
-  test("points that it has no room for are dropped and counted", async () => {
+  test("points beyond its buffer are dropped and counted", async () => {
     const { engine, udfs } = engineWith();
     engine.start("t", "stream|from()@f()");
     udfs.full = true;
@@ -124,7 +124,7 @@ describe("@f()", () => {
     });
   });
 
-  test("a write is answered when it follows", async () => {
+  test("a write waits until the UDF has caught up", async () => {
     const { engine, udfs } = engineWith();
     engine.start("t", "stream|from()@f()");
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -139,7 +139,7 @@ describe("@f()", () => {
     await writing;
   });
 
-  test("what it gives at its end goes through, and its last state is there for the next start", async () => {
+  test("its final output is forwarded, and its last state is saved", async () => {
     let saved: TaskSnapshot | undefined;
     const snapshots = {
       load: () => saved,

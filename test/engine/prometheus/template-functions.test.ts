@@ -1,4 +1,7 @@
-/** Texts of rules: each function of Prometheus' template reference, and what cannot be rendered. */
+/**
+ * Label and annotation templates: each function in Prometheus's template reference, and rendering
+ * errors.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { LabelTemplates, labelTemplateError } from "#engine/prometheus/label-templates.ts";
@@ -83,11 +86,11 @@ test.each([
   expect(texts.annotationsOf({ labels: {}, value })).toEqual([expected]);
 });
 
-describe("queries inside of texts", () => {
+describe("queries in templates", () => {
   const TEXT =
     "{{ with query `up` }}{{ . | first | label `job` }}={{ . | first | value }}{{ end }}";
 
-  test("are asked before, also those that an answer leads to", async () => {
+  test("run before rendering, including those that depend on a result", async () => {
     const asked: string[] = [];
     const texts = textsOf(
       "{{ range sortByLabel `job` (query `jobs`) }}{{ query (printf `up{job=%q}` .Labels.job) | first | value }} {{ end }}",
@@ -102,7 +105,7 @@ describe("queries inside of texts", () => {
     expect(texts.annotationsOf(SAMPLE)).toEqual(["1 2 "]);
   });
 
-  test("that fail say so in the text, and nobody misses the alert", async () => {
+  test("show their error in the text, and the alert is still sent", async () => {
     const failures: string[] = [];
     const texts = textsOf(TEXT, failures);
     await texts.prepare(SAMPLE, () => Promise.reject(new Error("503: no")));
@@ -116,4 +119,4 @@ test.each([
   ["{{ json . }}", 'template: text:1: function "json" not defined'],
   ["{{ .ID | nothing }}", 'template: text:1: function "nothing" not defined'],
   ["{{ if }}", "template: text:1: missing value for if"],
-])("%s is refused", (text, reason) => expect(labelTemplateError(text)).toBe(reason));
+])("%s is rejected", (text, reason) => expect(labelTemplateError(text)).toBe(reason));

@@ -1,4 +1,4 @@
-/** The payloads of check-ups: what goes in comes out, and anything else is rejected whole. */
+/** The doctor's RPC payloads survive a round trip, and invalid ones are rejected. */
 
 import { expect, test } from "bun:test";
 import { WireError } from "#cluster/ports.ts";
@@ -33,12 +33,12 @@ const report = {
 /** As it comes from the wire. */
 const sent = (payload: unknown): unknown => JSON.parse(JSON.stringify(payload));
 
-test("facts and reports come out as they went in", () => {
+test("facts and reports survive a round trip", () => {
   expect(memberFacts.parseAnswer(sent(facts))).toEqual(facts);
   expect<unknown>(checkMembers.parseAnswer(sent(report))).toEqual(report);
 });
 
-test("a strange member of a later version may say more", () => {
+test("extra fields from a newer release are accepted", () => {
   expect(memberFacts.parseAnswer({ ...facts, colour: "blue" })).toEqual(facts);
 });
 
@@ -53,7 +53,7 @@ test.each([
   [{ ...facts, keys: Array.from({ length: 1_001 }, () => "k") }],
   [{ ...facts, apiTls: 1 }],
   [{ ...facts, protocolMax: -1 }],
-])("facts %j are refused", (payload) => {
+])("facts %j are rejected", (payload) => {
   expect(() => memberFacts.parseAnswer(payload)).toThrow(WireError);
 });
 
@@ -66,6 +66,6 @@ test.each([
   [{ ...report, checks: [{ ...check, fault: "bad" }] }],
   [{ ...report, clocks: [{ to: ID, offsetMs: null, errorMs: 0 }] }],
   [{ ...report, heard: {} }],
-])("report %j is refused", (payload) => {
+])("report %j is rejected", (payload) => {
   expect(() => checkMembers.parseAnswer(payload)).toThrow(WireError);
 });

@@ -52,7 +52,7 @@ describe("the API", () => {
   };
 
   test.each([":9095", "0.0.0.0:0", "[::]:9095"])(
-    "open to everybody at %s is told with the port that is listened on",
+    "without authentication at %s warns with the actual port",
     (address) => {
       expect(warnings(`bind-address = "${address}"`, 9095)).toEqual([
         "everybody who reaches port 9095 may change everything: " +
@@ -61,7 +61,7 @@ describe("the API", () => {
     },
   );
 
-  test("on loopback, or for users alone, is no matter", () => {
+  test("on loopback or with authentication causes no warning", () => {
     expect(warnings('bind-address = "127.0.0.1:9095"', 9095)).toEqual([]);
     expect(warnings("auth-enabled = true", 9092, "ready")).toEqual([]);
   });
@@ -80,7 +80,7 @@ describe("the API", () => {
   );
 });
 
-describe("the RPC address that others are told", () => {
+describe("the advertised RPC address", () => {
   const view = (...addresses: readonly string[]): ClusterView => ({
     clusterId: "c",
     localId: "0" as MemberId,

@@ -1,7 +1,4 @@
-/**
- * The problems and advice that a check-up reports for its findings; `test/e2e/fault` has live
- * networks.
- */
+/** The doctor's findings and advice. `test/e2e/fault` tests it on real networks. */
 
 import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberId, MemberStatus, MemberView } from "#cluster/ports.ts";
@@ -49,7 +46,7 @@ const facts = (id: string, more: Partial<MemberFacts> = {}): MemberFacts => ({
   ...more,
 });
 
-/** All checks of some others: well, but for what is given as `to check` → fault. */
+/** Builds passing checks of other members, except for the failures given as `to check` → fault. */
 function checks(
   others: readonly MemberId[],
   faults: Readonly<Record<string, PathCheck["fault"]>> = {},
@@ -108,14 +105,14 @@ describe("members that are gone", () => {
     expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), gathered)).toEqual([wanted]);
   });
 
-  test("one that others reach but that does not report is told as such", () => {
+  test("a reachable member that sends no report is listed", () => {
     const gathered = [report(A), report(B), { id: C, error: "no answer in time" }];
     expect(lines(ALL, gathered)).toEqual([
       `all > ${C} member: it does not say what it sees: no answer in time`,
     ]);
   });
 
-  test("one whose disk was lost, and that runs again with an empty one: what makes it a member", () => {
+  test("a member that lost its disk gets instructions to rejoin", () => {
     const found = (others: readonly MemberId[], answers: string) =>
       checks(others, {
         [`${C} gossip-udp`]: "silent",
@@ -140,7 +137,7 @@ describe("members that are gone", () => {
     expect(lines(members, seen(`member ${B} answers there`)).length).toBeGreaterThan(1);
   });
 
-  test("one whose ports are open but that turns all away: keys", () => {
+  test("a member with open ports that rejects everyone points to the keys", () => {
     const faults = {
       [`${C} gossip-udp`]: "silent",
       [`${C} gossip-tcp`]: "closed",
@@ -156,7 +153,7 @@ describe("members that are gone", () => {
     ]);
   });
 
-  test("one that answers although it is called dead", () => {
+  test("a member that responds although it is marked dead", () => {
     const gathered = [report(A), report(B), report(C)];
     expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), gathered)).toEqual([
       `all > ${C} member: it answers, but its status here is failed`,
@@ -164,8 +161,8 @@ describe("members that are gone", () => {
   });
 });
 
-describe("ways between members", () => {
-  test("the same fault seen by all others is one line, by one it names that one", () => {
+describe("connectivity between members", () => {
+  test("a failure seen by all members is one finding, and one seen by a single member names it", () => {
     const gathered = [
       report(A, { checks: checks([B, C], { [`${C} api`]: "refused", [`${B} rpc`]: "silent" }) }),
       report(B, { checks: checks([A, C], { [`${C} api`]: "refused" }) }),
@@ -208,7 +205,7 @@ describe("members that disagree", () => {
     ]);
   });
 
-  test("another cluster's ID is told once, and not what follows from it", () => {
+  test("a different cluster ID is reported once, without its consequences", () => {
     const strange = facts(C, { clusterId: "c2", version: "9" });
     const faults = { [`${C} gossip-udp`]: "silent", [`${C} gossip-tcp`]: "other-member" } as const;
     const gathered = [
@@ -244,11 +241,11 @@ describe("clocks", () => {
     [1_000, 0],
     [-1_000, 0],
     [1_400, 400],
-  ])("%d ms with an error of %d ms may be no difference", (offset, error) => {
+  ])("%d ms with an error of %d ms is within the tolerance", (offset, error) => {
     expect(clocks(offset, error)).toEqual([]);
   });
 
-  test("more is told with its side", () => {
+  test("larger skew is reported with its direction", () => {
     expect(clocks(1_001, 0)).toEqual([
       `${A} > ${C} clock: its clock is 1.0s (± 0.000s) ahead of that of ${A}`,
     ]);
@@ -257,7 +254,7 @@ describe("clocks", () => {
     ]);
   });
 
-  test("the asked member is named when it differs from all others in the same way", () => {
+  test("the local member is blamed if it differs equally from all others", () => {
     const seen = (...offsets: readonly number[]) => {
       const found = offsets.map((offsetMs, i) => ({ to: [B, C][i] ?? B, offsetMs, errorMs: 2 }));
       return lines(ALL, [report(A, { clocks: found }), report(B), report(C)]);
@@ -269,7 +266,7 @@ describe("clocks", () => {
   });
 });
 
-describe("members that share their fate", () => {
+describe("members in a single failure domain", () => {
   const at = (id: MemberId, host: string, zone: string, redundancy = 2): MemberView => ({
     ...viewed(id),
     gossipAddress: `${host}:9090`,
@@ -279,7 +276,7 @@ describe("members that share their fate", () => {
   const said = (...members: MemberView[]): readonly string[] =>
     singleFailureDomain(view(...members)).map(({ check, problem }) => `${check}: ${problem}`);
 
-  test("are named where topics are to have several owners", () => {
+  test("are reported if the redundancy is above 1", () => {
     expect(said(at(A, "h1", ""), at(B, "h1", ""))).toEqual([
       "host: all members are on h1: when that host fails, nobody is notified of alerts",
     ]);
@@ -288,7 +285,7 @@ describe("members that share their fate", () => {
     ]);
   });
 
-  test("are nobody's concern elsewhere, alone, or where nobody asked for several owners", () => {
+  test("are not reported for several domains, a single member, or redundancy 1", () => {
     expect(said(at(A, "h1", ""), at(B, "h2", ""))).toEqual([]);
     expect(said(at(A, "h1", "east"), at(B, "h2", "west"))).toEqual([]);
     expect(said(at(A, "h1", "east"))).toEqual([]);

@@ -1,4 +1,4 @@
-/** Backtests beside the daemon's work: two immediately, some wait, and what hangs is ended. */
+/** The limits of backtests: two run concurrently, some wait, and a hanging one is aborted. */
 
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
@@ -45,7 +45,7 @@ async function open(influxdb: Partial<BatchSource & RawQueries> = {}) {
   return { service, clock, running, gone, ask, close: () => world.close() };
 }
 
-test("two run, others wait, and one too many is refused", async () => {
+test("two run, others wait, and one too many is rejected", async () => {
   const { running, gone, ask, close } = await open();
   const asked = Array.from({ length: BACKTESTS_RUNNING_MAX + BACKTESTS_WAITING_MAX }, ask);
   expect(await ask()).toContain("16 backtests are waiting: try again in a moment");
@@ -56,7 +56,7 @@ test("two run, others wait, and one too many is refused", async () => {
   await close();
 });
 
-test("one that has just ended is known for a while, as its last question may be on its way", async () => {
+test("a finished backtest's progress stays available for a while", async () => {
   const { service, clock, close } = await open();
   const body = { recording: "none", script: "stream|from()|alert()", name: "mine" };
   const gone = new AbortController();
@@ -86,22 +86,19 @@ test.each([
     "batch",
     'dbrp "db"."rp"\nbatch|query(\'SELECT v FROM db.rp.cpu\').every(1m).period(1m)|alert()',
   ],
-])(
-  "a %s script on the past without an InfluxDB: the request is at fault, and learns what to do",
-  async (_type, script) => {
-    const { service, gone, close } = await open({
-      query: () => {
-        throw new UnknownInfluxdb("");
-      },
-      run: () => Promise.reject(new UnknownInfluxdb("")),
-    });
-    const past = { script, start: "2020-01-01T00:00:00Z", stop: "2020-01-01T01:00:00Z" };
-    const refused = await service.run(past, "report", gone.signal).catch((error) => error);
-    expect(refused).toMatchObject({
-      reason: "invalid",
-      message:
-        "no InfluxDB is configured and enabled: add it as [[influxdb]] to the configuration, or choose a recording",
-    });
-    await close();
-  },
-);
+])("a %s script without an InfluxDB is a client error with a hint", async (_type, script) => {
+  const { service, gone, close } = await open({
+    query: () => {
+      throw new UnknownInfluxdb("");
+    },
+    run: () => Promise.reject(new UnknownInfluxdb("")),
+  });
+  const past = { script, start: "2020-01-01T00:00:00Z", stop: "2020-01-01T01:00:00Z" };
+  const refused = await service.run(past, "report", gone.signal).catch((error) => error);
+  expect(refused).toMatchObject({
+    reason: "invalid",
+    message:
+      "no InfluxDB is configured and enabled: add it as [[influxdb]] to the configuration, or choose a recording",
+  });
+  await close();
+});

@@ -29,7 +29,7 @@ function run(script: string, values: readonly number[], vars: unknown = {}) {
 const DATA = [1, 95, 96, 97, 2, 99, 3];
 const HEAD = "stream|from().measurement('cpu').groupBy('host')";
 
-test("hours are those of the machine, as for the daemon", () => {
+test("uses the machine's time zone, like the daemon", () => {
   const path = join(folder, "hours.srpl");
   writeFileSync(path, "db\nrp\ncpu,host=a v=1 0\ndb\nrp\ncpu,host=a v=1 3600000000000\n");
   const script = `${HEAD}|alert().crit(lambda: hour("time") == 9)`;
@@ -64,7 +64,7 @@ describe("an alert", () => {
     expect(alerts[0]?.counts).toEqual({ CRITICAL: 2, OK: 2 });
   });
 
-  test("that waits for a state shows what the state looks at", async () => {
+  test("with a state node shows the field that the state node compares", async () => {
     const script = `${HEAD}|stateDuration(lambda: "v" > 90.0).unit(1m)|alert().crit(lambda: "state_duration" >= 2.0).stateChangesOnly()`;
     const { alerts } = await run(script, DATA);
     expect(alerts[0]).toMatchObject({
@@ -76,7 +76,7 @@ describe("an alert", () => {
     expect(alerts[0]?.series[0]?.values).toEqual(DATA);
   });
 
-  test("without topic or handler still says what it would have said, and each event once", async () => {
+  test("without topic or handler still reports each event once", async () => {
     const rule = `.crit(lambda: "v" > 90.0).stateChangesOnly()`;
     const { alerts } = await run(
       `var d = ${HEAD}\nd|alert()${rule}\nd|alert()${rule}.topic('x').slack().channel('#ops')`,
@@ -95,12 +95,12 @@ describe("an alert", () => {
     ["flapping", `.crit(lambda: "v" > 90.0).flapping(0.2, 0.5)`],
     ["several levels that wait", `.warn(lambda: "v" > 50.0).crit(lambda: "v" > 90.0).for(1m)`],
     ["what goes on", `.crit(lambda: "v" > 90.0).keepFiringFor(1m)`],
-  ])("with %s is for the engine alone to count", async (_, rule) => {
+  ])("with %s can only be counted by the engine", async (_, rule) => {
     const { alerts } = await run(`${HEAD}|alert()${rule}`, DATA);
     expect(alerts[0]).toMatchObject({ field: "v", simple: false });
   });
 
-  test("tells of what its nodes could not work on", async () => {
+  test("reports the errors of its nodes", async () => {
     const { errors } = await run(`${HEAD}|alert().crit(lambda: "nope" > 1.0)`, DATA);
     expect(errors[0]?.error).toContain("nope");
   });
@@ -134,7 +134,7 @@ describe("a test case made of a backtest", () => {
     expect(text.split("\n").length).toBeLessThan(CASE_LINES_MAX + 20);
   });
 
-  test("of answers in PromQL has their ends, which end alerts", async () => {
+  test("of PromQL results includes the end markers that resolve alerts", async () => {
     const path = join(folder, "prom.brpl");
     const answers = [95, 96, undefined, 97].flatMap((value, i) => {
       const time = `1970-01-01T00:0${i}:00Z`;
@@ -151,7 +151,7 @@ describe("a test case made of a backtest", () => {
     expect(text).toContain("x cpu:nil OK 120s ");
     const { alerts } = await backtestOffline(run);
     expect(alerts[0]).toMatchObject({ simple: false, counts: { CRITICAL: 1, OK: 1 } });
-    // A condition in the question leaves none for the alert.
+    // The condition is in the query, so the alert has no threshold.
     const asked = await backtestOffline({
       ...run,
       script: script.replace(/"value" > 90.0/, "TRUE"),
@@ -161,7 +161,7 @@ describe("a test case made of a backtest", () => {
     expect(asked.alerts[0]).toMatchObject({ field: "value", series: [{ values: [95, 96, 97] }] });
   });
 
-  test("of answers without a series says that nobody would have been told", async () => {
+  test("of empty results expects no notification", async () => {
     const path = join(folder, "quiet.brpl");
     const ends = [1, 2].map((i) => ({ answered: true, tmax: `1970-01-01T00:0${i}:00Z` }));
     writeFileSync(path, ends.map((one) => `${JSON.stringify(one)}\n`).join(""));
@@ -188,7 +188,7 @@ describe("a test case made of a backtest", () => {
   });
 });
 
-test("thinned series keep their extremes, their order and their ends in time", () => {
+test("downsampled series keep their extremes, order and time range", () => {
   fc.assert(
     fc.property(
       fc.array(fc.double({ noNaN: true }), { minLength: 1, maxLength: 500 }),
@@ -206,7 +206,7 @@ test("thinned series keep their extremes, their order and their ends in time", (
   );
 });
 
-test("the words of the language have their help", () => {
+test("the autocompletion entries have help texts", () => {
   const { nodes, functions } = tickLanguage(offlineEnvironment()).words();
   const alert = nodes.find(({ name }) => name === "alert");
   expect(alert?.properties.find(({ name }) => name === "crit")).toMatchObject({ takes: "lambda" });

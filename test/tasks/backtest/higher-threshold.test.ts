@@ -73,7 +73,7 @@ test("where small values are bad it is a smaller one", () => {
   });
 });
 
-test("none where most alerts went as far as the worst, or nobody knows the values", () => {
+test("none if most alerts peaked as high as the worst, or the values are unknown", () => {
   expect(tried([99, 99, 99.5, 100])).toBeUndefined();
   expect(tried([96])).toBeUndefined();
   expect(tried([])).toBeUndefined();

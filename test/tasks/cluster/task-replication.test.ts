@@ -86,7 +86,7 @@ class Sites {
 const fields = (script: string) => ({ script, vars: { big: 12345678901234567890n } });
 
 describe("edits", () => {
-  test("reach all members before they are answered, and are followed there", async () => {
+  test("reach all members before the response, and are applied there", async () => {
     const sites = new Sites(3);
     await sites.site(2).save("task/t", fields("a"));
     expect(sites.values("task/t")).toEqual([fields("a"), fields("a"), fields("a")]);
@@ -108,7 +108,7 @@ describe("edits", () => {
     expect(again.table.get("task/t")).toEqual(fields("a"));
   });
 
-  test("are answered after two seconds although a member does not follow", async () => {
+  test("complete after two seconds even if a member does not apply them", async () => {
     const sites = new Sites(2);
     sites.site(2).table.follow(() => new Promise(() => {}));
     const spread = await sites.site(1).table.save([{ key: "task/t", value: fields("a") }], []);
@@ -138,7 +138,7 @@ describe("edits", () => {
     expect(sites.site(2).followed).toEqual([["task/t"]]);
   });
 
-  test("one that is too large is refused and changes nothing", async () => {
+  test("one that is too large is rejected and changes nothing", async () => {
     const sites = new Sites(1);
     const { table } = sites.site(1);
     const script = "x".repeat(4 * 1024 * 1024);
@@ -147,7 +147,7 @@ describe("edits", () => {
     expect(table.counters()["task_edits_refused_large"]).toBe(1);
   });
 
-  test("more than the table holds are refused, changes of what it holds are not", async () => {
+  test("more than the table holds are rejected, changes of what it holds are not", async () => {
     const sites = new Sites(1);
     const { table } = sites.site(1);
     const all = Array.from({ length: 10_000 }, (_, i) => ({ key: `task/${i}`, value: {} }));
@@ -186,7 +186,7 @@ describe("edits", () => {
 });
 
 describe("joining and leaving", () => {
-  test("the cluster's wins, and what only the newcomer has is taken along", async () => {
+  test("the cluster's version wins, and the newcomer's other tasks are added", async () => {
     const sites = new Sites(2);
     const newcomer = new Site(sites.network.add(3), sites.clock);
     sites.all.push(newcomer);
@@ -260,7 +260,7 @@ describe("joining and leaving", () => {
   });
 });
 
-describe("what is no definition", () => {
+describe("invalid payloads", () => {
   const edit = [1, memberId(1), 5];
   test.each([
     ["nothing", null],
@@ -272,11 +272,11 @@ describe("what is no definition", () => {
     ["a version below zero", { definitions: [["task/x", {}, -1, memberId(1), 5]] }],
     ["a member that is none", { definitions: [["task/x", {}, 1, "x", 5]] }],
     ["too many parts", { definitions: [["task/x", {}, ...edit, 1]] }],
-  ])("%s is refused", (_title, payload) => {
+  ])("%s is rejected", (_title, payload) => {
     expect(() => pushTasks.parseRequest(payload)).toThrow();
   });
 
-  test("a sync without a digest is refused", () => {
+  test("a sync without a digest is rejected", () => {
     expect(() => syncTasks.parseRequest({ after: "" })).toThrow();
     expect(() => syncTasks.parseAnswer({ same: true, definitions: [], next: 1 })).toThrow();
   });

@@ -100,7 +100,7 @@ class Sites {
     await this.settle();
   }
 
-  /** Gives the members that are there a new view. */
+  /** Gives the live members a new view. */
   async see(statuses: Readonly<Record<number, MemberStatus>>): Promise<void> {
     const numbers = this.all.map((_, i) => i + 1);
     for (const { member } of this.all) {
@@ -135,7 +135,7 @@ class Sites {
 
 const task = taskFor([3, 2, 1]);
 
-describe("placing", () => {
+describe("placement", () => {
   test("a task runs on the first two, and every member knows", async () => {
     const sites = new Sites(3, [task]);
     await sites.open();
@@ -177,7 +177,7 @@ describe("placing", () => {
     expect(sites.site(1).history).toEqual([`start ${task}`, `stop ${task}`]);
   });
 
-  test("whoever stands in does not stop before the other has started", async () => {
+  test("a replacement keeps running until the assigned member has started", async () => {
     const sites = new Sites(3, [task]);
     await sites.open();
     await sites.kill(3);
@@ -209,7 +209,7 @@ describe("placing", () => {
     await left;
   });
 
-  test("leaving waits for others that do not start it, but not for ever", async () => {
+  test("leaving waits for others that do not start it, but not forever", async () => {
     const sites = new Sites(2, [task], 1);
     await sites.open();
     const first = sites.where(task)[0] ?? 0;
@@ -232,7 +232,7 @@ describe("placing", () => {
     expect(sites.site(first).runners.decide(task)).toBe("run");
   });
 
-  test("a member with a task of its own of that ID is passed over", async () => {
+  test("a member with a local task of the same ID is skipped", async () => {
     const sites = new Sites(3, [task]);
     sites.site(3).own.add(task);
     await sites.open();
@@ -243,7 +243,7 @@ describe("placing", () => {
     expect(await sites.site(1).runners.owners("other")).toEqual([]);
   });
 
-  test("a member that was removed runs tasks of its own cluster at once", async () => {
+  test("a member that was removed runs tasks of its own cluster immediately", async () => {
     const sites = new Sites(2, [task], 1);
     await sites.open();
     const [first = 1] = sites.where(task);
@@ -269,7 +269,7 @@ describe("placing", () => {
     expect(runner.runners.counters()["task_reports_failed"]).toBeGreaterThan(0);
   });
 
-  test("an older report is not taken for news", async () => {
+  test("an outdated report is ignored", async () => {
     const sites = new Sites(2, [task], 1);
     await sites.open();
     const [first = 1] = sites.where(task);
@@ -305,7 +305,7 @@ describe("placing", () => {
   });
 });
 
-describe("questions", () => {
+describe("queries", () => {
   test("go to the member that runs it", async () => {
     const sites = new Sites(3, [task]);
     await sites.open();
@@ -359,7 +359,7 @@ describe("questions", () => {
         },
       },
     ],
-  ])("%s is refused", (_title, payload) => {
+  ])("%s is rejected", (_title, payload) => {
     expect(() => askTasks.parseRequest(payload)).toThrow();
   });
 });

@@ -146,7 +146,7 @@ test("an alert whose ID the new script cannot produce is resolved", async () => 
   expect(member.sent).toEqual([CRITICAL, OK]);
 });
 
-test("handlers with noRecoveries get no recovery, and their topic goes at once", async () => {
+test("handlers with noRecoveries get no recovery, and their topic goes immediately", async () => {
   const member = await afterDeletion(scriptOf(".noRecoveries()"));
   expect(member.topics).toEqual([]);
   await member.outwait();

@@ -1,4 +1,4 @@
-/** The end of an alert by somebody else than its task reaches the handlers of the script, too. */
+/** Resolving an alert manually also notifies the handlers in its script. */
 
 import { expect, test } from "bun:test";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
@@ -31,13 +31,13 @@ async function site(shownIn?: string, recoverable = true) {
   return { service, end };
 }
 
-test("an alert that a script puts into a topic ends there and at the script's handlers", async () => {
+test("resolving an alert in a named topic also notifies the script's handlers", async () => {
   const { service, end } = await site("cpu");
   expect(await end("cpu")).toEqual([CRITICAL, OK]);
   expect(["cpu", OWN].map((topic) => service.event(topic, event().id)?.level)).toEqual([OK, OK]);
 });
 
-test("one that is at the script's handlers alone ends, too", async () => {
+test("an alert that exists only in an inline topic can be resolved too", async () => {
   const { end } = await site();
   expect(await end(OWN)).toEqual([CRITICAL, OK]);
 });

@@ -1,6 +1,6 @@
 /**
- * When alerts that other programs send begin and end here; that one of several members notifies is
- * tested with the program.
+ * When alerts received from Prometheus fire and resolve. End-to-end tests cover deduplication
+ * across members.
  */
 
 import { expect, test } from "bun:test";
@@ -118,7 +118,7 @@ test("an alert that is sent each minute is raised once, and ends when its sender
   expect(end?.duration).toBe(10 * MINUTE_MS * 1e6);
 });
 
-test("an alert that its sender leaves out is over; one of a silent sender stays", async () => {
+test("an alert that its sender omits resolves, but a silent sender's alerts stay", async () => {
   const site = new Site();
   await site.hear(["Down", "Full"]);
   await site.hear(["Slow"], "prom-2");
@@ -153,7 +153,7 @@ test("an alert of two servers lasts while one of them sends it", async () => {
   expect(site.topic.told).toHaveLength(2);
 });
 
-test("an alert that was ended by somebody and lasts is raised again", async () => {
+test("a manually resolved alert fires again if it is still being sent", async () => {
   const site = new Site();
   await site.hear(["Down"]);
   site.wait(1);
@@ -204,7 +204,7 @@ test("after a restart, one of two servers does not end an alert that the other o
   expect(site.topic.told).toHaveLength(2);
 });
 
-test("soon after a restart, the end that the only server sends once is told a little later", async () => {
+test("soon after a restart, a recovery from the only server is delayed but not lost", async () => {
   const site = new Site();
   await site.hear(["Down"]);
   site.restart();
@@ -231,7 +231,7 @@ test("members raise equal events, also when the clock of one is behind", async (
   expect(formatTime(end.ms, end.ns)).toBe("2026-03-01T10:03:00Z");
 });
 
-test("posts that wait for a disk are so many at most", async () => {
+test("the number of requests waiting for the disk is limited", async () => {
   const { clock } = new Site();
   const disk = Promise.withResolvers<void>();
   const alerts = new ReceivedAlerts({
@@ -248,7 +248,7 @@ test("posts that wait for a disk are so many at most", async () => {
   expect(alerts.hasCapacity()).toBe(true);
 });
 
-test("the description is told where the summary does not say what it is about", async () => {
+test("the description is added if the summary is not specific", async () => {
   const site = new Site();
   const annotations = { summary: "Target is down", description: "web1 does not answer" };
   const clock = site.clock.now().ms;

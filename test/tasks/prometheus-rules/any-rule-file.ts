@@ -1,4 +1,7 @@
-/** Rule files whose texts hold whatever could end a quoted text of a script. */
+/**
+ * Generates rule files whose strings contain characters that could break out of a TICKscript
+ * string.
+ */
 
 import { encodeJson } from "#lib/formats/json.ts";
 import fc from "#test/support/fc.ts";

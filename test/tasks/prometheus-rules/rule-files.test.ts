@@ -21,7 +21,7 @@ const nodesOf = (script: string): readonly NodeDefinition[] =>
 const scriptOf = (text: string): string =>
   ruleTasksOf({ path: "rules/node.yml", stem: "node", content: text }).tasks[0]?.script ?? "";
 
-test("the script of a rule is what people would write", () => {
+test("a rule generates a readable script", () => {
   const script = scriptOf(`
 groups:
 - name: disks
@@ -66,7 +66,7 @@ batch
   expect(formatScript(script)).toBe(script);
 });
 
-test("whatever a file says stands in the script as a text: it has two nodes, and no handler", () => {
+test("strings in a rule file cannot inject nodes or handlers", () => {
   fc.assert(
     fc.property(anyRuleFile, ({ texts, text }) => {
       const script = scriptOf(text);
@@ -98,7 +98,7 @@ groups:
   expect(nodesOf(script)).toHaveLength(3);
 });
 
-test("tasks are called after file, group and rule; equal names are numbered", () => {
+test("tasks are named after file, group and rule, and duplicates are numbered", () => {
   const rule = (name: string) => `  - {alert: ${name}, expr: up}\n`;
   const file = `groups:\n- name: node\n  rules:\n${rule("a b")}${rule("c")}${rule("c")}- name: x.y\n  rules:\n${rule("c")}`;
   const { tasks } = ruleTasksOf({ path: "rules/node.yml", stem: "node", content: file });
@@ -158,14 +158,14 @@ spec:
     expect(readRuleFile("a.yml", text)).toEqual({ rules: [], recorded: [], notes: [] }),
   );
 
-  test("tells of a second document, which Prometheus does not read", () => {
+  test("notes a second document, which Prometheus ignores", () => {
     const { notes } = readRuleFile("a.yml", "groups: []\n---\ngroups: []\n");
     expect(notes).toEqual([
       expect.stringMatching(/^a\.yml:\d: Prometheus reads the first document/),
     ]);
   });
 
-  test("that is wrong is refused with every mistake and its line", () => {
+  test("that is wrong is rejected with every error and its line", () => {
     const text = `
 groups:
 - name: a
@@ -213,17 +213,17 @@ groups:
     ["groups: {a: b}", "a.yml:1: groups must be a list"],
     ["groups: *nothing", "a.yml:1: an alias of nothing"],
     ["groups: []\ngroups: []", "a.yml:2: Map keys must be unique"],
-  ])("%j is refused with its place", (text, reason) =>
+  ])("%j is rejected with its place", (text, reason) =>
     expect(() => readRuleFile("a.yml", text)).toThrow(reason),
   );
 
-  test("names the line of an alias that stands for itself", () => {
+  test("reports the line of a recursive alias", () => {
     expect(() => readRuleFile("a.yml", "groups:\n- &a [*a]")).toThrow(
       /^a\.yml:2: .*stands for itself/,
     );
   });
 
-  test("cannot grow without end by its aliases", () => {
+  test("cannot expand without limit through aliases", () => {
     const lists = Array.from(
       { length: 20 },
       (_, i) => `x${i + 1}: &x${i + 1} [*x${i}, *x${i}, *x${i}]`,

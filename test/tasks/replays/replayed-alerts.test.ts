@@ -36,7 +36,7 @@ test("an alert that an earlier replay of a disabled task left does not suppress 
   expect(told()).toEqual(["t 3", "t 0"]);
 });
 
-test("an alert that is open goes on, whatever the replay says of it", () => {
+test("a live alert keeps firing regardless of the replay", () => {
   const { alerts, live, raise, told } = replay(["t", "main:cpu:alert2"]);
   expect(alerts.lastState("t", "x")).toBeUndefined();
   for (const topic of ["t", OWN]) {

@@ -108,7 +108,7 @@ describe("a replay of a stream recording", () => {
     });
   });
 
-  test("uses anonymous topics of its own name, and leaves none behind", async () => {
+  test("uses inline topics of its own name, and leaves none behind", async () => {
     const made = await world();
     await made.define("t", "stream|from()|alert().crit(lambda: TRUE).post('http://localhost')");
     await recorded(made, ["cpu v=1 1"]);
@@ -168,7 +168,7 @@ describe("a replay of a stream recording", () => {
     expect((await ended(made, "pc")).error).toBe(missing);
   });
 
-  test("runs beside the task itself, whose endpoint goes on showing the task's data", async () => {
+  test("runs beside the task itself, whose endpoint continues showing the task's data", async () => {
     const made = await world();
     await made.define("t", CPU);
     made.main.start("t", CPU);
@@ -287,7 +287,7 @@ describe("batch tasks", () => {
     });
   });
 
-  test("ask nothing of the future, and fail with the query", async () => {
+  test("do not query the future, and fail if the query fails", async () => {
     const queries = new FakeQueries();
     queries.answers.push(giving(series(11, 1)), () =>
       Promise.reject(new Error("no route to host")),
@@ -316,7 +316,7 @@ describe("batch tasks", () => {
     expect((await ended(made)).error).toBe("unexpected number of batch collectors. exp 1 got 2");
   });
 
-  test("of another type fail as recording and are refused as live replay", async () => {
+  test("of another type fail as recording and are rejected as live replay", async () => {
     const made = await world({ queries: new FakeQueries() });
     await made.define("t", CPU);
     await made.recordings.recordBatch({ id: "r", task: "t", start: at(1), stop: at(2) });

@@ -36,7 +36,7 @@ function read(script: string) {
   return { dbrps, ...readRule(alert, new ThresholdPositions(script, [])) };
 }
 
-test("a rule of anybody's words is read as it was written", () => {
+test("a rule with arbitrary names survives a round trip through its script", () => {
   fc.assert(
     fc.property(anyRule(name), surroundings, (rule, around) => {
       const script = writeRule(rule, around);
@@ -83,7 +83,7 @@ test.each([
   ["https://a/b", ".post('https://a/b')"],
   ["me@a.org", ".email('me@a.org')"],
   ["disk full", ".topic('disk full')"],
-])("%s is told by %s", (tell, call) => {
+])("%s is notified by %s", (tell, call) => {
   expect(writeRule(RULE, { ...AROUND, tell })).toEndWith(`${call}\n`);
 });
 

@@ -1,4 +1,4 @@
-/** A rehearsal tries all ways of all people of a rota. */
+/** Test notifications go through every contact method of everyone in a rota. */
 
 import { expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
@@ -10,7 +10,7 @@ import { oncallSite } from "./oncall-site.ts";
 
 const zone = "Europe/Berlin";
 
-test("each way of each person of the rota is tried once, and says why it fails", async () => {
+test("each contact method of each person is tested once, with its error", async () => {
   const sent: string[] = [];
   const refusing = (to: string): boolean => to === "ben-phone";
   const fake = new FakeKind().kind();
@@ -62,7 +62,7 @@ test("each way of each person of the rota is tried once, and says why it fails",
   const says = "the rota storage is rehearsed, and nothing is wrong.";
   const link = "- https://kapacitor.example/#oncall";
   expect(sent.sort()).toEqual([
-    // Its service keeps incidents, and this one is over.
+    // This service tracks incidents, so the test incident is resolved immediately.
     ` ${OK} TEST for Anna: ${says} This is way 2 of 2. ${link}`,
     ` ${CRITICAL} TEST for Anna: ${says} This is way 2 of 2. ${link}`,
     `anna ${CRITICAL} TEST for Anna: ${says} This is way 1 of 2. ${link}`,
@@ -70,7 +70,7 @@ test("each way of each person of the rota is tried once, and says why it fails",
   ]);
 });
 
-test("the handlers of people follow what is known of them, and send nothing that comes to their topic otherwise", async () => {
+test("the internal handlers follow the people records, and ignore other events on their topic", async () => {
   const fake = new FakeKind();
   const { service, clock } = bench([fake.kind()]);
   const site = oncallSite("2027-03-15T09:00");
@@ -94,7 +94,7 @@ test("the handlers of people follow what is known of them, and send nothing that
   expect(listed()).toEqual(["ben"]);
 });
 
-test("handlers of thousands are attached in slices, and one that is asked for at once", async () => {
+test("thousands of handlers are attached in slices, and one that is needed immediately", async () => {
   const fake = new FakeKind();
   const { service, clock } = bench([fake.kind()]);
   const ways = [{ kind: "fake", options: null, afterMs: 0 }];

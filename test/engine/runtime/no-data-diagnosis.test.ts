@@ -1,7 +1,4 @@
-/**
- * People ask most often why a task does nothing: its points come under another name, or to another
- * database.
- */
+/** The diagnosis for a task that gets no data, because its points have another name or database. */
 
 import { expect, test } from "bun:test";
 import { arrivalsOf, diagnoseNoData } from "#engine/runtime/no-data-diagnosis.ts";

@@ -103,7 +103,7 @@ test.each([
   expect(heard()).toEqual(["chris-0 3"]);
 });
 
-test("whoever has an alert hears that it is back after its end, and nobody else does", async () => {
+test("only the assignee is notified when a resolved alert fires again", async () => {
   const { raise, pass, heard, service, clock } = begin(NIGHT, LINE);
   await raise(CRITICAL);
   await pass(16);
@@ -122,7 +122,7 @@ test("whoever has an alert hears that it is back after its end, and nobody else 
   }
 });
 
-test("people whose receivers do not answer put off nobody", async () => {
+test("a failing receiver does not delay the escalation", async () => {
   const { raise, pass, heard, failing } = begin(NIGHT, LINE);
   failing.add("anna-0").add("ben-0");
   await raise(CRITICAL);
@@ -137,7 +137,7 @@ test("people whose receivers do not answer put off nobody", async () => {
   expect(heard().sort()).toEqual(["anna-0 3", "ben-0 3"]);
 });
 
-test("the next person hears in time of an alert that ends and comes back again and again", async () => {
+test("a flapping alert still escalates to the next person on time", async () => {
   const { raise, pass, heard } = begin(NIGHT, LINE);
   await raise(CRITICAL);
   await pass(10);

@@ -1,4 +1,4 @@
-/** Finds open alerts that no task will end, with the reason. */
+/** Detection of orphaned alerts, with the reason. */
 
 import { expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";
@@ -75,19 +75,19 @@ test.each<[string, string, Site]>([
   expect(await reasonOf(site)).toBe(why);
 });
 
-test("alerts about alerting itself are of no task", async () => {
+test("health alerts are never orphaned", async () => {
   expect(await reasonOf({}, alertIn("kapacitor", "kapacitor"))).toBe("");
   expect(await reasonOf({}, alertIn("kapacitor", "cpu"))).toBe("task cpu is gone");
 });
 
-test("a task that sends to another topic now does not end what it sent to this one", async () => {
+test("an alert is orphaned if its task now uses another topic", async () => {
   const alert = alertIn("other", "cpu");
   const why = "task cpu sends its alerts to other topics now";
   expect(await reasonOf({ task: {} }, alert)).toBe(why);
   expect(await reasonOf({ task: {}, copiesTo: "other" }, alert)).toBe("");
 });
 
-test("a script that has the topic's name elsewhere does not send there", async () => {
+test("a topic name elsewhere in the script does not count", async () => {
   const alert = alertIn("system", "cpu");
   const script = `dbrp "d"."r" stream|from().measurement('system')|alert().topic('system-new')`;
   const why = "task cpu sends its alerts to other topics now";
@@ -103,7 +103,7 @@ test.each([
   ["what the script said before", ".id('{{ index .Tags \"host\" }}')", "cpu:host=a", false],
   ["the group with a word before it", ".id('host {{ .Group }}')", "host host=a", true],
   ["the group with another word", ".id('host {{ .Group }}')", "cpu:host=a", false],
-])("a task that was changed ends an alert that is called %s", async (_, more, id, isSo) => {
+])("a changed task and an alert whose ID is %s", async (_, more, id, isSo) => {
   const script = `dbrp "d"."r" stream|from()|alert().topic('system')${more}`;
   const modified = new Date(TIME.ms + 1000).toISOString();
   const { topic, state } = alertIn("system", "cpu");
@@ -114,7 +114,7 @@ test.each([
   expect(await reasonOf({ task: { script, modified: before } }, alert)).toBe("");
 });
 
-test("an alert is left by a task that was deleted or sends elsewhere, and not by one that may go on", async () => {
+test("an alert is permanently orphaned by a deleted or changed task, but not by a paused one", async () => {
   const left = async (site: Site, topic: string): Promise<string> => {
     const { stuck } = siteOf(site);
     const alert = alertIn(topic, "cpu");
@@ -128,12 +128,12 @@ test("an alert is left by a task that was deleted or sends elsewhere, and not by
   expect(await left({ task: {} }, "system")).toBe("");
 });
 
-test("nothing is said of alerts whose task is not known, nor of a script's own topic", async () => {
+test("alerts without a known task and in inline topics are not reported", async () => {
   expect(await reasonOf({}, alertIn("system"))).toBe("");
   expect(await reasonOf({}, alertIn("main:cpu:alert2", "cpu"))).toBe("");
 });
 
-test("other members are asked before anything is said, and now and then again", async () => {
+test("other members are queried before an alert is reported, and again periodically", async () => {
   const { clock, had, stuck } = siteOf({});
   const alert = alertIn("system", "cpu");
   expect(stuck.why(alert)).toBe("");

@@ -23,8 +23,8 @@ async function withTeam(at = MONDAY) {
   return site;
 }
 
-describe("turns", () => {
-  test("the first has the turn in which the rota is made, then the others in order", async () => {
+describe("shifts", () => {
+  test("the first person has the shift in which the rota is created, then the others in order", async () => {
     const { service, line, roster } = await withTeam();
     expect(roster.has("storage")).toBe(false);
     expect((await service.saveRota(STORAGE)).kind).toBe("done");
@@ -38,7 +38,7 @@ describe("turns", () => {
     expect(line("storage", "2027-04-05T07:00")).toBe("anna ben chris");
   });
 
-  test("of a day count only days with hours; at other hours the rest has it", async () => {
+  test("of one day count only days with hours, and the off-hours rota covers the rest", async () => {
     const { service, line } = await withTeam();
     await service.saveRota({ id: "web", zone, people: ["dana"], turn: "weekly" });
     await service.saveRota({
@@ -55,7 +55,7 @@ describe("turns", () => {
   });
 });
 
-test("who is away is left out, and nobody else's turn moves", async () => {
+test("a person with time off is skipped, and no other shift moves", async () => {
   const { service, line } = await withTeam();
   await service.saveRota(STORAGE);
   await service.savePerson({ id: "ben", zone, away: ["2027-03-23/2027-03-24"] });
@@ -66,7 +66,7 @@ test("who is away is left out, and nobody else's turn moves", async () => {
   expect(line("storage", "2027-03-29T07:00")).toBe("chris anna ben");
 });
 
-test("an edit holds from its moment on: whoever has the turn keeps it, and the past stays", async () => {
+test("an edit keeps the current person on call and does not change the past", async () => {
   const { service, line, goTo } = await withTeam();
   await service.saveRota(STORAGE);
   goTo("2027-03-24T12:00");
@@ -83,7 +83,7 @@ test("an edit holds from its moment on: whoever has the turn keeps it, and the p
   expect(line("storage", "2027-03-25T12:00")).toBe("");
 });
 
-test("a member has the same answers after a start", async () => {
+test("the schedule is the same after a restart", async () => {
   const { service, store, line } = await withTeam();
   await service.saveRota(STORAGE);
   const again = oncallSite(MONDAY, store);
@@ -93,7 +93,7 @@ test("a member has the same answers after a start", async () => {
 });
 
 describe("a swap", () => {
-  test("gives a part of a turn to somebody else, and moves no other turn", async () => {
+  test("gives part of a shift to someone else, and moves no other shift", async () => {
     const { service, line } = await withTeam();
     await service.saveRota(STORAGE);
     const draft = { rota: "storage", who: "chris", by: "anna" };
@@ -106,7 +106,7 @@ describe("a swap", () => {
     expect(line("storage", "2027-03-29T07:00")).toBe("chris anna ben");
   });
 
-  test("of a turn that runs waits until the other one accepts", async () => {
+  test("of a running shift waits until the other person accepts", async () => {
     const { service, line, goTo } = await withTeam();
     await service.saveRota(STORAGE);
     const asked = await service.swaps.make({ rota: "storage", who: "ben", by: "anna" });
@@ -143,7 +143,7 @@ describe("a swap", () => {
   });
 });
 
-test("alerts that were open before a rota was made, or lost somebody, are those of its people", async () => {
+test("alerts that were firing when a rota was created or lost a person go to its current people", async () => {
   const { service, roster, goTo, clock } = await withTeam();
   await service.saveRota(STORAGE);
   const made = clock.now().ms;
@@ -160,7 +160,7 @@ test("alerts that were open before a rota was made, or lost somebody, are those 
   expect(roster.takenOverAt("storage")).toBe(clock.now().ms);
 });
 
-test("people of a rota are those who are or were in its line, also by other rotas and swaps", async () => {
+test("a rota's people include former members, off-hours rotas and swaps", async () => {
   const { service, roster, goTo } = await withTeam();
   await service.savePerson({ id: "emil", zone });
   const web = { id: "web", zone, people: ["ben"], turn: "daily" };
@@ -176,7 +176,7 @@ test("people of a rota are those who are or were in its line, also by other rota
   expect(ids()).toEqual(["anna", "ben", "chris", "dana", "emil"]);
 });
 
-test("whoever has a rota for months has it without an end", async () => {
+test("a shift that lasts for months has no end", async () => {
   const { service, clock } = await withTeam();
   await service.saveRota({ ...STORAGE, people: ["anna"] });
   const now = clock.now().ms;

@@ -8,7 +8,7 @@ const environment = makeTickEnvironment({
   handlers: HANDLER_KINDS.flatMap(({ tick }) => tick?.property ?? []),
 });
 
-test("a script's words are its nodes, their properties, those of handlers, and functions of lambdas", () => {
+test("a script's capabilities are its nodes, properties, handler properties and functions", () => {
   const script = `
     var limit float
     var data = stream|from().measurement('cpu')
@@ -33,7 +33,7 @@ test("a script's words are its nodes, their properties, those of handlers, and f
   ]);
 });
 
-test("hours in a zone that the call names have a word, others are known to all members", () => {
+test("an explicit time zone in hour() needs a capability", () => {
   const words = (call: string) =>
     capabilitiesOfScript(
       evaluateScript(`stream|from()|where(lambda: ${call} > 8)`, { environment }),
@@ -45,7 +45,7 @@ test("hours in a zone that the call names have a word, others are known to all m
   ]);
 });
 
-test("an address that earlier releases call uRL alone has a word of its own", () => {
+test("the spelling url needs a capability, because older releases only know uRL", () => {
   const script = (name: string) => `stream|from()|alert().pushover().${name}('http://x')`;
   const wordsOf = (name: string) =>
     capabilitiesOfScript(evaluateScript(script(name), { environment }));

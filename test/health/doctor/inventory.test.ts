@@ -1,5 +1,5 @@
 /**
- * The check-up's findings about tasks, handlers, services and settings that not all members have.
+ * The doctor's findings about tasks, handlers, services and settings that differ between members.
  */
 
 import { expect, test } from "bun:test";
@@ -17,12 +17,12 @@ const told = (...members: readonly Partial<Inventory>[]): readonly string[] =>
     members.map((one, i) => ({ name: "abc".charAt(i), holdings: { ...same, ...one } })),
   ).map(({ from, to, check, problem }) => `${from}→${to} ${check}: ${problem}`);
 
-test("nothing where all have the same, or one is alone", () => {
+test("no findings if all members agree or there is only one", () => {
   expect(told({}, {}, {})).toEqual([]);
   expect(told({ tasks: ["only"] })).toEqual([]);
 });
 
-test("what some lack is one line for those that have the same", () => {
+test("missing items give one finding per set of members", () => {
   expect(told({ tasks: ["cpu", "mem", "x", "y"] }, {}, { tasks: ["cpu"] })).toEqual([
     "all→a, b task: only a, b have the task mem",
     "all→a task: only a has the tasks x, y",
@@ -43,7 +43,7 @@ test("too many tasks to compare are not compared", () => {
   expect(inventoryProblems(members)).toEqual([]);
 });
 
-test("services that only some may use, or that say something else", () => {
+test("services that are enabled on only some members, or configured differently", () => {
   expect(
     told(
       { sections: { slack: "1", influxdb: "2", smtp: "3" } },
@@ -55,7 +55,7 @@ test("services that only some may use, or that say something else", () => {
   ]);
 });
 
-test("a file that a SIGHUP has refused", () => {
+test("a file that a SIGHUP has rejected", () => {
   expect(told({ mistakes: ["k.conf:32:1: invalid TOML"] }, {})).toEqual([
     "a→a configuration: its file was refused, and a restart may fail: k.conf:32:1: invalid TOML",
   ]);
@@ -67,19 +67,19 @@ test("settings that a SIGHUP could not bring into force", () => {
   ]);
 });
 
-test("who is far behind with what it reads", () => {
+test("a member that is lagging behind a source", () => {
   expect(told({ behind: ["partition 3 of telegraf (9 records, 70 s)"] }, {})).toEqual([
     "a→a source: it is behind with partition 3 of telegraf (9 records, 70 s)",
   ]);
 });
 
-test("one receiver for all that is wrong with alerting, once", () => {
+test("a single receiver for health alerts is reported once", () => {
   expect(told({ oneReceiver: true }, { oneReceiver: true })).toEqual([
     "all→all receiver: all handlers of the topic kapacitor lead to one receiver: when it breaks, nobody is notified of that",
   ]);
 });
 
-test("a public address of a member that asks nobody for a password", () => {
+test("a public URL without authentication", () => {
   expect(told({ isOpen: true }, {})).toEqual([
     "a→a login: [http] public-url is set, and everybody who reaches that address can change everything",
   ]);
@@ -97,7 +97,7 @@ test("a subscription with the wrong protocol is reported", () => {
   ]);
 });
 
-test("calls in which nobody can press a key", () => {
+test("phone calls that cannot be acknowledged by keypress", () => {
   expect(told({ keyless: "[http] public-url" }, {})).toEqual([
     "a→a calls: nobody can take an alert by a key in a call: [http] public-url is not set",
   ]);

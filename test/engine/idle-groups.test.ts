@@ -1,4 +1,4 @@
-/** Groups that are gone do not stay in memory, and nothing that matters is forgotten with them. */
+/** Idle groups are evicted, without losing state that matters. */
 
 import { describe, expect, test } from "bun:test";
 import { SeriesRenewal } from "#engine/groups/series-renewal.ts";
@@ -31,7 +31,7 @@ class Hosts {
     await this.t.write(hosts.map((host) => `${name},h=${host} v=${value} ${ms}000000\n`).join(""));
   }
 
-  /** Looks pass, in each of which the hosts send once. */
+  /** Advances through sweeps, with one point per host in each. */
   async go(looks: number, hosts: readonly string[], stepMs = SWEEP_MS): Promise<void> {
     for (let i = 0; i < looks; i++) {
       await this.send(hosts);
@@ -53,8 +53,8 @@ class Hosts {
 
 const COUNT = "stream|from().measurement('m').groupBy('h')|stateCount(lambda: TRUE)|httpOut('x')";
 
-describe("with forget-silent, groups that are gone", () => {
-  test("are forgotten when they were silent for many times their gap, and begin anew", async () => {
+describe("with forget-silent, idle groups", () => {
+  test("are evicted after many times their usual gap, and start over", async () => {
     const hosts = new Hosts(COUNT);
     await hosts.go(5, ["gone", "stays"]);
     await hosts.go(IDLE_SWEEPS_MIN - 2, ["stays"]);
@@ -66,7 +66,7 @@ describe("with forget-silent, groups that are gone", () => {
     expect(hosts.t.failed).toEqual([]);
   });
 
-  test("stay for as long as what is usual for them allows", async () => {
+  test("stay as long as their usual gap allows", async () => {
     const hosts = new Hosts(COUNT);
     for (let hour = 0; hour < 4; hour++) {
       await hosts.send(["hourly"]);
@@ -78,7 +78,7 @@ describe("with forget-silent, groups that are gone", () => {
     expect(hosts.groups).toBe(1);
   });
 
-  test("stay for as long as their pauses allow, although they speak often in between", async () => {
+  test("stay as long as their longest gap allows, even if they often report more frequently", async () => {
     const hosts = new Hosts(COUNT);
     for (const messages of [1, 1, 5, 5]) {
       await hosts.send(["bursts"]);
@@ -97,7 +97,7 @@ describe("with forget-silent, groups that are gone", () => {
     }
   });
 
-  test("are none when nobody sends", async () => {
+  test("do not age while no data arrives at all", async () => {
     const hosts = new Hosts(COUNT);
     await hosts.go(5, ["a", "b"]);
     hosts.t.clock.advance(DAY_MS);
@@ -105,7 +105,7 @@ describe("with forget-silent, groups that are gone", () => {
     expect(hosts.shown).toEqual({ a: 6, b: 6 });
   });
 
-  test("stay while their alert is open, and go when it is not", async () => {
+  test("stay while their alert is firing", async () => {
     const hosts = new Hosts(
       "stream|from().groupBy('h')|alert().crit(lambda: \"v\" > 5).topic('t')",
     );
@@ -115,7 +115,7 @@ describe("with forget-silent, groups that are gone", () => {
     expect(hosts.groups).toBe(2);
     await hosts.send(["open"], 1);
     expect(hosts.t.alerts.events.map(({ level }) => level)).toEqual([3, 0]);
-    // The long silence is usual for it until it has come for a while.
+    // The long gap counts as normal until the host has reported regularly for a while.
     await hosts.go(100, ["open", "stays"]);
     await hosts.go(5 * IDLE_SWEEPS_MIN, ["stays"]);
     expect(hosts.groups).toBe(1);
@@ -149,7 +149,7 @@ describe("with forget-silent, groups that are gone", () => {
       "nodes that make one group of several",
       "stream|from().groupBy('h','k')|delete().tag('k')|stateCount(lambda: TRUE)|httpOut('x')",
     ],
-  ])("take nothing with them that others feed, below %s", async (_name, script) => {
+  ])("do not delete state that other groups feed, after %s", async (_name, script) => {
     const hosts = new Hosts(script);
     const lines = ["m,h=a,k=1", "n,h=a,k=2", "m,h=b,k=1"];
     let sent = 0;
@@ -177,7 +177,7 @@ describe("with forget-silent, groups that are gone", () => {
     expect(hosts.groups).toBe(1);
   });
 
-  test("go after three of their gaps when memory is short, but for those with an open alert", async () => {
+  test("are evicted after three gaps under memory pressure, unless they are firing", async () => {
     let isShort = false;
     const script = "stream|from().groupBy('h')|alert().crit(lambda: \"v\" > 5).topic('t')";
     const hosts = new Hosts(script, () => isShort);
@@ -192,7 +192,7 @@ describe("with forget-silent, groups that are gone", () => {
     expect(hosts.t.alerts.events.map(({ level }) => level)).toEqual([3, 0]);
   });
 
-  test("are bounded where each comes once, and the longest silent go first", async () => {
+  test("are limited in number, and the longest idle are evicted first", async () => {
     const hosts = new Hosts("stream|from().groupBy('h')|sample(2)");
     const perLook = IDLE_GROUPS_MAX / 5;
     const most: number[] = [];
@@ -265,7 +265,7 @@ describe("by default, an idle group", () => {
   });
 });
 
-test("the table of series starts anew when most of it is gone, not when it is large", () => {
+test("the series table is reset when most series are gone, not when it is large", () => {
   const table = new SeriesTable();
   const renewal = new SeriesRenewal(table);
   const add = (from: number, count: number): void => {
@@ -281,7 +281,7 @@ test("the table of series starts anew when most of it is gone, not when it is la
   expect(renewal.isDue()).toBe(false);
 });
 
-test("where series come and go it starts anew as soon as those that live are the fewer", () => {
+test("with churn, the series table is reset once live series are the minority", () => {
   const table = new SeriesTable();
   const renewal = new SeriesRenewal(table);
   const perLook = SERIES_SPARE / 2;
@@ -293,7 +293,7 @@ test("where series come and go it starts anew as soon as those that live are the
   expect(looks).toBe(SERIES_SWEEPS + 2);
 });
 
-describe("an alert that somebody has ended", () => {
+describe("a manually resolved alert", () => {
   const SILENT = `stream|from().measurement('m').groupBy('h')
     |deadman(0.0, 10s).id('{{ index .Tags "h" }}').stateChangesOnly().topic('hosts')`;
 
@@ -317,7 +317,7 @@ describe("an alert that somebody has ended", () => {
     expect(raised()).toEqual([]);
   });
 
-  test("is raised again at once where the data says so", async () => {
+  test("fires again immediately if the condition still holds", async () => {
     const hosts = new Hosts(
       `stream|from().groupBy('h')|alert().id('{{ index .Tags "h" }}').crit(lambda: "v" > 1).stateChangesOnly().topic('t')`,
     );
@@ -325,7 +325,7 @@ describe("an alert that somebody has ended", () => {
     await hosts.send(["a", "b"], 2);
     await hosts.send(["a", "b"], 2);
     expect(t.alerts.events.splice(0).map(({ id }) => id)).toEqual(["a", "b"]);
-    // As the topic knows it since somebody ended it.
+    // The topic's state after a manual resolve.
     t.alerts.states.clear();
     t.engine.forgetAlert("a", "a");
     await hosts.send(["a", "b"], 2);

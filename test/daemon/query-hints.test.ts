@@ -29,7 +29,7 @@ function adviceOn(query: string): Promise<readonly string[]> {
   );
 }
 
-test("a mistake is named with its line; a good query has none", async () => {
+test("an error is named with its line; a good query has none", async () => {
   mock.answer = ({ params }) =>
     params.get("query") === "sum("
       ? Response.json(
@@ -49,12 +49,12 @@ test("a mistake is named with its line; a good query has none", async () => {
   );
 });
 
-test("a database that does not know the request finds nothing", async () => {
+test("a database without the validation endpoint reports no errors", async () => {
   mock.answer = () => new Response("unsupported path requested", { status: 400 });
   expect(await adviceOn("sum(")).toEqual([]);
 });
 
-test("a database that hangs is waited for once, and asked again later", async () => {
+test("a hanging database is waited for once, then skipped for a while", async () => {
   mock.answer = () => new Promise(() => {});
   const asked = mock.questions.length;
   const advice = adviceOn("up");

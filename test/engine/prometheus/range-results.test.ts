@@ -1,6 +1,4 @@
-/**
- * Many past moments are asked for immediately, and come as if each had been asked for by itself.
- */
+/** Range queries must give the same results as the instant queries that they replace. */
 
 import { expect, test } from "bun:test";
 import type { OpenPromQuery, PromRange } from "#engine/io-ports.ts";
@@ -12,7 +10,7 @@ import fc from "#test/support/fc.ts";
 const EVERY_MS = 10_000;
 const { signal } = new AbortController();
 
-/** The values of each, one a moment; `undefined`: its series is not there. */
+/** Each host's value per step, or `undefined` if its series is missing. */
 type Hosts = readonly (readonly (number | undefined)[])[];
 
 class Database implements OpenPromQuery {
@@ -63,7 +61,7 @@ async function answersOf(query: OpenPromQuery, moments: number): Promise<readonl
   return all;
 }
 
-test("whatever came and went", async () => {
+test("range queries match instant queries as series come and go", async () => {
   const values = fc.array(fc.option(fc.integer(), { nil: undefined }), { maxLength: 50 });
   await fc.assert(
     fc.asyncProperty(fc.array(values, { maxLength: 4 }), async (hosts) => {
@@ -74,7 +72,7 @@ test("whatever came and went", async () => {
   );
 });
 
-test("a day costs some questions, and none is about what is later than the last", async () => {
+test("a day needs only a few queries, none beyond the last time", async () => {
   const database = new Database([Array.from({ length: 1440 }, (_, i) => i)]);
   const last = { ms: 1439 * EVERY_MS + 5, ns: 0 };
   await answersOf(new RangeResults(database, EVERY_MS, last), 1440);
@@ -82,7 +80,7 @@ test("a day costs some questions, and none is about what is later than the last"
   expect(Math.max(...database.asked.map(({ time }) => time.ms))).toBe(1439 * EVERY_MS);
 });
 
-test("where a cache answers for other times, each moment is asked for", async () => {
+test("falls back to instant queries if a cache shifts the steps", async () => {
   const hosts = [[1, 2, undefined, 3]];
   const database = new Database(hosts);
   const moving: OpenPromQuery = {
@@ -97,7 +95,7 @@ test("where a cache answers for other times, each moment is asked for", async ()
   expect(await answersOf(past, 4)).toEqual(await answersOf(new Database(hosts), 4));
 });
 
-test("what has no ranges is asked for each moment", async () => {
+test("falls back to instant queries if range queries fail", async () => {
   const hosts = [[1, 2, 3]];
   const database = new Database(hosts, ({ steps }) => (steps === undefined ? "" : "no ranges"));
   const past = new RangeResults(database, EVERY_MS, { ms: 1e6, ns: 0 });

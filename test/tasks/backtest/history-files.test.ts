@@ -1,6 +1,4 @@
-/**
- * Answers of InfluxDB stay as long as somebody reads them or thinks about a script, and no longer.
- */
+/** InfluxDB results are cached while they are in use, and for a short time afterwards. */
 
 import { expect, test } from "bun:test";
 import { VirtualClock } from "#lib/clock.ts";
@@ -13,7 +11,7 @@ function open() {
   return { clock, removed, files: new HistoryCache(clock, (path) => removed.push(path)) };
 }
 
-test("a file is lent again until it has rested", () => {
+test("a cached file is reused until it expires", () => {
   const { clock, removed, files } = open();
   files.keep("a", "1").release();
   clock.advance(PAST_KEPT_MS - 1);
@@ -27,7 +25,7 @@ test("a file is lent again until it has rested", () => {
   expect(files.find("a")).toBeUndefined();
 });
 
-test("of too many the one goes that was used first, but none that is being read", () => {
+test("the least recently used file is evicted, unless it is being read", () => {
   const { removed, files } = open();
   const held = files.keep("held", "held");
   for (let i = 0; i < PAST_FILES_MAX; i++) files.keep(`${i}`, `${i}`).release();
@@ -39,7 +37,7 @@ test("of too many the one goes that was used first, but none that is being read"
   expect(removed).toContain("held");
 });
 
-test("two who asked for the same at once each read their own, and both files go", () => {
+test("two concurrent fetches each keep their own file, and both are deleted", () => {
   const { removed, files } = open();
   const first = files.keep("a", "1");
   const second = files.keep("a", "2");

@@ -8,7 +8,7 @@ import type { CoverageGap } from "#oncall/coverage-gaps.ts";
 const NOON = Date.parse("2027-03-16T11:00Z");
 const HOUR = 3_600_000;
 
-test("the next gap of a rota is a trouble, and critical a day before", async () => {
+test("a rota's next gap is a health issue, and critical a day before", async () => {
   const gap = (from: number): CoverageGap => ({
     rota: "storage",
     kind: "gap",

@@ -98,7 +98,7 @@ describe.skipIf(missing !== undefined)(
       `batch|query('${text}').period(${SPAN_S}s).every(10s).align()${more}|httpOut('x')`;
     const range = `time >= ${START_S}s AND time < ${START_S + SPAN_S}s`;
 
-    test("a batch task gives the same rows as asking directly, grouped by time and host", async () => {
+    test("a batch task gives the same rows as a direct query, grouped by time and host", async () => {
       const script = query("SELECT mean(v) FROM d.autogen.m", ".groupBy(time(10s), 'host')");
       const result = await queried(script, COUNT / 10);
       const direct = await influxd.query(
@@ -120,7 +120,7 @@ describe.skipIf(missing !== undefined)(
       expect(got).toEqual(Array.from({ length: HOSTS }, (_, host) => `h${host} ${SPAN_S}`));
     });
 
-    test("a query that InfluxDB refuses is an error of the node", async () => {
+    test("a query that InfluxDB rejects is an error of the node", async () => {
       const clock = new VirtualClock({ ms: START_S * 1_000, ns: 0 });
       const { engine, errors } = open(clock);
       const script = query("SELECT mean(v), v FROM d.autogen.m", "");
@@ -132,7 +132,7 @@ describe.skipIf(missing !== undefined)(
       await engine.close();
     });
 
-    test("influxDBOut: everything reads back although InfluxDB was away in the middle", async () => {
+    test("influxDBOut loses no points during an InfluxDB outage", async () => {
       const { engine } = open(systemClock);
       const script = `stream|from()|influxDBOut().database('out').retentionPolicy('keep')
         .tag('k', 'x').create().flushInterval(50ms)`;

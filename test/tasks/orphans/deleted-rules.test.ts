@@ -1,6 +1,6 @@
 /**
- * The end of alerts whose rule was deleted: when it comes, and by which member. The end itself is
- * tested with the program.
+ * When the alerts of a deleted rule resolve, and which member does it. End-to-end tests cover the
+ * recovery itself.
  */
 
 import { expect, test } from "bun:test";
@@ -104,7 +104,7 @@ class Site {
   }
 }
 
-test("an alert ends when the deletion of its rule has lasted", async () => {
+test("an alert resolves after the grace period of its deleted rule", async () => {
   const site = new Site();
   const task = taskOf("a");
   await site.drop(task, DELETION_WAIT_MS - 1);
@@ -115,7 +115,7 @@ test("an alert ends when the deletion of its rule has lasted", async () => {
   expect(site.rules.isExpected(task.id)).toBe(false);
 });
 
-test("an alert goes on while the rule has it that took its place", async () => {
+test("an alert continues while a replacement rule has it", async () => {
   const site = new Site();
   const moved = taskOf("b");
   site.tasks.set(moved.id, moved);
@@ -129,7 +129,7 @@ test("an alert goes on while the rule has it that took its place", async () => {
   expect(site.ended).toEqual(["Down node"]);
 });
 
-test("it does not wait for ever for a rule that gets no answer, nor for one with another label", async () => {
+test("a replacement rule that keeps failing or has other labels does not delay resolving forever", async () => {
   const site = new Site();
   const failing = taskOf("b");
   site.tasks.set(failing.id, failing);
@@ -173,7 +173,7 @@ test("a rule that is back, or that another member has, keeps its alerts", async 
   }
 });
 
-test("members that delete the same rule at one time take turns", async () => {
+test("members that delete the same rule at the same time are staggered", async () => {
   const site = new Site(["a", "z"]);
   await site.drop(taskOf("a"));
   expect(site.ended).toEqual([]);
@@ -181,7 +181,7 @@ test("members that delete the same rule at one time take turns", async () => {
   expect(site.ended).toEqual(["Down node"]);
 });
 
-test("what is no rule keeps its alerts", async () => {
+test("a task without PromQL keeps its alerts", async () => {
   const site = new Site();
   await site.drop({ ...taskOf("a"), type: "stream", script: "stream|from()" });
   await site.pass(DELETED_CHECK_MS);

@@ -1,7 +1,4 @@
-/**
- * A script that makes its alert wait, or begin by day only: what is written, and that it says the
- * same otherwise.
- */
+/** Edits that add `.for()` or office hours to a script, without changing anything else. */
 
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
@@ -40,7 +37,7 @@ test.each([
   expect(waiting(script)).toBe(wanted);
 });
 
-test("hours stand behind the alert, with their zone", () => {
+test("hours are added after the alert, with their time zone", () => {
   const script = `${FROM}|alert()\n        .crit(lambda: "v" > 3)\n`;
   const [alert] = language.evaluate(script, {}).nodes.filter(({ type }) => type.method === "alert");
   const hours = { from: 8, until: 18, zone: "Europe/Berlin" };
@@ -52,6 +49,6 @@ test("hours stand behind the alert, with their zone", () => {
   );
 });
 
-test("a number that a var gives stays", () => {
+test("a duration from a var is not edited", () => {
   expect(waiting(`var long = 2m\n${FROM}|alert().crit(lambda: "v" > 3).for(long)`)).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-/** People are notified of their turns and of swaps, in time and once. */
+/** Shift reminders and swap notifications are sent on time and once. */
 
 import { describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
@@ -51,7 +51,7 @@ async function begin(rotas: readonly object[] = [], at = MONDAY) {
 const WEEKLY = { id: "a", zone, people: ["anna", "ben"], turn: "weekly, monday 09:00" };
 const DAY = 24;
 
-describe("a turn", () => {
+describe("a shift", () => {
   test("is announced a day and an hour before it begins", async () => {
     const { pass } = await begin([WEEKLY]);
     const says = "ben: You are on call for a from Mon 22 March, 09:00, until Mon 29 March, 09:00";
@@ -63,7 +63,7 @@ describe("a turn", () => {
     ]);
   });
 
-  test("of a day is announced an hour before it alone", async () => {
+  test("of one day is announced only an hour before", async () => {
     const { pass } = await begin([{ ...WEEKLY, turn: "daily 09:00" }]);
     expect((await pass(2 * DAY)).map((one) => one.slice(0, 16))).toEqual([
       "03-16T07:00 ben:",
@@ -81,7 +81,7 @@ describe("a turn", () => {
     expect(more.map((one) => one.slice(0, 16))).toEqual(["03-22T07:00 ben:"]);
   });
 
-  test("that somebody has because another is away is announced a day ahead, with the reason", async () => {
+  test("that covers someone's time off is announced a day ahead, with the reason", async () => {
     const { pass, service } = await begin([WEEKLY]);
     await service.savePerson({ id: "anna", name: "Anna", zone, away: ["2027-03-17"] });
     const why = "because Anna is not there and nobody has taken over.";
@@ -112,7 +112,7 @@ describe("a swap", () => {
   const until = Date.parse("2027-03-17T12:00Z");
   const times = "from Wed 17 March, 09:00, until Wed 17 March, 13:00 (Europe/Berlin)";
 
-  test("is told to who gets the turn and to whose it was, but not to who made it", async () => {
+  test("notifies the covering and the replaced person, but not its author", async () => {
     const { pass, service } = await begin([WEEKLY]);
     const given = { rota: "a", who: "ben", from, until };
     await service.swaps.make({ ...given, by: "anna" });
@@ -121,7 +121,7 @@ describe("a swap", () => {
     expect(await pass(0.5)).toEqual([`03-15T09:35 ben: chris has a ${times}, in your place.`]);
   });
 
-  test("of a part of a turn gives it back, which is announced when it was away for some time", async () => {
+  test("of part of a shift reminds the original person when a long break ends", async () => {
     const { pass, service } = await begin([WEEKLY]);
     expect(await pass(1)).toEqual([]);
     const swap = { rota: "a", who: "ben", by: "ben" };
@@ -136,7 +136,7 @@ describe("a swap", () => {
     ]);
   });
 
-  test("that begins within the hour is no news to who made it, also where the clock is behind theirs", async () => {
+  test("that starts within the hour does not notify its author, even with clock skew", async () => {
     const { pass, service, clock } = await begin([WEEKLY]);
     const soon = clock.now().ms + 600_000;
     await service.swaps.make({ rota: "a", who: "ben", by: "ben", from: soon, until });
@@ -145,7 +145,7 @@ describe("a swap", () => {
     ]);
   });
 
-  test("that is undone is told to all whom it concerned", async () => {
+  test("that is undone notifies everyone affected", async () => {
     const { pass, service } = await begin([WEEKLY]);
     const made = await service.swaps.make({ rota: "a", who: "ben", by: "admin", from, until });
     if (made.kind !== "done") throw new Error(made.error);
@@ -159,7 +159,7 @@ describe("a swap", () => {
     expect(await pass(3 * DAY)).toEqual([]);
   });
 
-  test("at once is asked for, and who gave the turn hears when it is accepted", async () => {
+  test("that starts now is a request, and the requester is notified when it is accepted", async () => {
     const { pass, service } = await begin([WEEKLY]);
     const made = await service.swaps.make({ rota: "a", who: "ben", by: "anna", until });
     if (made.kind !== "done") throw new Error(made.error);
@@ -172,7 +172,7 @@ describe("a swap", () => {
   });
 });
 
-describe("on its way", () => {
+describe("delivery", () => {
   const notice = (until = "2099-01-01T00:00:00Z") =>
     shiftNotificationEvent({
       id: "hour:a:anna:1",
@@ -195,7 +195,7 @@ describe("on its way", () => {
     return one;
   };
 
-  test("a notice is sent once, and is no alert of any list", async () => {
+  test("a shift notification is sent once and is not listed as an alert", async () => {
     const fake = new FakeKind();
     const { service } = made(fake);
     expect(service.people.isOwner).toBe(true);
@@ -211,7 +211,7 @@ describe("on its way", () => {
     expect(service.list("*", OK)).toEqual([]);
   });
 
-  test("what a receiver did not accept is sent when it does, also by the next start, and no alert opens", async () => {
+  test("a failed notification is retried, also after a restart, and opens no alert", async () => {
     const fake = new FakeKind();
     const owed = new MemoryDatabase();
     const store = new MemoryTopicStore();
@@ -230,7 +230,7 @@ describe("on its way", () => {
     expect(next.service.list("*", OK)).toEqual([]);
   });
 
-  test("the page that it names is an address where people reach it by one", async () => {
+  test("the on-call page is linked if there is a public URL", async () => {
     const fake = new FakeKind();
     const { service } = made(fake, { publicUrl: "https://kapacitor.example/" });
     service.people.send("anna", { ...notice(), message: `Accept it on ${ONCALL_PAGE}.` });
@@ -240,7 +240,7 @@ describe("on its way", () => {
     ]);
   });
 
-  test("what would come too late is left out", async () => {
+  test("an expired notification is skipped", async () => {
     const fake = new FakeKind();
     const { service } = made(fake);
     service.people.send("anna", notice("2020-01-01T00:00:00Z"));

@@ -1,4 +1,4 @@
-/** The conditions that count as a trouble of alerting itself. */
+/** The conditions that count as health issues. */
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
@@ -12,7 +12,7 @@ import { event } from "../alert/support.ts";
 
 const MINUTE = 60_000;
 
-test("what ends meanwhile has not lasted", () => {
+test("an issue that clears in between is debounced", () => {
   const lasting = new Debouncer();
   const at = (minute: number, ...keys: string[]) => [...lasting.of(keys, MINUTE, minute * MINUTE)];
   expect(at(0, "a", "b")).toEqual([]);
@@ -39,7 +39,7 @@ test("alerts of a task are counted for an hour, a level that stays and recoverie
   expect(rates.above(0)).toEqual([]);
 });
 
-test("a database that had points and gets none is silent, the daemon's own is not looked at", () => {
+test("a database that stops getting points is reported, except the daemon's own", () => {
   const counts: IngressCount[] = [];
   const points = (db: string, n: number) => ({ db, rp: "r", measurement: "m", points: n });
   const inputs = new InputCheck(
@@ -81,7 +81,7 @@ class Tasks {
     });
   }
 
-  /** A look at each minute, and one to end the round. */
+  /** Runs the check at the given minute, and once more to finish the round. */
   at(minute: number): readonly string[] {
     this.troubles.check(minute * MINUTE);
     return this.troubles
@@ -91,7 +91,7 @@ class Tasks {
   }
 }
 
-test("a task that fails on every point, and one whose points come elsewhere, are in trouble", () => {
+test("a task that fails on every point or reads the wrong database is reported", () => {
   const tasks = new Tasks();
   tasks.set("some", 10, 0);
   tasks.set("all", 10, 0);
@@ -106,7 +106,7 @@ test("a task that fails on every point, and one whose points come elsewhere, are
   ]);
 });
 
-test("a task whose database does not answer is in trouble until it does", () => {
+test("a task is reported while its database does not respond", () => {
   const tasks = new Tasks();
   tasks.set("job", 10, 0);
   tasks.current.set("job", "query1: error executing query: connection refused");

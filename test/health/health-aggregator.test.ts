@@ -1,4 +1,4 @@
-/** The alerts that follow from the troubles with alerting that members report. */
+/** The alerts that result from the health issues that members report. */
 
 import { expect, test } from "bun:test";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
@@ -17,7 +17,7 @@ const trouble = (name: string, more: Partial<HealthIssue> = {}): HealthIssue => 
   ...more,
 });
 
-/** A topic that takes what the board says, as the real one does. */
+/** A fake topic that applies the aggregator's changes. */
 class World {
   board = new HealthAggregator();
   readonly there = new Map([A, B].map((id) => [id, true]));
@@ -45,7 +45,7 @@ class World {
 
 const LEVELS: readonly [Level, Level] = [WARNING, CRITICAL];
 
-test("an alert is raised once, whoever reports it, with the worst level, and is over when nobody does", () => {
+test("an issue is raised once at its highest level, and resolves when nobody reports it", () => {
   const world = new World();
   const [low, high] = LEVELS.map((level) => trouble("t:h", { level })) as [
     HealthIssue,
@@ -58,7 +58,7 @@ test("an alert is raised once, whoever reports it, with the worst level, and is 
   expect(world.step({ a: [], b: [] }, 5)).toEqual(["handler:t:h 0"]);
 });
 
-test("the next keeper of the board repeats nothing, and hears all before an alert is over", () => {
+test("a new aggregator repeats nothing, and waits for all reports before resolving", () => {
   const world = new World();
   world.step({ a: [trouble("x")], b: [trouble("y")] });
   world.board = new HealthAggregator();
@@ -67,7 +67,7 @@ test("the next keeper of the board repeats nothing, and hears all before an aler
   expect(world.step({ a: [trouble("x")], b: [] }, 9)).toEqual(["handler:y 0"]);
 });
 
-test("what a member says of its own machine holds while the member is away, and ends with its removal", () => {
+test("an issue about a member's machine stays while it is down, and resolves on its removal", () => {
   const world = new World();
   const disk = trouble("b", { kind: "disk", member: "b" });
   world.step({ b: [disk, trouble("h")] });
@@ -77,7 +77,7 @@ test("what a member says of its own machine holds while the member is away, and 
   expect(world.step({ a: [] }, 9)).toEqual(["disk:b 0"]);
 });
 
-test("a report that fails to come now and then ends nothing", () => {
+test("an occasional missed report resolves nothing", () => {
   const world = new World();
   world.step({ b: [trouble("h")] });
   expect(world.step({ a: [] }, 9)).toEqual([]);

@@ -1,6 +1,5 @@
 /**
- * A recording of answers in PromQL says where one was whole: over a stretch of the past alerts end
- * as they did.
+ * A PromQL recording marks complete results, so that alerts resolve in a replay as they did live.
  */
 
 import { afterAll, expect, test } from "bun:test";
@@ -16,12 +15,12 @@ import { evaluateScript } from "#tick/evaluate.ts";
 const directory = mkdtempSync(join(tmpdir(), "answers-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-test("whole answers end with a mark, partial ones do not", async () => {
+test("complete results end with a marker, and partial ones do not", async () => {
   const { environment } = new TestEngine();
   const { nodes } = evaluateScript("batch|queryProm('up == 0').every(10s)", { environment });
   const queries = new FakeQueries();
   const at = "1970-01-01T00:00:10Z";
-  // The whole time is asked for immediately, first.
+  // The first query is a range query over the whole period.
   queries.answers.push(giving());
   queries.ends.push({ isWhole: false, remarks: ["x"] });
   queries.answers.push(giving({ name: "up", columns: ["time", "value"], values: [[at, 0]] }));

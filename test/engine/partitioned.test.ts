@@ -1,7 +1,4 @@
-/**
- * Sources that members divide: a part that is read again raises no alerts, and one that is read
- * elsewhere is forgotten.
- */
+/** Partitioned sources: a reread partition raises no alerts, and a reassigned one is forgotten. */
 
 import { expect, test } from "bun:test";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
@@ -15,7 +12,7 @@ const ALERT = `stream|from().measurement('m').groupBy('host')
 const WINDOW = `stream|from().measurement('m').groupBy('host')
   |window().period(10s).every(10s).align()|count('v')|httpOut('out')`;
 
-/** `part`: of the source. */
+/** `part` is the source partition. */
 function write(
   { engine }: TestEngine,
   lines: string,
@@ -25,7 +22,7 @@ function write(
   return engine.write({ db: "db", rp: "rp", precision: "s", body, ...how });
 }
 
-test("what is read again is told to nobody, and what changes after it is", async () => {
+test("reread points send no notifications, but later changes do", async () => {
   const world = new TestEngine({ partitioned: PARTITIONED });
   world.start("task", ALERT);
   await write(world, "m,host=a v=5 1\nm,host=b v=5 1", { part: 1, isRepeated: true });
@@ -38,7 +35,7 @@ test("what is read again is told to nobody, and what changes after it is", async
   ]);
 });
 
-test("after a start nothing is taken up that will be read again", async () => {
+test("no snapshot is restored for data that will be reread", async () => {
   const saved = new Map<string, TaskSnapshot>();
   const snapshots = {
     load: (task: string) => saved.get(task),
@@ -57,7 +54,7 @@ test("after a start nothing is taken up that will be read again", async () => {
   expect(row?.values?.[0]?.[1]).toBe(2);
 });
 
-test("groups of a part that is read elsewhere are forgotten, the others stay", async () => {
+test("the groups of a reassigned partition are deleted, and the others stay", async () => {
   const world = new TestEngine({ partitioned: PARTITIONED });
   world.start("task", WINDOW);
   await write(world, "m,host=a v=1 1\nm,host=b v=1 1", { part: 1 });
@@ -68,7 +65,7 @@ test("groups of a part that is read elsewhere are forgotten, the others stay", a
   expect(rows.map(({ tags, values }) => [tags?.["host"], values?.[0]?.[1]])).toEqual([["c", 2]]);
 });
 
-test("who takes over reads as much as windows hold, one behind the other", async () => {
+test("a member that takes over rereads the total length of the chained windows", async () => {
   const world = new TestEngine({ partitioned: PARTITIONED });
   world.start("short", ALERT);
   expect(world.engine.memoryMs({ db: "db", rp: "rp" })).toBe(60_000);

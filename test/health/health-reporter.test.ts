@@ -54,7 +54,7 @@ function members(old = false) {
   return { sites: sites as [(typeof sites)[0], (typeof sites)[0], (typeof sites)[0]], said, pass };
 }
 
-test("the first owner raises what any member finds, once, and says when it is over", async () => {
+test("the first owner raises and resolves each member's issues once", async () => {
   const { sites, said, pass } = members();
   for (const site of sites.slice(1)) site.troubles = [broken];
   await pass(6);
@@ -64,7 +64,7 @@ test("the first owner raises what any member finds, once, and says when it is ov
   expect(said).toEqual(["1: handler:t:h 3", "1: handler:t:h 0"]);
 });
 
-test("a first owner of an earlier release is passed over until it is upgraded", async () => {
+test("a first owner on an older release is skipped until it is upgraded", async () => {
   const { sites, said, pass } = members(true);
   sites[2].troubles = [broken];
   await pass(4);

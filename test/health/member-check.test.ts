@@ -1,4 +1,4 @@
-/** All members name the same trouble between members, so that it is a single alert. */
+/** All members give a cluster issue the same name, so that it becomes a single alert. */
 
 import { expect, test } from "bun:test";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
@@ -7,7 +7,7 @@ import type { MemberClock } from "#health/member-watch.ts";
 
 const IDS = ["a", "b", "c"] as MemberId[];
 
-/** The names of the troubles that a member reports; `clocks` are all members' clocks, ms. */
+/** The names of the issues that a member reports. `clocks` has all members' clocks, in ms. */
 function said(self: string, clocks: Readonly<Record<string, number>>): readonly string[] {
   const members = IDS.filter((id) => id in clocks);
   const view = {

@@ -1,6 +1,5 @@
 /**
- * The engine's outside made of a configuration: which InfluxDB, posts and their endpoints, Flux,
- * databases to make.
+ * The engine's I/O adapters: InfluxDB selection, posts and endpoints, Flux, and database creation.
  */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
@@ -91,7 +90,7 @@ const RANGE = {
   groupOffset: undefined,
 };
 
-describe("which InfluxDB", () => {
+describe("the choice of InfluxDB", () => {
   const two = `[[influxdb]]\nenabled = true\ndefault = true\nname = "a"\nurls = ["http://a"]
 [[influxdb]]\nname = "b"\nurls = ["http://b"]\nenabled = false`;
   test.each([
@@ -113,7 +112,7 @@ describe("which InfluxDB", () => {
     }
   });
 
-  test("is looked up for each query, so a changed configuration counts at once", async () => {
+  test("is looked up for each query, so a changed configuration counts immediately", async () => {
     const { outside, change } = open(`[[influxdb]]\nurls = ["${NOBODY}"]`);
     const query = outside.queries.query({ ...QUERY, cluster: "" });
     answer = () => Response.json({ results: [{ error: "asked the new one" }] });
@@ -138,7 +137,7 @@ describe("which InfluxDB", () => {
   });
 });
 
-test("at most so many queries are under way", async () => {
+test("concurrent queries are limited", async () => {
   const { outside } = open(
     `[task]\nbatch-query-concurrency = 2\nbatch-query-jitter = "3s"\n[[influxdb]]\nurls = ["${base}"]`,
   );
@@ -156,7 +155,7 @@ test("at most so many queries are under way", async () => {
   expect(asked.length).toBe(3);
 });
 
-test("an InfluxDB that hangs holds up no question to another", async () => {
+test("a hanging InfluxDB does not block queries to another", async () => {
   const other = Bun.serve({
     port: 0,
     hostname: "127.0.0.1",
@@ -179,7 +178,7 @@ test("an InfluxDB that hangs holds up no question to another", async () => {
   await other.stop(true);
 });
 
-test("a Flux answer comes as series", async () => {
+test("a Flux result is converted to series", async () => {
   const { outside } = open(`[[influxdb]]\nurls = ["${base}"]\ntoken = "T"`);
   const text = [
     "#datatype,string,long,dateTime:RFC3339,long,string,string,string",
@@ -215,7 +214,7 @@ describe("posts", () => {
     ...more,
   });
 
-  test("are sent as they are; any status is an answer", async () => {
+  test("are sent unchanged, and any status counts as a response", async () => {
     const { outside } = open("");
     answer = () => new Response("no", { status: 503 });
     const said = await outside.posts.post(request({ headers: { "X-A": "1" } }), signal);
@@ -235,7 +234,7 @@ describe("posts", () => {
     expect(error.message).toBe("no answer within 0.02s");
   });
 
-  test("tell no secrets, and do not reach what is blocked", async () => {
+  test("redact secrets and do not reach blocked addresses", async () => {
     const { outside } = open("");
     const url = `http://user:geheim99@127.0.0.1:${NOBODY_PORT}/hook/token123456`;
     const refused = await outside.posts.post(request({ url }), signal).catch((e) => e);
@@ -248,7 +247,7 @@ describe("posts", () => {
     expect(asked).toEqual([]);
   });
 
-  test("endpoints are those of the configuration in force", () => {
+  test("use the endpoints of the current configuration", () => {
     const dir = mkdtempSync(join(tmpdir(), "rows-"));
     writeFileSync(join(dir, "row.tmpl"), "{{ .Name }}");
     const element = (more: string): string =>
@@ -272,7 +271,7 @@ describe("posts", () => {
   });
 });
 
-describe("a database to make", () => {
+describe("creating a database", () => {
   function sink(answers: (InfluxError | undefined)[]) {
     const clock = new VirtualClock();
     const log: LogEntry[] = [];
@@ -309,7 +308,7 @@ describe("a database to make", () => {
   };
   const CREATE = "create out r";
 
-  test("is made before the first write", async () => {
+  test("happens before the first write", async () => {
     const { asked, made } = sink([]);
     made.add(target, "m v=1");
     await turns();
@@ -317,7 +316,7 @@ describe("a database to make", () => {
     await made.close();
   });
 
-  test("is tried again with the write while nobody answers", async () => {
+  test("is retried with the write while InfluxDB is down", async () => {
     const gone = new InfluxError("gone", undefined);
     const { asked, made, clock, log } = sink([gone, gone]);
     await turns();
@@ -332,7 +331,7 @@ describe("a database to make", () => {
     await made.close();
   });
 
-  test("that is refused is logged once, and the writes go on", async () => {
+  test("is logged once if it is rejected, and writes continue", async () => {
     const { asked, made, log } = sink([new InfluxError("not allowed", 403)]);
     made.add(target, "m v=1");
     made.add(target, "m v=2");

@@ -1,4 +1,4 @@
-/** Advice about nodes that do not fit a source whose points members divide among them. */
+/** Warnings about nodes that do not work well with a partitioned source. */
 
 import { expect, test } from "bun:test";
 import { partitionWarnings } from "#engine/runtime/partition-lint.ts";
@@ -16,7 +16,7 @@ test.each([
   "stream|from().groupBy('dc', 'host')|derivative('v')|alert().crit(lambda: \"v\" > 1.0)",
   "stream|from()|where(lambda: \"v\" > 1.0)|eval(lambda: \"v\" * 2.0).as('w')|influxDBOut().database('x')",
   "stream|from()|groupBy('host')|changeDetect('v')|log()",
-])("nothing: %s", (script) => {
+])("no warning: %s", (script) => {
   expect(adviceFor(script)).toEqual([]);
 });
 
@@ -46,12 +46,12 @@ test.each([
     "stream|from().groupBy('host')|alert().crit(lambda: \"v\" > 3.0).flapping(0.2, 0.5)",
     ["alert2 remembers without end"],
   ],
-] as const)("named: %s", (script, wanted) => {
+] as const)("warning: %s", (script, wanted) => {
   const advice = adviceFor(script);
   expect(advice.length).toBe(wanted.length);
   for (const [i, text] of wanted.entries()) expect(advice[i]).toStartWith(text);
 });
 
-test("where it is not known what partitions follow, groupings are not judged", () => {
+test("groupings are not checked if the partitioning tags are unknown", () => {
   expect(adviceFor('stream|from()|alert().crit(lambda: "v" > 1.0)', [])).toEqual([]);
 });

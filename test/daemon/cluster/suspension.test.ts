@@ -18,7 +18,7 @@ function open(store = new MemoryStore()) {
   return { store, logged, aside, told };
 }
 
-test("a start changes nothing about it", async () => {
+test("the suspension survives a restart", async () => {
   const { store, aside, logged, told } = open();
   expect(aside.isSo).toBe(false);
   aside.begin();
@@ -32,7 +32,7 @@ test("a start changes nothing about it", async () => {
   expect([...told, ...again.told]).toEqual(["true removed", "false asked"]);
 });
 
-test("who joins a cluster sends with the others; who was never removed is told nothing", async () => {
+test("joining a cluster ends the suspension, and does nothing for a member that was never removed", async () => {
   const { aside, logged, told } = open();
   aside.joined();
   await aside.resume();

@@ -1,7 +1,6 @@
 /**
- * Rotas of a year beside a naive calendar on luxon's clocks: people come, go and are away, turns
- * and hours are changed, and people take over from each other, in zones whose clocks change in
- * every way that there is.
+ * Compares a year of random rota edits, time off and swaps with a naive schedule built on luxon, in
+ * time zones with all kinds of clock changes.
  */
 
 import { describe, expect, test } from "bun:test";
@@ -22,7 +21,7 @@ import { oncallSite } from "./oncall-site.ts";
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-/** An hour, half an hour, at midnight, in autumn, and never. */
+/** Zones that change by an hour, by half an hour, at midnight, in autumn, and never. */
 const ZONES = [
   "Europe/Berlin",
   "America/New_York",
@@ -64,7 +63,7 @@ class Year {
   readonly #random: Random;
   readonly #site: ReturnType<typeof oncallSite>;
   readonly #naive: LuxonCalendar;
-  /** Lines as they were at their moments. */
+  /** The escalation orders seen so far, by time. */
   readonly #told = new Map<number, string>();
   #hours = "";
 
@@ -141,7 +140,7 @@ class Year {
     return problems.filter(({ kind }) => kind === "gap");
   }
 
-  /** The person who was announced last has it; hours of the rota that nobody has are a gap. */
+  /** The last announced person must be on call, and uncovered hours must be reported as a gap. */
   #checkAnnounced(ms: number, gaps: readonly CoverageGap[], stints: readonly Stint[]): void {
     if (!this.#naive.isOpen(ms)) return;
     const when = new Date(ms).toISOString();
@@ -153,7 +152,7 @@ class Year {
     expect(`${when} ${stint.who} ${ms < stint.until}`).toBe(`${when} ${first} true`);
   }
 
-  /** The person has not had it just before. */
+  /** The person must not have been on call just before. */
   #checkBeginning({ who, from }: Stint): void {
     const when = new Date(from).toISOString();
     expect(`${when} ${this.#naive.line(from)[0]}`).toBe(`${when} ${who}`);
@@ -232,7 +231,7 @@ class Year {
     );
   }
 
-  /** One is made, and maybe ended. */
+  /** Creates a swap, and sometimes undoes it. */
   async #swap(): Promise<void> {
     const { swaps } = this.#site.service;
     const who = pick(this.#random, [...this.#naive.people.keys()]);
@@ -253,8 +252,8 @@ class Year {
   }
 }
 
-describe("at each moment one person is first and was announced, or the gap is named, and the past never changes", () => {
-  // The last ones found that a change of the zone took somebody's turn away.
+describe("at every time one announced person is on call or a gap is reported, and the past never changes", () => {
+  // The last seeds found a bug in which a time zone change took away someone's shift.
   const seeds = [...Array(sized(15, 2_000)).keys(), 115, 431, 487, 1714];
   test.each(seeds)("seed %p", async (seed) => {
     const year = await Year.begin(seed);

@@ -27,7 +27,7 @@ test.each([
   expect(warningHints(environment, { id: "t", script, type: "stream", vars: {} })).toEqual(said);
 });
 
-test("a var that the script does not have is named: its value has no effect", () => {
+test("a var that the script does not declare gets a warning", () => {
   const script = 'var crit = 90.0\nstream|from()|alert().crit(lambda: "v" > crit)';
   const value = { type: "float", value: 95, description: "" };
   const said = (vars: Record<string, unknown>) =>

@@ -40,12 +40,12 @@ function textOf(ms: number): string {
   return new Date(ms).toISOString().slice(5, 16);
 }
 
-test("a rota that somebody has all the time has none", async () => {
+test("a fully covered rota has no gaps", async () => {
   expect(await found({ rotas: [{ ...WEEKLY, id: "a", people: ["anna", "ben"] }] })).toEqual([]);
 });
 
 describe("gaps", () => {
-  test("one goes on as long as nobody is there, whosever turn it is", async () => {
+  test("a gap continues across handoffs while nobody is available", async () => {
     const away = { anna: "2027-03-17/2027-03-18", ben: "2027-03-16/2027-03-18" };
     const daily = { id: "a", zone, people: ["anna", "ben"], turn: "daily 09:00" };
     expect((await found({ away, rotas: [daily] })).filter((one) => one.includes("gap"))).toEqual([
@@ -53,7 +53,7 @@ describe("gaps", () => {
     ]);
   });
 
-  test("hours that a rota leaves out are none, and do not end one", async () => {
+  test("excluded hours are not a gap, and do not end one", async () => {
     const hours = "mon-fri 08:00-18:00";
     const work = { ...WEEKLY, id: "a", people: ["anna"], hours };
     expect(await found({ rotas: [work] })).toEqual([]);
@@ -62,7 +62,7 @@ describe("gaps", () => {
     ]);
   });
 
-  test("a rota that leaves them to another one wants somebody; the other one's gaps are named once", async () => {
+  test("hours passed to an off-hours rota need cover, and that rota's gaps are reported once", async () => {
     const night = { ...WEEKLY, id: "night", people: ["ben"], hours: "mon-fri 18:00-08:00" };
     const day = { ...WEEKLY, id: "day", people: ["anna"], hours: "mon-fri 08:00-18:00" };
     const rotas = [night, { ...day, rest: "night" }];
@@ -80,7 +80,7 @@ describe("absences", () => {
   const away = { anna: "2027-03-17/2027-03-18" };
   const says = "anna is away, and nobody has taken over; ben is notified first";
 
-  test("one during the own turn is named until somebody has taken over", async () => {
+  test("time off during a person's shift is reported until someone covers it", async () => {
     const site = await siteOf({ away, rotas });
     expect(await shown(site)).toEqual([`a absence 03-16T23:00 03-18T23:00 anna ${says}`]);
     const [from, until] = ["2027-03-16T22:00Z", "2027-03-19T22:00Z"].map(Date.parse);
@@ -103,7 +103,7 @@ describe("absences", () => {
   });
 });
 
-test("people without a way that works are named, also those who take over", async () => {
+test("people without a working contact method are reported, including those who cover", async () => {
   const rotas = [{ ...WEEKLY, id: "a", people: ["anna", "ben"] }];
   const site = await siteOf({ rotas });
   await site.service.savePerson({ id: "anna", zone });
@@ -118,7 +118,7 @@ test("people without a way that works are named, also those who take over", asyn
   ]);
 });
 
-test("people whose ways all failed last time are named with the reasons", async () => {
+test("people whose contact methods all failed are reported with the errors", async () => {
   const { service } = await siteOf({ rotas: [{ ...WEEKLY, id: "a", people: ["anna"] }] });
   await service.savePerson({ id: "anna", zone, ways: [...ways, { kind: "slack" }] });
   const failing = (id: string, reason: string) => ({
