@@ -114,7 +114,7 @@ export async function wire(
   const replaying = await openReplays({ log, dir: config.replay.dir, engine, tasks }, closers);
   cluster.recover();
   recallAlerts(base, alerting);
-  tasks.goneRules.open();
+  tasks.deletedRules.open();
   tasks.deletedTasks.open();
 
   const write = (chunk: WriteChunk) => engine.engine.write(chunk);

@@ -36,7 +36,7 @@ import type { Store } from "#storage/store.ts";
 import type { BacktestService } from "#tasks/backtest/backtest-service.ts";
 import type { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import type { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
-import type { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import type { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { RecordingService } from "#tasks/recordings/recording-service.ts";
 import type { ReplayService } from "#tasks/replays/replay-service.ts";
@@ -200,7 +200,7 @@ export interface HttpServices {
   readonly acks: AckDefinitions;
   /** Finds and resolves firing alerts. */
   readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end">;
-  readonly stuck: Pick<StuckAlerts, "why" | "learn">;
+  readonly stuck: Pick<OrphanedAlerts, "why" | "learn">;
   /** Receives alerts from Alertmanager clients. */
   readonly receivedAlerts: Pick<ReceivedAlerts, "hasCapacity" | "take">;
   readonly oncall: OncallService;

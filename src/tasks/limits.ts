@@ -57,7 +57,7 @@ export const DELETED_RULE_STAGGER_MS = 2_000;
 /** The handlers of a deleted task retry its recoveries for this long. */
 export const DELETED_SEND_MAX_MS = 60 * 60_000;
 /** Interval at which a deletion checks whether pending notifications were sent. */
-export const GONE_POLL_MS = 50;
+export const DELETED_POLL_MS = 50;
 /** Maximum number of alert IDs in the log line about undelivered recoveries. */
 export const DELETED_LOGGED_MAX = 20;
 /** Time for members to discover each other after opening the handlers of a deleted task. */
@@ -68,7 +68,7 @@ export const DELETED_DISCOVERY_MS = 1_000;
 export const DELETED_RULE_WAIT_MAX_MS = 10 * 60_000;
 
 /** Maximum time that deleting a handler waits for it to send the recoveries of orphaned alerts. */
-export const FAREWELL_MAX_MS = 3_000;
+export const HANDLER_DELETE_WAIT_MS = 3_000;
 
 /** Lifetime in ms and maximum size of the cache of which tasks exist on other members. */
 export const ORPHAN_CACHE_MS = 30_000;

@@ -1,4 +1,4 @@
-/** Topics with their handlers, and silences: the way of an alert before a notification is sent. */
+/** Opens the alert service with its handlers, silences, marks and history. */
 
 import { claimOf } from "#alert/acks/ack-url.ts";
 import type { HandlerServices } from "#alert/handler.ts";
@@ -22,7 +22,7 @@ import { NULL_TOPIC_STORE, StoredTopics } from "#storage/topic-states.ts";
 import { isBlocked } from "../adapters/cidrs.ts";
 import type { Base } from "./base.ts";
 
-/** The services that handlers use, except `publish`, which is not known yet. */
+/** The services that handlers use, except `publish`, which the alert service adds. */
 export type AlertServices = Omit<HandlerServices, "publish">;
 
 export interface Alerting {
@@ -31,7 +31,7 @@ export interface Alerting {
   readonly marks: MarkService;
   readonly history: AlertHistory;
   readonly services: AlertServices;
-  /** Addresses by which notifications are answered. */
+  /** Creates the acknowledgement URLs in notifications. */
   readonly ackLinks: AckLinks;
   /** The number of alerts that each task raises. */
   readonly rates: AlertRates;

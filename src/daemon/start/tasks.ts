@@ -9,8 +9,8 @@ import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import { DeletedRules } from "#tasks/orphans/deleted-rules.ts";
 import { DeletedTasks } from "#tasks/orphans/deleted-tasks.ts";
 import { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
-import { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
-import { withFarewells } from "#tasks/orphans/resolve-on-handler-delete.ts";
+import { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import { withResolveOnDelete } from "#tasks/orphans/resolve-on-handler-delete.ts";
 import type { TaskServices } from "#tasks/ports.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
@@ -28,15 +28,15 @@ export interface Tasks {
   readonly shared: SharedTasks;
   readonly openAlerts: OpenAlerts;
   /** Not opened yet. */
-  readonly goneRules: DeletedRules;
+  readonly deletedRules: DeletedRules;
   readonly deletedTasks: DeletedTasks;
-  readonly stuck: StuckAlerts;
+  readonly stuck: OrphanedAlerts;
   readonly receivedAlerts: ReceivedAlerts;
-  /** For edits by people and files. */
+  /** The handler definitions that the API and the load directory edit. */
   readonly handlers: HandlerDefinitions;
 }
 
-/** No task runs yet: tasks start when the other members have sent the states of the topics. */
+/** Does not start tasks. They start once the topic states have been fetched from other members. */
 export function openTasks(
   { run, store }: Base,
   { alerts }: Alerting,
@@ -57,7 +57,7 @@ export function openTasks(
     gone: {
       expect: (task) => {
         stuck.deleted(task);
-        return goneRules.expect(task);
+        return deletedRules.expect(task);
       },
     },
     deleted: {
@@ -105,7 +105,7 @@ export function openTasks(
     isDeleted: (task) => tasks.get(task) === undefined,
     publish: (event, scope) => alerts.publish(event, scope),
   });
-  const goneRules = new DeletedRules({
+  const deletedRules = new DeletedRules({
     store,
     tasks,
     shared,
@@ -116,7 +116,7 @@ export function openTasks(
     clusterTasks,
     alerts: openAlerts,
   });
-  closers.push(() => goneRules.close());
+  closers.push(() => deletedRules.close());
   const deletedTasks: DeletedTasks = new DeletedTasks({
     store,
     tasks,
@@ -136,9 +136,9 @@ export function openTasks(
     settled: () => alerts.settled(),
     publish: (event, scope) => alerts.publish(event, scope),
   });
-  const stuck = new StuckAlerts({
+  const stuck = new OrphanedAlerts({
     tasks,
-    gone: goneRules,
+    gone: deletedRules,
     received: receivedAlerts,
     runners: shared.runners,
     language,
@@ -148,7 +148,7 @@ export function openTasks(
   alerts.setInhibition(engine.inhibitors);
   alerts.setEnded((task, id) => engine.forgetAlert(task, id));
   alerts.setStuck((topic, state) => stuck.why({ topic, state }));
-  const handlers = withFarewells({
+  const handlers = withResolveOnDelete({
     handlers: cluster.handlers,
     reads: cluster.topicReads,
     story: (topic, id) => alerts.reports.story(topic, id),
@@ -164,7 +164,7 @@ export function openTasks(
     clusterTasks,
     shared,
     openAlerts,
-    goneRules,
+    deletedRules,
     deletedTasks,
     stuck,
     receivedAlerts,

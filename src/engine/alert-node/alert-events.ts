@@ -174,8 +174,8 @@ export class AlertEvents {
     if (known.publishedLevel === known.level) known.movedAt = { ms, ns };
     const id = this.idOf(known, what);
     // Check this first, because `lastState` syncs the two topics without notifying their handlers.
-    known.isOwnTold = this.#topics.isNewsToNamed(id, known.level);
-    known.publishedLevel = known.isOwnTold ? OK : (this.#topics.lastState(id)?.level ?? OK);
+    known.isInlineNotified = this.#topics.isMissingInNamed(id, known.level);
+    known.publishedLevel = known.isInlineNotified ? OK : (this.#topics.lastState(id)?.level ?? OK);
     if (this.#options.noRecoveries) return;
     const [named, own] = this.#topics.names;
     const task = `The task ${this.#context.task.id}`;
@@ -193,8 +193,8 @@ export class AlertEvents {
   }
 
   /** See `AlertTopics`. */
-  takesOver(state: EventState): void {
-    this.#topics.takesOver(state);
+  adopt(state: EventState): void {
+    this.#topics.adopt(state);
   }
 
   /** The state of an alert in the topics. */
@@ -273,16 +273,16 @@ export class AlertEvents {
     this.#logTriggered(subject, message, what);
     this.#counters.alerts_triggered++;
     this.#counters[LEVEL_COUNTERS[level]]++;
-    if (!this.#topics.areNone) {
+    if (!this.#topics.isEmpty) {
       const details = this.#texts.details(subject, message);
       const event = this.#event(subject, what, { message, details });
-      const { behind, isOwnTold, movedAt } = known;
+      const { behind, isInlineNotified, movedAt } = known;
       known.movedAt = undefined;
       known.behind = undefined;
-      known.isOwnTold = false;
+      known.isInlineNotified = false;
       this.#topics.publish(
         movedAt === undefined ? event : { ...event, time: movedAt, toldTime: event.time },
-        { behind, isOwnTold },
+        { behind, isInlineNotified },
       );
     }
     return message;

@@ -197,7 +197,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     if (state !== undefined) this.#inhibiting?.release(state.id);
     if (state !== undefined && state.level !== OK) {
       const known = this.#resume(group, state);
-      this.#events.takesOver(state);
+      this.#events.adopt(state);
       return known;
     }
     for (const names of this.#earlier) {

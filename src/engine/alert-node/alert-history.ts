@@ -52,7 +52,7 @@ export class AlertGroup {
    */
   behind: readonly string[] | undefined;
   /** True if the inline topic already has the event, and only the newly named topic needs it. */
-  isOwnTold = false;
+  isInlineNotified = false;
   /** Set only with `.for()` or `.keepFiringFor()`. */
   delay: LevelDelay | undefined;
   /** The rendered event ID, and the series it was rendered for. */

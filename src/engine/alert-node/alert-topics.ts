@@ -1,6 +1,6 @@
 /**
- * The topics of an alert node: its own one, with handlers that are meant for it alone, and the one that the script names. They
- * are made to agree on the state of each event; the own one is believed.
+ * The two topics of an alert node: the inline topic for its own handlers, and the topic that the
+ * script names. Their state is kept in sync, and the inline topic takes precedence.
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
@@ -13,14 +13,14 @@ import type { AlertOptions } from "./alert-options.ts";
 export class AlertTopics {
   readonly #alerts: AlertPort;
   readonly #task: string;
-  /** "" without handlers. */
+  /** The inline topic, or "" if the node has no handlers. */
   readonly #own: string;
-  /** "" without one. */
+  /** The named topic, or "" if the script sets none. */
   readonly #named: string;
-  /** The name of the node's own topic, also when it has no handlers. */
+  /** The inline topic's name, even if the node has no handlers. */
   readonly #ownName: string;
 
-  /** Opens the node's own topic when it `hasHandlers`, or had some, and closes it with the task. */
+  /** Opens the inline topic if the node has or had handlers, and closes it when the task stops. */
   constructor(options: AlertOptions, context: NodeContext, hasHandlers: boolean) {
     const { definition, services, task, taskMaster } = context;
     const { alerts } = services;
@@ -30,13 +30,13 @@ export class AlertTopics {
     this.#alerts = alerts;
     this.#own = own;
     this.#named = options.topic;
-    // Handlers that the script had before may still have to send the ends of open alerts.
+    // Handlers from an earlier script may still have to send recoveries.
     if (!hasHandlers && alerts.isBlank(this.#ownName)) return;
     alerts.openInline(this.#ownName, options.handlers, options.topic);
     context.onStop(() => alerts.closeInline(this.#ownName));
   }
 
-  /** The one that the script names, and the own one; empty texts for none. */
+  /** The named topic and the inline topic. Each is "" if absent. */
   get names(): readonly [named: string, own: string] {
     return [this.#named, this.#own];
   }
@@ -45,23 +45,26 @@ export class AlertTopics {
     return topic === this.#named || topic === this.#own;
   }
 
-  /** Ends an alert that this task raised in a topic and will not raise there any more. False: there is none. */
+  /**
+   * Resolves an alert that this task will no longer raise in a topic. Returns false if it is not
+   * firing.
+   */
   end(topic: string, id: string, ending: Ending): boolean {
     const state = this.openIn(topic, id);
     if (state === undefined) return false;
     const scope = topic === this.#ownName ? "local" : "cluster";
-    // Every member that runs the task ends it, each when its script changes.
+    // Every member that runs the task publishes this recovery when it gets the new script.
     this.#alerts.publish(sharedRecoveryOf(topic, state, ending), scope);
     return true;
   }
 
-  /** An alert that the task raised in any topic, unless it is over. */
+  /** Returns an alert that this task raised in the topic, if it is still firing. */
   openIn(topic: string, id: string): EventState | undefined {
     const state = topic === "" ? undefined : this.#alerts.lastState(topic, id);
     return state !== undefined && this.#isOpen(state) ? state : undefined;
   }
 
-  /** Is any such alert in the topic? */
+  /** True if this task has a firing alert in the topic. */
   hasOpen(topic: string): boolean {
     const open = topic === "" ? [] : (this.#alerts.openStates?.(topic) ?? []);
     return open.some((state) => this.#isOpen(state));
@@ -71,50 +74,57 @@ export class AlertTopics {
     return level !== OK && task === this.#task;
   }
 
-  /** Takes the node's inline topic from before a change. The result puts it into the current one. */
+  /**
+   * Detaches the state of the node's previous inline topic. The returned function moves it to the
+   * current one.
+   */
   takeFrom(topic: string): () => void {
     const put = this.#alerts.takeInline?.(topic);
     return () => put?.(this.#own);
   }
 
-  /** An alert that another task raised in the topic that the script names goes on with this one: the other may be gone. */
-  takesOver(state: EventState): void {
+  /** Adopts an alert that another task, which may have been deleted, raised in the named topic. */
+  adopt(state: EventState): void {
     if (this.#named === "" || state.task === undefined || state.task === this.#task) return;
     const named = this.#alerts.lastState(this.#named, state.id);
     if (named !== undefined) this.#alerts.remember(this.#named, { ...named, task: this.#task });
   }
 
   /** True when no topic gets the events. */
-  get areNone(): boolean {
+  get isEmpty(): boolean {
     return this.#own === "" && this.#named === "";
   }
 
-  /** The topic in which people find the events: one that a script names is known to the whole cluster. */
+  /**
+   * The topic that users see. The named topic is preferred, because it is known across the cluster.
+   */
   get shown(): string {
     return this.#named || this.#own;
   }
 
-  /** No state of any event is remembered. */
+  /** True if neither topic has any events. */
   get areBlank(): boolean {
     return this.#knowsNone(this.#own) && this.#knowsNone(this.#named);
   }
 
-  /** Does the own topic know this level of an event, while the one that the script names now does not? */
-  isNewsToNamed(id: string, level: Level): boolean {
+  /** True if the inline topic has this level for the alert, but the named topic does not. */
+  isMissingInNamed(id: string, level: Level): boolean {
     if (this.#own === "" || this.#named === "" || level === OK) return false;
     const [named, own] = this.names.map((topic) => this.#alerts.lastState(topic, id)?.level);
     return own === level && named !== level;
   }
 
-  /** `isOwnTold`: the own topic has the event already. `behind`: see `AlertPort`. */
+  /**
+   * `isInlineNotified` is true if the inline topic already has the event. For `behind`, see `AlertPort`.
+   */
   publish(
     event: Omit<AlertEvent, "topic">,
     {
       behind,
-      isOwnTold,
-    }: { readonly behind: readonly string[] | undefined; readonly isOwnTold: boolean },
+      isInlineNotified,
+    }: { readonly behind: readonly string[] | undefined; readonly isInlineNotified: boolean },
   ): void {
-    const known = isOwnTold ? this.#alerts.lastState(this.#own, event.id) : undefined;
+    const known = isInlineNotified ? this.#alerts.lastState(this.#own, event.id) : undefined;
     if (known !== undefined) this.#alerts.remember(this.#own, { ...known, ...this.#twin });
     else if (this.#own !== "") {
       this.#alerts.publish({ ...event, topic: this.#own, ...this.#twin }, "local", behind);
@@ -123,7 +133,7 @@ export class AlertTopics {
       this.#alerts.publish({ ...event, topic: this.#named }, "cluster", behind);
   }
 
-  /** An event that they do not get. */
+  /** Records an inhibited event in both topics. */
   inhibited(event: Pick<AlertEvent, "id" | "time" | "level" | "category">): void {
     for (const topic of [this.#own, this.#named]) {
       const twin = topic === this.#own ? this.#twin : {};
@@ -131,7 +141,7 @@ export class AlertTopics {
     }
   }
 
-  /** The state of an event in the topics, which agree on it afterwards. */
+  /** Returns an alert's state, and syncs it between the two topics. */
   lastState(id: string): EventState | undefined {
     const own = this.#own === "" ? undefined : this.#alerts.lastState(this.#own, id);
     const named = this.#named === "" ? undefined : this.#alerts.lastState(this.#named, id);
@@ -140,26 +150,31 @@ export class AlertTopics {
       if (own !== undefined) this.#alerts.remember(this.#named, plain);
       else if (this.#own !== "") this.#alerts.remember(this.#own, { ...plain, ...this.#twin });
     } else if (named !== undefined && own !== undefined && own.shownIn !== this.#named) {
-      // An earlier release or script did not say where people see it.
+      // State from an older release or script lacks the link to the named topic.
       this.#alerts.remember(this.#own, { ...own, ...this.#twin });
     }
     return own ?? named;
   }
 
-  /** The same for a saved alert. A topic that the script names only now is not changed, so that the event is still sent there. */
+  /**
+   * Like `lastState`, for an alert restored from a snapshot. A newly named topic is not synced, so
+   * that the event is still sent there.
+   */
   savedState(id: string): EventState | undefined {
     const own = this.#own === "" ? undefined : this.#alerts.lastState(this.#own, id);
-    return own !== undefined && this.isNewsToNamed(id, own.level) ? own : this.lastState(id);
+    return own !== undefined && this.isMissingInNamed(id, own.level) ? own : this.lastState(id);
   }
 
-  /** Events that are not over: of the node's own topic, and of the named one, which others may use too. */
+  /**
+   * The firing alerts in the inline topic and in the named topic, which other tasks may also use.
+   */
   open(): { readonly own: readonly EventState[]; readonly named: readonly EventState[] } {
     const openIn = (topic: string): readonly EventState[] =>
       topic === "" ? [] : (this.#alerts.openStates?.(topic) ?? []);
     return { own: openIn(this.#own), named: openIn(this.#named) };
   }
 
-  /** Marks an event in the node's own topic that the named topic has, too. */
+  /** Links an event in the inline topic to its copy in the named topic. */
   get #twin(): Pick<AlertEvent, "shownIn"> {
     return this.#named === "" ? {} : { shownIn: this.#named };
   }

@@ -1,10 +1,9 @@
 /**
- * Knows the alerts that inhibit others, across all tasks of an engine.
+ * Tracks the alerts that inhibit others, across all tasks of an engine.
  *
- * An alert group with `.inhibit('category', tags…)` is active while it last triggered non-OK. An event of
- * that category is inhibited when its values of the listed tags equal those of an active group; a missing
- * tag equals the empty string. Active groups are counted per category, tag list and values, so a check costs
- * one look-up per distinct tag list.
+ * A group with `.inhibit('category', tags…)` is active while it is firing. An event of that
+ * category is inhibited if the listed tags match an active group; a missing tag counts as "".
+ * Active groups are counted by their tag values, so a check costs one lookup per distinct tag list.
  */
 
 import type { AlertEvent } from "#alert/event.ts";

@@ -1,14 +1,14 @@
 /** Adds orphaned alerts and firing health alerts to the doctor's report. */
 
 import type { OpenAlert, OpenAlerts } from "#tasks/orphans/open-alerts.ts";
-import type { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import type { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
 import { healthFindings } from "./health-findings.ts";
 import { few } from "./inventory.ts";
 import type { ClusterDoctor, Problem } from "./report.ts";
 
 export interface AlertFindingsDeps {
   readonly openAlerts: Pick<OpenAlerts, "all">;
-  readonly stuck: Pick<StuckAlerts, "learn" | "why">;
+  readonly stuck: Pick<OrphanedAlerts, "learn" | "why">;
 }
 
 /** Wraps a doctor so that its report includes these findings. */

@@ -25,12 +25,12 @@ import {
   DELETED_CHECK_MS,
   DELETED_DISCOVERY_MS,
   DELETED_LOGGED_MAX,
+  DELETED_POLL_MS,
   DELETED_SEND_MAX_MS,
   DELETION_KEPT_MS,
   DELETION_STAGGER_MS,
   DELETION_START_MS,
   DELETION_WAIT_MS,
-  GONE_POLL_MS,
 } from "../limits.ts";
 import type { TaskService } from "../task-service.ts";
 import { exactJsonKind, type StoredTask } from "../task-store.ts";
@@ -300,7 +300,7 @@ export class DeletedTasks {
     const { clock, log, pending } = this.#deps;
     const isSending = (): boolean => [...job.opened].some((topic) => pending(topic) > 0);
     const deadline = clock.monoMs() + DELETED_SEND_MAX_MS;
-    do await this.#pause(job, GONE_POLL_MS);
+    do await this.#pause(job, DELETED_POLL_MS);
     while (isSending() && clock.monoMs() < deadline);
     if (!isSending()) return;
     const events = alerts.slice(0, DELETED_LOGGED_MAX).map(({ state }) => state.id);

@@ -56,7 +56,7 @@ interface Elsewhere {
   has: boolean | undefined;
 }
 
-export class StuckAlerts {
+export class OrphanedAlerts {
   readonly #deps: OrphanedAlertsDeps;
   readonly #elsewhere = new Map<string, Elsewhere>();
   /** Scripts and vars of deleted tasks. */

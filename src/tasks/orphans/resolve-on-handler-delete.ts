@@ -9,23 +9,23 @@ import type { AlertStory, StoryOutcome } from "#alert/history/timeline.ts";
 import { INFO } from "#alert/level.ts";
 import type { HandlerDefinitions, HandlerEdit, TopicReads } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
-import { FAREWELL_MAX_MS, GONE_POLL_MS } from "../limits.ts";
+import { DELETED_POLL_MS, HANDLER_DELETE_WAIT_MS } from "../limits.ts";
 import type { OpenAlert, OpenAlerts } from "./open-alerts.ts";
-import type { StuckAlerts } from "./orphaned-alerts.ts";
+import type { OrphanedAlerts } from "./orphaned-alerts.ts";
 
-export interface FarewellsParts {
+export interface ResolveOnDeleteDeps {
   readonly handlers: HandlerDefinitions;
   readonly reads: Pick<TopicReads, "event" | "events" | "owners" | "stories">;
-  /** The story of an alert as this member knows it; `undefined`: it knows nothing. */
+  /** Returns an alert's timeline on this member, or `undefined` if it has none. */
   readonly story: (topic: string, id: string) => AlertStory | undefined;
   readonly openAlerts: Pick<OpenAlerts, "end" | "whole">;
-  readonly stuck: Pick<StuckAlerts, "learn" | "whyLeft">;
+  readonly stuck: Pick<OrphanedAlerts, "learn" | "whyLeft">;
 
   readonly clock: Clock;
 }
 
-export function withFarewells(parts: FarewellsParts): HandlerDefinitions {
-  const { handlers } = parts;
+export function withResolveOnDelete(deps: ResolveOnDeleteDeps): HandlerDefinitions {
+  const { handlers } = deps;
   return {
     list: (topic) => handlers.list(topic),
     topics: () => handlers.topics(),
@@ -35,7 +35,7 @@ export function withFarewells(parts: FarewellsParts): HandlerDefinitions {
     replace: (topic, id, spec, force) => handlers.replace(topic, id, spec, force),
     async delete(topic, id, force): Promise<HandlerEdit> {
       if (handlers.get(topic, id) !== undefined) {
-        await endLeft(topic, id, await orphanedAlerts(topic, id, parts), parts);
+        await resolveOrphans(topic, id, await orphanedAlerts(topic, id, deps), deps);
       }
       return handlers.delete(topic, id, force);
     },
@@ -46,7 +46,7 @@ export function withFarewells(parts: FarewellsParts): HandlerDefinitions {
 async function orphanedAlerts(
   topic: string,
   handler: string,
-  { handlers, openAlerts, reads, story, stuck }: FarewellsParts,
+  { handlers, openAlerts, reads, story, stuck }: ResolveOnDeleteDeps,
 ): Promise<readonly OpenAlert[]> {
   const states = (await reads.events(topic, INFO)) ?? [];
   if (states.length === 0) return [];
@@ -54,10 +54,10 @@ async function orphanedAlerts(
   const ids = new Set(["", ...handlers.list(topic).map(({ id }) => id)]);
   const outcomeAt = ({ state: { id } }: OpenAlert): StoryOutcome | undefined => {
     const known = stories?.get(id) ?? story(topic, id);
-    // Where nothing is remembered, it may have notified.
+    // Without a timeline, assume that the handler has sent the alert.
     if (known === undefined) return "told";
     const own = known.handlers.find((one) => one.handler === handler)?.outcome;
-    // The handler may have had another ID; people on call have some with a colon.
+    // The handler may have been renamed. IDs with a colon belong to on-call contact methods.
     const isGone = (id: string): boolean => !ids.has(id) && !id.includes(":");
     return own ?? known.handlers.find((one) => isGone(one.handler))?.outcome;
   };
@@ -67,25 +67,25 @@ async function orphanedAlerts(
   return wanted.filter((alert) => stuck.whyLeft(alert) !== "");
 }
 
-async function endLeft(
+async function resolveOrphans(
   topic: string,
   handler: string,
   left: readonly OpenAlert[],
-  parts: FarewellsParts,
+  deps: ResolveOnDeleteDeps,
 ): Promise<void> {
-  const reasons = Map.groupBy(left, (alert) => parts.stuck.whyLeft(alert));
+  const reasons = Map.groupBy(left, (alert) => deps.stuck.whyLeft(alert));
   for (const [why, alerts] of reasons) {
-    await parts.openAlerts.end(alerts, `The handler ${handler} was deleted, and ${why}.`);
+    await deps.openAlerts.end(alerts, `The handler ${handler} was deleted, and ${why}.`);
   }
-  if (reasons.size > 0) await told(topic, parts);
+  if (reasons.size > 0) await awaitDelivery(topic, deps);
 }
 
-/** Waits a while: the handler sends what it holds when it goes, and its receiver may not answer. */
-async function told(topic: string, { clock, reads }: FarewellsParts): Promise<void> {
-  const end = clock.monoMs() + FAREWELL_MAX_MS;
+/** Waits until the recoveries are sent, with a timeout in case the receiver does not respond. */
+async function awaitDelivery(topic: string, { clock, reads }: ResolveOnDeleteDeps): Promise<void> {
+  const end = clock.monoMs() + HANDLER_DELETE_WAIT_MS;
   while (clock.monoMs() < end) {
     const owners = await reads.owners(topic);
     if (owners.every(({ duties }) => (duties?.pending ?? 0) === 0)) return;
-    await new Promise<void>((resolve) => void clock.after(GONE_POLL_MS, resolve));
+    await new Promise<void>((resolve) => void clock.after(DELETED_POLL_MS, resolve));
   }
 }

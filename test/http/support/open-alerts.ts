@@ -4,7 +4,7 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { Topics } from "#alert/ports.ts";
 import type { HttpServices } from "#http/services.ts";
 import { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
-import { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
 import { readsOf } from "./lone-parts.ts";
 
 type Base = Pick<HttpServices, "tasks" | "language" | "clock"> & {
@@ -27,7 +27,7 @@ export function openAlertsOf(
       settled: async () => {},
       isDeleted: () => false,
     }),
-    stuck: new StuckAlerts({
+    stuck: new OrphanedAlerts({
       tasks,
       language,
       clock,

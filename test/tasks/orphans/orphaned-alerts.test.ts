@@ -6,7 +6,7 @@ import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { ORPHAN_CACHE_MS } from "#tasks/limits.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
-import { type OrphanedAlertsDeps, StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import { OrphanedAlerts, type OrphanedAlertsDeps } from "#tasks/orphans/orphaned-alerts.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 
@@ -45,7 +45,7 @@ function siteOf(site: Site) {
     language,
     clock,
   };
-  return { had, clock, stuck: new StuckAlerts(parts as unknown as OrphanedAlertsDeps) };
+  return { had, clock, stuck: new OrphanedAlerts(parts as unknown as OrphanedAlertsDeps) };
 }
 
 function alertIn(topic: string, task?: string) {
