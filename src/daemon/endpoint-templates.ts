@@ -29,7 +29,7 @@ export function endpointTemplateWarnings(endpoints: readonly HttppostConfig[]): 
 export function logEndpointTemplates(config: ConfigService, log: Log): void {
   const check = (): void => {
     for (const err of endpointTemplateWarnings(config.current().httppost)) {
-      log.warn("a template of an endpoint does not work", { service: "httppost", err });
+      log.warn("invalid endpoint template", { service: "httppost", err });
     }
   };
   check();

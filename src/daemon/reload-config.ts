@@ -75,7 +75,7 @@ export class ConfigReload {
     const waiting = waitingKeys(this.#started, loaded);
     this.#deps.waitForRestart(waiting);
     if (waiting.length > 0)
-      log.warn("changed settings hold after a restart only", { settings: waiting.join(", ") });
+      log.warn("changed settings need a restart to take effect", { settings: waiting.join(", ") });
     log.info("configuration reloaded", { changed_sections: changed.join(", ") || "none" });
     log.info("cluster settings reloaded", {
       encryption_keys: config.cluster["encryption-keys"].length,

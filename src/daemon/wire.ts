@@ -179,7 +179,7 @@ function recallAlerts({ log }: Base, { alerts, history }: Alerting): void {
   history
     .recall((topic, id, events) => alerts.recall(topic, id, events))
     .catch((error: unknown) => {
-      log.with({ service: "alert" }).error("the history of alerts cannot be read", {
+      log.with({ service: "alert" }).error("failed to read the alert history", {
         err: errorMessage(error),
       });
     });

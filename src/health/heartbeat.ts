@@ -102,7 +102,7 @@ export class Heartbeat {
   #warn(host: string, problem: string): void {
     if (problem === this.#problem) return;
     this.#problem = problem;
-    this.#deps.log.warn("the service that watches this daemon cannot be called", {
+    this.#deps.log.warn("failed to send heartbeat", {
       host,
       err: problem,
     });
@@ -126,7 +126,7 @@ async function call(address: string, body: string): Promise<void> {
     await response.body?.cancel();
     const to = response.headers.get("Location");
     if (response.status < 300 || response.status >= 400 || to === null) {
-      if (!response.ok) throw new Error(`answered ${response.status}`);
+      if (!response.ok) throw new Error(`HTTP status ${response.status}`);
       return;
     }
     const next = URL.parse(to, url);

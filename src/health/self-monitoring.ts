@@ -108,7 +108,7 @@ export class SelfMonitoring implements HealthSource {
     for (const { topic, id, reason, waitedMs } of alerts.reports.handlerTroubles(settings.lateMs)) {
       const why =
         reason === ""
-          ? `has not sent an alert that has waited for ${Math.floor(waitedMs / 60_000)} minutes`
+          ? `has had a notification pending for ${Math.floor(waitedMs / 60_000)} minutes`
           : `cannot send alerts: ${reason}`;
       const message = `The handler ${id} of the topic ${topic} ${why}`;
       yield { kind: "handler", name: `${topic}:${id}`, level: WARNING, message };

@@ -99,8 +99,8 @@ function gapOf(rota: string, shift: Shift): CoverageGap | undefined {
     return { ...span, kind: "gap", says: `Nobody is on call for ${rota}: ${gap}` };
   }
   if (!isOwn || missing === undefined) return undefined;
-  const why = missing.why === "away" ? "is away" : "is no longer there";
-  const says = `${missing.who} ${why}, and nobody has taken over; ${who} is notified first`;
+  const why = missing.why === "away" ? "is away" : "was deleted";
+  const says = `${missing.who} ${why}, and nobody is covering; ${who} is notified first`;
   return { ...span, kind: "absence", who: missing.who, says };
 }
 

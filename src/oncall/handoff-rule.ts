@@ -29,7 +29,8 @@ const HINT = 'write turn: weekly, monday 09:00, or "daily 09:00", or "every 2 we
 export function readHandoffRule(given: unknown): HandoffRule {
   if (given == null) throw new ValidationError(`turn: is missing; ${HINT}`);
   const match = FORM.exec(textOf(given).trim().toLowerCase().replaceAll(/\s+/g, " "));
-  if (match === null) throw new ValidationError(`turn: ${quoteValue(given)} is no turn; ${HINT}`);
+  if (match === null)
+    throw new ValidationError(`turn: ${quoteValue(given)} is not a valid shift schedule; ${HINT}`);
   const [, daily, weekly, weeks, day, hour = "9", minute = "0"] = match;
   const length = daily === undefined ? (weekly === undefined ? Number(weeks) : 1) * 7 : 1;
   if (length < 1 || length > WEEKS_MAX * 7) {
@@ -39,14 +40,14 @@ export function readHandoffRule(given: unknown): HandoffRule {
   }
   if (daily !== undefined && day !== undefined) {
     throw new ValidationError(
-      `turn: ${quoteValue(given)} names a day, and begins on each; ${HINT}`,
+      `turn: ${quoteValue(given)} is daily, so it cannot name a weekday; ${HINT}`,
     );
   }
   const at = day === undefined ? 0 : readWeekday(day);
   if (at === undefined)
-    throw new ValidationError(`turn: ${quoteValue(day)} is no day of a week; ${HINT}`);
+    throw new ValidationError(`turn: ${quoteValue(day)} is not a weekday; ${HINT}`);
   if (Number(hour) > 23 || Number(minute) > 59) {
-    throw new ValidationError(`turn: ${hour}:${minute} is no time of a day; ${HINT}`);
+    throw new ValidationError(`turn: ${hour}:${minute} is not a valid time of day; ${HINT}`);
   }
   return { days: length, weekday: at, minute: Number(hour) * 60 + Number(minute) };
 }

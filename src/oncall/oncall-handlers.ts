@@ -141,7 +141,7 @@ export class OnCallHandlers {
     const found = this.#deps.check(part);
     if (!found.ok) {
       const { log } = this.#deps;
-      log.error("a person cannot be notified in this way", { person, kind, err: found.error });
+      log.error("invalid contact method", { person, kind, err: found.error });
       return [];
     }
     const { escalation } = checked;

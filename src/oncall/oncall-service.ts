@@ -189,7 +189,7 @@ export class OncallService {
       const known = people.get(id);
       if (known === undefined || known.isGone) return unknown("person", id);
       const uses = this.rotas().filter((rota) => rota.people.includes(id));
-      if (uses.length > 0) return inUse(`${id} takes turns in`, uses);
+      if (uses.length > 0) return inUse(`${id} is a member of`, uses);
       const gone = { ...known, ...personEdit(known, nowMs), isGone: true };
       return saving(id, people.put(gone));
     });
@@ -201,7 +201,7 @@ export class OncallService {
       const known = rotas.get(id);
       if (known === undefined || known.isGone) return unknown("rota", id);
       const uses = this.rotas().filter(({ rest }) => rest === id);
-      if (uses.length > 0) return inUse(`${id} has the other hours of`, uses);
+      if (uses.length > 0) return inUse(`${id} is the off-hours rota of`, uses);
       const gone = { ...known, ...rotaEdit(known, nowMs), isGone: true };
       const saved = rotas.put(gone);
       return saving(
@@ -222,7 +222,7 @@ export class OncallService {
     { id, ways }: PersonDefinition,
     failing: ReadonlyMap<string, string>,
   ): string | undefined {
-    if (ways.length === 0) return "there is no way to do it; add ways";
+    if (ways.length === 0) return "no contact method; add one under ways";
     const { check, whyMute } = this.#deps;
     const whys = ways.map((method, at) => {
       const handler = handlerOf(method);
@@ -240,13 +240,16 @@ export class OncallService {
 
   #contactMethodError(method: ContactMethodDefinition): string | undefined {
     const { kind } = method;
-    if (kind === "oncall") return "oncall leads to people; name a kind that reaches this one";
+    if (kind === "oncall")
+      return "oncall cannot be a contact method; use a kind that reaches this person";
     const handler = handlerOf(method);
     const problem = this.#deps.check(handler);
     if (problem !== undefined) return problem;
     // Internal handler kinds reject `after`, which makes them easy to detect.
     const isInside = this.#deps.check({ ...handler, after: "1m" }) !== undefined;
-    return isInside ? `${kind} notifies nobody outside; name a kind that does` : undefined;
+    return isInside
+      ? `${kind} is an internal handler; use a kind that sends notifications`
+      : undefined;
   }
 
   async #sweep(): Promise<void> {
@@ -259,7 +262,7 @@ export class OncallService {
       for (const record of rotas.list().filter(isOver)) await rotas.delete(record.definition.id);
       for (const { id, until } of swaps.list()) if (until < oldest) await swaps.delete(id);
     } catch (error) {
-      log.error("old records of people on call were not removed", { err: errorMessage(error) });
+      log.error("failed to remove old on-call records", { err: errorMessage(error) });
     }
   }
 }

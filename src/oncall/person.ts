@@ -75,7 +75,7 @@ function readName(given: unknown): string {
   const name = typeof given === "string" ? given.trim() : "";
   if (name !== "" && name.length <= PERSON_NAME_MAX) return name;
   throw new ValidationError(
-    `name: ${quoteValue(given)} is no name of 1 to ${PERSON_NAME_MAX} characters; write name: Anna`,
+    `name: ${quoteValue(given)} is not a name of 1 to ${PERSON_NAME_MAX} characters; write name: Anna`,
   );
 }
 
@@ -85,11 +85,11 @@ function readContactMethods(given: unknown): readonly ContactMethodDefinition[] 
     const place = `ways[${i}]`;
     const { kind, after, options } = readMap(one, ["kind", "after", "options"], { place, right });
     if (typeof kind !== "string" || kind === "") {
-      const why = kind == null ? "is missing" : `${quoteValue(kind)} is no kind of handler`;
+      const why = kind == null ? "is missing" : `${quoteValue(kind)} is not a handler kind`;
       throw new ValidationError(`${place}.kind: ${why}; write kind: ntfy`);
     }
     if (options != null && (typeof options !== "object" || Array.isArray(options))) {
-      throw new ValidationError(`${place}.options: ${quoteValue(options)} is no map; ${right}`);
+      throw new ValidationError(`${place}.options: ${quoteValue(options)} is not a map; ${right}`);
     }
     return {
       kind,
@@ -103,7 +103,7 @@ function readAfter(key: string, given: unknown): string {
   const duration = typeof given === "string" ? parseInfluxDuration(given) : undefined;
   const ms = duration === undefined ? Number.NaN : Number(duration) / 1e6;
   if (typeof given === "string" && ms >= 0 && ms <= WAY_AFTER_MAX_MS) return given;
-  const why = Number.isNaN(ms) ? "is no duration" : "is not between 0s and 1d";
+  const why = Number.isNaN(ms) ? "is not a duration" : "is not between 0s and 1d";
   throw new ValidationError(`${key}: ${quoteValue(given)} ${why}; write after: 3m`);
 }
 
@@ -121,7 +121,9 @@ function readDays(text: string, i: number): { readonly first: number; readonly l
   const [first, last] = [readDay(from), readDay(until)];
   const right = "write 2027-04-02/2027-04-09, both days included";
   if (first === undefined || last === undefined || more.length > 0) {
-    throw new ValidationError(`away[${i}]: ${quoteValue(text)} are no days; ${right}`);
+    throw new ValidationError(
+      `away[${i}]: ${quoteValue(text)} is not a date or date range; ${right}`,
+    );
   }
   if (first <= last) return { first, last };
   throw new ValidationError(`away[${i}]: ${quoteValue(text)} ends before it begins; ${right}`);

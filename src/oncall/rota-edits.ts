@@ -24,7 +24,7 @@ export function rotaError(rota: Rota, known: KnownDefinitions): string | undefin
   const path = [rota.id];
   for (let next = rota.rest; next !== undefined; ) {
     if (next === rota.id) {
-      return `rest: ${[...path, next].join(" → ")} is a circle; one of them must have no rest`;
+      return `rest: ${[...path, next].join(" → ")} is a cycle; remove rest from one of these rotas`;
     }
     const id = next;
     const other = all.find((one) => one.id === id);

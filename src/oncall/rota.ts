@@ -65,7 +65,7 @@ export function readRota(given: unknown): Read<Rota> {
     if (rest == null) return rota;
     if (hours == null) {
       throw new ValidationError(
-        "rest: there are no other hours; write hours: mon-fri 08:00-18:00, too",
+        "rest: an off-hours rota needs hours; also write hours: mon-fri 08:00-18:00",
       );
     }
     if (rest === id) throw new ValidationError("rest: it is the rota itself; name another one");
@@ -83,12 +83,12 @@ export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
 }
 
 function readPeople(given: unknown): readonly string[] {
-  const right = "write people: [anna, ben], in the order of their turns";
+  const right = "write people: [anna, ben], in rotation order";
   const people = readList("people", given, { max: ROTA_PEOPLE_MAX, right });
   if (people.length === 0) throw new ValidationError(`people: the list is empty; ${right}`);
   return people.map((one, i) => {
     const id = readId(`people[${i}]`, one, "anna");
     if (people.indexOf(one) === i) return id;
-    throw new ValidationError(`people[${i}]: ${quoteValue(id)} is there twice; ${right}`);
+    throw new ValidationError(`people[${i}]: ${quoteValue(id)} appears twice; ${right}`);
   });
 }

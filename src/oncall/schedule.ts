@@ -83,12 +83,12 @@ function findDuty(
       line: [],
       until: ends,
       rota,
-      gap: `${rota} has no hours then, and no other rota for them`,
+      gap: `${rota} does not cover these hours and has no off-hours rota`,
     };
   }
   // Concurrent edits can create a cycle of off-hours rotas.
   if (visited.includes(rest)) {
-    const gap = `${visited.join(", ")} and ${rest} have no hours then, and each leaves them to the next`;
+    const gap = `${visited.join(", ")} and ${rest} do not cover these hours, and refer to each other as off-hours rotas`;
     return { line: [], until: ends, rota, gap };
   }
   const other = findDuty(records, rest, ms, visited);
@@ -172,5 +172,5 @@ function presence(
 }
 
 function formatMissing({ who, why }: Missing): string {
-  return why === "away" ? `${who} is away` : `${who} is no longer there`;
+  return why === "away" ? `${who} is away` : `${who} was deleted`;
 }

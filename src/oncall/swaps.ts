@@ -122,7 +122,8 @@ export class Swaps {
     { from, until }: Pick<Swap, "from" | "until">,
     nowMs: number,
   ): Refused | undefined {
-    if (until <= from) return refused("invalid", "it ends before it begins, or is over");
+    if (until <= from)
+      return refused("invalid", "the swap ends before it begins, or is in the past");
     if (until > nowMs + ONCALL_AHEAD_MAX_MS) {
       const days = ONCALL_AHEAD_MAX_MS / (24 * 60 * 60 * 1000);
       return refused("invalid", `it ends in more than ${days} days`);
@@ -131,7 +132,7 @@ export class Swaps {
     if (shifts.some((shift) => shift.rota === rota && shift.turnOf !== undefined)) return undefined;
     const others = [...new Set(shifts.map((shift) => shift.rota))].filter((id) => id !== rota);
     const advice = others.length === 0 ? "" : `; the rota for them is ${others.join(", ")}`;
-    return refused("invalid", `${rota} has no hours then${advice}`);
+    return refused("invalid", `${rota} does not cover these hours${advice}`);
   }
 }
 

@@ -22,7 +22,7 @@ export class KeyedLock {
     if (key === undefined) return work();
     const tail = this.#tails.get(key) ?? { last: Promise.resolve(), waiting: 0 };
     if (tail.waiting >= WAITERS_PER_KEY_MAX) {
-      throw failed(`too many changes of ${key} are waiting, at most ${WAITERS_PER_KEY_MAX} may`);
+      throw failed(`too many changes of ${key} are waiting; the limit is ${WAITERS_PER_KEY_MAX}`);
     }
     this.#tails.set(key, tail);
     tail.waiting++;

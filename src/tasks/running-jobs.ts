@@ -33,7 +33,7 @@ export class RunningJobs {
   /** Throws a `failed` `TaskError` if the limit is reached. */
   checkCapacity(): void {
     if (this.#jobs.size < this.#most) return;
-    throw failed(`too many ${this.#noun} are running, at most ${this.#most} may`);
+    throw failed(`too many ${this.#noun} are running; the limit is ${this.#most}`);
   }
 
   /** Starts a job under an ID that is not taken. `work` must not reject. */
@@ -77,7 +77,8 @@ export async function untilStored(
       await store();
       return;
     } catch (error) {
-      if (isFirst) log.error("its end is not stored yet", { err: errorMessage(error) });
+      if (isFirst)
+        log.error("failed to store the final status, retrying", { err: errorMessage(error) });
     }
     const pause = Promise.withResolvers<void>();
     const cancel = clock.after(END_RETRY_MS, pause.resolve);

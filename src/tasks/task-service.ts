@@ -168,7 +168,7 @@ export class TaskService {
         const edit = await this.#update(id, change, check, true);
         if (edit.error === "" || old === undefined) return edit;
         await this.#replicate((await this.#rollBack(edit.task, old)).replicate);
-        throw invalid(`${edit.error}; the task is as it was before`);
+        throw invalid(`${edit.error}; the change was rolled back`);
       }),
     );
     if (task.id !== id) await this.#startShadowedClusterTask(id);
@@ -339,9 +339,12 @@ export class TaskService {
     const old = this.get(id);
     if (old === undefined) throw notFound("task does not exist, cannot update");
     if (change.ifModified !== undefined && change.ifModified !== old.modified)
-      throw new TaskError("changed", `task ${id} was changed at ${old.modified}, and not now`);
+      throw new TaskError(
+        "changed",
+        `task ${id} was modified at ${old.modified}, so this change was not applied`,
+      );
     if (old.cluster !== undefined && change.cluster === false) {
-      throw invalid(`task ${id} belongs to the cluster; delete it and define it anew`);
+      throw invalid(`task ${id} belongs to the cluster; delete it and define it again`);
     }
     const { task, script } = this.#merge(old, change);
     const renamed = task.id !== id;

@@ -167,7 +167,7 @@ export class TemplateService {
       await this.#replace(row, template);
       this.#services.log.info("template of the cluster changed", { template: row.id });
     } catch (error) {
-      const err = `the cluster's version is not in force on this member: ${errorMessage(error)}`;
+      const err = `the cluster's version is not active on this member: ${errorMessage(error)}`;
       this.#services.log.error("template not changed", { template: row.id, err });
       await this.#store({ ...row, error: err });
     }
@@ -176,7 +176,7 @@ export class TemplateService {
   #reportShadowed(id: string): void {
     if (this.#shadowed.has(id)) return;
     this.#shadowed.add(id);
-    this.#services.log.warn("a template of this member replaces the cluster's template here", {
+    this.#services.log.warn("a local template shadows the cluster template with the same ID", {
       template: id,
     });
   }

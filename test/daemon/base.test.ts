@@ -145,7 +145,7 @@ describe("identity", () => {
   test("a damaged file is an error, not a new identity", () => {
     open();
     writeFileSync(join(directory, "data", "server.id"), "876ddfb4-1879");
-    expect(() => open()).toThrow("server.id does not hold a UUID");
+    expect(() => open()).toThrow("server.id does not contain a UUID");
     expect(read("server.id")).toBe("876ddfb4-1879");
   });
 
@@ -161,7 +161,7 @@ describe("identity", () => {
   test("a permission error explains how to fix the permissions", () => {
     const refused = Object.assign(new Error("EACCES"), { code: "EACCES" });
     expect(directoryProblem("/no where", refused, "kapacitor")).toBe(
-      "the user kapacitor may not write there; as root: install -d -o kapacitor '/no where'",
+      "the user kapacitor has no write permission there; run as root: install -d -o kapacitor '/no where'",
     );
     expect(directoryProblem("/tmp", refused, "kapacitor")).toEndWith("chown -R kapacitor /tmp");
   });

@@ -41,7 +41,7 @@ test("an error is named with its line; a good query has none", async () => {
           { status: 400 },
         )
       : Response.json({ status: "success", data: "sum(up)" });
-  const wrong = "the query is wrong: 1:5: parse error: unclosed left parenthesis";
+  const wrong = "invalid query: 1:5: parse error: unclosed left parenthesis";
   expect(await adviceOn("sum(")).toEqual([`task cpu, line 3: ${wrong}`]);
   expect(await adviceOn("sum(up)")).toEqual([]);
   expect(mock.questions.map(({ path }) => path)).toEqual(

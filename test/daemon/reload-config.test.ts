@@ -69,7 +69,7 @@ test("live settings are applied, and the others are reported with their position
   expect(levels).toEqual(["error"]);
   const logged = await change("[slack]", "[http]\nlog-enabled = false\n[[udp]]\n[slack]");
   expect(logged).toContain(
-    'warn changed settings hold after a restart only {"settings":"http.log-enabled (k.conf:7:1), udp (k.conf:8:1)"}',
+    'warn changed settings need a restart to take effect {"settings":"http.log-enabled (k.conf:7:1), udp (k.conf:8:1)"}',
   );
   expect(overrides.current().http["log-enabled"]).toBe(true);
 });

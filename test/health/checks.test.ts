@@ -51,7 +51,7 @@ test("a database that stops getting points is reported, except the daemon's own"
   counts.push(points("telegraf", 1), points("_kapacitor", 1));
   expect([at(1), inputs.lastPointMs]).toEqual([[], MINUTE]);
   counts[1] = points("_kapacitor", 9);
-  expect(at(11)).toEqual(['No points have come for "telegraf"."r" in the last 10 min']);
+  expect(at(11)).toEqual(['No points received for "telegraf"."r" in the last 10 min']);
   counts[0] = points("telegraf", 2);
   expect([at(12), inputs.lastPointMs]).toEqual([[], 12 * MINUTE]);
 });
@@ -101,8 +101,8 @@ test("a task that fails on every point or reads the wrong database is reported",
   tasks.set("all", 20, 10);
   tasks.set("empty", 0, 0, 20 * MINUTE);
   expect(tasks.at(2)).toEqual([
-    "The task all fails on every point: the last 10 gave 10 errors",
-    'The task empty gets nothing: points of "cpu" come to "d"."two_weeks", and the task reads "d"."autogen"',
+    "The task all fails on every point: the last 10 points caused 10 errors",
+    'The task empty receives no data: points of "cpu" come to "d"."two_weeks", and the task reads "d"."autogen"',
   ]);
 });
 
@@ -111,7 +111,7 @@ test("a task is reported while its database does not respond", () => {
   tasks.set("job", 10, 0);
   tasks.current.set("job", "query1: error executing query: connection refused");
   expect(tasks.at(1)).toEqual([
-    "The task job cannot do its work: query1: error executing query: connection refused",
+    "The task job is failing: query1: error executing query: connection refused",
   ]);
   tasks.current.clear();
   expect(tasks.at(2)).toEqual([]);
@@ -119,6 +119,6 @@ test("a task is reported while its database does not respond", () => {
 
 test("an enabled task that does not run is named with the reason, a disabled one is not", () => {
   const [trouble, ...others] = new Tasks().troubles.check(0);
-  expect(trouble?.message).toBe("The task dead does not run: no such field");
+  expect(trouble?.message).toBe("The task dead is not running: no such field");
   expect(others).toEqual([]);
 });

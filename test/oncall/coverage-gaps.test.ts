@@ -67,7 +67,7 @@ describe("gaps", () => {
     const day = { ...WEEKLY, id: "day", people: ["anna"], hours: "mon-fri 08:00-18:00" };
     const rotas = [night, { ...day, rest: "night" }];
     const weekend =
-      "Nobody is on call for day: night has no hours then, and no other rota for them";
+      "Nobody is on call for day: night does not cover these hours and has no off-hours rota";
     expect(await found({ away: { ben: "2027-03-16" }, rotas })).toEqual([
       `day gap 03-20T07:00 03-22T07:00 - ${weekend}`,
       "night gap 03-15T23:00 03-16T23:00 - Nobody is on call for night: ben is away",
@@ -78,7 +78,7 @@ describe("gaps", () => {
 describe("absences", () => {
   const rotas = [{ ...WEEKLY, id: "a", people: ["anna", "ben"] }];
   const away = { anna: "2027-03-17/2027-03-18" };
-  const says = "anna is away, and nobody has taken over; ben is notified first";
+  const says = "anna is away, and nobody is covering; ben is notified first";
 
   test("time off during a person's shift is reported until someone covers it", async () => {
     const site = await siteOf({ away, rotas });
@@ -109,7 +109,7 @@ test("people without a working contact method are reported, including those who 
   await site.service.savePerson({ id: "anna", zone });
   await site.service.savePerson({ id: "ben", zone, ways: [{ kind: "smtp" }, ...ways] });
   await site.service.savePerson({ id: "chris", zone, ways: [{ kind: "smtp" }] });
-  const anna = "anna anna cannot be notified: there is no way to do it; add ways";
+  const anna = "anna anna cannot be notified: no contact method; add one under ways";
   expect(await shown(site)).toEqual([`a no-way 03-15T09:00 03-22T09:00 ${anna}`]);
   await site.service.swaps.make({ rota: "a", who: "chris", by: "chris" });
   expect(await shown(site)).toEqual([

@@ -133,7 +133,7 @@ describe("a swap", () => {
     const draft = { rota: "storage", who: "ben", by: "ben" };
     const night = span("2027-03-15T18:00", "2027-03-15T22:00");
     expect(await service.swaps.make({ ...draft, ...night })).toMatchObject({
-      error: "storage has no hours then; the rota for them is web",
+      error: "storage does not cover these hours; the rota for them is web",
     });
     await service.swaps.make({ ...draft, ...span("2027-03-15T16:00", "2027-03-16T10:00") });
     expect(line("storage", "2027-03-15T16:30")).toBe("ben chris anna");

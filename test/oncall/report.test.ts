@@ -104,10 +104,10 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
   ]);
   expect(others).toEqual([NIGHT + 40 * MINUTE]);
   expect(reportText(report(wakes), [])).toBe(`1 alert woke 1 person
-Somebody had it within 9 min. Ben slept.
+It was acknowledged within 9 min. Ben slept.
 
 Tue 16 March, 01:02  CRITICAL  db1 is full
-  notified Anna; Anna had it after 9 min; over after 30 min
+  notified Anna; acknowledged by Anna after 9 min; resolved after 30 min
   “old backups”`);
 });
 
@@ -116,11 +116,11 @@ test("night is determined in the notified person's time zone", () => {
   const members = ["sue"];
   expect(summaryOf(report(wakes, { members }))).toEqual({
     title: "Everybody slept",
-    lead: "1 alert notified people by day.",
+    lead: "1 alert notified people during the day.",
   });
   const lastMs = NIGHT - 26 * 60 * MINUTE;
   expect(summaryOf(report([], { others: 5, lastMs })).lead).toBe(
-    "5 alerts went to channels only. Somebody was woken last on Sun 14 March, 23:00.",
+    "5 alerts went to channels only. Someone was last woken on Sun 14 March, 23:00.",
   );
 });
 
@@ -131,9 +131,9 @@ test("firing and unacknowledged alerts are marked", () => {
     at(3, [CRITICAL, OK], { id: "b" }),
   );
   const text = reportText(report(wakes), [{ task: "disk_full", woke: 4, says: "for 5 min …" }]);
-  expect(text).toContain("2 alerts woke 2 people\nNobody took any of them.\n");
-  expect(text).toContain("notified Anna; nobody took it; not over yet");
-  expect(text).toContain("notified Ben; nobody took it; over after 2 min, by itself");
+  expect(text).toContain("2 alerts woke 2 people\nNone was acknowledged.\n");
+  expect(text).toContain("notified Anna; not acknowledged; still firing");
+  expect(text).toContain("notified Ben; not acknowledged; resolved after 2 min, by itself");
   expect(text).toEndWith("disk_full woke people 4 times in 30 days: for 5 min …");
 });
 

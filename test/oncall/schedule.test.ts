@@ -239,7 +239,7 @@ class Year {
     const until = from + (1 + this.#random.below(100)) * HOUR_MS;
     const made = await swaps.make({ rota: "main", who, from, until, by: who });
     // At night and at weekends there may be no hours.
-    if (made.kind === "refused") return expect(made.error).toBe("main has no hours then");
+    if (made.kind === "refused") return expect(made.error).toBe("main does not cover these hours");
     this.#naive.swaps.push({ who, from, until });
     if (this.#random.below(3) > 0) return undefined;
     this.#site.clock.advance(this.#random.below(3) * DAY_MS);

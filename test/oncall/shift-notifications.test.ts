@@ -84,7 +84,7 @@ describe("a shift", () => {
   test("that covers someone's time off is announced a day ahead, with the reason", async () => {
     const { pass, service } = await begin([WEEKLY]);
     await service.savePerson({ id: "anna", name: "Anna", zone, away: ["2027-03-17"] });
-    const why = "because Anna is not there and nobody has taken over.";
+    const why = "because Anna is unavailable and nobody is covering.";
     const times = "from Wed 17 March, 00:00, until Thu 18 March, 00:00 (Europe/Berlin)";
     expect(await pass(2 * DAY)).toEqual([
       `03-15T23:00 ben: You are on call for a ${times}, ${why}`,
@@ -116,9 +116,9 @@ describe("a swap", () => {
     const { pass, service } = await begin([WEEKLY]);
     const given = { rota: "a", who: "ben", from, until };
     await service.swaps.make({ ...given, by: "anna" });
-    expect(await pass(0.5)).toEqual([`03-15T09:05 ben: Anna gives you a ${times}.`]);
+    expect(await pass(0.5)).toEqual([`03-15T09:05 ben: Anna has put you on call for a ${times}.`]);
     await service.swaps.make({ ...given, who: "chris", by: "chris" });
-    expect(await pass(0.5)).toEqual([`03-15T09:35 ben: chris has a ${times}, in your place.`]);
+    expect(await pass(0.5)).toEqual([`03-15T09:35 ben: chris covers your shift in a ${times}.`]);
   });
 
   test("of part of a shift reminds the original person when a long break ends", async () => {
@@ -127,10 +127,10 @@ describe("a swap", () => {
     const swap = { rota: "a", who: "ben", by: "ben" };
     const now = Date.parse("2027-03-15T10:00Z");
     await service.swaps.make({ ...swap, until: now + 600_000 });
-    expect(await pass(1)).toEqual([expect.stringContaining("anna: ben has a ")]);
+    expect(await pass(1)).toEqual([expect.stringContaining("anna: ben covers your shift in a ")]);
     await service.swaps.make({ ...swap, from: now + 5 * 3_600_000, until: now + 9 * 3_600_000 });
     expect((await pass(12)).map((one) => one.slice(0, 45))).toEqual([
-      "03-15T11:05 anna: ben has a from Mon 15 March",
+      "03-15T11:05 anna: ben covers your shift in a ",
       "03-15T14:00 ben: You are on call for a from M",
       "03-15T18:00 anna: You are on call for a from ",
     ]);
@@ -141,7 +141,7 @@ describe("a swap", () => {
     const soon = clock.now().ms + 600_000;
     await service.swaps.make({ rota: "a", who: "ben", by: "ben", from: soon, until });
     expect((await pass(1)).map((one) => one.slice(0, 30))).toEqual([
-      "03-15T09:05 anna: ben has a fr",
+      "03-15T09:05 anna: ben covers y",
     ]);
   });
 
@@ -150,11 +150,11 @@ describe("a swap", () => {
     const made = await service.swaps.make({ rota: "a", who: "ben", by: "admin", from, until });
     if (made.kind !== "done") throw new Error(made.error);
     expect((await pass(0.5)).toSorted()).toEqual([
-      `03-15T09:05 anna: ben has a ${times}, in your place.`,
-      `03-15T09:05 ben: admin gives you a ${times}.`,
+      `03-15T09:05 anna: ben covers your shift in a ${times}.`,
+      `03-15T09:05 ben: admin has put you on call for a ${times}.`,
     ]);
     await service.swaps.end(made.value.id, "ben");
-    const undone = `ben does not take over a ${times}: that was undone. Turns are by the order again.`;
+    const undone = `ben no longer covers a ${times}: the swap was undone. The regular schedule applies.`;
     expect((await pass(0.5)).toSorted()).toEqual([`03-15T09:35 anna: ${undone}`]);
     expect(await pass(3 * DAY)).toEqual([]);
   });
@@ -164,11 +164,11 @@ describe("a swap", () => {
     const made = await service.swaps.make({ rota: "a", who: "ben", by: "anna", until });
     if (made.kind !== "done") throw new Error(made.error);
     const now = "from Mon 15 March, 10:00, until Wed 17 March, 13:00 (Europe/Berlin)";
-    const how = "accept it on the page On call, or with: kapacitor oncall take a";
+    const how = "accept it on the on-call page, or with: kapacitor oncall take a";
     expect(await pass(1)).toEqual([`03-15T09:05 ben: Anna asks you to take over a ${now}; ${how}`]);
     await service.swaps.accept(made.value.id);
     const later = "from Mon 15 March, 11:00, until Wed 17 March, 13:00 (Europe/Berlin)";
-    expect(await pass(1)).toEqual([`03-15T10:05 anna: ben has a ${later}, in your place.`]);
+    expect(await pass(1)).toEqual([`03-15T10:05 anna: ben covers your shift in a ${later}.`]);
   });
 });
 

@@ -55,17 +55,17 @@ test("each contact method of each person is tested once, with its error", async 
       who: "chris",
       way: 0,
       kind: "",
-      error: "there is no way to notify this person; add ways",
+      error: "this person has no contact method; add one under ways",
     },
   ]);
   expect(await second).toBe(await first);
-  const says = "the rota storage is rehearsed, and nothing is wrong.";
+  const says = "this is a test notification for the rota storage. No action is needed.";
   const link = "- https://kapacitor.example/#oncall";
   expect(sent.sort()).toEqual([
     // This service tracks incidents, so the test incident is resolved immediately.
-    ` ${OK} TEST for Anna: ${says} This is way 2 of 2. ${link}`,
-    ` ${CRITICAL} TEST for Anna: ${says} This is way 2 of 2. ${link}`,
-    `anna ${CRITICAL} TEST for Anna: ${says} This is way 1 of 2. ${link}`,
+    ` ${OK} TEST for Anna: ${says} This is contact method 2 of 2. ${link}`,
+    ` ${CRITICAL} TEST for Anna: ${says} This is contact method 2 of 2. ${link}`,
+    `anna ${CRITICAL} TEST for Anna: ${says} This is contact method 1 of 2. ${link}`,
     `ben-phone ${CRITICAL} TEST for ben: ${says} ${link}`,
   ]);
 });

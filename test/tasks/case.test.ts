@@ -39,9 +39,9 @@ describe("a case file", () => {
 
   test.each([
     ["-- in --\n-- out --\n", "a case needs a task"],
-    ["-- task --\n-- out --\n-- out --\n", 'section "out" stands twice'],
+    ["-- task --\n-- out --\n-- out --\n", 'section "out" appears twice'],
     ["-- task --\n-- outt --\n", 'unknown section "outt"'],
-    ["-- task --\n-- in --\n", `a case checks something: one of ${CHECKS.join(", ")}`],
+    ["-- task --\n-- in --\n", `a case needs at least one of these sections: ${CHECKS.join(", ")}`],
   ])("that is %j is rejected", (text, error) => {
     expect(() => parseCase(text)).toThrow(error);
   });
@@ -147,7 +147,7 @@ m v=2 10h
   test.each([
     ["in", "m v= 1s\n", "bad input: "],
     ["in", "@advance soon\n", 'bad duration in "@advance soon"'],
-    ["in", "@jump 1s\n", 'unknown order "@jump 1s"'],
+    ["in", "@jump 1s\n", 'unknown directive "@jump 1s"'],
     ["vars", "{", "vars: "],
     ["data", "a.srpl\n", "open a.srpl: no such file or directory"],
     ["batch", "{}\n", "the task has no query 0"],

@@ -237,7 +237,7 @@ describe("a cluster task", () => {
     await define(cluster.at(1));
     await cluster.settle();
     expect(tasks.get("a")).toBeUndefined();
-    expect(logs.map(({ message }) => message)).toContain("cluster task not followed");
+    expect(logs.map(({ message }) => message)).toContain("failed to apply cluster task");
     store.commit = commit;
     await cluster.wait(5_000);
     expect(cluster.where("a")).toEqual([1, 2]);
@@ -257,7 +257,7 @@ describe("IDs that are taken", () => {
   test("by another member's own task are rejected with its name", async () => {
     const cluster = await TaskCluster.open(2);
     await cluster.at(2).tasks.create(change({ id: "a", script: good }));
-    const error = `task a already exists on member ${memberId(2)} (host2:9092), as a task of that member alone; delete it there first`;
+    const error = `task a already exists on member ${memberId(2)} (host2:9092) as a local task; delete it there first`;
     expect(define(cluster.at(1))).rejects.toThrow(error);
     expect(cluster.at(1).tasks.get("a")).toBeUndefined();
     expect(cluster.at(1).table.keys()).toEqual([]);
@@ -283,7 +283,7 @@ describe("IDs that are taken", () => {
     expect(two.tasks.get("a")).toEqual(own);
     expect(two.running).toEqual([]);
     expect(one.running).toEqual(["a"]);
-    expect(two.logged("a task of this member replaces the cluster's task here")).toBeDefined();
+    expect(two.logged("a local task shadows the cluster task with the same ID")).toBeDefined();
     expect(two.clusterTasks.members("a")?.map(({ id }) => id)).toEqual([memberId(1)]);
     // Deleting the local task lets the cluster task run.
     await two.tasks.delete("a");
@@ -365,7 +365,7 @@ describe("templates of cluster tasks", () => {
     await cluster.settle();
     expect(one.templates.get("tm")?.script).toBe(next);
     expect(two.templates.get("tm")?.script).toBe(script);
-    expect(two.templates.get("tm")?.error).toContain("not in force on this member");
+    expect(two.templates.get("tm")?.error).toContain("not active on this member");
     expect(two.tasks.get("own")?.script).toBe(script);
     expect(two.engine.running.get("own")?.script).toBe(script);
     // Once the obstacle is gone the next change is taken.
@@ -385,7 +385,7 @@ describe("templates of cluster tasks", () => {
     expect(three.templates.get("tm")?.script).toBe(`${script}|own()`);
     expect(three.engine.running.get("a")?.script).toBe(script);
     expect(
-      three.logged("a template of this member replaces the cluster's template here"),
+      three.logged("a local template shadows the cluster template with the same ID"),
     ).toBeDefined();
     await three.templates.update("tm", template({ script: `${script}|other()` }));
     expect(three.engine.running.get("a")?.script).toBe(script);

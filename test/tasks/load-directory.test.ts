@@ -252,7 +252,7 @@ test("a directory that is gone for a while deletes nothing", async () => {
   const report = await new LoadDirectory(services, "/nowhere/at/all").run();
   expect(report).toMatchObject({
     removed: 0,
-    errors: ["/nowhere/at/all is not there: what its files defined stays"],
+    errors: ["/nowhere/at/all does not exist: its definitions are kept"],
   });
   expect(services.tasks.get("a")?.status).toBe("enabled");
 });

@@ -189,7 +189,7 @@ test("one recording more than may run at once is refused", async () => {
   await made.define("t", CPU);
   const begin = async () => made.recordings.recordStream({ id: "", task: "t", stop: at(1) });
   for (let i = 0; i < RECORDINGS_RUNNING_MAX; i++) await begin();
-  await expect(begin()).rejects.toThrow("too many recordings are running, at most 64 may");
+  await expect(begin()).rejects.toThrow("too many recordings are running; the limit is 64");
 });
 
 describe("the writer", () => {

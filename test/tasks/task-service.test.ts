@@ -121,7 +121,7 @@ test("a change that restarts a task is made whole, or not at all", async () => {
   expect((await tasks.updateAndRestart("a", change({ script: other }))).script).toBe(other);
   expect(engine.calls).toEqual(["start a", "stop a", "start a"]);
   const refused = tasks.updateAndRestart("a", change({ id: "b", script: `${good} // REFUSE` }));
-  await expect(refused).rejects.toThrow("; the task is as it was before");
+  await expect(refused).rejects.toThrow("; the change was rolled back");
   expect(tasks.get("b")).toBeUndefined();
   expect(tasks.get("a")).toMatchObject({ script: other, status: "enabled", error: "" });
   expect(engine.running.get("a")?.script).toBe(other);

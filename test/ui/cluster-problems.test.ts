@@ -6,7 +6,7 @@ import { adviceText, problemText, reportedBy } from "../../src/ui/cluster/proble
 const B = "b.example:9092";
 
 test.each([
-  ["it does not run (failed)", B, `${B} does not run (failed).`],
+  ["it is not running (failed)", B, `${B} is not running (failed).`],
   ["its clock is 2.0s ahead", B, `${B}: its clock is 2.0s ahead.`],
   [`only ${B} has the task x`, B, `Only ${B} has the task x.`],
   ["all members are on h1", "all", "All members are on h1."],

@@ -92,5 +92,5 @@ async function findTargets(
   const problems: string[] = [];
   const groups = await discoverer.find((problem) => problems.push(problem));
   if (problems.length > 0) throw new Error(problems.join("; "));
-  if (groups.every(({ targets }) => targets.length === 0)) throw new Error("it names no targets");
+  if (groups.every(({ targets }) => targets.length === 0)) throw new Error("no targets were found");
 }

@@ -157,7 +157,7 @@ export function prometheusChecks(
           return Promise.resolve();
         };
         await queryPrometheus(await accessOf(element), request, take, { clock, signal });
-        if (points !== 1) throw new Error("it has no answer to vector(1)");
+        if (points !== 1) throw new Error("the query vector(1) returned no result");
       },
     ]);
 }

@@ -37,7 +37,7 @@ export async function sideloadDocument(
       { method: "GET", url, headers, body: "" },
       late.signal,
     );
-    if (!response.ok) throw new Error(`the answer is ${response.status}`);
+    if (!response.ok) throw new Error(`HTTP status ${response.status}`);
     return await bounded(response);
   } catch (error) {
     const why = redactSecrets(connectionError(error, late.signal), secrets);

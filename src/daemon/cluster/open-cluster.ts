@@ -275,7 +275,7 @@ function loadMembership(
 }
 
 const TOKEN_NEEDED =
-  `its API asks for credentials, and so it ${JOIN_TOKEN_REQUIRED}: ` +
+  `its API requires authentication, so it ${JOIN_TOKEN_REQUIRED}: ` +
   "run `kapacitorctl member token` against it and give " +
   "the token to `member add … -token`; or set [cluster] encryption-keys on all members";
 

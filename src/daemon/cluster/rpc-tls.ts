@@ -40,7 +40,7 @@ function certificateOf(key: string, path: string, pem: string): X509Certificate 
   try {
     return new X509Certificate(pem);
   } catch {
-    throw wrong(key, `${path} holds no certificate in PEM form`);
+    throw wrong(key, `${path} contains no PEM certificate`);
   }
 }
 
@@ -48,7 +48,7 @@ function keyOf(path: string, pem: string): KeyObject {
   try {
     return createPrivateKey(pem);
   } catch {
-    throw wrong("tls-private-key", `${path} holds no unencrypted private key in PEM form`);
+    throw wrong("tls-private-key", `${path} contains no unencrypted PEM private key`);
   }
 }
 

@@ -196,9 +196,8 @@ export class KafkaInput {
     this.#problems.set(`Kafka topic ${topic}${part}`, err);
     const [what, place] =
       partition === undefined ? ["topic", { topic }] : ["partition", { topic, partition }];
-    if (err === undefined) log.info(`a ${what} is read again`, place);
-    else
-      log.warn(`a ${what} is not read and is tried again, the others are read`, { ...place, err });
+    if (err === undefined) log.info(`${what} recovered`, place);
+    else log.warn(`failed to read ${what}, retrying`, { ...place, err });
   }
 
   /** Logs only state changes, not every reconnection attempt. */
@@ -208,10 +207,10 @@ export class KafkaInput {
     if (isConnected === this.#isConnected) return;
     this.#isConnected = isConnected;
     const { group, brokers } = this.#section;
-    if (isConnected) this.#deps.log.info("reads its share of the partitions", { group });
+    if (isConnected) this.#deps.log.info("joined the consumer group", { group });
     else {
       const err = problem;
-      this.#deps.log.warn("Kafka is not read, tried again until it is", { brokers, group, err });
+      this.#deps.log.warn("failed to read from Kafka, retrying", { brokers, group, err });
     }
   }
 }

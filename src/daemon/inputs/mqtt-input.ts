@@ -102,15 +102,15 @@ export class MqttInput {
    */
   #tooLarge(topic: string, bytes: number): void {
     if (this.#counters.messages_too_large++ > 0) return;
-    const err = `it has ${bytes} bytes, at most ${MQTT_MESSAGE_BYTES_MAX} are taken`;
-    this.#deps.log.warn("a message is refused, further ones are counted", { topic, err });
+    const err = `its size of ${bytes} bytes exceeds the limit of ${MQTT_MESSAGE_BYTES_MAX}`;
+    this.#deps.log.warn("message rejected; further rejections are only counted", { topic, err });
   }
 
   #reportTopic(topic: string, err: string | undefined): void {
     const { log } = this.#deps;
     this.#problems.set(`MQTT topic ${topic}`, err);
-    if (err === undefined) log.info("a topic is granted", { topic });
-    else log.warn("a topic is refused and asked for again, the others are read", { topic, err });
+    if (err === undefined) log.info("subscribed to topic", { topic });
+    else log.warn("subscription rejected, retrying", { topic, err });
   }
 
   /** Logs only state changes, not every reconnection attempt. */
@@ -122,6 +122,6 @@ export class MqttInput {
     this.#counters.connected = isConnected ? 1 : 0;
     const { url } = this.#section;
     if (isConnected) this.#deps.log.info("connected", { url });
-    else this.#deps.log.warn("no broker, tried again until there is one", { url, err: problem });
+    else this.#deps.log.warn("failed to connect to the broker, retrying", { url, err: problem });
   }
 }

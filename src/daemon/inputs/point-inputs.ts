@@ -72,7 +72,7 @@ export async function openPointInputs(
       if (port > 0) log.info("listening on", { addr: bind, port });
       open.push({ name, bind, listener });
     } catch (error) {
-      log.error("a listener is left out, its points are not taken", { err: errorMessage(error) });
+      log.error("failed to open listener", { err: errorMessage(error) });
     }
   }
   return {
@@ -186,7 +186,7 @@ function enabled<S extends { readonly enabled: boolean }>(
 function firstFew(log: Log): (error: string) => void {
   let left = 10;
   return (err) => {
-    if (left-- > 0) log.warn("a point is refused", { err });
+    if (left-- > 0) log.warn("point rejected", { err });
   };
 }
 

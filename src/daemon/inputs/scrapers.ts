@@ -122,7 +122,7 @@ class Scrapers implements PointInputs {
       await scraper.open();
       return { name, scraper };
     } catch (error) {
-      log.error("a scraper is left out", { err: errorMessage(error) });
+      log.error("failed to start scraper", { err: errorMessage(error) });
       return undefined;
     }
   }
@@ -160,7 +160,7 @@ async function scrapeFunction(section: Section): Promise<ScraperOptions["ask"]> 
       tls: { ...tls, ...(serverName === "" ? {} : { serverName }) },
       ...(proxy === "" ? {} : { proxy }),
     });
-    if (!response.ok) throw new Error(`answers ${response.status}`);
+    if (!response.ok) throw new Error(`HTTP status ${response.status}`);
     const type = response.headers.get("content-type") ?? "";
     const text = await boundedText(response, SCRAPE_BYTES_MAX);
     return { text, isOpenMetrics: type.includes("application/openmetrics-text") };

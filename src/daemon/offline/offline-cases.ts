@@ -52,7 +52,7 @@ export function offlineDeps(): OfflineDeps {
 }
 
 function rejectRemoteSource(source: string): Promise<never> {
-  return Promise.reject(new Error(`${source} is asked by a daemon only`));
+  return Promise.reject(new Error(`${source} can only be fetched by a running daemon`));
 }
 
 /** Runs all cases at and below the paths. Throws when a path does not exist. */

@@ -66,16 +66,16 @@ export function checkBackup(backup: string, database: string): void {
   checkReadable(backup);
   for (const path of [database, `${database}-wal`]) {
     if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) === 0) continue;
-    throw new Error(`${path} is there and not empty; stop the daemon and move it away first`);
+    throw new Error(`${path} exists and is not empty; stop the daemon and move it away first`);
   }
 }
 
 /** Throws if the file is not a backup or is corrupt. */
 export function checkReadable(backup: string): void {
-  if (!isOurDatabase(backup)) throw new Error(`${backup} is no backup: it is empty or missing`);
+  if (!isOurDatabase(backup)) throw new Error(`${backup} is not a backup: it is empty or missing`);
   const damage = findCorruption(backup);
   if (damage === undefined) return;
-  throw new Error(`${backup} is damaged; take another backup: ${damage}`);
+  throw new Error(`${backup} is damaged; use another backup: ${damage}`);
 }
 
 async function readBack(path: string): Promise<Omit<Restored, "database">> {

@@ -42,7 +42,8 @@ export function backtestProcess(clock: Clock): BacktestDeps["runInChildProcess"]
       lowerPriority(child.pid);
       const stderr = await new Response(child.stderr).text();
       const code = await child.exited;
-      if (isTooLarge) throw new Error("it needs too much memory: choose a shorter time");
+      if (isTooLarge)
+        throw new Error("the backtest needs too much memory: choose a shorter time range");
       if (code !== 0) throw new Error(reasonIn(stderr));
       return readReport(job);
     } finally {
@@ -83,5 +84,5 @@ function reasonIn(stderr: string): string {
   } catch {
     // The output is not JSON, so the process was killed or the runtime crashed.
   }
-  return line === "" ? "its process was ended" : line;
+  return line === "" ? "the backtest process was killed" : line;
 }

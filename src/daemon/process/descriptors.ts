@@ -32,7 +32,7 @@ export function watchDescriptors(
   return everyAligned(clock, CHECK_INTERVAL_MS, () => {
     const used = descriptors.used();
     if (!isHigh && used >= HIGH * limit) {
-      log.error("hardly any file descriptors are left: connections and files will be refused", {
+      log.error("running out of file descriptors: opening connections and files will fail", {
         // Counting uses a descriptor too, so the count can exceed the limit.
         used: Math.min(used, limit),
         limit,

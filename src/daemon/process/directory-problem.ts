@@ -13,7 +13,7 @@ export function directoryProblem(directory: string, error: unknown, user = userN
     const command = existsSync(directory)
       ? `chown -R ${user} ${path}`
       : `install -d -o ${user} ${path}`;
-    return `the user ${user} may not write there; as root: ${command}`;
+    return `the user ${user} has no write permission there; run as root: ${command}`;
   }
   if (code === "ENOTDIR") return `${directory} is a file; data_dir must be a folder`;
   if (code === "ENOENT") return `there is no folder ${dirname(directory)}; make it first`;

@@ -88,7 +88,7 @@ export function createDirectory(directory: string): void {
 function readOrMake(path: string, random: Random): string {
   const text = read(path).trim().toLowerCase();
   if (text !== "" && text !== NIL) {
-    if (!UUID.test(text)) throw new Error(`${path} does not hold a UUID`);
+    if (!UUID.test(text)) throw new Error(`${path} does not contain a UUID`);
     return text;
   }
   const made = uuid4(random);

@@ -100,7 +100,7 @@ export function untilStopped(
     source.on("SIGHUP", onReload);
     services.ended.then((error) => {
       if (stopping) return;
-      log.error("the daemon cannot go on", { err: errorMessage(error) });
+      log.error("fatal error, stopping", { err: errorMessage(error) });
       stop(1);
     });
   });

@@ -107,7 +107,7 @@ function openStore(
   return SqliteStore.open(storage.boltdb, STORED_KINDS, clock, log, (bolt) => {
     const taker = { member: identity.serverId as MemberId, nowMs: clock.now().ms };
     const { writes, counts, problems } = readOriginal(bolt, taker);
-    for (const err of problems) log.error("left out of the database taken over", { err });
+    for (const err of problems) log.error("skipped an entry of the imported database", { err });
     log.info("read the database of InfluxData's Kapacitor", {
       kept: storage.boltdb + KEPT_SUFFIX,
       ...counts,

@@ -97,7 +97,7 @@ function inputCheck({ base, engine, subscribing, inputs }: MonitoredComponents):
         problem: "cannot send its writes to this member",
       })),
       ...(inputs.problems?.() ?? []),
-      ...(inputs.behind?.() ?? []).map((name) => ({ name, problem: "is read far too late" })),
+      ...(inputs.behind?.() ?? []).map((name) => ({ name, problem: "is lagging" })),
     ],
   };
   return new InputCheck(sources, milliseconds(config.alert["silent-after"]));

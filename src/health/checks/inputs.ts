@@ -50,7 +50,7 @@ export class InputCheck {
       if (nowMs - atMs < this.#silentMs) continue;
       const hours = Math.floor((nowMs - atMs) / 3_600_000);
       const time = hours > 0 ? `${hours} h` : `${Math.floor((nowMs - atMs) / 60_000)} min`;
-      yield issueOf(name, `No points have come for ${name} in the last ${time}`);
+      yield issueOf(name, `No points received for ${name} in the last ${time}`);
     }
   }
 

@@ -48,12 +48,18 @@ export class MachineCheck {
             {
               ...about,
               kind: "disk",
-              message: `${formatFree(this.#diskFree)} on the disk of ${name}`,
+              message: `${formatFree(this.#diskFree)} of disk space is free on ${name}`,
             },
           ]),
       ...(free === undefined || free >= memoryFreeMin
         ? []
-        : [{ ...about, kind: "memory", message: `${formatFree(free)} in the memory of ${name}` }]),
+        : [
+            {
+              ...about,
+              kind: "memory",
+              message: `${formatFree(free)} of memory is free on ${name}`,
+            },
+          ]),
     ];
   }
 
@@ -71,5 +77,5 @@ export class MachineCheck {
 }
 
 function formatFree(bytes: number): string {
-  return `Only ${Math.floor(bytes / MIB)} MiB are free`;
+  return `Only ${Math.floor(bytes / MIB)} MiB`;
 }

@@ -24,12 +24,12 @@ export function* memberIssues(
     const message =
       status === "left"
         ? `The member ${name} was stopped and has not come back`
-        : `The member ${name} does not answer`;
+        : `The member ${name} is not responding`;
     yield { kind: "member", name, level: CRITICAL, message };
   }
   for (const { members: pair } of watch.cutPairs()) {
     const [a, b] = pair.map(nameOf);
-    const message = `The members ${a} and ${b} do not see each other`;
+    const message = `The members ${a} and ${b} cannot reach each other`;
     yield { kind: "member", name: `${a},${b}`, level: CRITICAL, message };
   }
   const clocks = watch.clocks();

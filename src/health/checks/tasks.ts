@@ -48,7 +48,7 @@ export class TaskCheck {
     this.#visit(nowMs);
     const issues: HealthIssue[] = [];
     for (const { id, error } of this.#deps.failing())
-      issues.push(issueOf(id, `does not run: ${error}`, CRITICAL));
+      issues.push(issueOf(id, `is not running: ${error}`, CRITICAL));
     for (const [id, { problem }] of this.#visits)
       if (problem !== "") issues.push(issueOf(id, problem, WARNING));
     return issues;
@@ -81,13 +81,13 @@ export class TaskCheck {
     const problem =
       failure === ""
         ? failsOnAll(work, before) || this.#noDataProblem(work)
-        : `cannot do its work: ${failure}`;
+        : `is failing: ${failure}`;
     return { atMs, received, errors, problem };
   }
 
   #noDataProblem(work: TaskWork): string {
     const reason = work.runsMs < this.#emptyMs ? "" : diagnoseWrongDbrp(work, this.#arrivals);
-    return reason === "" ? "" : `gets nothing: ${reason}`;
+    return reason === "" ? "" : `receives no data: ${reason}`;
   }
 }
 
@@ -96,7 +96,7 @@ function failsOnAll({ received, errors }: TaskWork, before: Visit | undefined): 
   const points = received - before.received;
   // The counters reset when a task restarts.
   if (points <= 0 || errors - before.errors < points) return "";
-  return `fails on every point: the last ${points} gave ${errors - before.errors} errors`;
+  return `fails on every point: the last ${points} points caused ${errors - before.errors} errors`;
 }
 
 function issueOf(id: string, problem: string, level: HealthIssue["level"]): HealthIssue {

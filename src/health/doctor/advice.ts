@@ -16,11 +16,11 @@ const PORTS = {
 } as const;
 
 const CHECK_LABELS: Readonly<Record<PathCheck["check"], string>> = {
-  "gossip-udp": "gossip by UDP",
-  "gossip-tcp": "gossip by TCP",
+  "gossip-udp": "UDP gossip",
+  "gossip-tcp": "TCP gossip",
   rpc: "RPC",
   api: "the API",
-  names: "the look-up of the name",
+  names: "DNS lookup",
 };
 
 /** `facts` describe the target member, if they are known. */
@@ -35,14 +35,14 @@ export function pathAdvice(check: PathCheck, facts: MemberFacts | undefined): Ad
 const FAULT_LABELS: Readonly<Record<Fault, string>> = {
   unresolved: "the name does not resolve",
   refused: "connection refused",
-  silent: "no answer in time",
+  silent: "timed out",
   "no-way-there": "datagrams do not arrive there",
-  "no-way-back": "datagrams arrive there, the answers do not arrive here",
+  "no-way-back": "datagrams arrive there, but the responses are lost",
   lossy: "datagrams are lost",
   closed: "the connection was closed",
-  "other-member": "another member answers there",
-  "refused-us": "it turns this member away",
-  "wrong-answer": "what came back was not understood",
+  "other-member": "a different member responds at that address",
+  "refused-us": "it rejects this member",
+  "wrong-answer": "invalid response",
 };
 
 function adviceFor(
@@ -55,15 +55,15 @@ function adviceFor(
     case "unresolved":
       return "correct the name in DNS or /etc/hosts, or hostname in the member's configuration";
     case "refused":
-      return `nothing listens there: check ${port} of the member, it must be reachable from all`;
+      return `nothing is listening there: check the member's ${port}, which all members must be able to reach`;
     case "silent":
-      return `a packet filter drops it, or the address is wrong: open ${address} (${port}) for all members`;
+      return `a firewall drops the traffic, or the address is wrong: open ${address} (${port}) for all members`;
     case "no-way-there":
-      return `open UDP ${address} in the packet filters on the way; until then TCP is used`;
+      return `open UDP ${address} in the firewall; until then TCP is used`;
     case "no-way-back":
-      return "open UDP to this member's own gossip port in the packet filters; until then TCP is used";
+      return "open UDP to this member's own gossip port in the firewall; until then TCP is used";
     case "lossy":
-      return "look for an overloaded link or host; gossip bears some loss, but failures are noticed later";
+      return "look for an overloaded link or host; gossip tolerates some loss, but detects failures later";
     case "other-member":
       return "two members advertise one address, or it was reused: correct hostname or the address";
     case "refused-us":
@@ -77,7 +77,7 @@ function keysAdvice(check: PathCheck["check"], facts: MemberFacts | undefined): 
   if (check === "api")
     return "something else listens there, or TLS differs: check [http] of the member";
   if (facts !== undefined && facts.keys.length === 0) {
-    return "see the member's log; a proxy or load balancer between members must be taken out";
+    return "see the member's log; remove any proxy or load balancer between members";
   }
   return "compare [cluster] encryption-keys and [rpc] TLS settings of both, and see the member's log";
 }

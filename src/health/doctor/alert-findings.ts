@@ -34,8 +34,8 @@ export async function orphanFindings(
     from: "all",
     to: "all",
     check: "alert",
-    problem: `nothing ends ${few(alerts.map(({ topic, state }) => `${topic}/${state.id}`))}: ${why}`,
-    advice: `end them: kapacitor alert end ${whichOf(alerts[0])}`,
+    problem: `orphaned alerts ${few(alerts.map(({ topic, state }) => `${topic}/${state.id}`))}: ${why}`,
+    advice: `resolve them: kapacitor alert end ${whichOf(alerts[0])}`,
   }));
 }
 

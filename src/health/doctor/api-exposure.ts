@@ -35,7 +35,7 @@ export function apiWarnings(
     if (isLoopback(splitAddress(http["bind-address"]).host)) return [];
     return [
       // No full address is suggested: instances that share a file listen on different ports.
-      `everybody who reaches port ${port} may change everything: ` +
+      `anyone who can reach port ${port} has full access: ` +
         "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address",
     ];
   }

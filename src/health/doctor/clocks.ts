@@ -9,7 +9,8 @@ import type { ClockOffset, Problem } from "./report.ts";
 /** The tolerated clock skew in ms, in addition to the measurement error. */
 const CLOCK_MAX_MS = 1_000;
 
-const ADVICE = "let NTP or chrony set the clocks; notifications do not depend on them, logs do";
+const ADVICE =
+  "synchronize the clocks with NTP or chrony; clock skew affects logs but not notifications";
 
 export interface ClockContext {
   /** The name of the member whose clock is the reference. */

@@ -16,12 +16,12 @@ export function exposureWarnings(settings: ClusterSettings): readonly string[] {
   const sealed = encryptionKeys.length > 0;
   if (!sealed && !isLoopback(gossipBind.host)) {
     warnings.push(
-      "gossip is neither sealed nor authenticated and not bound to loopback: set [cluster] encryption-keys",
+      "gossip is neither encrypted nor authenticated and not bound to loopback: set [cluster] encryption-keys",
     );
   }
   if (!sealed && rpcTls === undefined && !isLoopback(rpcBind.host)) {
     warnings.push(
-      "calls between members are neither sealed nor authenticated and not bound to loopback: " +
+      "calls between members are neither encrypted nor authenticated and not bound to loopback: " +
         "set [cluster] encryption-keys or [rpc] tls-ca, tls-certificate and tls-private-key",
     );
   }

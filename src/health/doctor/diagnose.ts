@@ -111,7 +111,8 @@ class Diagnosis {
       if (member.id === localId) return [];
       if (this.#gone.has(member.id)) return [this.#goneProblem(member)];
       if (this.#isLocked(member.id)) {
-        const what = "it turns the others away: it may hold no key in common with them";
+        const what =
+          "it rejects the other members: it may have no encryption key in common with them";
         return [this.#about(member.id, "keys", what, LOCKED_ADVICE)];
       }
       if (this.#isReplaced(member.id)) return [this.#replacedProblem(member)];
@@ -119,12 +120,15 @@ class Diagnosis {
       const found: Problem[] = [];
       const { error } = this.#gathered.find(({ id }) => id === member.id) ?? {};
       if (error !== undefined) {
-        const what = `it does not say what it sees: ${error}`;
-        found.push(this.#about(member.id, "member", what, "see the rows of rpc, and its log"));
+        const what = `it returned no report: ${error}`;
+        found.push(
+          this.#about(member.id, "member", what, "see the rpc findings and the member's log"),
+        );
       }
       if (member.status !== "alive") {
-        const advice = "wait some seconds and ask again; if it stays, see the other rows";
-        const what = `it answers, but its status here is ${shownStatus(member.status)}`;
+        const advice =
+          "run doctor again in a few seconds; if this persists, see the other findings";
+        const what = `it responds, but its status here is ${shownStatus(member.status)}`;
         found.push(this.#about(member.id, "member", what, advice));
       }
       return found;
@@ -141,7 +145,7 @@ class Diagnosis {
       return this.#about(
         id,
         "member",
-        `nobody reaches it (${shown}): its name is not found`,
+        `it is unreachable (${shown}): its host name does not resolve`,
         advice,
       );
     }
@@ -149,14 +153,14 @@ class Diagnosis {
       ? this.#about(
           id,
           "member",
-          `it does not run (${shown}): its host refuses connections`,
-          `start it; if it is gone for good: kapacitorctl member remove ${id}`,
+          `it is not running (${shown}): its host refuses connections`,
+          `start it; if it is gone permanently: kapacitorctl member remove ${id}`,
         )
       : this.#about(
           id,
           "member",
-          `nobody reaches it (${shown}): its host does not answer`,
-          `check host and network; if it is gone for good: kapacitorctl member remove ${id}`,
+          `it is unreachable (${shown}): its host does not respond`,
+          `check host and network; if it is gone permanently: kapacitorctl member remove ${id}`,
         );
   }
 
@@ -200,7 +204,7 @@ class Diagnosis {
             id,
             "cluster",
             `it belongs to cluster ${this.#facts.get(id)?.clusterId}, not to ${clusterId}`,
-            "if it shall be a member: remove it here, then member add; else only remove it here",
+            "remove it here; if it should be a member, add it again with member add",
           )
         : [],
     );
@@ -222,7 +226,7 @@ class Diagnosis {
         if (members.length === 0) continue;
         const names = members.map((member) => this.#name(member)).join(", ");
         const advice =
-          "wait for the next gossip sync (60s) and ask again; then see rows of gossip-tcp";
+          "wait for the next gossip sync (60s) and run doctor again; then see the gossip-tcp findings";
         found.push(this.#about(id, "cluster", `it ${what} ${names}`, advice));
       }
     }

@@ -12,10 +12,10 @@ import type { Problem } from "./report.ts";
  * itself.
  */
 const ADVICE: Readonly<Record<string, string>> = {
-  handler: "correct its receiver or the section of its service; kapacitor service-tests tries them",
+  handler: "fix its receiver or its service's configuration; test it with kapacitor service-tests",
   task: "see its errors: kapacitor show, kapacitor watch",
-  input: "look at the sender, and at the log",
-  disk: "make room there: alerts and answers are not safe on a full disk",
+  input: "check the sender and the log",
+  disk: "free up disk space: alerts and acknowledgements cannot be stored on a full disk",
   memory: "give it more memory, or set [task] groups-max",
 };
 

@@ -69,7 +69,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             from: name,
             to: name,
             check: "restart",
-            problem: `settings of its file do not hold yet: ${few(holdings.waiting)}`,
+            problem: `changed settings need a restart: ${few(holdings.waiting)}`,
             advice: "restart it",
           },
     ),
@@ -80,8 +80,8 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             from: name,
             to: name,
             check: "configuration",
-            problem: `its file was refused, and a restart may fail: ${few(mistakes)}`,
-            advice: "correct the file, try it with kapacitord config -check, then send SIGHUP",
+            problem: `its configuration file was rejected, and a restart may fail: ${few(mistakes)}`,
+            advice: "correct the file, check it with kapacitord config -check, then send SIGHUP",
           },
     ),
     ...members.flatMap(({ name, holdings: { silent = [] } }) =>
@@ -91,7 +91,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             from: name,
             to: name,
             check: "subscriptions",
-            problem: `no writes come from ${few(silent)}: only InfluxDB 1 sends them`,
+            problem: `no writes come from ${few(silent)}: only InfluxDB 1 supports subscriptions`,
             advice: SILENT_ADVICE,
           },
     ),
@@ -112,7 +112,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             to: name,
             check: "member",
             problem: "it was removed from its cluster and sends no alerts",
-            advice: "stop it; or have it go on by itself: kapacitorctl member resume",
+            advice: "stop it, or run it standalone: kapacitorctl member resume",
           },
     ),
     ...members.flatMap(({ name, holdings: { isOpen } }) =>
@@ -123,7 +123,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             to: name,
             check: "login",
             problem:
-              "[http] public-url is set, and everybody who reaches that address can change everything",
+              "[http] public-url is set, and anyone who can reach that address has full access",
             advice: OPEN_ADVICE,
           },
     ),
@@ -137,7 +137,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             from: name,
             to: name,
             check: "calls",
-            problem: `nobody can take an alert by a key in a call: ${keyless} is not set`,
+            problem: `alerts cannot be acknowledged by keypress in a phone call: ${keyless} is not set`,
             advice: "set it on all members; Twilio has to reach /ack/ at the public address",
           },
     ),
@@ -148,7 +148,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             from: name,
             to: name,
             check: "subscriptions",
-            problem: `subscription-mode = "cluster" for ${few(contested)}: one member gets each point, and none when it is gone`,
+            problem: `subscription-mode = "cluster" for ${few(contested)}: only one member receives the points, and none while it is down`,
             advice: CONTESTED_ADVICE,
           },
     ),
@@ -159,7 +159,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             from: name,
             to: name,
             check: "source",
-            problem: `it is behind with ${few(behind)}`,
+            problem: `it is lagging on ${few(behind)}`,
             advice: BEHIND_ADVICE,
           },
     ),
@@ -181,20 +181,20 @@ const ONE_RECEIVER: Problem = {
   from: "all",
   to: "all",
   check: "receiver",
-  problem: `all handlers of the topic ${TROUBLE_TOPIC} lead to one receiver: when it breaks, nobody is notified of that`,
+  problem: `all handlers of the topic ${TROUBLE_TOPIC} use the same receiver: if it fails, nobody is notified`,
   advice: "add a handler with another receiver to the topic",
 };
 const OPEN_ADVICE =
-  "set [http] auth-enabled = true and add users, also where a proxy lets only /ack/ through";
+  "set [http] auth-enabled = true and add users, even if a proxy exposes only /ack/";
 const BEHIND_ADVICE =
-  "add members with the same group, up to the number of partitions; kapacitor_kafka_lag at /metrics shows how it goes on";
+  "add members with the same group, up to the number of partitions; kapacitor_kafka_lag at /metrics shows the lag";
 const CONTESTED_ADVICE =
-  "take the key out of [[influxdb]] on all members, then SIGHUP: each member then has a subscription of its own";
+  "remove the key from [[influxdb]] on all members and send SIGHUP, so that each member has its own subscription";
 const SILENT_ADVICE =
-  "have Telegraf write to this member, too, or use batch tasks; disable-subscriptions = true ends this line";
+  "have Telegraf write to this member, too, or use batch tasks; disable-subscriptions = true removes this finding";
 const TASK_ADVICE =
-  "define them with -cluster, or on all members; what one member alone runs is not raised when it is gone";
-const HANDLER_ADVICE = "wait for the next sync (5m) and ask again";
+  "define them with -cluster, or on all members; a task on a single member raises no alerts while that member is down";
+const HANDLER_ADVICE = "wait for the next sync (5m) and run doctor again";
 const SECTION_ADVICE =
   "enable it in the configuration of all members, then SIGHUP: any of them may have to send an alert";
 
@@ -235,7 +235,7 @@ function differing(members: readonly Member[]): readonly Problem[] {
     const groups = [...digests.values()].map((group) => group.join(", "));
     const problem = `section [${section}] differs between ${groups.join(" and ")}`;
     const advice =
-      "make it the same everywhere, then SIGHUP; kapacitord config -check tries a file";
+      "make it the same everywhere, then SIGHUP; kapacitord config -check validates a file";
     return [{ from: "all", to: "all", check: "section", problem, advice }];
   });
 }

@@ -150,14 +150,17 @@ function tcpFault(tcp: PathOutcome["tcp"]): Pick<PathCheck, "fault" | "detail"> 
     case "unresolved":
       return { fault: "unresolved", detail: "the name does not resolve" };
     case "not-the-member":
-      return { fault: "other-member", detail: "another member or cluster answers there" };
+      return {
+        fault: "other-member",
+        detail: "a different member or cluster responds at that address",
+      };
     case "protocol":
-      return { fault: "wrong-answer", detail: "what came back was not understood" };
+      return { fault: "wrong-answer", detail: "invalid response" };
     case "closed":
     case "reset":
       return { fault: "closed", detail: "the connection was closed" };
     default:
-      return { fault: "silent", detail: tcp === "no-route" ? "no route" : "no answer in time" };
+      return { fault: "silent", detail: tcp === "no-route" ? "no route" : "timed out" };
   }
 }
 
@@ -182,7 +185,7 @@ async function udpFault(
     const { pingAgeMs } = await callPeer(rpc, memberFacts, asked.member.id, options);
     const arrived = pingAgeMs >= 0 && pingAgeMs < asked.sinceMs;
     return arrived
-      ? { fault: "no-way-back", detail: "datagrams arrive there, the answers do not arrive here" }
+      ? { fault: "no-way-back", detail: "datagrams arrive there, but the responses are lost" }
       : { fault: "no-way-there", detail: "datagrams do not arrive there" };
   } catch {
     return { fault: "silent", detail: "no datagram was answered" };

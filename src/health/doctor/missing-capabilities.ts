@@ -37,7 +37,7 @@ export function describeMissingCapabilities(
   if (names.length === 0) return undefined;
   const more = names.length - NAMED_MAX;
   const where = names.slice(0, NAMED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
-  return `it does not know ${[...words].join(", ")} (${where})`;
+  return `it does not support ${[...words].join(", ")} (${where})`;
 }
 
 export function missingCapabilityProblems(
@@ -47,7 +47,7 @@ export function missingCapabilityProblems(
   return members.flatMap((member) => {
     const problem = describeMissingCapabilities(member, defined);
     if (problem === undefined) return [];
-    const advice = "upgrade it: what it is to send or run of these is not sent and does not run";
+    const advice = "upgrade it: until then it cannot run these tasks or handlers";
     return [{ from: "all", to: member.apiAddress, check: "version", problem, advice }];
   });
 }

@@ -21,7 +21,10 @@ export async function pingApi(
       redirect: "manual",
     });
     if (response.headers.has("x-kapacitor-version")) return undefined;
-    return { fault: "wrong-answer", detail: `status ${response.status}, and not of a Kapacitor` };
+    return {
+      fault: "wrong-answer",
+      detail: `status ${response.status} from a server that is not Kapacitor`,
+    };
   } catch (error) {
     if (signal.aborted) return { fault: "silent", detail: "" };
     return faultOf(error);

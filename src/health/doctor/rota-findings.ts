@@ -21,6 +21,6 @@ export async function rotaFindings(
 
 function adviceOn({ kind, rota, who }: CoverageGap): string {
   if (kind === "no-way")
-    return `change the ways of ${who}, then: kapacitor oncall rehearse ${rota}`;
-  return `have somebody take over: kapacitor oncall give ${rota} PERSON -from TIME -until TIME`;
+    return `fix the contact methods of ${who}, then: kapacitor oncall rehearse ${rota}`;
+  return `arrange a swap: kapacitor oncall give ${rota} PERSON -from TIME -until TIME`;
 }

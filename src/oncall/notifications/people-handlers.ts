@@ -82,7 +82,7 @@ export class PeopleHandlers implements ShiftNotificationSender {
    */
   async try(person: string, method: number, event: AlertEvent): Promise<string> {
     const handler = this.#find(person, method);
-    if (handler === undefined) return "there is no such way any more";
+    if (handler === undefined) return "the contact method no longer exists";
     return sendOnce(handler, event, this.#deps.clock);
   }
 
@@ -163,7 +163,7 @@ function shiftNotificationKind(kind: HandlerKind): HandlerKind {
         const { ackUrl: _, ...event } = delivery.event;
         const expiry = parseTime(event.tags["until"] ?? "");
         if (expiry !== undefined && expiry.ms <= services.clock.now().ms) {
-          return { kind: "sent", note: "left out: it would come too late" };
+          return { kind: "sent", note: "skipped: the notification has expired" };
         }
         const url = oncallAddress(publicUrl);
         const [message = "", details = ""] = [event.message, event.details].map((text) =>

@@ -17,7 +17,7 @@ export function contactMethodId(person: string, at: number): string {
 /**
  * A placeholder in messages, replaced by the URL of the on-call page if a public URL is configured.
  */
-export const ONCALL_PAGE = "the page On call";
+export const ONCALL_PAGE = "the on-call page";
 
 /** The optional tag `until` is the RFC 3339 time at which the notification expires. */
 export function shiftNotificationEvent(

@@ -81,7 +81,7 @@ export class ShiftNotificationService {
       try {
         this.#planned = await this.#plan();
       } catch (error) {
-        log.error("turns and swaps are not announced", { err: errorMessage(error) });
+        log.error("failed to schedule shift reminders", { err: errorMessage(error) });
       }
       this.#isPlanning = false;
     }

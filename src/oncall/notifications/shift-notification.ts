@@ -79,7 +79,7 @@ function shiftText(rota: string, stint: Stint, lookup: PersonLookup): string {
   const { who, insteadOf, isStandIn } = stint;
   const why =
     isStandIn && insteadOf !== undefined
-      ? `, because ${lookup.nameOf(insteadOf)} is not there and nobody has taken over`
+      ? `, because ${lookup.nameOf(insteadOf)} is unavailable and nobody is covering`
       : "";
   return `You are on call for ${rota} ${timesText(stint, lookup.zoneOf(who))}${why}.`;
 }
@@ -118,14 +118,14 @@ function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup):
   const { rota, who, by, isAsked, undone } = swap;
   const times = timesText(undone ?? swap, zoneOf(person));
   if (undone !== undefined) {
-    return `${nameOf(who)} does not take over ${rota} ${times}: that was undone. Turns are by the order again.`;
+    return `${nameOf(who)} no longer covers ${rota} ${times}: the swap was undone. The regular schedule applies.`;
   }
   if (isAsked === true) {
     const how = `accept it on ${ONCALL_PAGE}, or with: kapacitor oncall take ${rota}`;
     return `${nameOf(by)} asks you to take over ${rota} ${times}; ${how}`;
   }
-  if (person === who) return `${nameOf(by)} gives you ${rota} ${times}.`;
-  return `${nameOf(who)} has ${rota} ${times}, in your place.`;
+  if (person === who) return `${nameOf(by)} has put you on call for ${rota} ${times}.`;
+  return `${nameOf(who)} covers your shift in ${rota} ${times}.`;
 }
 
 /** The people who would have been on call without the swap. */

@@ -56,17 +56,17 @@ export class TestNotifier {
 
   #try(rota: string, { id: who, name, ways }: PersonDefinition): readonly Promise<TestResult>[] {
     if (ways.length === 0) {
-      const error = "there is no way to notify this person; add ways";
+      const error = "this person has no contact method; add one under ways";
       return [Promise.resolve({ who, way: 0, kind: "", error })];
     }
     return ways.map(async ({ kind }, at) => {
-      const place = ways.length === 1 ? "" : ` This is way ${at + 1} of ${ways.length}.`;
+      const place = ways.length === 1 ? "" : ` This is contact method ${at + 1} of ${ways.length}.`;
       const event = shiftNotificationEvent({
         id: `rehearsal:${rota}:${who}:${at + 1}`,
         time: this.#deps.clock.now(),
         level: CRITICAL,
         tags: { rota, person: who },
-        message: `TEST for ${name}: the rota ${rota} is rehearsed, and nothing is wrong.${place}`,
+        message: `TEST for ${name}: this is a test notification for the rota ${rota}. No action is needed.${place}`,
       });
       const error = await this.#deps.send(who, at, event);
       return { who, way: at + 1, kind, ...(error === "" ? {} : { error }) };

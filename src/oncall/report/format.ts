@@ -34,12 +34,12 @@ export function summaryOf(report: Report): Summary {
   const night = wakes.filter((_, at) => woken[at]?.length !== 0);
   const awake = [...new Set(woken.flat())];
   const day = wakes.length - night.length;
-  const byDay = day === 0 ? [] : [`${many(day, "alert")} notified people by day.`];
+  const byDay = day === 0 ? [] : [`${many(day, "alert")} notified people during the day.`];
   if (night.length === 0) {
     const rest = others === 0 ? [] : [`${many(others, "alert")} went to channels only.`];
     const { lastMs } = report;
     const last =
-      lastMs === undefined ? [] : [`Somebody was woken last on ${formatLocalTime(zone, lastMs)}.`];
+      lastMs === undefined ? [] : [`Someone was last woken on ${formatLocalTime(zone, lastMs)}.`];
     return { title: "Everybody slept", lead: [...byDay, ...rest, ...last].join(" ") };
   }
   const asleep = members.filter((who) => !awake.includes(who));
@@ -56,10 +56,11 @@ function formatAcks(wakes: readonly Interruption[]): string {
     interruption.holder === undefined ? [] : [timeToAck(interruption)],
   );
   const within = `within ${lengthText(Math.max(...held))}`;
-  if (held.length === 0) return wakes.length === 1 ? "Nobody took it." : "Nobody took any of them.";
-  if (wakes.length === 1) return `Somebody had it ${within}.`;
-  if (held.length === wakes.length) return `Somebody had each of them ${within}.`;
-  return `Somebody had ${held.length} of them ${within}; nobody took the others.`;
+  if (held.length === 0)
+    return wakes.length === 1 ? "It was not acknowledged." : "None was acknowledged.";
+  if (wakes.length === 1) return `It was acknowledged ${within}.`;
+  if (held.length === wakes.length) return `All were acknowledged ${within}.`;
+  return `Acknowledged ${within}: ${held.length} of ${wakes.length}.`;
 }
 
 /** The time from the first notification to the acknowledgement, in ms. */
@@ -74,10 +75,10 @@ export function formatOutcome(
   const { beganMs, holder, overMs } = interruption;
   const had =
     holder === undefined
-      ? "nobody took it"
-      : `${nameOf(holder.who, people)} had it after ${lengthText(timeToAck(interruption))}`;
-  if (overMs === undefined) return [had, "not over yet"];
-  const over = `over after ${lengthText(overMs - beganMs)}`;
+      ? "not acknowledged"
+      : `acknowledged by ${nameOf(holder.who, people)} after ${lengthText(timeToAck(interruption))}`;
+  if (overMs === undefined) return [had, "still firing"];
+  const over = `resolved after ${lengthText(overMs - beganMs)}`;
   return [had, holder === undefined ? `${over}, by itself` : over];
 }
 

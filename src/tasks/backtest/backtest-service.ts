@@ -41,7 +41,7 @@ const text = maybe(Type.String());
 
 export const BacktestBody = Type.Object({
   script: Type.String(),
-  id: maybe(Type.String({ description: "ID of the task, as texts of its alerts show it." })),
+  id: maybe(Type.String({ description: "Task ID to use in alert templates." })),
   vars: maybe(Type.Record(Type.String(), Type.Unknown())),
   dbrps: maybe(Type.Array(Type.Object({ db: Type.String(), rp: Type.String() }))),
   recording: text,
@@ -50,11 +50,11 @@ export const BacktestBody = Type.Object({
   quick: maybe(
     Type.Boolean({
       description:
-        "Asks InfluxDB for extremes alone: soon there, and about right. Of stream tasks.",
+        "Fetches only minima and maxima for a fast, approximate result. Stream tasks only.",
     }),
   ),
   name: maybe(
-    Type.String({ description: "Under which `GET /backtests/NAME` says how far it is." }),
+    Type.String({ description: "Name under which `GET /backtests/NAME` reports the progress." }),
   ),
 });
 
@@ -84,7 +84,7 @@ export interface BacktestDeps {
   runInChildProcess(job: BacktestJob, signal: AbortSignal): Promise<Uint8Array<ArrayBuffer>>;
 }
 
-const TOO_LONG = `it took longer than ${BACKTEST_MS_MAX / 1000} s: choose a shorter time`;
+const TOO_LONG = `the backtest took longer than ${BACKTEST_MS_MAX / 1000} s: choose a shorter time range`;
 
 const WITHOUT_INFLUXDB = "add it as [[influxdb]] to the configuration, or choose a recording";
 
@@ -196,13 +196,11 @@ export class BacktestService {
     }
     const { nodes } = evaluated;
     if (!nodes.some(({ type }) => type.method === "alert")) {
-      throw invalid("the script has no alert node: there is nothing to try");
+      throw invalid("the script has no alert node: there is nothing to backtest");
     }
     const outside = nodes.find(({ type }) => type.method.startsWith("@"));
     if (outside === undefined) return evaluated;
-    throw invalid(
-      `${outside.type.method} is a program outside: scripts that use one cannot be tried`,
-    );
+    throw invalid(`${outside.type.method} is a UDF: scripts with UDFs cannot be backtested`);
   }
 
   /** Returns the file with the input data, and fetches it if it is not cached. */
@@ -285,6 +283,6 @@ function sourcesReadBy({ type, nodes }: ScriptResult): readonly unknown[] {
 function timeOf(name: string, given: string | null | undefined): Time | undefined {
   if (given === undefined || given === null || given === "") return undefined;
   const time = parseTime(given);
-  if (time === undefined) throw invalid(`${name} ${JSON.stringify(given)} is no RFC 3339 time`);
+  if (time === undefined) throw invalid(`${name} ${JSON.stringify(given)} is not an RFC 3339 time`);
   return time;
 }

@@ -126,7 +126,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
     collector.countPoint(),
   );
   if (alerts.length === 0) {
-    throw new Error("the script has no alert node: there is nothing to try");
+    throw new Error("the script has no alert node: there is nothing to backtest");
   }
   const recording = await openRecording(script.type, run.files, {
     from: undefined,
@@ -189,7 +189,7 @@ class EventCollector {
   countPoint(): void {
     if (++this.#points % SWEEP_POINTS === 0) this.sweep();
     if (this.#points > BACKTEST_POINTS_MAX) {
-      throw new Error(`more than ${BACKTEST_POINTS_MAX} points: choose a shorter time`);
+      throw new Error(`more than ${BACKTEST_POINTS_MAX} points: choose a shorter time range`);
     }
   }
 

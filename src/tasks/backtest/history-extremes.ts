@@ -35,7 +35,7 @@ export async function recordExtremes(
       { text, cluster: "" },
       async (series) => {
         if (points.length + 2 * series.size > STRETCH_POINTS_MAX) {
-          throw new Error("there are too many series for a quick look");
+          throw new Error("there are too many series for a quick backtest");
         }
         const cursor = series.points(makeSeries(db, rp, series.name, series.tags));
         let last = Number.NEGATIVE_INFINITY;

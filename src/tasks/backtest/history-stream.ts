@@ -50,7 +50,9 @@ export async function recordHistory(
           async (series) => {
             total += series.size;
             if (points.length + series.size > STRETCH_POINTS_MAX || total > BACKTEST_POINTS_MAX) {
-              throw new Error(`more than ${BACKTEST_POINTS_MAX} points: choose a shorter time`);
+              throw new Error(
+                `more than ${BACKTEST_POINTS_MAX} points: choose a shorter time range`,
+              );
             }
             const cursor = series.points(makeSeries(db, rp, series.name, series.tags));
             for (let point = cursor.next(); point !== undefined; point = cursor.next()) {

@@ -162,7 +162,7 @@ export class ClusterTasks implements LocalTasks {
         return await runners.ask(id, query);
       } catch (error) {
         const where = `task ${query.task} is run by member ${id} (${address})`;
-        failure ??= failed(`${where}, which does not answer: ${errorMessage(error)}`);
+        failure ??= failed(`${where}, which is not responding: ${errorMessage(error)}`);
       }
     }
     if (failure !== undefined) throw failure;
@@ -194,7 +194,7 @@ export class ClusterTasks implements LocalTasks {
     try {
       await templates.followShared(id);
     } catch (error) {
-      log.error("template of the cluster not followed", { template: id, err: errorMessage(error) });
+      log.error("failed to apply cluster template", { template: id, err: errorMessage(error) });
       this.#retry(templateKey(id));
     }
     for (const task of shared.taskIds()) {
@@ -207,7 +207,7 @@ export class ClusterTasks implements LocalTasks {
     try {
       await this.#deps.tasks.followShared(id);
     } catch (error) {
-      this.#deps.log.error("cluster task not followed", { task: id, err: errorMessage(error) });
+      this.#deps.log.error("failed to apply cluster task", { task: id, err: errorMessage(error) });
       this.#retry(taskKey(id));
     }
   }

@@ -205,7 +205,7 @@ export class SharedTaskRows {
   #reportShadowed(id: string): void {
     if (this.#shadowed.has(id)) return;
     this.#shadowed.add(id);
-    this.#services.log.warn("a task of this member replaces the cluster's task here", { task: id });
+    this.#services.log.warn("a local task shadows the cluster task with the same ID", { task: id });
   }
 }
 

@@ -90,7 +90,7 @@ export class SharedTasks {
     const [owner] = await this.runners.owners(id);
     if (owner === undefined) return;
     throw invalid(
-      `task ${id} already exists on member ${owner.id} (${owner.address}), as a task of that member alone; ` +
+      `task ${id} already exists on member ${owner.id} (${owner.address}) as a local task; ` +
         "delete it there first",
     );
   }

@@ -26,7 +26,7 @@ export function kafkaHints(
     );
     return warnings.length === 0
       ? []
-      : [`members share its points by Kafka: ${warnings.join(", ")}`];
+      : [`Kafka partitions its points among members: ${warnings.join(", ")}`];
   } catch {
     // An invalid script can be stored by force. Its error is reported elsewhere.
     return [];

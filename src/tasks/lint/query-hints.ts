@@ -26,7 +26,7 @@ export async function queryHints(
         const cluster = new Calls(calls).string("cluster") ?? "";
         const error = await errorIn({ text: argument(args, 0, "string").value, cluster });
         const place = position === undefined ? "" : `, line ${position.line}`;
-        return error === undefined ? [] : [`task ${id}${place}: the query is wrong: ${error}`];
+        return error === undefined ? [] : [`task ${id}${place}: invalid query: ${error}`];
       }),
     );
     return found.flat();

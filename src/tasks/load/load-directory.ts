@@ -397,7 +397,7 @@ class LoadRun {
       .toSorted((a, b) => Number(isOfHandler(a)) - Number(isOfHandler(b)));
     // The directory may be on an unmounted disk, which must not delete tasks or resolve alerts.
     if (vanished.length > 0 && !existsSync(this.#path)) {
-      this.errors.push(`${this.#path} is not there: what its files defined stays`);
+      this.errors.push(`${this.#path} does not exist: its definitions are kept`);
       return;
     }
     const errors = await retryWhileProgressing(vanished, async (key) => {

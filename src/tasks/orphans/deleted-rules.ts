@@ -99,7 +99,9 @@ export class DeletedRules {
       try {
         if (!this.#isClosed) await this.#check();
       } catch (error) {
-        this.#deps.log.error("alerts of deleted rules not ended", { err: errorMessage(error) });
+        this.#deps.log.error("failed to resolve alerts of deleted rules", {
+          err: errorMessage(error),
+        });
         this.#schedule(DELETED_CHECK_MS);
       }
     });
@@ -122,7 +124,7 @@ export class DeletedRules {
     });
     if (over.length > 0) {
       await alerts.end(over, WHY);
-      log.info("alerts of deleted rules ended", { count: over.length });
+      log.info("alerts of deleted rules resolved", { count: over.length });
     }
     const isOpen = new Set(open.map(({ state }) => state.task));
     await this.#forget([...ages.keys()].filter((id) => !isOpen.has(id)));
@@ -206,7 +208,7 @@ export class DeletedRules {
 }
 
 /** For the details of the recovery. */
-const WHY = "The rule of this alert is gone.";
+const WHY = "The rule of this alert was deleted.";
 
 const nameOf = ({ state }: OpenAlert): string => state.tags?.["alertname"] ?? "";
 

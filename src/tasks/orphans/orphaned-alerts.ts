@@ -82,7 +82,7 @@ export class OrphanedAlerts {
   why(alert: OpenAlert): string {
     const { task = "" } = alert.state;
     const silent = this.#deps.received.silentSender(alert);
-    if (silent !== undefined) return `${silent} sends no alerts any more`;
+    if (silent !== undefined) return `${silent} has stopped sending alerts`;
     const reason = this.#reason(alert);
     const willEnd = reason?.kind === "gone" && this.#deps.gone.isExpected(task);
     return reason === undefined || willEnd ? "" : this.#confirmed(task, reason);
@@ -165,7 +165,7 @@ export class OrphanedAlerts {
     const hasFailed = task.error !== "" && !tasks.isExecuting(id);
     if (hasFailed) return { kind: "paused", text: `task ${id} has failed` };
     if (this.#producesId(task, { topic, state })) return undefined;
-    return { kind: "moved", text: `task ${id} calls its alerts otherwise now` };
+    return { kind: "moved", text: `task ${id} uses different alert IDs now` };
   }
 
   #sendsTo(task: StoredTask, topic: string): boolean {

@@ -72,7 +72,7 @@ class RuleFileParser {
     this.#try(() => {
       const { tree, more } = parseYamlTree(text);
       if (more !== undefined) {
-        const why = "Prometheus reads the first document of a file alone; what follows is left out";
+        const why = "Prometheus reads only the first document of a file; the rest is ignored";
         notes.push(`${this.#path}:${more}: ${why}`);
       }
       if (tree !== undefined) this.#groups(this.#top(tree));
@@ -98,7 +98,7 @@ class RuleFileParser {
         this.#checkKeys(group, GROUP_KEYS, "a group");
         const name = textIn(group, "name");
         if (name === "") throw new LineError(tree.line, "a group needs a name");
-        if (names.has(name)) throw new LineError(tree.line, `group ${name} is there twice`);
+        if (names.has(name)) throw new LineError(tree.line, `group ${name} appears twice`);
         names.add(name);
         this.#group(name, group);
       });
@@ -158,13 +158,10 @@ class RuleFileParser {
     if (tree === undefined || isNothing(tree)) return texts;
     for (const [name, value] of propertiesOf(tree, key)) {
       this.#try(() => {
-        if (value.kind !== "text") throw new LineError(value.line, `${name} must be a text`);
+        if (value.kind !== "text") throw new LineError(value.line, `${name} must be a string`);
         // Prometheus 3 allows any other string as a name, such as `service.name`.
         if (name === "" || name === "__name__")
-          throw new LineError(
-            value.line,
-            `${JSON.stringify(name)} is no name that ${key} may have`,
-          );
+          throw new LineError(value.line, `${JSON.stringify(name)} is not a valid name in ${key}`);
         const error = labelTemplateError(value.text);
         if (error !== undefined) throw new LineError(value.line, `${name}: ${error}`);
         texts.set(name, value.text);
@@ -227,5 +224,5 @@ function textIn(properties: Properties, key: string): string {
   const tree = properties.get(key);
   if (tree === undefined) return "";
   if (tree.kind === "text") return tree.text;
-  throw new LineError(tree.line, `${key} must be a text`);
+  throw new LineError(tree.line, `${key} must be a string`);
 }

@@ -112,6 +112,6 @@ function readTime(name: string, text: string | null | undefined): Time | undefin
   if (text === undefined || text === null || text === "") return undefined;
   const read = parseTime(text);
   if (read === undefined)
-    throw invalid(`invalid JSON: ${name} ${JSON.stringify(text)} is no RFC 3339 time`);
+    throw invalid(`invalid JSON: ${name} ${JSON.stringify(text)} is not an RFC 3339 time`);
   return read.ms === ZERO_TIME.ms && read.ns === 0 ? undefined : read;
 }

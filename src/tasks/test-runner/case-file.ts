@@ -50,7 +50,7 @@ export function parseCase(text: string): CaseFile {
     const head = /^-- ([a-z]+) --[ \t]*$/.exec(line)?.[1];
     if (head !== undefined) {
       name = sectionOf(head);
-      if (sections.has(name)) throw new CaseError(`section "${head}" stands twice`);
+      if (sections.has(name)) throw new CaseError(`section "${head}" appears twice`);
       sections.set(name, "");
     } else if (name === undefined) {
       comment += `${line}\n`;
@@ -60,7 +60,7 @@ export function parseCase(text: string): CaseFile {
   }
   if (!sections.has("task")) throw new CaseError("a case needs a task");
   if (!CHECKS.some((check) => sections.has(check))) {
-    throw new CaseError(`a case checks something: one of ${CHECKS.join(", ")}`);
+    throw new CaseError(`a case needs at least one of these sections: ${CHECKS.join(", ")}`);
   }
   for (const [section, body] of sections) {
     sections.set(section, body.replace(/^\n+$|(?<=\n)\n+$/, ""));

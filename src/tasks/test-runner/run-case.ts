@@ -408,7 +408,7 @@ class Feeder {
       if (nanos === undefined) throw new CaseError(`bad duration in "${line}"`);
       clock.advance(Number(nanos) / 1e6);
     } else {
-      throw new CaseError(`unknown order "${line}"`);
+      throw new CaseError(`unknown directive "${line}"`);
     }
     await this.#offline.flushMicrotasks();
   }

@@ -71,7 +71,7 @@ test("all errors are reported before anything is changed", async () => {
   const { err, code } = await world.run("apply DIR");
   expect(code).not.toBe(0);
   expect(err).toContain('person ben: zone: "Berlin" is no time zone');
-  expect(err).toContain('rota web: turn: "monthly" is no turn');
+  expect(err).toContain('rota web: turn: "monthly" is not a valid shift schedule');
   expect((await world.run("oncall")).out).toContain("No rotas are defined");
 });
 

@@ -32,8 +32,8 @@ test("a deleted task is reported once, with its first alerts and the command to 
       to: "all",
       check: "alert",
       problem:
-        "nothing ends hosts/web0, hosts/web1, hosts/web2, hosts/web3, hosts/web4 and 3 more: task old is gone",
-      advice: "end them: kapacitor alert end -task old",
+        "orphaned alerts hosts/web0, hosts/web1, hosts/web2, hosts/web3, hosts/web4 and 3 more: task old is gone",
+      advice: "resolve them: kapacitor alert end -task old",
     },
   ]);
 });

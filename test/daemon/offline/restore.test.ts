@@ -66,7 +66,7 @@ test("whatever page is damaged, the backup is rejected and nothing is made", asy
     const damaged = Buffer.from(BACKUP).fill("X", at, at + 64);
     expect([at, await restore(damaged)]).toEqual([
       at,
-      expect.stringContaining("is damaged; take another backup: "),
+      expect.stringContaining("is damaged; use another backup: "),
     ]);
   }
 });

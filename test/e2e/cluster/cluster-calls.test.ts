@@ -65,7 +65,7 @@ test('a person\'s call takes a key as "I have it", and the next person is not ca
   for (const place of [0, 1, 2]) {
     await until("the report says it", () => {
       const report = run(place, "oncall", "report", "storage");
-      return report.includes(`notified ${who}; ${who} had it after`) || report;
+      return report.includes(`notified ${who}; acknowledged by ${who} after`) || report;
     });
   }
   run(1, "alert", "unack", "t", "db1");

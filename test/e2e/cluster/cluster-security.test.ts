@@ -255,7 +255,7 @@ describe("keys", () => {
     first.process.configure({ cluster: `${keys(0)}\n  roles = []` });
     await first.process.kill("SIGHUP");
     await until("it is told to need a restart", () => {
-      return logged(first, "changed settings hold after a restart only").length === 1;
+      return logged(first, "changed settings need a restart to take effect").length === 1;
     });
     expect(logged(first, "cluster.roles").length).toBe(1);
   });

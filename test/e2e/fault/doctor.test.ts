@@ -114,7 +114,7 @@ describe("a cluster on one host", () => {
     });
     const [, , row = "", end] = stdout.split("\n");
     expect(end).toBe("");
-    expect(row).toStartWith(`all  ${api} member it does not run (`);
+    expect(row).toStartWith(`all  ${api} member it is not running (`);
     expect(row).toEndWith(`kapacitorctl member remove ${id}`);
     await until("the change is printed", () => seen.text.includes("-> failed\n") || seen.text);
     await down.process.start();
@@ -192,13 +192,13 @@ describe.skipIf(problem !== undefined)(title("a network that lets only some of i
           from: api(0),
           to: api(1),
           check: "gossip-udp",
-          problem: `gossip by UDP fails at ${lab.host(1)}:9090: datagrams arrive there, the answers do not arrive here`,
+          problem: `UDP gossip fails at ${lab.host(1)}:9090: datagrams arrive there, but the responses are lost`,
         },
         {
           from: api(1),
           to: api(0),
           check: "gossip-udp",
-          problem: `gossip by UDP fails at ${lab.host(0)}:9090: datagrams do not arrive there`,
+          problem: `UDP gossip fails at ${lab.host(0)}:9090: datagrams do not arrive there`,
         },
       ],
     );
@@ -223,6 +223,6 @@ describe.skipIf(problem !== undefined)(title("a network that lets only some of i
       return all.length === 1 && all;
     });
     expect(rows[0]).toMatchObject({ from: "all", to: api(2), check: "member" });
-    expect(rows[0]?.problem).toMatch(/^nobody reaches it \(\w+\): its host does not answer$/);
+    expect(rows[0]?.problem).toMatch(/^it is unreachable \(\w+\): its host does not respond$/);
   });
 });

@@ -113,7 +113,7 @@ describe("without", () => {
     const lone = await startLone({ directory: join(scratch, "exposed"), host: "0.0.0.0" });
     const { port } = new URL(lone.url);
     const warning =
-      `everybody who reaches port ${port} may change everything: ` +
+      `anyone who can reach port ${port} has full access: ` +
       "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address";
     try {
       await until("the warning", () => lone.log().includes(warning));

@@ -169,7 +169,7 @@ describe.skipIf(missing !== undefined)(
       expect(await modeOf(first)).toBe("cluster");
       const { stdout } = cli("kapacitorctl", "doctor", "-url", first.url);
       expect(stdout).toContain(
-        'subscription-mode = "cluster" for default: one member gets each point',
+        'subscription-mode = "cluster" for default: only one member receives the points',
       );
     });
   },

@@ -199,7 +199,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
       await page.getByRole("button", { name: "Yes, delete" }).click();
     };
     await remove("dana");
-    await page.getByText("Could not delete dana: dana takes turns in queue").waitFor();
+    await page.getByText("Could not delete dana: dana is a member of queue").waitFor();
     await page.goto(`${url}/#rota?id=queue`);
     await remove("queue");
     await page.getByRole("heading", { name: "On call", exact: true }).waitFor();

@@ -201,6 +201,6 @@ describe.skipIf(missing !== undefined)(`in at most three clicks ${missing ?? ""}
     const { host } = new URL(gone.url);
     await gone.kill("SIGKILL");
     await click(page.getByRole("link", { name: new RegExp(`${host} (?:failed|dead)`) }));
-    await page.getByText(`${host} does not run`).waitFor();
+    await page.getByText(`${host} is not running`).waitFor();
   });
 });

@@ -59,7 +59,10 @@ describe.skipIf(kafkaMissing() !== undefined)("a daemon and a Kafka that asks wh
     const script = 'dbrp "telegraf"."autogen"\nstream|from()';
     const body = JSON.stringify({ id: "t", script, status: "enabled" });
     await fetch(`${daemon.url}/kapacitor/v1/tasks`, { method: "POST", body });
-    await until("its word", () => daemon.log().includes("Kafka is not read") || daemon.log());
+    await until(
+      "its word",
+      () => daemon.log().includes("failed to read from Kafka") || daemon.log(),
+    );
     expect(daemon.log()).toContain("check sasl-username and sasl-password");
     expect(daemon.log()).not.toContain("wr0ng");
     expect(daemon.log()).not.toContain("Warning:");

@@ -92,9 +92,9 @@ test("nothing is wrong", () => {
 
 describe("members that are gone", () => {
   test.each([
-    ["refused", `all > ${C} member: it does not run (failed): its host refuses connections`],
-    ["silent", `all > ${C} member: nobody reaches it (failed): its host does not answer`],
-    ["unresolved", `all > ${C} member: nobody reaches it (failed): its name is not found`],
+    ["refused", `all > ${C} member: it is not running (failed): its host refuses connections`],
+    ["silent", `all > ${C} member: it is unreachable (failed): its host does not respond`],
+    ["unresolved", `all > ${C} member: it is unreachable (failed): its host name does not resolve`],
   ] as const)("%s: one line, not one per check", (fault, wanted) => {
     const faults = { [`${C} *`]: fault };
     const gathered = [
@@ -108,7 +108,7 @@ describe("members that are gone", () => {
   test("a reachable member that sends no report is listed", () => {
     const gathered = [report(A), report(B), { id: C, error: "no answer in time" }];
     expect(lines(ALL, gathered)).toEqual([
-      `all > ${C} member: it does not say what it sees: no answer in time`,
+      `all > ${C} member: it returned no report: no answer in time`,
     ]);
   });
 
@@ -149,14 +149,14 @@ describe("members that are gone", () => {
       { id: C, error: "the peer closed before its hello" },
     ];
     expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), gathered)).toEqual([
-      `all > ${C} keys: it turns the others away: it may hold no key in common with them`,
+      `all > ${C} keys: it rejects the other members: it may have no encryption key in common with them`,
     ]);
   });
 
   test("a member that responds although it is marked dead", () => {
     const gathered = [report(A), report(B), report(C)];
     expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), gathered)).toEqual([
-      `all > ${C} member: it answers, but its status here is failed`,
+      `all > ${C} member: it responds, but its status here is failed`,
     ]);
   });
 });
@@ -169,7 +169,7 @@ describe("connectivity between members", () => {
       report(C),
     ];
     expect(lines(ALL, gathered)).toEqual([
-      `${A} > ${B} rpc: RPC fails at ${B}:1: no answer in time`,
+      `${A} > ${B} rpc: RPC fails at ${B}:1: timed out`,
       `all > ${C} api: the API fails at ${C}:1: connection refused`,
     ]);
   });

@@ -57,31 +57,31 @@ test("services that are enabled on only some members, or configured differently"
 
 test("a file that a SIGHUP has rejected", () => {
   expect(told({ mistakes: ["k.conf:32:1: invalid TOML"] }, {})).toEqual([
-    "a→a configuration: its file was refused, and a restart may fail: k.conf:32:1: invalid TOML",
+    "a→a configuration: its configuration file was rejected, and a restart may fail: k.conf:32:1: invalid TOML",
   ]);
 });
 
 test("settings that a SIGHUP could not bring into force", () => {
   expect(told({ waiting: ["http.bind-address (k.conf:5:3)"] }, {})).toEqual([
-    "a→a restart: settings of its file do not hold yet: http.bind-address (k.conf:5:3)",
+    "a→a restart: changed settings need a restart: http.bind-address (k.conf:5:3)",
   ]);
 });
 
 test("a member that is lagging behind a source", () => {
   expect(told({ behind: ["partition 3 of telegraf (9 records, 70 s)"] }, {})).toEqual([
-    "a→a source: it is behind with partition 3 of telegraf (9 records, 70 s)",
+    "a→a source: it is lagging on partition 3 of telegraf (9 records, 70 s)",
   ]);
 });
 
 test("a single receiver for health alerts is reported once", () => {
   expect(told({ oneReceiver: true }, { oneReceiver: true })).toEqual([
-    "all→all receiver: all handlers of the topic kapacitor lead to one receiver: when it breaks, nobody is notified of that",
+    "all→all receiver: all handlers of the topic kapacitor use the same receiver: if it fails, nobody is notified",
   ]);
 });
 
 test("a public URL without authentication", () => {
   expect(told({ isOpen: true }, {})).toEqual([
-    "a→a login: [http] public-url is set, and everybody who reaches that address can change everything",
+    "a→a login: [http] public-url is set, and anyone who can reach that address has full access",
   ]);
 });
 
@@ -99,6 +99,6 @@ test("a subscription with the wrong protocol is reported", () => {
 
 test("phone calls that cannot be acknowledged by keypress", () => {
   expect(told({ keyless: "[http] public-url" }, {})).toEqual([
-    "a→a calls: nobody can take an alert by a key in a call: [http] public-url is not set",
+    "a→a calls: alerts cannot be acknowledged by keypress in a phone call: [http] public-url is not set",
   ]);
 });

@@ -108,13 +108,13 @@ test("suggests a delay for short alerts, as a valid change to the script", async
   const { status, body } = await ask("rota=storage&from=3h");
   expect(status).toBe(200);
   expect(body.title).toBe("3 alerts woke 1 person");
-  expect(body.lead).toBe("Nobody took any of them. Ben slept.");
+  expect(body.lead).toBe("None was acknowledged. Ben slept.");
   expect(body.alerts).toHaveLength(3);
   expect(body.alerts[0]).toMatchObject({
     id: "db1",
     woke: ["anna"],
-    had: "nobody took it",
-    over: "over after 1 min, by itself",
+    had: "not acknowledged",
+    over: "resolved after 1 min, by itself",
     notified: [{ who: "anna", name: "Anna", kind: "log" }],
   });
   const [rule] = body.rules;

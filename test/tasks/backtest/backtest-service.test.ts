@@ -74,7 +74,7 @@ test("what takes too long is ended, and says so", async () => {
   await until(() => running.size === 1);
   clock.advance(BACKTEST_MS_MAX);
   expect(await asked).toContain(
-    `it took longer than ${BACKTEST_MS_MAX / 1000} s: choose a shorter time`,
+    `the backtest took longer than ${BACKTEST_MS_MAX / 1000} s: choose a shorter time range`,
   );
   expect(running.size).toBe(0);
   await close();

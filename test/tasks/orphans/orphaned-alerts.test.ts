@@ -68,7 +68,7 @@ test.each<[string, string, Site]>([
   ["a deleted rule, whose alerts are about to end", "", { isExpected: true }],
   [
     "an alert of Prometheus, which is away",
-    "prom sends no alerts any more",
+    "prom has stopped sending alerts",
     { silentSender: "prom" },
   ],
 ])("%s: %p", async (_, why, site) => {
@@ -108,7 +108,7 @@ test.each([
   const modified = new Date(TIME.ms + 1000).toISOString();
   const { topic, state } = alertIn("system", "cpu");
   const alert = { topic, state: { ...state, id, name: "cpu", tags: { host: "a" } } };
-  const why = isSo ? "" : "task cpu calls its alerts otherwise now";
+  const why = isSo ? "" : "task cpu uses different alert IDs now";
   expect(await reasonOf({ task: { script, modified } }, alert)).toBe(why);
   const before = new Date(TIME.ms - 1000).toISOString();
   expect(await reasonOf({ task: { script, modified: before } }, alert)).toBe("");

@@ -161,7 +161,7 @@ spec:
   test("notes a second document, which Prometheus ignores", () => {
     const { notes } = readRuleFile("a.yml", "groups: []\n---\ngroups: []\n");
     expect(notes).toEqual([
-      expect.stringMatching(/^a\.yml:\d: Prometheus reads the first document/),
+      expect.stringMatching(/^a\.yml:\d: Prometheus reads only the first document/),
     ]);
   });
 
@@ -191,13 +191,13 @@ groups:
     expect(() => readRuleFile("rules/a.yml", text)).toThrow(
       [
         "rules/a.yml:4: interval must be a duration such as 5m or 1h30m, not 5 minutes",
-        "rules/a.yml:5: group a is there twice",
+        "rules/a.yml:5: group a appears twice",
         "rules/a.yml:6: a group has no key nam; write name",
         "rules/a.yml:6: a group needs a name",
         "rules/a.yml:9: one needs an expr",
         "rules/a.yml:10: alert one has no key exp; write expr",
         "rules/a.yml:13: alert two has no key fore; write for",
-        'rules/a.yml:14: "__name__" is no name that labels may have',
+        'rules/a.yml:14: "__name__" is not a valid name in labels',
         "rules/a.yml:16: summary: tmpl cannot be used here: Prometheus has it in consoles only",
         "rules/a.yml:17: text: template: text:1: missing value for if",
         "rules/a.yml:18: empty needs an expr",
