@@ -356,6 +356,8 @@ export const TIMER_TOLERANCE_MS = 2_000;
 export const CLOCK_SKEW_MS = 60_000;
 /** An event that has been queued for this long is checked for inhibition again, ms. */
 export const INHIBIT_QUEUED_AFTER_MS = 15_000;
+/** A shorter request cannot be overtaken by another member's next one, ms. */
+export const OVERLAP_MIN_MS = 1_000;
 /** After overlapping requests of two members, the other's outcome is known within this time, ms. */
 export const OVERLAP_CHECK_MS = 2_000;
 /** The shortest time between two refreshes of an alert, ms. */

@@ -9,7 +9,7 @@ import { type AlertEvent, originalOf } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { OVERLAP_CHECK_MS } from "#alert/limits.ts";
+import { OVERLAP_CHECK_MS, OVERLAP_MIN_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition, ReceiverRate, SendResult, Sent } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
@@ -348,7 +348,8 @@ export class Dispatcher {
     const { clock, ownership } = this.#context;
     const overlaps =
       isCancelled || record.sent !== request?.before || !ownership.isReady(turn.topic);
-    if (!overlaps || event.isReminder === true) return;
+    const isSlow = clock.now().ms - (request?.atMs ?? 0) >= OVERLAP_MIN_MS;
+    if (!overlaps || !isSlow || event.isReminder === true) return;
     const requests = record.progress.successes + (isCancelled ? 0 : 1);
     clock.after(OVERLAP_CHECK_MS, () => {
       if (record.progress.successes !== requests || record.sentLevel === event.level) return;

@@ -93,11 +93,6 @@ export class Reconciler {
     return this.#runSlice();
   }
 
-  /** Is no notification of the record in flight, and none waiting for its backoff? */
-  isReadyFor(record: LogRecord): boolean {
-    return this.mayRetry(record) && !this.isBusy(record);
-  }
-
   mayRetry(record: LogRecord): boolean {
     return this.retries.mayTry(record);
   }

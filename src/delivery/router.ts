@@ -146,13 +146,17 @@ export class HandlerRouter {
       return !isBehind;
     }
     if (!isNews || record.pending !== "deferred") return true;
-    // The event has replaced a deferred one.
-    const isReady = reconciler.isReadyFor(record);
-    if (isReady && due(new RecordSituation(this.#context, record, handler)).action === "send") {
-      record.pending = "queued";
-      return true;
+    // The event has replaced a deferred one. It gets its own turn unless the receiver is failing.
+    const isFailing = record.knownProgress?.retry !== undefined;
+    if (isFailing && (!reconciler.mayRetry(record) || reconciler.isBusy(record))) {
+      this.#trace(event, handler, UNREACHABLE);
+    } else {
+      const { action, reason } = due(new RecordSituation(this.#context, record, handler));
+      if (action === "send" || (reason === "known" && event.level !== OK)) {
+        record.pending = "queued";
+        return true;
+      }
     }
-    if (!isReady && record.knownProgress?.retry) this.#trace(event, handler, UNREACHABLE);
     reconciler.defer(record);
     return false;
   }

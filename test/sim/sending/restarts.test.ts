@@ -108,6 +108,6 @@ test("the end of an alert is sent after a restart, also when the alert came back
   alone.killed();
   alone.raise(OK);
   alone.town.run(60_000);
-  expect(alone.heard().at(-1)).toBe(OK);
-  expect(alone.heard().slice(0, 2)).toEqual([CRITICAL, OK]);
+  // The recovery may have arrived, so the alert is sent again.
+  expect(alone.heard()).toEqual([CRITICAL, CRITICAL, OK]);
 });
