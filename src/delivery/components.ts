@@ -68,6 +68,7 @@ function orderedQueueDeps(context: DeliveryContext, database: Store | undefined)
       return due(new EventSituation(context, record, handler, queued));
     },
     send: (event, handler) => context.ownership.sendDeferred(event, handler),
+    isSending: (event, handler) => context.ownership.isSending(event, handler),
     isShared: ({ topic }) => context.ownership.isShared(topic),
     freeCapacity: (topic, handler) => registry.find(topic, handler)?.freeCapacity ?? 0,
     dropped(event, handler, why) {

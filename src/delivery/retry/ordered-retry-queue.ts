@@ -39,6 +39,7 @@ export interface OrderedQueueDeps {
   /** See `due`; `undefined` while there is no such handler. */
   decide(event: AlertEvent, handler: string, previousLevel: Level): Decision | undefined;
   send(event: AlertEvent, handler: string): void;
+  isSending(event: AlertEvent, handler: string): boolean;
   /** Does another live member keep the same queue? */
   isShared(event: AlertEvent): boolean;
   freeCapacity(topic: string, handler: string): number;
@@ -220,9 +221,8 @@ export class OrderedRetryQueue {
       if (first === undefined || first.refusals > 0 || !this.#deps.isShared(first.event)) continue;
       for (const entry of [...lane]) {
         if (this.#isUnderWay(entry)) continue;
-        sendOff(entry, this.#deps.clock);
-        entry.isReleased = true;
-        this.#deps.send(entry.event, entry.handler);
+
+        this.#send(entry);
       }
     }
   }
@@ -275,18 +275,19 @@ export class OrderedRetryQueue {
     return this.#lanes.get(laneKey(topic, id, handler)) ?? [];
   }
 
-  /** Finds an event that is kept. A late one counts as raised a moment after itself: it is the last one before that. */
   #find(event: AlertEvent, handler: string): Entry | undefined {
     const lane = this.#laneOf(event, handler);
     if (lane.length === 0) return undefined;
+    const known = this.#table.get(rowOf(event, handler));
+    if (known !== undefined || event.resend !== undefined) return known;
+    // A late event of a released member only shows that it is a moment later than its original.
     for (let at = placeAfter(lane, event) - 1; at >= 0; at--) {
       const entry = lane[at];
       if (entry === undefined) break;
       if (event.owedTo === undefined && isBefore(entry.event, event)) break;
       if (entry.event.level === event.level) return entry;
     }
-    // Failed attempts move an entry to a later time, and another owner may still bring the event as it was raised.
-    return this.#table.get(rowOf(event, handler));
+    return undefined;
   }
 
   #add(given: AlertEvent, handler: string, told: Level): Entry {
@@ -348,6 +349,14 @@ export class OrderedRetryQueue {
     return isUnderWay(entry, this.#deps.clock);
   }
 
+  #send(entry: Entry): void {
+    const { event, handler, row } = entry;
+    const [, , , ms, ns] = JSON.parse(row) as [string, string, string, number, number];
+    sendOff(entry, this.#deps.clock);
+    entry.isReleased = true;
+    this.#deps.send({ ...event, resend: { time: { ms, ns } } }, handler);
+  }
+
   #budget(): RetryBudget {
     return new RetryBudget((topic, handler) => this.#deps.freeCapacity(topic, handler));
   }
@@ -366,7 +375,9 @@ export class OrderedRetryQueue {
       const { event, handler, obstacle, tries } = first;
       const key = troubleKey(event.topic, handler);
       if (tries > 0) failing.add(key);
-      if (this.#isUnderWay(first)) continue;
+      if (this.#isUnderWay(first) && this.#deps.isSending(event, handler)) continue;
+      // Its outcome has not reached this member.
+      first.underWayUntil = 0;
       const isBack = !isSuspect(first) && this.#backoff.hasRecovered(event.topic, handler);
       if (obstacle !== "refused" || isBack) {
         if (mayBeFree || obstacle !== "silenced") this.#release(lane, budget);
@@ -411,10 +422,8 @@ export class OrderedRetryQueue {
       } else if (!budget.take(event.topic, handler)) {
         return;
       } else {
-        sendOff(entry, this.#deps.clock);
-        entry.isReleased = true;
         left--;
-        this.#deps.send(event, handler);
+        this.#send(entry);
       }
     }
   }
@@ -440,7 +449,10 @@ function placeAfter(lane: Lane, event: AlertEvent): number {
   return low;
 }
 
-function rowOf({ topic, id, level, time }: AlertEvent, handler: string): string {
+/** Each attempt moves the time of an event. The row keeps the time at which it was raised. */
+function rowOf(event: AlertEvent, handler: string): string {
+  const { topic, id, level, resend } = event;
+  const { time } = resend ?? event;
   return JSON.stringify([topic, handler, id, time.ms, time.ns, level]);
 }
 

@@ -17,6 +17,7 @@ test("an event that another owner brings as it was raised is the one that failed
     send() {},
     isShared: () => true,
     freeCapacity: () => 100,
+    isSending: () => true,
     dropped() {},
   });
   const raised = event({});

@@ -161,6 +161,7 @@ test("beyond the bound the oldest is given up and counted", () => {
     silenceVersion: () => 0,
     decide: () => ({ action: "wait", reason: "silenced" }),
     freeCapacity: () => 100,
+    isSending: () => true,
     send: () => {},
     dropped: (_event, _handler, why) => void dropped.push(why),
   });
