@@ -110,7 +110,7 @@ describe.skipIf(missing !== undefined)(`the on-call report ${missing ?? ""}`, ()
     expect(await story.count()).toBe(4);
     const taken = story.filter({ hasText: "db4 is busy" });
     expect(await taken.textContent()).toMatch(
-      /acknowledged by .* after \d+ s.*resolved after 35 min.*Old backups again\./,
+      /Acknowledged by .* after \d+ s.*resolved after 35 min.*Old backups again\./,
     );
     expect(await page.locator(".night-lanes .awake").count()).toBe(1);
     expect(await page.getByText("for 2 min would leave 1 of 4").count()).toBe(1);
