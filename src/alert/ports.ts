@@ -55,6 +55,8 @@ export interface Ownership {
   isReady(topic: string): boolean;
   /** Changes whenever the owners of a topic may have changed. */
   readonly epoch: number;
+  /** The total time for which this process was paused, ms. */
+  readonly stalledMs: number;
   /** Do all live members have the notification log? */
   peersKeepLog(): boolean;
   /** Ends the send that was started with this ticket. The next owner tries a failed one at once. */

@@ -32,6 +32,12 @@ export interface DispatcherDeps {
   readonly formers: FormerReceivers;
 }
 
+interface Request extends Pick<Sent, "atMs" | "groupLevel"> {
+  /** What the receiver had accepted, and `Ownership.stalledMs`, when the request began. */
+  readonly before: Sent | undefined;
+  readonly stalledMs: number;
+}
+
 /** One turn of this member. */
 class Send implements Notification {
   readonly id: string;
@@ -46,8 +52,8 @@ class Send implements Notification {
   /** The result of the last evaluation, and the event that it was about. */
   decision: Decision = { action: "nothing", reason: "up-to-date" };
   event: AlertEvent;
-  /** The request that has begun, and what the receiver had accepted before it. */
-  request: (Pick<Sent, "atMs" | "groupLevel"> & { readonly before: Sent | undefined }) | undefined;
+
+  request: Request | undefined;
   readonly #dispatcher: Dispatcher;
 
   constructor(
@@ -133,7 +139,7 @@ export class Dispatcher {
       this.#deps.reconciler.defer(send.record);
       return;
     }
-    send.request = { atMs: this.#context.clock.now().ms, before: undefined };
+    send.request = { atMs: this.#context.clock.now().ms, before: undefined, stalledMs: 0 };
     this.#recordSent(send);
     this.#deps.reconciler.wake(send.record);
     const { owedTo: _, resend: __, ...event } = delivery.event;
@@ -158,7 +164,11 @@ export class Dispatcher {
   begun(send: Send, groupLevel: Level | undefined): void {
     const { clock, records } = this.#context;
     const { event, record } = send;
-    const request = { atMs: clock.now().ms, before: record.sent };
+    const request = {
+      atMs: clock.now().ms,
+      before: record.sent,
+      stalledMs: this.#context.ownership.stalledMs,
+    };
     send.request = groupLevel === undefined ? request : { ...request, groupLevel };
     if (event.isReminder === true) return;
     // From now on newer events wait for a turn of their own.
@@ -341,17 +351,16 @@ export class Dispatcher {
   }
 
   /**
-   * A request that overlaps with another member's, for example after a pause of this process, may
-   * reach the receiver last. The other member's outcome may arrive a moment after this one.
+   * If this process was paused during a request, another member may have sent a newer level, and
+   * this request may have reached the receiver last. The other's outcome arrives a moment later.
    */
   #checkOverlap({ event, record, request, turn }: Send, isCancelled: boolean): void {
     const { clock, ownership } = this.#context;
-    const overlaps =
-      isCancelled || record.sent !== request?.before || !ownership.isReady(turn.topic);
-    const isSlow = clock.now().ms - (request?.atMs ?? 0) >= OVERLAP_MIN_MS;
-    if (!overlaps || !isSlow || event.isReminder === true) return;
+    if (request === undefined || clock.now().ms - request.atMs < OVERLAP_MIN_MS) return;
+    if (event.isReminder === true || !ownership.isShared(turn.topic)) return;
     const requests = record.progress.successes + (isCancelled ? 0 : 1);
     clock.after(OVERLAP_CHECK_MS, () => {
+      if (ownership.stalledMs - request.stalledMs < OVERLAP_MIN_MS) return;
       if (record.progress.successes !== requests || record.sentLevel === event.level) return;
       record.isUnsure = true;
       this.#deps.reconciler.wake(record);

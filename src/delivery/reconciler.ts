@@ -210,7 +210,7 @@ export class Reconciler {
     if (this.isBusy(record)) return false;
     const mayArrive = record.pending !== "deferred" && handler.escalation === undefined;
     if (mayArrive && ownership.isShared(topic)) {
-      if (!ownership.isOwner(topic)) return false;
+      if (!ownership.isHomeOwner(topic)) return false;
       const { progress } = record;
       progress.behindSince ??= clock.monoMs();
       const leftMs = progress.behindSince + CATCH_UP_MS - clock.monoMs();

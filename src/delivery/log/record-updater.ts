@@ -182,7 +182,8 @@ export class RecordUpdater {
       return record ?? (isOwner && state.level !== OK ? this.adopt(handler, state) : undefined);
     }
     // Released members leave events out without a trace, and each owner runs internal handlers.
-    const isKnowable = isOwner && handler?.external !== false && ownership.peersKeepLog();
+    const isKnowable =
+      ownership.isHomeOwner(log.topic) && handler?.external !== false && ownership.peersKeepLog();
     if (record !== undefined) {
       if (!isKnowable && record.pending === "no" && record.finish(state)) {
         records.save(record, "soon");

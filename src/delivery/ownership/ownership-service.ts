@@ -313,6 +313,10 @@ export class OwnershipService implements Ownership {
     return dispatch.runner.mayClaim() === "yes" && this.#now() >= metAt;
   }
 
+  get stalledMs(): number {
+    return this.#stalledMs;
+  }
+
   get epoch(): number {
     return this.#core.parts.rankings.epoch;
   }

@@ -147,5 +147,5 @@ export function isSuspect({ tries }: Retry): boolean {
 }
 
 export function handlerKey(topic: string, handler: string): string {
-  return JSON.stringify([topic, handler]);
+  return `${topic.length}:${topic}${handler}`;
 }

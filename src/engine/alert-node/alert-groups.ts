@@ -47,6 +47,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly #history: number;
   readonly #holds: boolean;
   readonly #events: AlertEvents;
+  readonly #task: string;
   readonly #inhibiting: InhibitingGroups | undefined;
   readonly #absent: AbsentSeries | undefined;
   readonly #states: GroupState<AlertGroup>;
@@ -74,6 +75,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.#history = options.flapping?.history ?? 0;
     this.#holds = options.forRule !== undefined;
     this.#events = events;
+    this.#task = context.task.id;
     this.#inhibiting = inhibiting;
     this.#absent = absent;
     const { id } = options.templates;
@@ -286,6 +288,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     if (state !== undefined && isLater(state, known)) {
       known.resumeFrom(state);
       known.delay = undefined;
+    } else if (state?.task === this.#task && this.isDisposable) {
+      // Points that were written again after the snapshot may have raised an older event.
+      if (state.level !== (known.publishedLevel ?? known.level)) known.publishedLevel = state.level;
     }
     // A flapping group raises no events, so its alert has the level that the topics know.
     this.#inhibiting?.follow(known, known.isFlapping ? state?.level : known.level);

@@ -83,7 +83,7 @@ test("an alert that came back in a group while the daemon was stopped is told as
 });
 
 test.each(["", ".after(1s)"])(
-  "handlers of a script hear again of an alert whose task is deleted and defined anew %s",
+  "the alerts of a task that is deleted and defined again continue at its handlers %s",
   async (more) => {
     const { defineTask, kapacitor, webhook, write } = await site({});
     const own = `.post('${webhook.url}')${more}`;
@@ -92,17 +92,11 @@ test.each(["", ".after(1s)"])(
     await write(["web1", 95], ["web2", 95]);
     await until("the alerts are sent", () => told().length === 2);
     kapacitor("delete", "-yes", "tasks", "disk");
-    await until("their ends are sent", () => told().length === 4);
-    defineTask(own);
-    await write(["web2", 95]);
-    await until("an alert that goes on is sent", () => told().length === 5);
-    kapacitor("delete", "-yes", "tasks", "disk");
-    await until("its end is sent", () => told().length === 6);
     defineTask(own);
     await write(["web1", 95], ["web2", 5]);
-    await until("the other one is sent", () => told().length === 7);
+    await until("one is resolved", () => told().includes("web2 OK"));
     await write(["web1", 5]);
-    await until("its end is sent", () => told().length === 8);
-    expect(told().slice(4)).toEqual(["web2 CRITICAL", "web2 OK", "web1 CRITICAL", "web1 OK"]);
+    await until("the other one is resolved", () => told().includes("web1 OK"));
+    expect(told().slice(2)).toEqual(["web2 OK", "web1 OK"]);
   },
 );

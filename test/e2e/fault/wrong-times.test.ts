@@ -99,7 +99,11 @@ describe("two hosts that share an event ID, and a handler that hears of alerts t
   test("it sends one end, also where the second host recovers while the first end is sent", async () => {
     const { webhook, write } = await site({ after: "0s" });
     webhook.delayMs = 300;
-    await write(...both(95, 0), ...both(5, 10), ...both(95, 20));
+    await write(...both(95, 0));
+    await until("the alert is sent", () => webhook.requests === 1);
+    await write(...both(5, 10));
+    await until("its recovery is being sent", () => webhook.requests === 2);
+    await write(...both(95, 20));
     await until("the next alert is sent", () => levels(webhook).lastIndexOf("CRITICAL") > 0);
     expect(levels(webhook)).toEqual(["CRITICAL", "OK", "CRITICAL"]);
   });

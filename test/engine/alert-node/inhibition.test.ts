@@ -12,7 +12,11 @@ const HOSTS = alertOn("host", ".inhibit('services', 'h')");
 const SERVICES = alertOn("service", ".category('services')");
 
 /** Kills the engine when the host has had one value before its last snapshot and one after it. */
-async function afterKill(inSnapshot: number, inTopic: number): Promise<TestEngine> {
+async function afterKill(
+  inSnapshot: number,
+  inTopic: number,
+  topicTime = 2e9,
+): Promise<TestEngine> {
   const saved = new Map<string, TaskSnapshot>();
   const load: SnapshotStore["load"] = (task) => saved.get(task);
   const save: SnapshotStore["save"] = async (task, snapshot) =>
@@ -29,7 +33,7 @@ async function afterKill(inSnapshot: number, inTopic: number): Promise<TestEngin
   const first = start({ load, save });
   await first.write(`host,h=x v=${inSnapshot} 1000000000\n`);
   await first.engine.close();
-  await start({ load, save: async () => {} }).write(`host,h=x v=${inTopic} 2000000000\n`);
+  await start({ load, save: async () => {} }).write(`host,h=x v=${inTopic} ${topicTime}\n`);
   return start({ load, save });
 }
 
@@ -57,6 +61,12 @@ test("an alert that is in no snapshot inhibits before its next point, until it r
   await site.write("host,h=x v=0 4000000000\n");
   await site.write("service,h=x v=2 5000000000\n");
   expect(topicsOf(site)).toEqual(["host", "service"]);
+});
+
+test("a level that an older point set after the last snapshot is corrected by the next point", async () => {
+  const site = await afterKill(2, 0, 5e8);
+  await site.write("host,h=x v=2 3000000000\n");
+  expect(site.alerts.events.map(({ level }) => level)).toEqual([3]);
 });
 
 test("an inhibited alert stops inhibiting others when it recovers without an event", async () => {
