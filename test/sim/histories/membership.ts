@@ -1,0 +1,112 @@
+/** Gives the daemon's cluster services the membership and the RPC of a simulated member. */
+
+import { Join } from "#cluster/join.ts";
+import { memberView } from "#cluster/member-view.ts";
+import type { ClusterView } from "#cluster/ports.ts";
+import { PeerPool } from "#cluster/rpc/peer-pool.ts";
+import type { Action } from "#cluster/swim/io.ts";
+import type { Swim } from "#cluster/swim/swim.ts";
+import type { ClusterParts } from "#daemon/cluster/cluster-parts.ts";
+import { CALLS } from "#daemon/cluster/rpc-calls.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import type { Random } from "#lib/random.ts";
+import { RpcWires, rpcPort } from "../world/rpc-wires.ts";
+import type { SimMember, World } from "../world/sim-member.ts";
+
+const POLL_MS = 5;
+
+interface Deps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+}
+
+export class SimMembership {
+  readonly rpc: PeerPool;
+  readonly boot: bigint;
+  readonly #member: SimMember;
+  readonly #swim: Swim;
+  readonly #deps: Deps;
+  readonly #wires: RpcWires;
+  readonly #listeners: ((view: ClusterView) => void)[] = [];
+  #view: ClusterView | undefined;
+  #join: Join | undefined;
+
+  constructor(world: World, member: SimMember, deps: Deps) {
+    if (member.swim === undefined) throw new Error("the member is not running");
+    this.#member = member;
+    this.#swim = member.swim;
+    this.#deps = deps;
+    this.boot = member.swim.boot;
+    this.#wires = new RpcWires(world, member, member.boot);
+    this.rpc = new PeerPool(deps.clock, deps.random, deps.log, {
+      bind: { host: "", port: rpcPort(member.address) },
+      boot: this.boot,
+      calls: CALLS,
+      isRemoved: () => false,
+      onRemoved: () => {},
+      sockets: this.#wires,
+    });
+  }
+
+  open({ replication }: ClusterParts): void {
+    const member = this.#member;
+    this.rpc.open(this);
+    this.#join = new Join({
+      ...this.#deps,
+      swim: this.#swim,
+      rpc: this.rpc,
+      listen: () => Promise.resolve(),
+      input: (input) => member.input(input),
+      durable: (input) =>
+        new Promise((resolve) => {
+          member.whenDurable(resolve);
+          member.input(input);
+        }),
+      until: (holds, waitMs) => this.#until(holds, waitMs),
+      clusterIdChanged: () => Promise.resolve(),
+      caughtUp: async (other) => void (await replication.untilEqual(other, 30_000)),
+      rejectJoin: () => undefined,
+      handOver: () => Promise.resolve(),
+    });
+  }
+
+  async add({ address }: SimMember): Promise<void> {
+    await this.#join?.add(`${address.host}:${rpcPort(address)}`);
+  }
+
+  view(): ClusterView {
+    const { clusterId, id: localId, initialized } = this.#swim;
+    this.#view ??= {
+      clusterId,
+      localId,
+      initialized,
+      members: [...this.#swim.entries()]
+        .flatMap((entry) => memberView(entry) ?? [])
+        .sort((a, b) => a.joined - b.joined || (a.id < b.id ? -1 : 1)),
+    };
+    return this.#view;
+  }
+
+  onChange(listener: (view: ClusterView) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  stepped(actions: readonly Action[]): void {
+    if (!actions.some(({ kind }) => kind === "view")) return;
+    this.#view = undefined;
+    for (const listener of this.#listeners) listener(this.view());
+  }
+
+  killed(): void {
+    this.#wires.kill();
+  }
+
+  async #until(holds: () => boolean, waitMs: number): Promise<boolean> {
+    for (let leftMs = waitMs; leftMs > 0 && !holds(); leftMs -= POLL_MS) {
+      await new Promise<void>((resolve) => void this.#deps.clock.after(POLL_MS, resolve));
+    }
+    return holds();
+  }
+}

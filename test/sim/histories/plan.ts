@@ -1,0 +1,190 @@
+/** The plan of one run: tasks, handlers, the level of each alert at each tick, and disturbances. */
+
+import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
+import { SeededRandom } from "#lib/random.ts";
+import type { Fault } from "./receivers.ts";
+
+/** Each host writes one point for each task at every tick. */
+export const TICK_MS = 1_000;
+
+/** `each` raises an event for every point that is not OK, and `changes` has `stateChangesOnly`. */
+export const TASKS = ["each", "changes"] as const;
+export type TaskId = (typeof TASKS)[number];
+
+/** The hosts, which are also the alert IDs, with their `dc` tags. */
+export const DC_OF: Readonly<Record<string, string>> = { a: "eu", b: "eu", c: "us" };
+
+/** Match expressions, with the levels that they accept. */
+export const MATCHES = {
+  "": [OK, WARNING, CRITICAL],
+  "changed() == TRUE": [OK, WARNING, CRITICAL],
+  "level() == CRITICAL": [CRITICAL],
+  "level() == CRITICAL OR level() == OK": [OK, CRITICAL],
+  "changed() == TRUE AND level() != WARNING": [OK, CRITICAL],
+} satisfies Record<string, readonly Level[]>;
+
+export interface HandlerPlan {
+  /** Also the name of its first receiver. */
+  readonly id: string;
+  readonly task: TaskId;
+  readonly match: keyof typeof MATCHES;
+  /** It is in the script, and has no other settings. */
+  readonly isInline?: true;
+  readonly keep?: "all";
+  readonly group?: {
+    readonly by: "topic" | readonly ["dc"];
+    readonly wait: string;
+    readonly interval: string;
+  };
+  readonly afterMs?: number;
+  readonly repeatMs?: number;
+}
+
+export interface Series {
+  readonly task: TaskId;
+  readonly host: string;
+  /** By tick. The last level stays. */
+  readonly levels: readonly Level[];
+}
+
+type Action =
+  | { readonly kind: "silence"; readonly task: TaskId; readonly host?: string }
+  | { readonly kind: "ack"; readonly task: TaskId; readonly host: string }
+  | { readonly kind: "inhibit"; readonly host: string }
+  | { readonly kind: "receiver"; readonly handler: string; readonly fault: Fault }
+  /** `edit` keeps the receiver, `move` changes it, and `redefine` deletes the handler for a while. */
+  | { readonly kind: "edit" | "move" | "redefine"; readonly handler: string }
+  /** A `late` member gets its points at the end of the disturbance. */
+  | { readonly kind: "kill" | "late"; readonly member: number };
+
+/** Times count from the first tick. */
+export type Disturbance = Action & { readonly atMs: number; readonly forMs: number };
+
+export const KINDS = [
+  "silence",
+  "ack",
+  "inhibit",
+  "receiver",
+  "edit",
+  "move",
+  "redefine",
+  "kill",
+  "late",
+] as const satisfies readonly Action["kind"][];
+
+export interface Plan {
+  readonly seed: number;
+  readonly members: number;
+  readonly handlers: readonly HandlerPlan[];
+  readonly series: readonly Series[];
+  readonly disturbances: readonly Disturbance[];
+  /** The writer repeats a failed write, as Telegraf does. Otherwise it drops it, as InfluxDB does. */
+  readonly isWriteRetried: boolean;
+  /** The time after the last tick of `series` until the histories are checked. */
+  readonly calmMs: number;
+  /** Kills the member that performs this storage operation, counted from the first tick. */
+  readonly killAtOperation?: number;
+}
+
+const TICKS = 50;
+const HANDLERS_PER_TASK = 6;
+/** Covers the longest disturbance, the longest backoff and a sweep. */
+const CALM_MS = 130_000;
+
+export function randomPlan(seed: number, members: number): Plan {
+  const random = new SeededRandom(seed * 2 + members);
+  const handlers = TASKS.flatMap((task): HandlerPlan[] => [
+    { id: `${task}-inline`, task, match: "", isInline: true },
+    ...Array.from({ length: HANDLERS_PER_TASK }, (_, i) => randomHandler(random, task, i)),
+  ]);
+  const series = TASKS.flatMap((task) =>
+    Object.keys(DC_OF).map((host) => ({ task, host, levels: randomLevels(random) })),
+  );
+  const disturbances = KINDS.filter(() => random.float() < 0.45)
+    .flatMap((kind) => Array.from({ length: 1 + random.below(4) }, () => kind))
+    .map((kind) => ({
+      ...randomAction(random, kind, handlers, members),
+      atMs: random.below(TICKS * TICK_MS),
+      forMs: 200 + random.below(kind === "kill" || kind === "late" ? 9_000 : 20_000),
+    }))
+    .sort((a, b) => a.atMs - b.atMs);
+  const isWriteRetried = random.float() < 0.6;
+  return { seed, members, handlers, series, disturbances, isWriteRetried, calmMs: CALM_MS };
+}
+
+export function levelAt({ levels }: Series, tick: number): Level {
+  return levels[Math.min(tick, levels.length - 1)] ?? OK;
+}
+
+export function escalates({ afterMs, repeatMs }: HandlerPlan): boolean {
+  return afterMs !== undefined || repeatMs !== undefined;
+}
+
+/** The receiver of a handler after it has been moved `moves` times. */
+export function receiverName(handler: string, moves: number): string {
+  return `${handler}/${moves}`;
+}
+
+function randomHandler(random: SeededRandom, task: TaskId, index: number): HandlerPlan {
+  const match = pick(random, Object.keys(MATCHES) as HandlerPlan["match"][]);
+  const by = pick(random, ["topic", ["dc"]] as const);
+  const group = { by, wait: pick(random, ["1s", "3s"]), interval: pick(random, ["3s", "8s"]) };
+  const afterMs = pick(random, [2_000, 6_000]);
+  const settings = pick<Partial<HandlerPlan>>(random, [
+    {},
+    { keep: "all" },
+    { group },
+    { group },
+    { afterMs },
+    { afterMs, group },
+    { repeatMs: 15_000 },
+    { afterMs, repeatMs: 15_000 },
+    { repeatMs: 15_000, group },
+  ]);
+  return { id: `${task}-${index}`, task, match, ...settings };
+}
+
+function randomLevels(random: SeededRandom): Level[] {
+  const levels: Level[] = [OK];
+  while (levels.length < TICKS) {
+    const others = ([OK, WARNING, CRITICAL] as const).filter((level) => level !== levels.at(-1));
+    const ticks = 1 + random.below(pick(random, [2, 6, 16]));
+    levels.push(...new Array<Level>(ticks).fill(pick(random, others)));
+  }
+  return levels.slice(0, TICKS);
+}
+
+function randomAction(
+  random: SeededRandom,
+  kind: Action["kind"],
+  handlers: readonly HandlerPlan[],
+  members: number,
+): Action {
+  const task = pick(random, TASKS);
+  const host = pick(random, Object.keys(DC_OF));
+  const inScripts = handlers.filter(({ isInline }) => isInline);
+  const inFiles = handlers.filter(({ isInline }) => !isInline);
+  const isInScript = kind !== "redefine" && random.float() < 0.3;
+  const handler = pick(random, isInScript ? inScripts : inFiles).id;
+  switch (kind) {
+    case "silence":
+      return random.float() < 0.5 ? { kind, task } : { kind, task, host };
+    case "ack":
+      return { kind, task, host };
+    case "inhibit":
+      return { kind, host };
+    case "receiver": {
+      const fault = pick<Fault>(random, ["down", "down", "hangs", "slow", "mute"]);
+      return { kind, fault, handler: random.float() < 0.5 ? "*" : handler };
+    }
+    case "kill":
+    case "late":
+      return { kind, member: random.below(members) };
+    default:
+      return { kind, handler };
+  }
+}
+
+function pick<T>(random: SeededRandom, list: readonly T[]): T {
+  return list[random.below(list.length)] as T;
+}

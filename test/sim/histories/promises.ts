@@ -1,0 +1,246 @@
+/** What docs/notifications.md and docs/escalation.md promise, as checks of a recording. */
+
+import { OK } from "#alert/level.ts";
+import { TIMER_TOLERANCE_MS } from "#alert/limits.ts";
+import { isInhibitedAt } from "./definitions.ts";
+import { type History, historiesOf } from "./history.ts";
+import { DC_OF, escalates, levelAt, TICK_MS } from "./plan.ts";
+import type { Notification } from "./receivers.ts";
+import type { Recording } from "./simulation.ts";
+
+export interface Violation {
+  readonly promise: string;
+  readonly text: string;
+  /** Empty if the violation concerns the whole run. */
+  readonly histories: readonly History[];
+}
+
+/** Yields a description of each violation. */
+type Check = (history: History) => Iterable<string>;
+
+/** The time in which a point reaches a running member. */
+const WRITE_MS = 200;
+/** The time in which a restarted member learns what it has missed. */
+const CATCH_UP_MS = 5_000;
+
+const CHECKS: Readonly<Record<string, Check>> = {
+  "last word": lastWord,
+  "former receiver": formerReceivers,
+  duplicate: duplicates,
+  order,
+  gap: gaps,
+  "stray recovery": strayRecoveries,
+  unwanted,
+  early,
+  silence: underSilence,
+  inhibition: underInhibition,
+  acknowledgement: afterAcknowledgement,
+};
+
+export function violationsOf(recording: Recording): readonly Violation[] {
+  const histories = historiesOf(recording);
+  const ofAlerts = histories.flatMap((history) =>
+    Object.entries(CHECKS).flatMap(([promise, check]) =>
+      [...check(history)].slice(0, 1).map((text) => ({ promise, text, histories: [history] })),
+    ),
+  );
+  const ofRun = (["sweepRepairs", "overdue", "waiting"] as const)
+    .filter((count) => recording[count] !== 0)
+    .map((count) => ({
+      promise: "at rest",
+      text: `${count} is ${recording[count]}`,
+      histories: [],
+    }));
+  return [...ofAlerts, ...groupLevels(histories), ...ofRun];
+}
+
+/** Must the receiver know by now that the alert is firing? */
+function isFiringDue(history: History): boolean {
+  const { finalLevel, handler } = history;
+  const isAcknowledged = escalates(handler) && history.had(["ack"]);
+  return finalLevel !== OK && history.wants(finalLevel) && !isAcknowledged;
+}
+
+function* lastWord(history: History): Iterable<string> {
+  const { finalLevel, handler } = history;
+  if (finalLevel === OK ? !history.wants(OK) : !isFiringDue(history)) return;
+  const level = history.accepted().at(-1)?.level ?? OK;
+  // An escalation does not report that an alert has become less severe.
+  const isWorse = escalates(handler) && finalLevel !== OK && level > finalLevel;
+  if (level !== finalLevel && !isWorse)
+    yield `the receiver has ${level}, the alert is ${finalLevel}`;
+}
+
+/** A former receiver gets one chance for its recovery, and groups get none. */
+function* formerReceivers(history: History): Iterable<string> {
+  if (history.handler.group || !history.wants(OK) || history.had(["kill", "receiver"])) return;
+  for (const receiver of history.receivers.slice(0, -1)) {
+    const level = history.accepted(receiver).at(-1)?.level ?? OK;
+    if (level !== OK) yield `${receiver} is left with ${level}`;
+  }
+}
+
+function* duplicates(history: History): Iterable<string> {
+  const { handler, series } = history;
+  const sendsChanges = series.task === "changes" || handler.match.includes("changed()");
+  for (const [before, one] of pairs(history)) {
+    if (before.level !== one.level || isInDoubt(history, before, one)) continue;
+    if (before.tick === undefined || one.tick === undefined) continue;
+    // The only way to correct the level of a group is to send one of its alerts again.
+    if (one.group !== undefined && one.group.level !== lastGroupLevel(history, one)) continue;
+    if (handler.repeatMs !== undefined && one.level !== OK) continue;
+    const isSameLevel = nextChange(history, before.tick) > one.tick;
+    const isNews = !isSameLevel || !(sendsChanges || escalates(handler));
+    if (before.tick === one.tick || !isNews) yield `${describe(one)} repeats ${describe(before)}`;
+  }
+}
+
+function* order(history: History): Iterable<string> {
+  for (const [before, one] of pairs(history)) {
+    if (before.tick === undefined || one.tick === undefined || one.tick >= before.tick) continue;
+    if (!history.had(["kill"], before.atMs - CATCH_UP_MS, one.atMs)) {
+      yield `${describe(one)} follows ${describe(before)}`;
+    }
+  }
+}
+
+/** `keep: all` gets every change, and so does a plain handler that nothing holds back. */
+function* gaps(history: History): Iterable<string> {
+  const { handler, recording, series } = history;
+  if (handler.group || escalates(handler) || history.had(["inhibit", "move", "redefine"])) return;
+  if (handler.keep !== "all" && history.had(["silence", "receiver", "kill"])) return;
+  if (history.had(["kill"]) && !recording.plan.isWriteRetried) return;
+  const ticks = new Set(history.accepted().map(({ tick }) => tick));
+  for (const [tick, level] of series.levels.entries()) {
+    const isChange = level !== (series.levels[tick - 1] ?? OK);
+    if (isChange && history.wants(level) && !ticks.has(tick)) yield `tick ${tick} is missing`;
+  }
+}
+
+/** With `group`, `after` or `repeat`, only a receiver that may know an alert gets its recovery. */
+function* strayRecoveries(history: History): Iterable<string> {
+  const { handler } = history;
+  if (handler.group === undefined && !escalates(handler)) return;
+  // A recovery that ends a level which `match` rejects is an event like any other.
+  if (!escalates(handler) && handler.match.includes("level()")) return;
+  for (const receiver of history.receivers) {
+    const attempts = history.attempts.filter((one) => one.receiver === receiver);
+    for (const [index, one] of attempts.entries()) {
+      const before = attempts[index - 1];
+      if (one.level !== OK || (before !== undefined && before.level !== OK)) continue;
+      if (one.group !== undefined && one.group.level !== lastGroupLevel(history, one)) continue;
+      if (!isInDoubt(history, before, one)) yield `${describe(one)} resolves nothing`;
+    }
+  }
+}
+
+function* unwanted(history: History): Iterable<string> {
+  for (const one of history.attempts) {
+    const isFarewell = one.level === OK && one.receiver !== history.receivers.at(-1);
+    if (isFarewell) continue;
+    if (!history.wants(one.level)) yield `match rejects ${describe(one)}`;
+    if (one.tick !== undefined && levelAt(history.series, one.tick) !== one.level) {
+      yield `no point had the level of ${describe(one)}`;
+    }
+  }
+}
+
+function* early({ attempts: [first], handler, series }: History): Iterable<string> {
+  if (first === undefined || first.level === OK || handler.afterMs === undefined) return;
+  const dueMs = series.levels.findIndex((level) => level !== OK) * TICK_MS + handler.afterMs;
+  if (first.atMs < dueMs - TIMER_TOLERANCE_MS) yield `${describe(first)} is due at ${dueMs} ms`;
+}
+
+function* underSilence(history: History): Iterable<string> {
+  const isAlone = history.recording.plan.members === 1;
+  for (const { kind, atMs, forMs } of history.episodes) {
+    if (kind !== "silence") continue;
+    // A member that was down has not been told.
+    if (!isAlone && history.had(["kill"], atMs - CATCH_UP_MS, atMs)) continue;
+    const one = history.attempts.find((it) => it.atMs > atMs && it.atMs < atMs + forMs);
+    if (one !== undefined) yield `${describe(one)} was silenced`;
+  }
+}
+
+/** An event of the stream is checked when it is raised, and any other one when it is sent. */
+function* underInhibition(history: History): Iterable<string> {
+  const { handler, recording, series } = history;
+  const isInhibited = (tick: number): boolean => isInhibitedAt(recording.plan, series.host, tick);
+  const isStream = handler.group === undefined && !escalates(handler);
+  for (const one of history.attempts) {
+    if (one.level === OK || history.had(["kill", "late"], one.atMs - CATCH_UP_MS, one.atMs))
+      continue;
+    const times = [one.atMs - WRITE_MS, one.atMs].map((ms) => Math.floor(ms / TICK_MS));
+    const ticks = isStream ? [...times, one.tick ?? 0] : times;
+    if (ticks.every(isInhibited)) yield `${describe(one)} was inhibited`;
+  }
+}
+
+/** An acknowledgement lasts at least until the level changes. */
+function* afterAcknowledgement(history: History): Iterable<string> {
+  if (!escalates(history.handler)) return;
+  for (const { atMs, seenTick } of history.episodes) {
+    if (seenTick === undefined) continue;
+    const untilMs = nextChange(history, seenTick) * TICK_MS;
+    const one = history.attempts.find(
+      (it) => it.atMs > atMs && it.atMs < untilMs && it.level !== OK,
+    );
+    if (one !== undefined) yield `${describe(one)} was acknowledged`;
+  }
+}
+
+/** The last message of a group is OK exactly when all of its alerts are resolved. */
+function* groupLevels(all: readonly History[]): Iterable<Violation> {
+  const groups = Map.groupBy(
+    all.filter(({ handler }) => handler.group !== undefined),
+    ({ handler, series }) =>
+      `${handler.id} ${handler.group?.by === "topic" ? "" : DC_OF[series.host]}`,
+  );
+  for (const histories of groups.values()) {
+    const messages = histories.flatMap((history) => history.accepted());
+    const level = messages.sort((a, b) => a.atMs - b.atMs).at(-1)?.group?.level ?? OK;
+    const isResolved = histories.every((one) => one.finalLevel === OK && one.wants(OK));
+    if (level === OK ? histories.some(isFiringDue) : isResolved) {
+      yield { promise: "group level", text: `the last message has ${level}`, histories };
+    }
+  }
+}
+
+/** Consecutive notifications that one receiver accepted. */
+function* pairs(history: History): Iterable<readonly [Notification, Notification]> {
+  for (const receiver of history.receivers) {
+    const accepted = history.accepted(receiver);
+    for (const [index, one] of accepted.slice(1).entries()) {
+      yield [accepted[index] as Notification, one];
+    }
+  }
+}
+
+/** After a failed request or a kill, the sender cannot know what the receiver has. */
+function isInDoubt(history: History, before: Notification | undefined, one: Notification): boolean {
+  const sinceMs = before?.atMs ?? 0;
+  const hasFailed = history.attempts.some(
+    ({ atMs, fault }) =>
+      atMs >= sinceMs && atMs < one.atMs && fault !== undefined && fault !== "slow",
+  );
+  return hasFailed || history.had(["kill"], sinceMs - CATCH_UP_MS, one.atMs);
+}
+
+/** The level of the message that the receiver accepted last from the same group. */
+function lastGroupLevel({ recording }: History, { atMs, group, receiver }: Notification): number {
+  const last = recording.notifications.findLast(
+    (one) =>
+      one.isAccepted && one.atMs < atMs && one.receiver === receiver && one.group?.id === group?.id,
+  );
+  return last?.group?.level ?? OK;
+}
+
+/** The first later tick with another level. */
+function nextChange({ series }: History, tick: number): number {
+  const next = series.levels.findIndex((level, i) => i > tick && level !== levelAt(series, tick));
+  return next === -1 ? Number.POSITIVE_INFINITY : next;
+}
+
+function describe({ atMs, level, tick }: Notification): string {
+  return `level ${level} of tick ${tick ?? "?"} at ${Math.round(atMs)} ms`;
+}
