@@ -292,7 +292,8 @@ export class Dispatcher {
     const { handler, record, turn } = send;
     if (!send.isStream) return new RecordSituation(this.#context, record, handler, turn);
     const waitedMs = this.#context.clock.monoMs() - send.startedAt;
-    const queued = { event: turn, previousLevel: this.#levelBefore(send), waitedMs };
+    const isDeferred = turn.owedTo !== undefined;
+    const queued = { event: turn, previousLevel: this.#levelBefore(send), waitedMs, isDeferred };
     return new EventSituation(this.#context, record, handler, queued);
   }
 

@@ -1,0 +1,52 @@
+/** Faults that the simulator has found, each reduced to one alert and its exact history. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
+import type { Disturbance, HandlerPlan } from "./plan.ts";
+import { violationsOf } from "./promises.ts";
+import type { Notification } from "./receivers.ts";
+import { simulate } from "./simulation.ts";
+import { headline } from "./story.ts";
+
+const task = "changes";
+const SCRIPT = "changes-inline";
+
+interface Case {
+  /** The settings of the handler `h`. Without them, the history is that of the script's handler. */
+  readonly handler?: Partial<HandlerPlan>;
+  readonly levels: readonly Level[];
+  readonly disturbances: readonly Disturbance[];
+  readonly members?: number;
+}
+
+/** The notifications that the handler's receivers accepted. */
+function historyOf({ handler, levels, disturbances, members = 1 }: Case): readonly Notification[] {
+  const recording = simulate({
+    seed: 1,
+    members,
+    handlers: [
+      { id: SCRIPT, task, match: "", isInline: true },
+      { id: "h", task, match: "", ...handler },
+    ],
+    series: [{ task, host: "a", levels }],
+    disturbances,
+    isWriteRetried: true,
+    calmMs: 30_000,
+  });
+  expect(violationsOf(recording).map(headline)).toEqual([]);
+  return recording.notifications.filter(
+    ({ isAccepted, receiver }) => isAccepted && receiver.startsWith(handler ? "h" : SCRIPT),
+  );
+}
+
+test("the new receiver of a handler with keep: all does not get a level that match rejects", () => {
+  const history = historyOf({
+    handler: { keep: "all", match: "level() == CRITICAL" },
+    levels: [CRITICAL, WARNING],
+    disturbances: [{ kind: "move", handler: "h", atMs: 3_100, forMs: 0 }],
+  });
+  expect(history).toMatchObject([
+    { receiver: "h/0", level: CRITICAL },
+    { receiver: "h/0", level: OK },
+  ]);
+});
