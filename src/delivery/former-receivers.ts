@@ -60,6 +60,8 @@ export class FormerReceiver {
   async resolve(alert: AlertEvent): Promise<void> {
     const { clock, log, registry } = this.#context;
     const { id, spec, topic } = this.#definition.identity;
+    // The incident of a group has no alert whose recovery would close it.
+    if (spec?.group !== undefined) return;
     const why =
       spec === undefined
         ? "The script of this alert does not notify this receiver any more."
@@ -181,9 +183,9 @@ export class FormerReceivers {
     await former.close();
   }
 
-  /** A group is one incident at its receiver, and a person on call is the same person. */
-  #formerOf({ checked, escalation, groups, identity }: ActiveHandler): FormerReceiver | undefined {
-    if (checked?.kind.external !== true || groups || escalation?.onCall) return undefined;
+  /** A person on call is the same person. */
+  #formerOf({ checked, escalation, identity }: ActiveHandler): FormerReceiver | undefined {
+    if (checked?.kind.external !== true || escalation?.onCall) return undefined;
     return new FormerReceiver(this.#context, { identity, checked });
   }
 }

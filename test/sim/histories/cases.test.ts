@@ -50,3 +50,15 @@ test("the new receiver of a handler with keep: all does not get a level that mat
     { receiver: "h/0", level: OK },
   ]);
 });
+
+test("the new receiver of a handler with a group gets the alerts that are firing", () => {
+  const history = historyOf({
+    handler: { group: { by: "topic", wait: "1s", interval: "1s" } },
+    levels: [CRITICAL],
+    disturbances: [{ kind: "move", handler: "h", atMs: 3_100, forMs: 0 }],
+  });
+  expect(history).toMatchObject([
+    { receiver: "h/0", level: CRITICAL },
+    { receiver: "h/1", level: CRITICAL },
+  ]);
+});
