@@ -306,7 +306,11 @@ export class AlertService implements EventSink, TopicStates {
       if (state.level !== OK) this.#topics.restore(from, { ...state, level: OK });
     }
     return (to) => {
-      for (const state of states) this.#topics.restore(to, state);
+      for (const state of states) {
+        // A start from an older snapshot repeats the move, and finds the recoveries left above.
+        const isFiring = (this.#topics.event(to, state.id)?.level ?? OK) !== OK;
+        if (state.level !== OK || !isFiring) this.#topics.restore(to, state);
+      }
       putRecords(to);
     };
   }

@@ -62,3 +62,14 @@ test("the new receiver of a handler with a group gets the alerts that are firing
     { receiver: "h/1", level: CRITICAL },
   ]);
 });
+
+test("a kill soon after an edit has renumbered the alert node does not resolve its alerts", () => {
+  const history = historyOf({
+    levels: [CRITICAL],
+    disturbances: [
+      { kind: "edit", handler: SCRIPT, atMs: 1_100, forMs: 0 },
+      { kind: "kill", member: 0, atMs: 2_500, forMs: 300 },
+    ],
+  });
+  expect(history).toMatchObject([{ receiver: `${SCRIPT}/0`, level: CRITICAL }]);
+});
