@@ -99,6 +99,8 @@ export interface EventState {
   readonly name?: string;
   /** As in the event; absent as the tags are. */
   readonly shownIn?: string;
+  /** For inhibition. Absent if it is empty, and as the tags are. */
+  readonly category?: string;
   /** Set when the alert node has `.noRecoveries()`; absent in states of earlier releases. */
   readonly noRecoveries?: true;
   /** The last one of the ID; absent where there was none, where it begins with this event, and as above. */
@@ -126,6 +128,7 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
     name,
   };
   if (shownIn !== undefined) state.shownIn = shownIn;
+  if (event.category !== "") state.category = event.category;
   if (toldTime !== undefined) state.toldTime = toldTime;
   if (hasNoRecoveries(event)) state.noRecoveries = true;
   if (raisedAt !== undefined && raisedBy !== undefined) {
@@ -136,7 +139,7 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   return state;
 }
 
-/** The event of a state. A state has no fields, series or category. */
+/** The event of a state. A state has no fields or series. */
 export function eventOf(
   topic: string,
   { tags = {}, name = "", task = "", incident: _, noRecoveries, ...known }: EventState,

@@ -37,6 +37,7 @@ export const topicEvents: TableCodec<TopicEvent> = {
       task: state.task,
       name: state.name,
       shownIn: state.shownIn,
+      category: state.category,
       noRecoveries: state.noRecoveries,
       incident: state.incident && encodeIncident(state.incident),
     }),
@@ -62,6 +63,7 @@ export const topicEvents: TableCodec<TopicEvent> = {
         ...textOf(row, "task"),
         ...textOf(row, "name"),
         ...textOf(row, "shownIn"),
+        ...textOf(row, "category"),
         ...(row["noRecoveries"] === true ? { noRecoveries: true } : {}),
         ...incidentOf(row),
       },
@@ -92,7 +94,7 @@ function tagsOf({ tags }: Record<string, unknown>): Pick<EventState, "tags"> {
 
 function textOf(
   row: Record<string, unknown>,
-  key: "task" | "name" | "shownIn",
+  key: "task" | "name" | "shownIn" | "category",
 ): Partial<EventState> {
   const { [key]: text } = row;
   if (text === undefined) return {};

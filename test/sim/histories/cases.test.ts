@@ -73,3 +73,17 @@ test("a kill soon after an edit has renumbered the alert node does not resolve i
   });
   expect(history).toMatchObject([{ receiver: `${SCRIPT}/0`, level: CRITICAL }]);
 });
+
+test("an alert that a handler knows only from its topic is inhibited, also after a restart", () => {
+  const history = historyOf({
+    handler: { afterMs: 1_000 },
+    levels: [OK, CRITICAL],
+    disturbances: [
+      { kind: "redefine", handler: "h", atMs: 100, forMs: 5_000 },
+      { kind: "inhibit", host: "a", atMs: 2_000, forMs: 10_000 },
+      { kind: "kill", member: 0, atMs: 3_500, forMs: 300 },
+    ],
+  });
+  expect(history).toMatchObject([{ level: CRITICAL }]);
+  expect(history[0]?.atMs).toBeGreaterThanOrEqual(12_000);
+});

@@ -55,6 +55,7 @@ export function encodeExtras(states: readonly EventState[]): {
   readonly toldTimes?: unknown;
   readonly raised?: unknown;
   readonly noRecoveries?: unknown;
+  readonly categories?: unknown;
 } {
   const hasTags = states.some(({ tags }) => tags !== undefined);
   const hasTasks = states.some(({ task }) => task !== undefined);
@@ -75,6 +76,9 @@ export function encodeExtras(states: readonly EventState[]): {
       ? { toldTimes: states.map(({ toldTime: at }) => at && String(timeToNanos(at.ms, at.ns))) }
       : {}),
     ...(isAnyRaised ? { raised: states.map(encodeRaised) } : {}),
+    ...(states.some(({ category }) => category)
+      ? { categories: states.map(({ category }) => category ?? 0) }
+      : {}),
     ...(states.some(({ noRecoveries }) => noRecoveries)
       ? { noRecoveries: states.map(({ noRecoveries }) => noRecoveries ?? 0) }
       : {}),
@@ -90,8 +94,9 @@ export function withExtras(
   const [tags, tasks, names] = [extra("tags"), extra("tasks"), extra("names")];
   const [shownIn, incidents] = [extra("shownIn"), extra("incidents")];
   const [toldTimes, raised] = [extra("toldTimes"), extra("raised")];
-  const noRecoveries = extra("noRecoveries");
-  const isPlain = [tags, tasks, names, shownIn, incidents, toldTimes, raised, noRecoveries].every(
+  const [noRecoveries, categories] = [extra("noRecoveries"), extra("categories")];
+  const texts = [tasks, names, shownIn, categories];
+  const isPlain = [...texts, tags, incidents, toldTimes, raised, noRecoveries].every(
     (values) => values === undefined,
   );
   if (isPlain) return states;
@@ -101,6 +106,7 @@ export function withExtras(
     ...readText(tasks?.[i], "task"),
     ...readText(names?.[i], "name"),
     ...readText(shownIn?.[i], "shownIn"),
+    ...readText(categories?.[i], "category"),
     ...incidentOf(incidents?.[i]),
     ...toldTimeIn(toldTimes?.[i]),
     ...readRaised(raised?.[i]),
@@ -108,7 +114,10 @@ export function withExtras(
   }));
 }
 
-function readText(input: unknown, key: "task" | "name" | "shownIn"): Partial<EventState> {
+function readText(
+  input: unknown,
+  key: "task" | "name" | "shownIn" | "category",
+): Partial<EventState> {
   return input === 0 || input === undefined ? {} : { [key]: wireText(input, key) };
 }
 
