@@ -87,3 +87,16 @@ test("an alert that a handler knows only from its topic is inhibited, also after
   expect(history).toMatchObject([{ level: CRITICAL }]);
   expect(history[0]?.atMs).toBeGreaterThanOrEqual(12_000);
 });
+
+test("one of three members moves an alert to the new receiver of a script", () => {
+  const history = historyOf({
+    members: 3,
+    levels: [CRITICAL],
+    disturbances: [{ kind: "move", handler: SCRIPT, atMs: 3_100, forMs: 0 }],
+  });
+  expect(history).toMatchObject([
+    { receiver: `${SCRIPT}/0`, level: CRITICAL },
+    { receiver: `${SCRIPT}/0`, level: OK },
+    { receiver: `${SCRIPT}/1`, level: CRITICAL },
+  ]);
+});

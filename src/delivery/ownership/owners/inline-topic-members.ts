@@ -18,7 +18,7 @@ interface Own {
   /** To be run as soon as the former set is withdrawn; empty = nothing. */
   next: string;
   /** No event is sent before; core time. */
-  readonly quietUntil: number;
+  quietUntil: number;
 }
 
 export class Runners {
@@ -60,6 +60,7 @@ export class Runners {
     }
     known.open = false;
     known.next = fingerprint;
+    known.quietUntil = quietUntil;
     return "later";
   }
 
