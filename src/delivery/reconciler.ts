@@ -141,6 +141,9 @@ export class Reconciler {
       const { progress } = record;
       if (isLater(event.time, progress.submitted)) progress.submitted = event.time;
     }
+    // In a storm, the next event is queued already and has a turn of its own.
+    const isStream = end === "done" && event.owedTo === undefined && record.pending === "queued";
+    if (isStream && isLater(record.latest.time, event.time)) return;
     if (end === "failed") record.doubtEvent(event);
     // The completion may be older than the event's arrival on this member.
     if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);

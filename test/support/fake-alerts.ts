@@ -48,6 +48,12 @@ export class FakeAlerts implements AlertPort {
     this.states.set(`${topic}\n${state.id}`, state);
   }
 
+  takeInline(from: string): (to: string) => void {
+    const open = this.openStates(from);
+    for (const state of open) this.remember(from, { ...state, level: 0 });
+    return (to) => open.forEach((state) => this.remember(to, state));
+  }
+
   closeInline(topic: string): void {
     this.inline.delete(topic);
   }

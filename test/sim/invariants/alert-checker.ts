@@ -142,7 +142,9 @@ export class AlertChecker implements AlertWitness {
     const isAlone = (member.swim?.sizes.members ?? 1) === 1;
     const lane = `${event.topic}/${event.id}/${handler}`;
     const known = isAlone ? undefined : this.#of(member).done.get(lane);
-    const order = known === undefined ? 1 : compare(stampOf(event), known);
+    // An owner may doubt the completion. Invariant A11 then requires a fault that explains it.
+    const isDoubted = event.resend?.unsureAfter !== undefined;
+    const order = known === undefined || isDoubted ? 1 : compare(stampOf(event), known);
     if (order === 0) this.#frame.fail(`A8 at ${at}: this member knew that it was done`);
     if (order < 0) this.#frame.fail(`A12 at ${at}: this member knew of a newer one that was done`);
     this.#checkWake(member, at);
