@@ -2,11 +2,11 @@
 
 const OF_PERSON = /^([^:]+):([^:]+)(?::(\d+))?$/;
 
-/** `anna`, `anna, way 2`; others are called as their handler. */
+/** `anna`, `anna (contact method 2)`; others are called as their handler. */
 export function receiverName(handler: string): string {
   const [, , who, way] = OF_PERSON.exec(handler) ?? [];
   if (who === undefined) return handler;
-  return way === undefined ? who : `${who}, way ${way}`;
+  return way === undefined ? who : `${who} (contact method ${way})`;
 }
 
 /** Each person once, whatever ways were used. */

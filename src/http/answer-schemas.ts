@@ -386,7 +386,17 @@ const doctorReport = Type.Object({
   "local-member-id": text,
   ok: boolean,
   members: Type.Array(
-    Type.Object({ id: text, "api-address": text, status: text, answered: boolean, version: text }),
+    Type.Object({
+      id: text,
+      "api-address": text,
+      status: text,
+      answered: boolean,
+      version: text,
+      delivery: Type.Union([
+        Type.Null(),
+        Type.Object({ records: integer, overdue: integer, deferred: integer, retrying: integer }),
+      ]),
+    }),
   ),
   checks: Type.Array(
     Type.Object({

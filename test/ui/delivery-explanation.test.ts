@@ -55,6 +55,17 @@ test("repeated identical failures are collapsed into one entry", () => {
 });
 
 describe("the explanation", () => {
+  test("shows a notification as inhibited while it waits, but not once it is sent", () => {
+    const steps = [
+      step("ops", "passed", "wanted", "own"),
+      step("ops", "stopped", "a cause", "inhibit"),
+    ];
+    const headline = (all: readonly TraceStep[]) =>
+      answer({ evaluations: [evaluation(0, all)] }).headline;
+    expect(headline(steps)).toBe("Inhibited by another alert");
+    expect(headline([...steps, step("ops", "sent")])).toBe("Sent to ops");
+  });
+
   test("names the failed handler with its error, and the handlers that succeeded", () => {
     const steps = [step("phone", "failed", "failed: status 400"), step("ops", "sent")];
     const {

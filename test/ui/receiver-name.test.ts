@@ -8,7 +8,7 @@ import { mergeRotaHandlers } from "../../src/ui/handlers/rota-handlers.ts";
 
 test("a person is listed once, regardless of how many contact methods were used", () => {
   const handlers = ["ops", "night:anna", "night:anna:2", "night:ben"];
-  expect(handlers.map(receiverName)).toEqual(["ops", "anna", "anna, way 2", "ben"]);
+  expect(handlers.map(receiverName)).toEqual(["ops", "anna", "anna (contact method 2)", "ben"]);
   expect(receiverNames(handlers)).toEqual(["ops", "anna", "ben"]);
 });
 
@@ -34,7 +34,7 @@ test("a rota is shown as one handler with the worst health of its people", () =>
     one("night:anna", "unused", { topic: "cpu" }),
   ]);
   expect(joined).toEqual([
-    one("night", "failing", { reason: "ben, way 2: status 400", waiting: 3 }),
+    one("night", "failing", { reason: "ben (contact method 2): status 400", waiting: 3 }),
     one("ops", "ok"),
     one("night:anna", "unused", { topic: "cpu" }),
   ]);

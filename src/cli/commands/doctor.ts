@@ -1,5 +1,6 @@
 /** `doctor`: runs the cluster diagnostics and prints each problem with its fix. Not in upstream. */
 
+import { isRecord } from "#lib/is-record.ts";
 import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { NO_POSITIONALS } from "../arguments/positionals.ts";
@@ -12,7 +13,8 @@ export const DOCTOR_HELP = `Usage: kapacitorctl doctor
 
 Makes every member test its connections to every other member: DNS, gossip over UDP and TCP, RPC and the HTTP API. It
 also compares clocks, versions, encryption keys, settings, member lists, tasks and handlers, and reports health alerts
-such as full disks, unreachable receivers and failing tasks.
+such as full disks, unreachable receivers and failing tasks. Each member audits its notification log, to verify that
+every receiver is up to date.
 
 Prints one line per problem, with the fix. Exit codes: 0 no problems, 1 problems found. Notes do not affect the exit
 code. They describe things that may be intentional, such as a task that exists on only some members.
@@ -39,7 +41,11 @@ async function runDoctor({ rest }: Flags, context: CommandContext): Promise<void
   const problems = records(found, "problems");
   const notes = problems.filter((problem) => INFORMATIONAL_CHECKS.has(text(problem, "check")));
   const problemCount = problems.length - notes.length;
-  report(context, found, [summary(found, problemCount, notes.length), ...table(problems)]);
+  report(context, found, [
+    summary(found, problemCount, notes.length),
+    ...table(problems),
+    ...deliveryLines(records(found, "members")),
+  ]);
   if (problemCount > 0) throw new ProblemsFound();
 }
 
@@ -61,6 +67,34 @@ function summary(found: JsonRecord, problemCount: number, notes: number): string
   const seen = `${count(members.length, "member")}, ${answered} responded, ${count(checks, "check")}`;
   const verdict = problemCount === 0 ? "no problems" : count(problemCount, "problem");
   return `${seen}: ${verdict}${notes === 0 ? "" : `, ${count(notes, "note")}`}`;
+}
+
+/**
+ * Summarizes the audits of the notification log. Counts are shown per member, because every owner
+ * of a topic counts the same deferred notification.
+ */
+export function deliveryLines(members: readonly JsonRecord[]): readonly string[] {
+  // Servers of earlier releases do not return the field.
+  if (members.every((member) => member["delivery"] === undefined)) return [];
+  const counts = (key: string, label: string): readonly string[] => {
+    const found = members.flatMap((member) => {
+      const { delivery } = member;
+      const value = isRecord(delivery) ? Number(delivery[key]) : 0;
+      return value > 0 ? `${value} on ${text(member, "api-address")}` : [];
+    });
+    return found.length === 0 ? [] : [`${label}: ${found.join(", ")}`];
+  };
+  const [overdue] = counts("overdue", "overdue");
+  const waiting = [...counts("deferred", "deferred"), ...counts("retrying", "being retried")];
+  const skipped = members.filter((member) => !isRecord(member["delivery"]));
+  if (overdue === undefined && waiting.length + skipped.length === 0) {
+    return ["Notifications: every receiver is up to date"];
+  }
+  const line = `Notifications: ${[overdue ?? "none overdue", ...waiting].join("; ")}`;
+  if (skipped.length === 0) return [line];
+  const names = skipped.map((member) => text(member, "api-address")).join(", ");
+  const note = `Note: notifications were not audited on ${names} (older release, or no response in time)`;
+  return skipped.length === members.length ? [note] : [line, note];
 }
 
 function table(problems: readonly JsonRecord[]): readonly string[] {

@@ -340,7 +340,7 @@ function makeRpc({ settings, run }: OpenClusterOptions, log: Log, membership: Cl
 
 function makeDoctor(
   { settings, apiTls, holdings, defined }: OpenClusterOptions,
-  { clock, rpc, membership, oncall, topicReads }: ClusterParts,
+  { alerts, clock, rpc, membership, oncall, topicReads }: ClusterParts,
   keys: () => ClusterSettings["encryptionKeys"],
 ): Doctor {
   return new Doctor({
@@ -350,6 +350,7 @@ function makeDoctor(
     paths: membership,
     pingApi,
     holdings,
+    audit: () => alerts.reports.audit(),
     defined,
     others: () => rotaFindings(oncall, topicReads),
     own: {

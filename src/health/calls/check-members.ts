@@ -3,10 +3,12 @@
  * doctor`.
  */
 
+import type { DeliveryAudit } from "#alert/ports.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import { type MemberStatus, WireError } from "#cluster/ports.ts";
 import {
   defineCall,
+  wireCount,
   wireList,
   wireNothing,
   wireNumber,
@@ -55,9 +57,20 @@ export const checkMembers = defineCall<null, MemberReport>({
       }),
       heard: wireList(raw["heard"], "heard", MEMBERS_MAX).map(readFacts),
       ...(raw["holdings"] === undefined ? {} : { holdings: readInventory(raw["holdings"]) }),
+      ...(raw["delivery"] === undefined ? {} : { delivery: readAudit(raw["delivery"]) }),
     };
   },
 });
+
+function readAudit(input: unknown): DeliveryAudit {
+  const { records, overdue, deferred, retrying } = wireRecord(input, "delivery");
+  return {
+    records: wireCount(records, "records"),
+    overdue: wireCount(overdue, "overdue"),
+    deferred: wireCount(deferred, "deferred"),
+    retrying: wireCount(retrying, "retrying"),
+  };
+}
 
 function readInventory(input: unknown): Inventory {
   const raw = wireRecord(input, "holdings");

@@ -6,12 +6,14 @@
  * is missing.
  */
 
+import type { DeliveryAudit } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { PROTOCOL_MAX, PROTOCOL_MIN } from "#cluster/transport/hello.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { checkMembers } from "../calls/check-members.ts";
 import { memberFacts } from "../calls/member-facts.ts";
+import { auditWithin, overdueProblems } from "./delivery-audit.ts";
 import { diagnose, type Gathered } from "./diagnose.ts";
 import type { Inventory } from "./inventory.ts";
 import { CHECK_MS, checkOthers, type GossipPaths, type MemberCheckDeps } from "./member-checks.ts";
@@ -32,6 +34,8 @@ export interface DoctorDeps extends Omit<MemberCheckDeps, "facts"> {
   readonly own: Pick<MemberFacts, "version" | "build" | "keys" | "apiTls" | "redundancy">;
   /** Returns this member's current inventory of local tasks and settings. */
   readonly holdings: () => Inventory;
+  /** Sweeps this member's notification log. */
+  readonly audit: () => Promise<DeliveryAudit>;
   /** Definitions that all members share. */
   readonly defined: () => Iterable<Defined>;
   /** Additional findings that need no checks between members. */
@@ -79,16 +83,22 @@ export class Doctor implements ClusterDoctor {
         .flatMap(({ report }) => [...report.heard, report.facts])
         .map((f) => [f.id, f.version]),
     );
-    return {
-      clusterId: view.clusterId,
-      localId,
-      members: view.members.map(({ id, apiAddress, status }) => ({
+    const summaries = view.members.map(({ id, apiAddress, status }) => {
+      const { report } = reports.find((one) => one.id === id) ?? {};
+      const version = versions.get(id) ?? "";
+      return {
         id,
         apiAddress,
         status,
-        answered: reports.some((one) => one.id === id),
-        version: versions.get(id) ?? "",
-      })),
+        answered: report !== undefined,
+        version,
+        delivery: report?.delivery,
+      };
+    });
+    return {
+      clusterId: view.clusterId,
+      localId,
+      members: summaries,
       checks: reports.flatMap(({ id, report }) =>
         report.checks.map((one) => ({ from: id, ...one })),
       ),
@@ -98,14 +108,19 @@ export class Doctor implements ClusterDoctor {
       problems: [
         ...diagnose(view, gathered),
         ...missingCapabilityProblems(view.members, this.#deps.defined),
+        ...overdueProblems(summaries),
         ...others,
       ],
     };
   }
 
   #checkOthers(): Promise<MemberReport> {
-    this.#running ??= checkOthers(this.#checks)
-      .then((report) => ({ ...report, holdings: this.#deps.holdings() }))
+    const { audit, clock, holdings } = this.#deps;
+    this.#running ??= Promise.all([
+      checkOthers(this.#checks),
+      auditWithin(clock, 2 * CHECK_MS, audit()),
+    ])
+      .then(([report, delivery]) => ({ ...report, holdings: holdings(), delivery }))
       .finally(() => {
         this.#running = undefined;
       });

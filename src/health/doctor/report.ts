@@ -1,5 +1,6 @@
 /** The data that members exchange for the doctor. `diagnose.ts` interprets it. */
 
+import type { DeliveryAudit } from "#alert/ports.ts";
 import type { ClockReading } from "#cluster/clock-difference.ts";
 import type { MemberId, MemberStatus } from "#cluster/ports.ts";
 import type { Inventory } from "./inventory.ts";
@@ -77,6 +78,8 @@ export interface MemberReport {
   readonly heard: readonly MemberFacts[];
   /** Absent from older members. */
   readonly holdings?: Inventory;
+  /** Absent from older members, and if the audit timed out. */
+  readonly delivery?: DeliveryAudit | undefined;
 }
 
 /** One finding for the operator. `from` and `to` are API addresses, or `all`. */
@@ -85,7 +88,8 @@ export interface Problem {
   readonly to: string;
   /**
    * A path check's name, or `member`, `cluster`, `version`, `keys`, `clock`, `redundancy`, `task`,
-   * `handler`, `section`, `restart`, `source`, `rota`, `alert`, `alerting`, `configuration`.
+   * `handler`, `section`, `restart`, `source`, `rota`, `alert`, `alerting`, `configuration`,
+   * `delivery`.
    */
   readonly check: string;
   readonly problem: string;
@@ -102,6 +106,7 @@ export interface DoctorReport {
     /** True if the member returned its own report. */
     readonly answered: boolean;
     readonly version: string;
+    readonly delivery?: DeliveryAudit | undefined;
   }[];
   readonly checks: readonly (PathCheck & { readonly from: MemberId })[];
   readonly clocks: readonly (ClockOffset & { readonly from: MemberId })[];

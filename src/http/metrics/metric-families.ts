@@ -109,6 +109,13 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
     value: "owed_given_up",
   },
   {
+    name: "kapacitor_alerts_sweep_repairs",
+    type: "counter",
+    help: "Overdue notifications that a sweep of the notification log found and sent. Normally 0.",
+    statistic: "alert_delivery",
+    value: "sweep_repairs",
+  },
+  {
     name: "kapacitor_alert_takeovers",
     type: "counter",
     help: "Notifications that this member sent because the primary owner did not.",

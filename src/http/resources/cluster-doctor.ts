@@ -14,13 +14,15 @@ export const clusterDoctor = defineResource({
       method: "GET",
       path: "/cluster/doctor",
       summary:
-        "Makes every member check every other member: DNS, gossip (UDP and TCP), RPC, API, clocks, versions, keys and cluster IDs. Responds within about six seconds with all checks, and with each problem and its fix.",
+        "Makes every member check every other member: DNS, gossip (UDP and TCP), RPC, API, clocks, versions, keys and cluster IDs. Each member also checks that no notification is overdue. Responds within about six seconds with all checks, and with each problem and its fix.",
       responses: {
         200:
           '{"id", "local-member-id", "ok", "members": [{"id", "api-address", "status", "answered", ' +
-          '"version"}], "checks": [{"from", "to", "check", "address", "ok", "ms", "fault", ' +
+          '"version", "delivery": {"records", "overdue", "deferred", "retrying"}}], ' +
+          '"checks": [{"from", "to", "check", "address", "ok", "ms", "fault", ' +
           '"detail"}], "clocks": [{"from", "to", "offset-ms", "error-ms"}], "problems": [{"from", ' +
-          '"to", "check", "problem", "advice"}]}; ok is true if there are no problems',
+          '"to", "check", "problem", "advice"}]}; ok is true if there are no problems. delivery is ' +
+          "the audit of the member's notification log, or null if the member did not return one",
       },
       handler: examine,
     },
@@ -36,12 +38,13 @@ function reportJson({ clusterId, localId, members, checks, clocks, problems }: D
     id: clusterId,
     "local-member-id": localId,
     ok: problems.length === 0,
-    members: members.map(({ id, apiAddress, status, answered, version }) => ({
+    members: members.map(({ id, apiAddress, status, answered, version, delivery }) => ({
       id,
       "api-address": apiAddress,
       status: shownStatus(status),
       answered,
       version,
+      delivery: delivery ?? null,
     })),
     checks: checks.map(({ from, to, check, address, ms, fault, detail }) => ({
       from,

@@ -115,7 +115,11 @@ export function explainDelivery(
     });
   }
   const steps = known.evaluations.at(-1)?.steps ?? [];
-  const inhibited = steps.find(({ stage }) => stage === "inhibit");
+  // A handler's notification may have been sent since it was inhibited.
+  const isInhibited = (handler: string): boolean =>
+    handler === "" ||
+    (told.length === 0 && steps.findLast((one) => one.handler === handler)?.stage === "inhibit");
+  const inhibited = steps.find(({ stage, handler }) => stage === "inhibit" && isInhibited(handler));
   if (inhibited !== undefined)
     return explain({
       headline: "Inhibited by another alert",

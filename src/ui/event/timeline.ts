@@ -221,7 +221,8 @@ export function entryOf(step: TraceStep, known: AlertContext): StepLine {
   if (stage === "silence") return line("held", "not notified.", formatSilence(reason, known));
   if (stage === "match")
     return line("held", "did not match.", formatMismatch(handler, reason, known));
-  if (stage === "inhibit") return line("held", "Inhibited.", `${capitalize(reason)}.`);
+  if (stage === "inhibit")
+    return line("held", handler === "" ? "Inhibited." : "inhibited.", `${capitalize(reason)}.`);
   if (isElsewhere(step) && reason === SENT_ELSEWHERE)
     return line("told", "notified.", "Sent by another member.");
   return isElsewhere(step)

@@ -62,10 +62,11 @@ describe("a cluster on one host", () => {
     return { child, seen, reading };
   }
 
-  test("no problems: one line, exit 0, and every check in JSON", async () => {
+  test("no problems: a summary, exit 0, and every check in JSON", async () => {
     for (const at of [0, 1, 2]) {
       await says(() => doctor(at), {
-        stdout: "3 members, 3 responded, 33 checks: no problems\n",
+        stdout:
+          "3 members, 3 responded, 33 checks: no problems\nNotifications: every receiver is up to date\n",
         stderr: "",
         code: 0,
       });
@@ -92,7 +93,8 @@ describe("a cluster on one host", () => {
     cluster.members.pop();
     try {
       expect(cli("kapacitorctl", "doctor", "-url", alone.process.url)).toMatchObject({
-        stdout: "1 member, 1 responded, 1 check: no problems\n",
+        stdout:
+          "1 member, 1 responded, 1 check: no problems\nNotifications: every receiver is up to date\n",
         code: 0,
       });
     } finally {
@@ -112,8 +114,12 @@ describe("a cluster on one host", () => {
       const { stdout: text, code } = doctor(0);
       return code === 1 && text.startsWith(head) && text;
     });
-    const [, , row = "", end] = stdout.split("\n");
-    expect(end).toBe("");
+    const [, , row = "", ...rest] = stdout.split("\n");
+    expect(rest).toEqual([
+      "Notifications: none overdue",
+      `Note: notifications were not audited on ${api} (older release, or no response in time)`,
+      "",
+    ]);
     expect(row).toStartWith(`all  ${api} member it is not running (`);
     expect(row).toEndWith(`kapacitorctl member remove ${id}`);
     await until("the change is printed", () => seen.text.includes("-> failed\n") || seen.text);

@@ -38,6 +38,11 @@ test("facts and reports survive a round trip", () => {
   expect<unknown>(checkMembers.parseAnswer(sent(report))).toEqual(report);
 });
 
+test("a report may carry the audit of the notification log", () => {
+  const audited = { ...report, delivery: { records: 9, overdue: 1, deferred: 2, retrying: 3 } };
+  expect<unknown>(checkMembers.parseAnswer(sent(audited))).toEqual(audited);
+});
+
 test("extra fields from a newer release are accepted", () => {
   expect(memberFacts.parseAnswer({ ...facts, colour: "blue" })).toEqual(facts);
 });
@@ -66,6 +71,7 @@ test.each([
   [{ ...report, checks: [{ ...check, fault: "bad" }] }],
   [{ ...report, clocks: [{ to: ID, offsetMs: null, errorMs: 0 }] }],
   [{ ...report, heard: {} }],
+  [{ ...report, delivery: { records: 1 } }],
 ])("report %j is rejected", (payload) => {
   expect(() => checkMembers.parseAnswer(payload)).toThrow(WireError);
 });

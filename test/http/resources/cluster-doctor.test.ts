@@ -34,7 +34,14 @@ test("returns members, checks, clocks and problems, with readable descriptions",
       "local-member-id": A,
       ok: false,
       members: [
-        { id: B, "api-address": "b:9092", status: "failed", answered: false, version: "1" },
+        {
+          id: B,
+          "api-address": "b:9092",
+          status: "failed",
+          answered: false,
+          version: "1",
+          delivery: null,
+        },
       ],
       checks: [
         { from: A, to: B, check: "names", address: "b", ok: true, ms: 0.1, fault: "", detail: "" },
