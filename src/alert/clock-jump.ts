@@ -1,8 +1,8 @@
 /**
- * Notices that the wall clock was set back while the process runs: times that people wait for must not come an hour later. A
- * clock that jumps ahead may be right: perhaps this machine stood still for an hour.
+ * Detects that the wall clock was set back, so that escalation timers are not delayed. Forward
+ * jumps are accepted, because the machine may have been suspended.
  *
- * After a time in which the process did not run, the alerts that it knows may be over.
+ * It also detects process pauses, after which this member's alert states may be outdated.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -10,9 +10,11 @@ import { CATCH_UP_MS, CLOCK_JUMP_MS, PROCESS_PAUSE_MS } from "./limits.ts";
 
 export class ClockJumpDetector {
   readonly #clock: Clock;
-  /** The wall clock less the monotonic one, ms, at the last call. */
+  /** Wall clock minus monotonic clock at the last call, in ms. */
   #ahead = Number.NaN;
-  /** When it was called last, and until when this member learns what the others know; monotonic, ms. */
+  /**
+   * The time of the last call, and the end of the catch-up period after a pause, in monotonic ms.
+   */
   #calledAt = Number.POSITIVE_INFINITY;
   #behindUntil = 0;
 
@@ -20,7 +22,10 @@ export class ClockJumpDetector {
     this.#clock = clock;
   }
 
-  /** The time by which the clock was set back since the last call, ms; 0 for the small corrections that every clock gets. */
+  /**
+   * Returns how far the clock was set back since the last call, in ms. Small corrections count as
+   * 0.
+   */
   backMs(): number {
     const mono = this.#clock.monoMs();
     const ahead = this.#clock.now().ms - mono;
@@ -33,13 +38,13 @@ export class ClockJumpDetector {
     return backMs > CLOCK_JUMP_MS ? backMs : 0;
   }
 
-  /** Nobody has called lately, because nothing waited. */
+  /** Resumes after an idle period, so that the gap is not mistaken for a pause. */
   begin(): void {
     this.#calledAt = Number.POSITIVE_INFINITY;
     this.backMs();
   }
 
-  /** Did the process not run until a moment ago? */
+  /** True shortly after a pause of the process. */
   get isBehind(): boolean {
     return this.#clock.monoMs() < this.#behindUntil;
   }

@@ -1,8 +1,8 @@
 /**
- * An event as handlers show it to the world: the JSON that `post`, `log`, `tcp`, `exec` send, and the data
- * that handler templates see.
+ * The external form of an event: the JSON that `post`, `log`, `tcp` and `exec` send, and the data
+ * for handler templates.
  *
- * The JSON's keys and their order are fixed; clients compare bodies byte by byte.
+ * The JSON keys and their order are fixed, because clients compare bodies byte by byte.
  */
 
 import { encodeJson, encodePlainJson, isPlainNumber } from "#lib/formats/json.ts";
@@ -14,7 +14,7 @@ import type { AlertEvent } from "./event.ts";
 import type { Delivery } from "./handler.ts";
 import { type Level, levelName } from "./level.ts";
 
-/** Texts kept for the other handlers of a topic, which send the same event at about the same time. */
+/** Size of the JSON cache. All handlers of a topic encode the same event at about the same time. */
 const ENCODED_MAX = 64;
 
 interface Encoded {
@@ -22,7 +22,7 @@ interface Encoded {
   readonly json: string;
 }
 
-/** A ring of events, and their texts at the same places. */
+/** A ring buffer of events, with their JSON in a parallel array. */
 const encodedEvents: AlertEvent[] = [];
 const encoded: Encoded[] = [];
 let nextEncoded = 0;
@@ -41,7 +41,7 @@ export function encodeAlertData(delivery: Delivery): string {
   return json;
 }
 
-/** Is the runtime's own encoder enough? An event whose JSON shows only numbers may need more. */
+/** True if `JSON.stringify` can encode the event without losing precision. */
 function isPlain({ duration, parts, series }: AlertEvent): boolean {
   if (parts?.every(({ event }) => isPlain(event)) === false) return false;
   return isPlainCell(duration) && (series === null || everyCell(series, isPlainCell));
@@ -51,7 +51,7 @@ function isPlainCell(cell: Cell): boolean {
   return typeof cell === "number" ? isPlainNumber(cell) : typeof cell !== "bigint";
 }
 
-/** The object behind it, keys in wire order. */
+/** Returns the object that is encoded as the event's JSON, with its keys in wire order. */
 export function alertData({ event, previousLevel }: Delivery): Readonly<Record<string, unknown>> {
   const data: Record<string, unknown> = {
     id: event.id,
@@ -68,18 +68,23 @@ export function alertData({ event, previousLevel }: Delivery): Readonly<Record<s
   return data;
 }
 
-/** An event that a digest names, as it would be sent alone but for its data: all rows are the digest's. */
+/**
+ * Returns the JSON of one event in a digest. Its series are omitted, because the digest has them.
+ */
 function partData(part: Delivery): unknown {
   const { data: _, ...said } = alertData(part);
   return said;
 }
 
-/** `{"series":[…]}`, the result rows alone. */
+/** Returns only the result rows, as `{"series":[…]}`. */
 export function resultData(event: AlertEvent): Readonly<Record<string, unknown>> {
   return { series: event.series };
 }
 
-/** The data of templates in handler options: `{{ .ID }}`, `{{ .Message }}`, `{{ index .Tags "host" }}`. */
+/**
+ * The data of templates in handler options: `{{ .ID }}`, `{{ .Message }}`, `{{ index .Tags "host"
+ * }}`.
+ */
 export function handlerTemplateData({ event }: Delivery): GoStruct {
   const fields = {
     ID: event.id,
@@ -102,7 +107,7 @@ function addressesOf({ url = "", ackUrl = url }: AlertEvent): Readonly<Record<st
   return { URL: url, AckURL: ackUrl };
 }
 
-/** Fields with floats marked as such, as far as the event knows its fields' types. */
+/** Returns the fields, with floats marked as floats if the event has type information. */
 export function templateFields(event: AlertEvent): Readonly<Record<string, unknown>> {
   const types = event.fieldTypes;
   if (types === undefined) return event.fields;
@@ -117,7 +122,10 @@ function typed(value: Cell, type: FieldType | undefined): unknown {
   return type === "duration" && isInt ? new GoDuration(value) : value;
 }
 
-/** The data of `alert-template`s of HTTP endpoints: the event's JSON under Go's names; `json` gives it the JSON's own. */
+/**
+ * The data for the `alert-template` of an HTTP endpoint. It uses Go's field names, and the `json`
+ * function converts them to the JSON keys.
+ */
 export function postTemplateData(delivery: Delivery): GoStruct {
   const { event, previousLevel } = delivery;
   const series = event.series?.map((row) => rowData(row, event.fieldTypes ?? {})) ?? null;

@@ -1,7 +1,8 @@
 /**
- * Message and details of a digest, from the templates of the handler's `group` or the default ones.
+ * Renders the message and details of a digest, using the templates in the handler's `group` or the
+ * defaults.
  *
- * Both see `.Events` (each as options of handlers see an event), `.Level`, `.Count`, `.Group`, `.Tags` and `.Others`.
+ * The templates can use `.Events`, `.Level`, `.Count`, `.Group`, `.Tags` and `.Others`.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -14,18 +15,18 @@ import type { AlertEvent } from "./event.ts";
 import type { Delivery } from "./handler.ts";
 import { CRITICAL, type Level, levelName, OK } from "./level.ts";
 
-/** The subject of a digest. */
+/** The data that a digest is rendered from. */
 export interface DigestSubject {
   /** The group's name: its topic, with the tags that its events have in common. */
   readonly group: string;
   readonly level: Level;
   readonly tags: Readonly<Record<string, string>>;
-  /** Alerts of the group that were sent earlier and are not over. */
+  /** The number of alerts in the group that were sent earlier and are still firing. */
   readonly others: number;
   readonly parts: readonly Delivery[];
-  /** The address of the page that shows them; empty where people cannot reach it. */
+  /** The URL of the page that lists the alerts. Empty if no public URL is configured. */
   readonly url: string;
-  /** The address of the page that answers them without a login; else the same. */
+  /** The acknowledgement link for the alerts, or `url` if there is no such link. */
   readonly ackUrl: string;
 }
 
@@ -37,7 +38,7 @@ interface Sources {
 const DEFAULT_DETAILS = `{{ range .Events }}{{ .Level }} {{ .Message }}<br>
 {{ end }}`;
 
-/** The message of a group without a template. One event says it itself. */
+/** The default message of a group. A group of one event uses that event's message. */
 function defaultMessage({ group, level, others, parts, url }: DigestSubject): string {
   const events = parts.map(({ event }) => event);
   if (others === 0 && events.length === 1) return events.map(({ message }) => message).join("");
@@ -60,7 +61,7 @@ export class DigestTexts {
   readonly #message: Template | undefined;
   readonly #details: Template | undefined;
 
-  /** Throws `Error` when a template does not compile or names a field that there is not. */
+  /** Throws `Error` if a template does not compile or refers to an unknown field. */
   constructor({ message, details }: Partial<Sources>) {
     const functions = JSON_FUNCTIONS;
     if (message !== undefined) {
@@ -78,7 +79,7 @@ export class DigestTexts {
     return rendered(this.#message, subject, problem) ?? defaultMessage(subject);
   }
 
-  /** HTML. An event that is alone has its own. */
+  /** Renders the details as HTML. By default, a group of one event uses that event's details. */
   details(subject: DigestSubject, problem: (error: string) => void): string {
     const [only, ...more] = subject.parts;
     if (this.#details === undefined && only !== undefined && more.length === 0) {
@@ -88,7 +89,7 @@ export class DigestTexts {
   }
 }
 
-/** A template that does not fit costs no alert: the default text takes its place. */
+/** Falls back to the default text if the template fails, so that the alert is still sent. */
 function rendered(
   template: Template | undefined,
   subject: DigestSubject,
@@ -105,7 +106,7 @@ function rendered(
 
 let parsedDetails: Template | undefined;
 
-/** Parsed when they are wanted first. */
+/** Parses the default template on first use. */
 function defaultDetails(): Template {
   parsedDetails ??= parseHtmlTemplate(DEFAULT_DETAILS, { name: NAMES.details });
   return parsedDetails;
@@ -123,7 +124,10 @@ function dataOf({ group, level, tags, others, parts, url, ackUrl }: DigestSubjec
   return new GoStruct("alert.digest", fields, undefined, { URL: url, AckURL: ackUrl });
 }
 
-/** A field that there is not fails with every event; what else fails may be the sample's fault. */
+/**
+ * Renders a sample to detect unknown fields. Other errors are ignored, because they may be caused
+ * by the sample.
+ */
 function tryOut(template: Template): void {
   try {
     template.render(dataOf(SAMPLE));

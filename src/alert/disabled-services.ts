@@ -1,20 +1,23 @@
 /**
- * Services whose configuration section is off although handlers need them. Such handlers are defined all the same, because people
- * switch services on later; but nobody is notified until then, so whoever defines them is warned.
+ * Tracks services that handlers need but that are disabled in the configuration. Such a handler is
+ * accepted with a warning, because the service may be enabled later.
  */
 
 import type { HandlerKind, HandlerServices } from "./handler.ts";
 
 export class SwitchedOff {
   readonly #services: Pick<HandlerServices, "section">;
-  /** By task: topics of its own with their sections. Only those with a section that was off when the task was started. */
+  /**
+   * Task → inline topic → configuration sections. Contains only topics that needed a disabled
+   * section when the task started.
+   */
   readonly #tasks = new Map<string, Map<string, readonly string[]>>();
 
   constructor(services: Pick<HandlerServices, "section">) {
     this.#services = services;
   }
 
-  /** A task's own topic has these handlers from now on. */
+  /** Records the handler kinds of an inline topic. */
   opened(topic: string, kinds: readonly HandlerKind[]): void {
     const off = this.of(kinds);
     this.closed(topic);
@@ -30,17 +33,17 @@ export class SwitchedOff {
     if (topics?.delete(topic) && topics.size === 0) this.#tasks.delete(task);
   }
 
-  /** `task`: as in the names of its topics. */
+  /** `task` is the prefix of the task's inline topics, such as `main:cpu`. */
   ofTask(task: string): readonly string[] {
     return [...new Set([...(this.#tasks.get(task)?.values() ?? [])].flat())];
   }
 
-  /** Names of those that need a section that is off. */
+  /** Returns the names of the kinds whose section is disabled. */
   kinds(all: readonly HandlerKind[]): readonly string[] {
     return all.filter((kind) => this.of([kind]).length > 0).map(({ kind }) => kind);
   }
 
-  /** Names of the sections, each once. Kinds that need none say nothing. */
+  /** Returns the distinct disabled sections that these kinds need. */
   of(kinds: readonly HandlerKind[]): readonly string[] {
     return [...new Set(kinds.map(sectionOf))].filter((name) => {
       const section = this.#services.section(name);
@@ -56,12 +59,12 @@ function taskOf(topic: string): string {
   return topic.slice(0, Math.max(0, topic.lastIndexOf(":")));
 }
 
-/** The section that says how to reach the kind's receivers. */
+/** Returns the name of the kind's configuration section. */
 export function sectionOf({ globalSection, kind, test }: HandlerKind): string {
   return globalSection ?? test?.service ?? kind;
 }
 
-/** Sections without the key cannot be off. */
+/** A section without an `enabled` key counts as enabled. */
 function mayRun(element: unknown): boolean {
   if (typeof element !== "object" || element === null) return false;
   return !("enabled" in element) || element.enabled === true;

@@ -1,27 +1,27 @@
-/** `after` and `repeat` of a handler, read from what users write, or refused with the key and the right form. */
+/** Parses and validates a handler's `after` and `repeat`. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { ESCALATION_TIME_MAX_MS, REPEAT_MIN_MS } from "./limits.ts";
 
-/** When a handler notifies of an alert that nobody has. */
+/** When a handler sends an unacknowledged alert. */
 export interface EscalationPolicy {
   /**
-   * From the beginning of the incident to the first notification, ms; infinite: never. `beganMs`: when it began, by the wall clock
-   * and alike on all members.
+   * Returns the delay from the start of the incident to the first notification, in ms, or
+   * `Infinity` for never. `beganMs` is the wall-clock start, which is equal on all members.
    */
   afterMs(beganMs: number): number;
-  /** From one notification to the next, ms; `undefined`: there is one. */
+  /** The time between notifications, in ms. `undefined` means a single notification. */
   readonly repeatMs: number | undefined;
-  /** Present for people of a rota: they are notified one after the other. */
+  /** Set for the people of a rota, who are notified one after another. */
   readonly onCall?: OnCallPosition;
 }
 
 export interface OnCallPosition {
-  /** Equal for all who are notified by one definition. */
+  /** Shared by all people of the same on-call handler. */
   readonly id: string;
-  /** Absent: the handler for when nobody is left. */
+  /** Absent for the fallback handler. */
   readonly person?: string;
-  /** The person's first way, from which the next person's time counts. */
+  /** True for the person's first contact method, which starts the next person's delay. */
   readonly isFirstMethod: boolean;
 }
 
@@ -44,7 +44,7 @@ export function readEscalation({ after, repeat }: Given): ReadEscalation {
 
 const EXAMPLES = { after: "15m", repeat: "1h" } as const;
 
-/** Milliseconds, or why it is refused. */
+/** Returns the duration in ms, an error message, or `undefined` if the key is not set. */
 function read(key: keyof typeof EXAMPLES, given: unknown): number | string | undefined {
   if (given === undefined) return undefined;
   const duration = typeof given === "string" ? parseInfluxDuration(given) : undefined;

@@ -1,4 +1,4 @@
-/** `.after(15m)` and `.repeat(1h)` behind the handler properties of an alert node, whatever the handler's kind. */
+/** The `.after(15m)` and `.repeat(1h)` properties, which every handler in a script accepts. */
 
 import { formatTickDuration } from "#lib/duration.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
@@ -21,13 +21,13 @@ const PROPERTIES: readonly PropertySpec[] = [
   },
 ];
 
-/** The property of a handler with those of its steps. */
+/** Adds the escalation properties to a handler property. */
 export function withSteps(property: PropertySpec): PropertySpec {
   const { name, opens = { goType: `*pipeline.${name}Handler`, properties: [] } } = property;
   return { ...property, opens: { ...opens, properties: [...opens.properties, ...PROPERTIES] } };
 }
 
-/** Splits a call into its steps and the call as the handler's kind knows it. */
+/** Splits a call into its escalation properties and the rest, which the handler kind parses. */
 export function splitSteps(call: PropertyCall): {
   readonly rest: PropertyCall;
   readonly steps: Pick<HandlerSpec, "after" | "repeat">;
@@ -43,7 +43,7 @@ export function splitSteps(call: PropertyCall): {
   return { rest, steps: Object.fromEntries(durations) };
 }
 
-/** Makes `match` accept every recovery: a person who was notified of an alert also gets its end. */
+/** Makes `match` accept every recovery, so that whoever got an alert also gets its recovery. */
 export function withRecoveries(match: EventMatch): EventMatch {
   return (event, previousLevel) =>
     event.level === OK ? { kind: "matches" } : match(event, previousLevel);

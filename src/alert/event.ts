@@ -1,8 +1,8 @@
 /**
- * An alert event: one occurrence, as raised by an alert node and delivered to handlers.
+ * An alert event, as raised by an alert node and delivered to handlers.
  *
- * Plain data: events cross the engine port, RPC and the disk. `encodeEvent` is the JSON form for those
- * (not the form handlers post; that is `alertData` in `alert/data.ts`).
+ * Events are plain data, because they are sent over RPC and stored. `encodeEvent` produces that
+ * internal form. The JSON that handlers send is in `alert/data.ts`.
  */
 
 import { type DurationNs, fromBigInt, type Int64 } from "#lib/int64.ts";
@@ -14,15 +14,15 @@ import type { Level } from "./level.ts";
 
 export interface AlertEvent {
   readonly topic: string;
-  /** In a topic of the alert node's own: the one that its script names, which people know. It gets the same event. */
+  /** For an event in an inline topic: the script's named topic, which gets the same event. */
   readonly shownIn?: string;
   /** Event ID, e.g. `cpu:host=h1`. */
   readonly id: string;
   readonly message: string;
   readonly details: string;
-  /** Data time; of two events of an ID the later one is the news. */
+  /** The data timestamp, which orders the events of an alert. */
   readonly time: Time;
-  /** The data time where `time` is a later one: a late point made news. */
+  /** The original data timestamp, if `time` was moved forward to order a late point. */
   readonly toldTime?: Time;
   readonly duration: DurationNs;
   readonly level: Level;
@@ -34,40 +34,50 @@ export interface AlertEvent {
   readonly group: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly fields: Readonly<Record<string, FieldValue>>;
-  /** Types of the fields, so that templates print a whole float as a float. Absent: derived from the values. */
+  /**
+   * The field types, so that templates print whole floats as floats. Inferred from the values if
+   * absent.
+   */
   readonly fieldTypes?: Readonly<Record<string, FieldType>>;
   readonly recoverable: boolean;
   /** Rows for `data.series`. */
   readonly series: readonly Row[] | null;
-  /** The number of `publish` handlers that it passed through; bounds publish cycles. */
+  /**
+   * The number of `publish` handlers that the event has passed through. It limits publish cycles.
+   */
   readonly hops: number;
   /**
-   * Stamp of the hybrid clock of the member that raised it, larger is later, and that member; both absent when it was
-   * raised by a member alone, on a topic of one member, or by an earlier release.
+   * The hybrid clock timestamp and the member that raised the event. Both are absent for standalone
+   * members, local topics and older releases.
    */
   readonly raisedAt?: number;
   readonly raisedBy?: string;
-  /** Its points come from a divided source: no other member raises it, but the one that reads that part after this one. */
+  /**
+   * True if the points come from a partitioned source, so that only one member raises the event.
+   */
   readonly isDivided?: boolean;
-  /** The event is sent late, by this handler alone: something stood in the way when it was raised. */
+  /** Set on a late event: the ID of the only handler that sends it. */
   readonly owedTo?: string;
   /** Set with `owedTo`, except by members of release 1.0.0 and older. */
   readonly resend?: Resend;
-  /** The event is a reminder by that handler: its receiver knows the alert, and would forget it. */
+  /** True if the event only refreshes an alert that the receiver would otherwise expire. */
   readonly isReminder?: boolean;
-  /** The person who has the alert. Such an event reports this to a service that keeps incidents, and is sent as a reminder. */
+  /**
+   * The assignee, in an event that forwards an acknowledgement to an incident service. Such an
+   * event also has `isReminder`.
+   */
   readonly takenBy?: string;
-  /** The task that raised the alert, where somebody has ended it: the task begins anew with what the alert was about. */
+  /** In a manual recovery: the task that raised the alert, which then resets the alert's state. */
   readonly endedOf?: string;
-  /** The address of its web page, where `[http] public-url` says how people reach those; set for handlers, where it is sent. */
+  /** The URL of the alert's page, based on `[http] public-url`. It is set just before sending. */
   readonly url?: string;
-  /** Opens its answer page without a login; set as `url` is, and never stored. */
+  /** The acknowledgement link. It is set just before sending, and never stored. */
   readonly ackUrl?: string;
-  /** A digest, made where it is sent: the events that it names, each with the level before. */
+  /** In a digest: the events that it contains, each with its previous level. */
   readonly parts?: readonly { readonly event: AlertEvent; readonly previousLevel: Level }[];
 }
 
-/** What the member that raised a late event knew. */
+/** Extra information in a late event, from the member that raised it. */
 export interface Resend {
   /** The `time` of the event that it repeats. */
   readonly time: Time;
@@ -78,32 +88,35 @@ export interface Resend {
 /** Earlier than any event. */
 export const BEFORE_ALL: Time = { ms: Number.MIN_SAFE_INTEGER, ns: 0 };
 
-/** A topic's memory of one event ID. */
+/** The latest state of one alert in a topic. */
 export interface EventState {
   readonly id: string;
   readonly message: string;
   readonly details: string;
   readonly time: Time;
-  /** As in the event; absent in states of earlier releases. */
+  /** See `AlertEvent`. Absent in states from older releases. */
   readonly toldTime?: Time;
   readonly duration: DurationNs;
   readonly level: Level;
-  /** The event's stamp, if it has one. */
+  /** The event's hybrid clock timestamp, if it has one. */
   readonly raisedAt?: number;
   readonly raisedBy?: string;
-  /** The event's tags; absent in states of members of an earlier release and in what these stored. */
+  /** The event's tags. Absent in states from older releases. */
   readonly tags?: AlertEvent["tags"];
-  /** ID of the task that raised it; absent as the tags are. */
+  /** The ID of the task that raised the event. Absent in states from older releases. */
   readonly task?: string;
-  /** Its measurement; absent as the tags are. */
+  /** The measurement. Absent in states from older releases. */
   readonly name?: string;
-  /** As in the event; absent as the tags are. */
+  /** See `AlertEvent`. Absent in states from older releases. */
   readonly shownIn?: string;
-  /** For inhibition. Absent if it is empty, and as the tags are. */
+  /** The category, for inhibition. Absent if it is empty, and in states from older releases. */
   readonly category?: string;
   /** Set when the alert node has `.noRecoveries()`; absent in states of earlier releases. */
   readonly noRecoveries?: true;
-  /** The last one of the ID; absent where there was none, where it begins with this event, and as above. */
+  /**
+   * The alert's latest incident. Absent if there is none, if it begins with this event, or in
+   * states from older releases.
+   */
   readonly incident?: Incident;
 }
 
@@ -115,7 +128,7 @@ export function hasNoRecoveries({ recoverable, taskName }: AlertEvent): boolean 
 export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   const { id, message, details, time, duration, level, raisedAt, raisedBy } = event;
   const { tags, taskName: task, name, shownIn, toldTime } = event;
-  // Members are added one by one: each event makes a state, and copies of objects cost more.
+  // Properties are assigned one by one, because this runs for every event and spreads are slower.
   const state: { -readonly [K in keyof EventState]: EventState[K] } = {
     id,
     message,
@@ -139,7 +152,7 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   return state;
 }
 
-/** The event of a state. A state has no fields or series. */
+/** Converts a state to an event, which has no fields or series. */
 export function eventOf(
   topic: string,
   { tags = {}, name = "", task = "", incident: _, noRecoveries, ...known }: EventState,
@@ -148,7 +161,7 @@ export function eventOf(
   return { ...unknown, ...known, topic, tags, name, taskName: task, recoverable: !noRecoveries };
 }
 
-/** When a firing alert last left OK, by its data. */
+/** Returns the data timestamp at which a firing alert last left OK. */
 export function firingSince({ incident, time }: EventState): Time {
   return incident?.back ?? incident?.since ?? time;
 }
@@ -158,22 +171,22 @@ export function originalOf({ owedTo: _, resend, ...event }: AlertEvent): AlertEv
   return { ...event, time: resend?.time ?? toldTimeOf(event) };
 }
 
-/** As `stateOf`, but an event that is sent late to one handler happened at its own time. */
+/** Like `stateOf`, but a late event gets its original time. */
 export function stateShownBy(event: AlertEvent): EventState {
   return stateOf(event.owedTo === undefined ? event : { ...event, time: toldTimeOf(event) });
 }
 
-/** The time that people see: the one of the data. */
+/** Returns the original data timestamp, which is the time shown to users. */
 export function toldTimeOf({ time, toldTime = time }: Pick<EventState, "time" | "toldTime">): Time {
   return toldTime;
 }
 
-/** Identity for deduplication: the same key from several producers is one event (topic, ID, data time, level). */
+/** Returns the deduplication key: topic, ID, data timestamp and level. */
 export function eventKey(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): string {
   return JSON.stringify([event.topic, event.id, event.time.ms, event.time.ns, event.level]);
 }
 
-/** The wire and disk form: JSON-able, exact int64s as `{"$i": "…"}` when beyond 2^53. */
+/** The wire and disk format. Integers beyond 2^53 are encoded as `{"$i": "…"}`. */
 export type EncodedEvent = Readonly<Record<string, unknown>>;
 
 const big = (value: Int64): unknown => (typeof value === "bigint" ? { $i: String(value) } : value);
@@ -182,7 +195,7 @@ const unbig = (value: unknown): unknown =>
     ? fromBigInt(BigInt(String((value as { $i: unknown }).$i)))
     : value;
 
-/** Fields whose values JSON has no word for, by name; their place in `fields` is null. Left out when there are none. */
+/** The fields that are NaN or infinite, as strings. They are null in the encoded `fields`. */
 type WordlessFields = Readonly<Record<string, string>>;
 
 export function encodeEvent(event: AlertEvent): EncodedEvent {
@@ -191,7 +204,7 @@ export function encodeEvent(event: AlertEvent): EncodedEvent {
   encoded["time"] = nanosText(time.ms, time.ns);
   if (toldTime !== undefined) encoded["toldTime"] = nanosText(toldTime.ms, toldTime.ns);
   encoded["duration"] = big(duration);
-  // Every event is written to disk, and hardly any holds a number that JSON lacks: nothing is copied for the others.
+  // Non-finite numbers are rare, so the fields are copied only if they contain one.
   if (!fitJson(fields)) {
     encoded["fields"] = bigMembers(fields);
     const wordless = wordlessFields(fields);
@@ -212,7 +225,7 @@ function fitJson(fields: Readonly<Record<string, FieldValue>>): boolean {
   return true;
 }
 
-/** NaN and infinities, as texts; `undefined` when there are none, as for nearly every event. */
+/** Returns the NaN and infinite fields as strings, or `undefined` if there are none. */
 export function wordlessFields(
   fields: Readonly<Record<string, FieldValue>>,
 ): WordlessFields | undefined {
@@ -237,7 +250,7 @@ function bigCells(row: Row): unknown {
   return { ...row, values };
 }
 
-/** Reads what `encodeEvent` wrote. Throws on anything else: the sender's fault, nothing was changed. */
+/** The inverse of `encodeEvent`. Throws if the input is malformed. */
 export function decodeEvent(input: EncodedEvent): AlertEvent {
   const raw = input as Record<string, never> & EncodedEvent;
   if (typeof raw["topic"] !== "string" || typeof raw["id"] !== "string") {

@@ -1,8 +1,9 @@
 /**
- * Handlers that the configuration adds to every alert node: kinds whose section says `global = true` and that the
- * node does not name itself: `.email('boss@example.com')` stands in place of the section's receiver. With `global-once` each
- * event decides whether they are needed (`delivery/global-handler-dedup.ts`). `state-changes-only` makes the whole node report changes only.
- * Evaluated when a task starts.
+ * Finds the global handlers of an alert node when its task starts.
+ *
+ * A kind with `global = true` is added to every node that does not use that kind itself, so
+ * `.email('boss@example.com')` replaces the global recipient. `state-changes-only` applies to the
+ * whole node. For `global-once`, see `delivery/global-handler-dedup.ts`.
  */
 
 import { isRecord } from "#lib/is-record.ts";
@@ -13,7 +14,7 @@ import type { HandlerKinds } from "./handler-kinds.ts";
 export interface GlobalHandlers {
   readonly kinds: readonly HandlerKind[];
   readonly stateChangesOnly: boolean;
-  /** They leave an event to another handler that notifies the same receiver. */
+  /** True if these handlers skip events that another handler sends to the same receiver. */
   readonly isOnce: boolean;
 }
 
@@ -31,14 +32,17 @@ export function globalHandlers(
     const flags =
       kind.globalSection === undefined ? undefined : flagsOf(services, kind.globalSection);
     if (flags === undefined || kind.tick === undefined) continue;
-    // The node as a whole is switched, also when it names the kind itself.
+    // This applies to the whole node, even if the node uses the kind itself.
     stateChangesOnly ||= flags.stateChangesOnly;
     if (!named.has(kind.tick.property.name)) added.push(kind);
   }
   return { kinds: added, stateChangesOnly, isOnce };
 }
 
-/** The flags of an enabled section with `global`, or `undefined`. In a list only the default element counts. */
+/**
+ * Returns the flags of a section that is enabled and global. In a list of sections, only the
+ * default element counts.
+ */
 function flagsOf(
   services: HandlerServices,
   name: string,

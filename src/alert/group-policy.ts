@@ -1,7 +1,4 @@
-/**
- * `group` of a topic handler: how its events are put together in one message. Read from what users write, or refused with the
- * key and the right form.
- */
+/** Parses and validates the `group` setting of a topic handler. */
 
 import { parseGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -10,13 +7,13 @@ import { DigestTexts } from "./digest-texts.ts";
 import { GROUP_EVENTS_MAX, GROUP_TAGS_MAX, GROUP_TIME_MAX_MS } from "./limits.ts";
 
 export interface GroupPolicy {
-  /** Events with equal values of these tags belong together; none: all events of the topic. */
+  /** The tags to group by. If empty, the whole topic is one group. */
   readonly by: readonly string[];
-  /** From the first event to the message, ms. */
+  /** The delay from the first event to the notification, in ms. */
   readonly waitMs: number;
-  /** From one message of a group to the next at least, ms. */
+  /** The minimum time between two notifications of a group, in ms. */
   readonly intervalMs: number;
-  /** Events in one message; what is more goes out in further ones at the same time. */
+  /** Maximum events per notification. A larger group is split into several notifications. */
   readonly max: number;
   readonly texts: DigestTexts;
 }

@@ -1,8 +1,8 @@
 /**
- * The handler kinds by name and by TICKscript property, and the checks a handler passes before it is attached.
+ * Looks up handler kinds by name or TICKscript property, and validates handlers.
  *
- * Topic handlers and inline handlers meet here: both become a kind and decoded options. Error texts are
- * those of the original.
+ * Topic handlers and inline handlers both end up as a kind with decoded options. The error messages
+ * match upstream's.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -22,7 +22,7 @@ import { decodeOptions } from "./options.ts";
 
 /** A handler that passed every check. */
 export interface CheckedHandler {
-  /** Name of the only one whom it notifies; absent: that may be anybody. */
+  /** The recipient's name, if the handler notifies exactly one known person. */
   readonly person?: string;
   readonly kind: HandlerKind;
   readonly options: Readonly<Record<string, unknown>>;
@@ -31,7 +31,7 @@ export interface CheckedHandler {
   readonly escalation?: EscalationPolicy | undefined;
   /** See `HandlerSpec.keep`. */
   readonly keepsAll: boolean;
-  /** The handler is kept and never sends: `-disable-handlers`. */
+  /** True if `-disable-handlers` names the kind. The handler is attached but never sends. */
   readonly isDisabled?: true;
 }
 
@@ -40,16 +40,16 @@ export type Checked =
   | { readonly ok: false; readonly error: string };
 
 export interface HandlerKindsOptions {
-  /** For what the configuration says of handlers in scripts; absent: nothing. */
+  /** Used to check inline handlers against the configuration. If absent, that check is skipped. */
   readonly services?: Pick<HandlerServices, "section">;
-  /** Kinds that never send: `-disable-handlers`. */
+  /** The kinds that `-disable-handlers` names. */
   readonly disabled?: ReadonlySet<string>;
-  /** The clock of match expressions; without it `now()` is unknown there. */
+  /** The clock for `now()` in match expressions. If absent, `now()` is not available. */
   readonly clock?: Clock;
   readonly isTaken?: IsTaken;
 }
 
-/** An address without its scheme is the mistake that people make most: `example.com/hook`. */
+/** Reports URLs without a scheme, such as `example.com/hook`, which is a common mistake. */
 function addressFlaws(options: unknown): readonly string[] {
   const url: unknown = Object(options)["url"];
   if (typeof url !== "string" || !/^[\w-]+(\.[\w-]+)*(:\d+)?(\/|$)/.test(url)) return [];
@@ -75,7 +75,7 @@ export class HandlerKinds {
     this.#enabled = kinds.filter((kind) => !this.#isDisabled(kind));
   }
 
-  /** The alert node's handler properties, for the language. */
+  /** Returns the TICKscript handler properties of the alert node. */
   properties(): readonly PropertySpec[] {
     return [...this.#byProperty.values()].flatMap((kind) => {
       const { tick } = kind;
@@ -86,7 +86,7 @@ export class HandlerKinds {
     });
   }
 
-  /** Mistakes because of which a part of the handler can never work; see `HandlerKind`. */
+  /** Returns warnings about options that can never work. See `HandlerKind.flaws`. */
   flaws({ kind, options }: Pick<CheckedHandler, "kind" | "options">): readonly string[] {
     const { services = { section: () => undefined } } = this.#options;
     const own = kind.flaws?.(options, services) ?? [];
@@ -104,7 +104,7 @@ export class HandlerKinds {
     return options.ok ? this.flaws({ kind, options: options.value }) : [options.error];
   }
 
-  /** Without those that are disabled. */
+  /** Returns the kinds that are not disabled. */
   kinds(): readonly HandlerKind[] {
     return this.#enabled;
   }
@@ -133,7 +133,7 @@ export class HandlerKinds {
     }
   }
 
-  /** Checks one handler property of an alert node. Throws `Error` when its options are wrong. */
+  /** Validates one handler property of an alert node. Throws `Error` if its options are invalid. */
   inline(call: PropertyCall): CheckedHandler {
     const kind = this.#byProperty.get(call.name);
     if (kind?.tick === undefined) throw new Error(`no alert handler property ${call.name}`);
@@ -146,7 +146,7 @@ export class HandlerKinds {
       : { ...handler, escalation: sending.policy, keepsAll: false };
   }
 
-  /** The same from options, for handlers that the configuration attaches to every alert node. */
+  /** Like `inline`, but takes an options object. Used for global handlers. */
   inlineOf(kind: HandlerKind, given: Readonly<Record<string, unknown>>): CheckedHandler {
     const options = checkOptions(kind, given);
     if (!options.ok) throw new Error(options.error);
@@ -186,7 +186,7 @@ function checkOptions(kind: HandlerKind, given: unknown): CheckedOptions {
   return problem === undefined ? decoded : refuse(problem);
 }
 
-/** The mistake in options whose form is right. */
+/** Validates decoded options. Returns an error message or `undefined`. */
 export function optionProblem(kind: HandlerKind, options: unknown): string | undefined {
   return kind.check?.(options) ?? templateProblem(kind.templates?.(options) ?? {});
 }
@@ -195,7 +195,7 @@ type CheckedSending =
   | { readonly ok: true; readonly value: Pick<CheckedHandler, "group" | "keepsAll" | "escalation"> }
   | { readonly ok: false; readonly error: string };
 
-/** Reads the keys `group`, `keep`, `after` and `repeat` of a handler, and finds mistakes in them. */
+/** Parses and validates a handler's `group`, `keep`, `after` and `repeat`. */
 function checkSending(kind: HandlerKind, spec: HandlerSpec): CheckedSending {
   const steps = checkEscalation(kind, spec);
   const together = checkGrouping(kind, spec);

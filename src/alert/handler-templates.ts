@@ -1,7 +1,8 @@
 /**
- * Options of handlers that are templates: whether they compile, and what of them can never work.
+ * Validates the handler options that are templates.
  *
- * Data of the samples has what every event has, and neither tags nor fields: whoever names one of those may be right.
+ * Templates are rendered with a sample event that has no tags or fields. A reference to a tag or
+ * field is never reported, because a real event may have it.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -13,17 +14,17 @@ import type { AlertEvent } from "./event.ts";
 import type { Delivery } from "./handler.ts";
 import { CRITICAL, OK } from "./level.ts";
 
-/** A template that sees other data than most options do. */
+/** A template with its own sample data. */
 export interface OtherTemplate {
   readonly text: string | undefined;
   readonly sees: GoStruct;
   readonly functions?: TemplateFunctions;
 }
 
-/** Templates by what people call their place: `url`, `service 0`. */
+/** Templates by the option name that errors show, such as `url` or `service 0`. */
 export type HandlerTemplates = Readonly<Record<string, string | undefined | OtherTemplate>>;
 
-/** The first one that does not compile, in its own words. */
+/** Returns the error of the first template that does not compile. */
 export function templateProblem(templates: HandlerTemplates): string | undefined {
   for (const [name, given] of Object.entries(templates)) {
     const { text = "", functions = {} } = otherOf(given);
@@ -36,7 +37,7 @@ export function templateProblem(templates: HandlerTemplates): string | undefined
   return undefined;
 }
 
-/** Mistakes that fail whatever the event: the default takes their place. */
+/** Returns the errors that would occur for every event. The handler then sends its default text. */
 export function templateFlaws(templates: HandlerTemplates): readonly string[] {
   return Object.entries(templates).flatMap(([name, given]) => {
     const { text = "", sees = OPTION_SAMPLE, functions = {} } = otherOf(given);
@@ -71,5 +72,5 @@ export const SAMPLE_DELIVERY: Delivery = { event: SAMPLE_EVENT, previousLevel: O
 
 const OPTION_SAMPLE = handlerTemplateData(SAMPLE_DELIVERY);
 
-/** The data of templates of whole bodies and addresses. */
+/** Sample data for request body and URL templates. */
 export const BODY_SAMPLE = postTemplateData(SAMPLE_DELIVERY);

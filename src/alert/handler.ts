@@ -1,8 +1,8 @@
 /**
- * The definition of an alert handler kind, once: options, TICKscript property, sending.
+ * Defines a handler kind: its options, its TICKscript property and how it sends.
  *
- * A kind is one file in `handlers/` that calls `defineHandler`, plus a line in `handlers/kinds/registry.ts`. Topic handlers
- * (API, files) and inline handlers (TICKscript) end in the same options object and the same `open`.
+ * To add a kind, call `defineHandler` in a new file in `handlers/kinds/`, and list it in
+ * `handlers/kinds/registry.ts`. Topic handlers and inline handlers use the same options and `open`.
  */
 
 import type { TSchema } from "@sinclair/typebox";
@@ -16,71 +16,78 @@ import type { HandlerTemplates } from "./handler-templates.ts";
 import type { Level } from "./level.ts";
 import type { Outcome } from "./outcome.ts";
 
-/** A topic handler as users define it. `options` is kept as given (unknown keys are refused at creation). */
+/** The user's definition of a topic handler. `options` is stored as given. */
 export interface HandlerSpec {
   readonly id: string;
   readonly topic: string;
   readonly kind: string;
   readonly match: string;
   readonly options: Readonly<Record<string, unknown>> | null;
-  /** Puts events together in one message; kept as given, read by `alert/group-policy.ts`. */
+  /** The grouping settings, stored as given and parsed by `alert/group-policy.ts`. */
   readonly group?: unknown;
-  /** The events that are kept behind an obstacle: `all`, or the `newest` of each ID; default the kind's. */
+  /**
+   * Which undelivered events to queue: `all`, or the `newest` of each alert. The default depends on
+   * the kind.
+   */
   readonly keep?: unknown;
-  /** Durations: the handler notifies when nobody has taken the alert for so long, and again after each such time. */
+  /**
+   * `after` is the delay before an unacknowledged alert is sent, and `repeat` the reminder
+   * interval.
+   */
   readonly after?: unknown;
   readonly repeat?: unknown;
 }
 
-/** Keys of a definition that say how its handler sends. */
+/** The keys of a definition that control delivery. */
 const SENDING = ["group", "keep", "after", "repeat"] as const;
 type Sending = Pick<HandlerSpec, (typeof SENDING)[number]>;
 
-/** The keys of a definition that say how its handler sends, without those that are left out. */
+/** Returns the delivery keys that a definition sets. */
 export function sendingOf(definition: Sending): Sending {
   const given = SENDING.filter((key) => definition[key] != null);
   return Object.fromEntries(given.map((key) => [key, definition[key]]));
 }
 
-/** An event with the level its topic knew for the ID before (OK when it knew none). */
+/** An event to send, with the alert's previous level, which is OK for a new alert. */
 export interface Delivery {
   readonly event: AlertEvent;
   readonly previousLevel: Level;
-  /** For a handler that is reminded (`remindMs`): the alert of this ID that its receiver knows to go on; absent: none. */
+  /** For handlers with `remindMs`: the alert that is currently firing at the receiver, if any. */
   readonly standing?: AlertEvent;
-  /** Called with the problem when a template does not fit the event, so that another text is sent. */
+  /** Reports that a template failed for this event, and that a fallback text is sent instead. */
   misfit?(problem: string): void;
 }
 
-/** An opened handler. One per spec; lives until the spec is changed or removed. */
+/** A running handler. It lives until its definition is changed or removed. */
 export interface Handler {
   /**
-   * Sends the notification. Never throws; an unexpected throw counts as `retry`. Obeys the signal (time limit, cancel, shutdown).
-   * Runs concurrently for different event IDs, unless its kind is `oneByOne`.
+   * Sends the notification. It should not throw, and an exception counts as `retry`. The signal
+   * aborts it on timeout, cancellation or shutdown. Calls for different alerts run concurrently,
+   * unless the kind is `oneByOne`.
    */
   send(delivery: Delivery, signal: AbortSignal): Promise<Outcome>;
   /**
-   * The receiver, as it counts requests: host and credentials, or workspace; never shown to anybody. Handlers with equal names
-   * share one line and its pace. Asked before each send, because the configuration may change. Absent or empty: nobody counts
-   * (files, programs).
+   * Returns the key by which the receiver limits requests, such as host and credentials. Handlers
+   * with equal keys share a queue and a rate limit. The key is never shown, and is read before each
+   * send because the configuration may change. Absent or empty for files and programs.
    */
   receiver?(): string;
   /**
-   * Whom it notifies of an event. Equal names are one receiver, whichever kinds of handlers send there. Absent: nobody else
-   * sends there.
+   * Returns the recipients of an event. Equal names mean the same recipient, even across handler
+   * kinds. If absent, no other handler has the same recipient.
    */
   receivers?(delivery: Delivery): readonly string[];
-  /** Other topics that get its events as they are. */
+  /** The topics to which this handler republishes events unchanged. */
   readonly passesTo?: readonly string[];
   /**
-   * The time between reminders while an alert goes on, ms, for a receiver that forgets alerts without them. Called anew each
-   * time. Absent: one notification is enough.
+   * Returns the refresh interval in ms, for a receiver that expires alerts unless they are
+   * repeated. It is called before each refresh.
    */
   remindMs?(): number;
   close?(): void | Promise<void>;
 }
 
-/** The services that handlers may use. Filled in `daemon/wire.ts`. */
+/** The services that handlers may use. They are provided by `daemon/wire.ts`. */
 export interface HandlerServices {
   readonly clock: Clock;
   readonly log: Log;
@@ -89,46 +96,50 @@ export interface HandlerServices {
     readonly hostname: string;
     readonly clusterId: string;
     readonly serverId: string;
-    /** Address of this daemon's API that receivers show as the sender's. */
+    /** The URL of this server's API, which receivers show as the source. */
     readonly apiUrl?: string;
-    /** The address at which people reach the web pages; empty or absent when it is not configured. */
+    /** The public URL of the web UI. Empty or absent if it is not configured. */
     readonly publicUrl?: string;
   };
   /** The resolved configuration section of a handler kind, or `undefined`. */
   section(name: string): unknown;
   /** Raises an event in another topic (publish, aggregate). */
   publish(event: AlertEvent): void;
-  /** For kinds that sum events up later. Absent: what they have taken is forgotten with the process. */
+  /** Stores the events that `aggregate` has buffered. If absent, they are lost on restart. */
   readonly gathered?: Gathered;
-  /** Counts one for `debug/vars`, where the original keeps a statistic of the kind's own. Absent: nobody looks. */
+  /** Increments a kind-specific counter that upstream has in `debug/vars`. */
   count?(name: string, tags: Readonly<Record<string, string>>, counter: string): void;
   /**
-   * See `Addresses`; `handler`: ID of the one that sends the event, `person`: the only one who gets it. Absent: there are none.
+   * Returns an acknowledgement link. `handler` is the sending handler's ID, and `person` the
+   * recipient if there is exactly one.
    */
   ackUrl?(alert: AnswerableAlert, handler: string, person?: string): string;
-  /** See `Addresses`. Absent: nobody knows. */
+  /** Returns why the alert is orphaned, or an empty string. */
   stuck?(event: AlertEvent): string;
-  /** May requests not go to this literal address (`-blacklist-cidrs`)? Absent: all may. */
+  /** True if `-blacklist-cidrs` forbids requests to this IP address. */
   isBlocked?(address: string): boolean;
 }
 
-/** Events that a handler has taken and has not summed up yet, kept on disk. */
+/** The persistent buffer of events that a handler has not aggregated yet. */
 export interface Gathered {
-  /** Events that an earlier start took; asked once. */
+  /** Returns the events that were buffered before the last restart. Call it once. */
   left(): readonly AlertEvent[];
-  /** False: it is among those that an earlier start took. */
+  /** Buffers an event. Returns false if it was already buffered before the last restart. */
   take(event: AlertEvent): boolean;
-  /** Calls `tell` and forgets the events; but not when the process is about to end: that is for the next start. */
+  /**
+   * Runs the callback and removes the events. During shutdown it does neither, so that the next
+   * process aggregates them.
+   */
   tell(events: readonly AlertEvent[], tell: () => void): void;
 }
 
-/** The self-test of the service that a kind talks to: `/service-tests/<service>`. */
+/** The connection test behind `/service-tests/<service>`. */
 export interface HandlerTest {
-  /** The service's name; default the kind. */
+  /** The service's name. Defaults to the kind. */
   readonly service?: string;
-  /** The options with their defaults, some of which come from the configuration; never secrets. */
+  /** Returns the test's options with their defaults, which never include secrets. */
   options(services: HandlerServices): Readonly<Record<string, unknown>>;
-  /** Sends for real. `options` are complete and of the defaults' types. */
+  /** Sends a real test message. `options` has all keys, with the same types as the defaults. */
   run(
     options: Readonly<Record<string, unknown>>,
     services: HandlerServices,
@@ -149,58 +160,69 @@ export interface TestResult {
 }
 
 export interface HandlerKind<Options = unknown> {
-  /** As in handler files: `post`, `slack`, `pagerduty2`. */
+  /** The name used in handler files, such as `post`, `slack` or `pagerduty2`. */
   readonly kind: string;
-  /** Go's name of the options in decode errors; default `*<kind>.HandlerConfig`. */
+  /** Upstream's Go type name, shown in decode errors. Defaults to `*<kind>.HandlerConfig`. */
   readonly goType?: string;
   readonly doc: string;
-  /** Closed object schema of the options; keys as users write them. */
+  /** The schema of the options. It rejects unknown keys. */
   readonly options: TSchema;
   /** Explains options that could not be decoded, such as those of another kind. */
   optionsHint?(keys: readonly string[]): string | undefined;
-  /** The configuration section whose `global = true` adds the handler to every alert node; absent when it has none. */
+  /**
+   * The configuration section whose `global = true` adds the handler to every alert node; absent
+   * when it has none.
+   */
   readonly globalSection?: string;
-  /** Sends outside the process? `publish` and `aggregate` do not, and run on every owner. */
+  /** False for `publish` and `aggregate`, which stay inside the process and run on every owner. */
   readonly external: boolean;
-  /** Its handlers send one event at a time also for different IDs: lines of a file, programs that share what they touch. */
+  /**
+   * The handler sends one event at a time, even for different alerts. Used for files and programs.
+   */
   readonly oneByOne?: true;
-  /** Its receivers want every event, so all are kept behind an obstacle, not only the newest of each ID. */
+  /** The kind defaults to `keep: all`. */
   readonly keepsAll?: true;
-  /** Its service keeps incidents, and gets the name of the person who has one: see `AlertEvent.takenBy`. */
+  /**
+   * The service tracks incidents, so acknowledgements are forwarded to it. See
+   * `AlertEvent.takenBy`.
+   */
   readonly hearsOfAcks?: true;
-  /** Its notifications have a place of their own for `AlertEvent.ackUrl`, so default messages do without. */
+  /** Notifications show `AlertEvent.ackUrl` as a button, so the default message omits the link. */
   readonly hasAckButton?: true;
-  /** The kind writes a log: addresses that open something without a login stay out of it. */
+  /** The kind writes a log, which must not contain acknowledgement links. */
   readonly isLog?: true;
-  /** Its receiver puts alerts together itself, and must know each: `group` does nothing. */
+  /** The receiver does its own grouping and needs each alert, so `group` has no effect. */
   readonly groupsItself?: true;
-  /** The TICKscript property (`.post('url')…`) and how its call becomes options; absent when there is none. */
+  /** The TICKscript property, such as `.post('url')`, and its conversion to options. */
   readonly tick?: {
     readonly property: PropertySpec;
     optionsOf(call: PropertyCall): Readonly<Record<string, unknown>>;
   };
-  /** Absent for kinds that talk to no service of their own. */
+  /** Absent for kinds that have no service to test. */
   readonly test?: HandlerTest;
-  /** Its options that are templates, which must compile. Where one does not fit an event, another text is sent. */
+  /** Returns the options that are templates, so that they can be validated. */
   templates?(options: Options): HandlerTemplates;
   /** Checks beyond the schema and the templates; returns an error text or undefined. */
   check?(options: Options): string | undefined;
   /**
-   * Flaws of the options and of this daemon's configuration that can never work, beside templates: the person who defines the
-   * handler is warned, and it shows as broken. The handler sends what it can.
+   * Returns warnings about options or configuration that can never work. The handler is accepted
+   * and still sends what it can, but is shown as broken.
    */
   flaws?(options: Options, services: Pick<HandlerServices, "section">): readonly string[];
   /**
-   * The objection of this daemon's configuration, asked when somebody defines the handler here. One that comes from another
-   * member or from disk is attached all the same, and each send is refused until the configuration fits.
+   * Validates the handler against this member's configuration when it is defined here. A handler
+   * that is replicated or loaded from disk skips this check, and its sends fail instead.
    */
   checkHere?(options: Options, services: HandlerServices): string | undefined;
-  /** Its handlers notify people who are on call, each by a handler of its own. */
+  /** Set for the kind that notifies people on call. Each person gets a separate handler. */
   onCall?(options: Options): OnCall;
   open(options: Options, services: HandlerServices): Handler;
 }
 
-/** Declares a handler kind. The cast is the one spot where a registry forgets the options' type. */
+/**
+ * Declares a handler kind. The cast erases the options type, so that the registry can hold all
+ * kinds.
+ */
 export function defineHandler<Options>(kind: HandlerKind<Options>): HandlerKind {
   return kind as HandlerKind;
 }

@@ -1,8 +1,9 @@
 /**
- * An incident: what happens to an event ID from its first event that is not OK to its recovery.
+ * An incident lasts from an alert's first firing event to its recovery.
  *
- * An alert that comes back within five minutes goes on with the same incident, so that nobody has to take it again. The times are
- * those of the data: all members that know the events find the same incident.
+ * An alert that fires again within five minutes continues the same incident, so that its
+ * acknowledgement still applies. All times are data timestamps, so every member computes the same
+ * incident.
  */
 
 import { compareTime, type Time } from "#lib/time.ts";
@@ -11,15 +12,18 @@ import { CRITICAL, type Level, OK } from "./level.ts";
 import { INCIDENT_RETURNS_MS } from "./limits.ts";
 
 export interface Incident {
-  /** Time of its first event. */
+  /** The time of the first event. */
   readonly since: Time;
-  /** Time of the event with which the alert came back last; absent: it did not. */
+  /** When the alert last fired again after a recovery. Absent if it never did. */
   readonly back?: Time;
-  /** Time of its recovery; absent while it is open. */
+  /** The time of the recovery. Absent while the alert is firing. */
   readonly over?: Time;
 }
 
-/** The incident of an ID after an event; `known`: its state before. `undefined`: there is none, or it begins with the event. */
+/**
+ * Returns the incident after an event, given the previous state `known`. Returns `undefined` if
+ * there is no incident, or if it begins with this event.
+ */
 export function incidentAfter(
   known: Pick<EventState, "incident" | "level" | "time"> | undefined,
   { level, time }: { readonly level: Level; readonly time: Time },
@@ -36,8 +40,8 @@ export function incidentAfter(
 }
 
 /**
- * The incident of an ID that is open, when an older event of it comes; `undefined`: it stays as it is. Members can see an alert begin
- * at slightly different times, and agree on the first one.
+ * Moves the start of an open incident back to an older event, or returns `undefined` for no change.
+ * Members can see slightly different start times, and agree on the earliest.
  */
 export function beganEarlier(
   { incident, level, time }: Pick<EventState, "incident" | "level" | "time">,
@@ -51,8 +55,8 @@ export function beganEarlier(
 }
 
 /**
- * The incident of a state that another member has, beside what is known here of the ID: the one that began first, where both can be
- * the same. Members of an earlier release know of none, nor does one that saw only the last event.
+ * Merges a peer's incident with the local one. If they can be the same incident, the earlier start
+ * wins. A peer may have none, if it runs an older release or saw only the last event.
  */
 export function joinedIncident(mine: Known | undefined, state: Known): Incident | undefined {
   const own = ownIncident(mine, state);
@@ -81,7 +85,10 @@ const compareTimes = (a: Time, b: Time): number => compareTime(a.ms, a.ns, b.ms,
 
 export const isLater = (a: Time, b: Time): boolean => compareTimes(a, b) > 0;
 
-/** The level of an ID before its last event, as far as its state tells: was it OK? */
+/**
+ * Estimates the level before the state's last event. Only the distinction between OK and firing is
+ * reliable.
+ */
 export function levelBefore({ incident, level, time }: EventState): Level {
   const changed = level === OK ? incident?.over : (incident?.back ?? incident?.since ?? time);
   if (changed === undefined || compareTime(changed.ms, changed.ns, time.ms, time.ns) !== 0) {
@@ -90,7 +97,7 @@ export function levelBefore({ incident, level, time }: EventState): Level {
   return level === OK ? CRITICAL : OK;
 }
 
-/** Had the incident of a state begun by this time? */
+/** True if the state's incident had begun by the given time. */
 export function hadBegun({ incident, time }: EventState, by: Time): boolean {
   const { since } = incident ?? { since: time };
   return compareTime(since.ms, since.ns, by.ms, by.ns) <= 0;

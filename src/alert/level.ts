@@ -1,4 +1,4 @@
-/** Alert levels: OK < INFO < WARNING < CRITICAL. Numbers 0 … 3 inside, names outside. */
+/** Alert levels: OK < INFO < WARNING < CRITICAL. They are the numbers 0 to 3 internally. */
 
 export type Level = 0 | 1 | 2 | 3;
 
@@ -18,8 +18,8 @@ const JOINED = LEVEL_NAMES.join("");
 const STARTS = [0, 2, 6, 13];
 
 /**
- * Reads a level as the API does: case-insensitive, any prefix (`crit`, `w`, "" = OK). `undefined` when unknown.
- * As in the original it is looked up inside the joined names, from a level's start.
+ * Parses a level name or any prefix of one, ignoring case, as upstream does. An empty string is OK.
+ * Returns `undefined` for an unknown level.
  */
 export function parseLevel(text: string): Level | undefined {
   const wanted = text.toUpperCase();

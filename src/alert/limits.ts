@@ -1,19 +1,18 @@
 /**
- * Bounds of alert delivery. Every wait is finite and every queue has a size; what happens at the bound is said
- * here and counted where it happens.
+ * Limits and timeouts for alerts and their delivery. Constants that end in `_MS` are milliseconds.
  */
 
-/** Sizes and times of one handler's queue. */
+/** The limits of one handler's queue. */
 export interface DeliveryLimits {
-  /** Events that a handler is owed go out as long as no more wait for it; the others follow. */
+  /** Deferred notifications are released only while fewer than this many are queued. */
   readonly waitingMax: number;
-  /** Requests to one receiver under way at the same time; of a handler without a named receiver, events of different IDs. */
+  /** Maximum concurrent requests to one receiver. */
   readonly inFlightMax: number;
-  /** Time limit of one attempt, ms. Shorter than the wait after which another owner takes over (60 s). */
+  /** Timeout for one attempt. It is shorter than the 60 s after which another owner takes over. */
   readonly attemptTimeoutMs: number;
-  /** A receiver that has put off everything for so long has failed, ms. */
+  /** A receiver that has throttled every request for this long counts as failing. */
   readonly ageMaxMs: number;
-  /** The time that a replaced or removed handler has to send the events it holds, ms. */
+  /** How long a replaced or removed handler may keep sending its queued events. */
   readonly drainMs: number;
 }
 
@@ -25,321 +24,343 @@ export const DELIVERY_LIMITS: DeliveryLimits = {
   drainMs: 10_000,
 };
 
-/** The numbers by which `delivery/queue/rate-limiter.ts` finds the rate that a receiver accepts. */
+/** Tuning parameters of `delivery/queue/rate-limiter.ts`. */
 export const PACE_LIMITS = {
   /**
-   * Requests side by side to a receiver that nothing is known of. One that takes few refuses these of a burst and no more; one
-   * that takes all has all places in use after four round trips.
+   * The initial concurrency for a new receiver. A fast receiver reaches the maximum after four
+   * round trips.
    */
   windowFirst: 6,
-  /** A receiver that has neither answered nor refused for so long is given twice as many, ms: longer than an answer takes. */
+  /** The concurrency doubles if the receiver has not responded for this long. */
   widenMs: 250,
-  /** A pause when the receiver names none, and the longest one it comes to when it takes nothing, ms. */
+  /** The default pause if the receiver specifies none, and the maximum that it grows to. */
   pauseMs: 1_000,
   pauseMaxMs: 60_000,
-  /** The longest pause a receiver may ask for, ms; then it is asked again. */
+  /** The longest `Retry-After` that is honored. */
   askedMaxMs: 300_000,
-  /** Requests begin this much further apart than measured: what is sent on time may arrive a little early. */
+  /** Safety factor on the measured gap between requests, to allow for network jitter. */
   margin: 1.02,
-  /** After so many answers in a row a gap this much shorter is tried, ever more seldom while that is refused. */
+  /**
+   * After this many consecutive successes, a shorter gap is tried. The count grows while trials
+   * fail.
+   */
   patienceMin: 16,
   patienceMax: 256,
-  /** … or after the answers of so long, ms, whichever is fewer. */
+  /** A trial also starts after this long, if responses are rare. */
   patienceMs: 30_000,
   faster: 0.75,
-  /** … and this much after trials that went well. */
+  /** The smallest factor by which a trial shortens the gap, reached after successful trials. */
   fastest: 0.25,
-  /** Nobody waits for less, ms. */
+  /** Shorter waits are treated as zero. */
   leastMs: 0.01,
-  /** A gap below this is none, ms. */
+  /** A shorter gap turns rate limiting off. */
   gapMinMs: 5,
-  /** The longest gap, ms: who takes less asks for pauses, and refusals that others cause must not slow down all. */
+  /** The maximum gap, so that throttling caused by other senders cannot stall the queue. */
   gapMaxMs: 5_000,
-  /** The least gap to a receiver that took nothing between two refusals, ms. */
+  /** The minimum gap if the receiver accepted nothing between two throttled requests. */
   gapAnewMs: 100,
-  /** After a second without requests a receiver that counts has forgotten some, ms. */
+  /** After this long without requests, the measurement of the rate starts again. */
   idleMs: 1_000,
-  /** Knowledge counts for so long after the last request, ms. */
+  /** The learned rate is forgotten after this long without requests. */
   rememberedMs: 600_000,
 };
 
-/** One turn of so many is that of the event that has waited longest, whatever its level. */
+/** One in this many requests goes to the oldest notification, regardless of its level. */
 export const TURNS_OLDEST = 4;
 
-/** Lines that nobody uses any more are looked for whenever there are so many more. */
+/** Idle receiver queues are removed each time the number of queues has grown by this much. */
 export const LINES_SWEEP_AT = 256;
 
-/** The first failure of a handler is logged at once; further ones are counted and logged together this often, ms. */
+/**
+ * A handler's first failure is logged immediately. Further failures are summarized at this
+ * interval.
+ */
 export const FAILURES_LOG_MS = 60_000;
 
 /**
- * An event that one member failed to send and another sent may be that one's trouble alone. The failure counts for so long, ms:
- * a member that fails with each event stays in trouble, one that failed once does not.
+ * How long a failure stays visible after another member has sent the event. A member that fails
+ * every time thus stays unhealthy, while a single failure clears.
  */
 export const OWN_FAILURE_MS = 120_000;
 
-/** The time between two checks whether a closed inline topic still has events to send, ms. */
+/** How often a closed inline topic is checked for unsent events. */
 export const LEAVING_LOOK_MS = 100;
 
-/** After so many attempts of a handler that failed in a row, of whatever IDs, what waits for its receiver fails with them. */
+/**
+ * After this many consecutive failures, a handler's queued notifications fail without an attempt.
+ */
 export const TROUBLE_FAILURES = 10;
 
-/** Series of statistics that handler kinds count beside their queues; further ones are not counted. */
+/** Maximum series of kind-specific counters. Further series are not counted. */
 export const KIND_COUNTS_MAX = 1_000;
 
-/** Events in one message of a group, at most: more than anybody reads, less than a service's largest body. */
+/** Maximum events in one grouped notification. */
 export const GROUP_EVENTS_MAX = 1_000;
 
-/** Tags that a group is put together by. */
+/** Maximum tags in a group's `by`. */
 export const GROUP_TAGS_MAX = 16;
 
-/** The longest `wait` and `interval` of a group, ms: a message that may come later than that is a report. */
+/** The maximum `wait` and `interval` of a group. */
 export const GROUP_TIME_MAX_MS = 60 * 60 * 1000;
 
-/** A group that is late already, because another owner left it behind, waits this long for all of its events, ms. */
+/** After a takeover, an overdue group waits this long to collect its events. */
 export const GROUP_GATHER_MS = 100;
 
-/** Topics of deleted tasks whose alerts go on elsewhere, and alerts of each; handlers do not notify again of further ones. */
+/**
+ * Maximum deleted topics, and alerts per topic, that are tracked to be sent again if their task is
+ * redefined.
+ */
 export const LEFT_ALERTS_MAX = 1_000;
 
-/** Deleted topics whose older events are recognized by their stamps; beyond it the one deleted longest ago is forgotten. */
+/** Maximum topic deletions remembered for discarding older events. The oldest is evicted first. */
 export const DELETED_TOPICS_MAX = 10_000;
 
-/** Events kept until ownership is attached at start; beyond it the oldest is dropped and counted. */
+/** Maximum events buffered during startup. Beyond that, the oldest is dropped and counted. */
 export const EARLY_EVENTS_MAX = 10_000;
 
 /**
- * A recovered event is forgotten this long after every member knows of it, ms. How often that is looked for, ms, and how many are
- * forgotten in one go: after a start that may be most of them.
+ * How long a resolved alert is kept after all members know of its recovery, followed by the
+ * interval and batch size of the cleanup.
  */
 export const RECOVERED_KEPT_MS = 24 * 60 * 60 * 1000;
 export const RECOVERED_LOOK_MS = 5 * 60 * 1000;
 export const RECOVERED_AT_ONCE = 1_000;
 
-/** An alert that comes back so soon after its recovery is the same incident, ms. */
+/** An alert that fires again this soon after its recovery continues the same incident. */
 export const INCIDENT_RETURNS_MS = 5 * 60 * 1000;
 
-/** Characters of the name and of the comment of an acknowledgement; longer ones are refused. */
+/** Maximum characters in an acknowledgement's name or comment. */
 export const ACK_TEXT_MAX = 1_000;
 
-/** Calls that an acknowledgement remembers, the last ones: Twilio repeats a request within a minute. */
+/** Maximum phone calls remembered per acknowledgement, to detect Twilio's repeated requests. */
 export const ACK_CALLS_MAX = 20;
 
-/** Acknowledgements that members keep, some 400 bytes each; further ones are refused. */
+/** Maximum stored acknowledgements, at about 400 bytes each. Further ones are rejected. */
 export const ACKS_MAX = 20_000;
 
-/** An acknowledgement is forgotten this long after its alert was over, ms. How often that is looked for, ms. */
+/** How long an acknowledgement is kept after its alert is resolved, and the cleanup interval. */
 export const ACK_KEPT_MS = 24 * 60 * 60 * 1000;
 export const ACKS_SWEEP_MS = 60 * 60 * 1000;
 
-/** Data that is older on its arrival does not say when an incident began for those who are on call, ms. */
+/**
+ * If data arrives later than this, on-call handlers use its arrival time as the incident's start.
+ */
 export const DATA_DELAY_MAX_MS = 10 * 60 * 1000;
 
-/** A wall clock that is set back by more was wrong, ms. */
+/** A backward step of the wall clock larger than this counts as a clock jump. */
 export const CLOCK_JUMP_MS = 2_000;
 
-/** After a longer time between two checks the process did not run, ms; and the time in which it hears then what is over. */
+/**
+ * A gap between ticks longer than this counts as a process pause. The member then waits
+ * `CATCH_UP_MS` to learn which alerts were resolved.
+ */
 export const PROCESS_PAUSE_MS = 3_000;
 export const CATCH_UP_MS = 5_000;
 
-/** The longest `after` and `repeat`, ms: longer than anybody waits. */
+/** The maximum `after` and `repeat`. */
 export const ESCALATION_TIME_MAX_MS = 7 * 24 * 60 * 60 * 1000;
 
-/** The shortest `repeat`, ms. */
+/** The minimum `repeat`. */
 export const REPEAT_MIN_MS = 10_000;
 
-/** People that members know, rotas, and turns that somebody took over; further ones are refused. A company of some thousands. */
+/** Maximum people, rotas and swaps. Further ones are rejected. */
 export const PEOPLE_MAX = 5_000;
 export const ROTAS_MAX = 1_000;
 export const SWAPS_MAX = 20_000;
 
-/** Characters of a rota as members keep it: a hundred people, and what held of it before. */
+/** Maximum characters in a stored rota, including its earlier revisions. */
 export const ROTA_LENGTH_MAX = 256 * 1024;
 
-/** People of one rota, ways of a person, and absences of one; more are refused. */
+/** Maximum people per rota, and contact methods and time-off periods per person. */
 export const ROTA_PEOPLE_MAX = 100;
 export const WAYS_MAX = 20;
 export const AWAY_MAX = 100;
 
-/** Characters of a person's name. */
+/** Maximum characters in a person's name. */
 export const PERSON_NAME_MAX = 100;
 
-/** The longest `after` of a way, ms: nobody waits longer for a colleague. */
+/** The maximum `after` of a contact method. */
 export const WAY_AFTER_MAX_MS = 24 * 60 * 60 * 1000;
 
-/**
- * Past turns are known for so long, ms: a year, as reports go back. A rota or person that is edited all the time is known for
- * so many edits.
- */
+/** How long past shifts are kept for reports, and the maximum revisions per rota or person. */
 export const ONCALL_PAST_KEPT_MS = 366 * 24 * 60 * 60 * 1000;
 export const ONCALL_VERSIONS_MAX = 100;
 
-/** The longest time for which turns are planned and shown at once, ms; who is next is looked for as far ahead. */
+/** How far ahead shifts are computed, both for display and to find the next person on call. */
 export const ONCALL_AHEAD_MAX_MS = 100 * 24 * 60 * 60 * 1000;
 
-/** Gaps, absences and people who cannot be notified are named so long before, ms: time to ask a colleague. */
+/** Coverage gaps and unreachable people are reported this long in advance. */
 export const ONCALL_WARNED_MS = 7 * 24 * 60 * 60 * 1000;
 
-/** Rotas whose turns are counted without letting others work: some milliseconds. */
+/** The number of rotas whose shifts are computed before yielding to the event loop. */
 export const ROTAS_AT_ONCE = 4;
 
-/** The time between two checks for due notices of turns and swaps, ms; and between two plans of them when nothing changes. */
+/**
+ * How often due shift reminders are checked, and how often they are planned again without a change.
+ */
 export const NOTICES_LOOK_MS = 10_000;
 export const NOTICES_PLAN_MS = 10 * 60 * 1000;
 
-/** People are notified of a swap that was changed so long ago at most, ms: members may have been away. */
+/** People are notified of a swap only if it was changed within this time. */
 export const SWAP_NOTICE_MS = 60 * 60 * 1000;
 
-/** The time between two removals of on-call records older than `ONCALL_PAST_KEPT_MS`, ms. */
+/** How often on-call records older than `ONCALL_PAST_KEPT_MS` are deleted. */
 export const ONCALL_SWEEP_MS = 6 * 60 * 60 * 1000;
 
-/** Event IDs whose evaluations are remembered for "why was I not paged"; the one first seen longest ago goes first. */
+/** Maximum alerts in the trace. The alert that was first seen longest ago is evicted. */
 export const TRACED_IDS_MAX = 10_000;
 
-/** Evaluations remembered per event ID. */
+/** Maximum evaluations traced per alert. */
 export const TRACE_EVALUATIONS_MAX = 16;
 
-/** Steps remembered per evaluation; later ones are left out. */
+/** Maximum steps traced per evaluation. Later steps are omitted. */
 export const TRACE_STEPS_MAX = 64;
 
-/** Different things that steps say, which are kept once; beyond it they are kept anew. */
+/** Maximum distinct step texts that are interned. */
 export const TRACE_TEXTS_MAX = 4_096;
 
-/** Steps remembered in all, about 20 bytes each; beyond it whole IDs are forgotten, as above. */
+/**
+ * Maximum steps in the whole trace, at about 20 bytes each. Beyond that, whole alerts are evicted.
+ */
 export const TRACE_ALL_STEPS_MAX = 500_000;
 
-/** Silences that are not expired; making more is refused. */
+/** Maximum unexpired silences. Further ones are rejected. */
 export const SILENCES_MAX = 10_000;
 
-/** Expired silences still remembered; beyond it those that were to end first are forgotten. */
+/** Maximum expired silences that are kept. Those with the earliest planned end are evicted. */
 export const SILENCES_KEPT_MAX = 10_000;
 
-/** A silence is forgotten this long after its planned end, ms: longer than clocks of members differ. */
+/** How long a silence is kept after its planned end. It is longer than any plausible clock skew. */
 export const SILENCE_KEPT_MS = 7 * 24 * 60 * 60 * 1000;
 
-/** The time between two checks whether the clock was set back, which would move the end of silences, ms. */
+/** How often silences check whether the clock was set back. */
 export const SILENCES_CLOCK_MS = 1_000;
 
-/** The time between two removals of silences that are to be forgotten, ms. */
+/** How often old silences are deleted. */
 export const SILENCES_SWEEP_MS = 10 * 60 * 1000;
 
-/** Matchers of one silence; more are refused. */
+/** Maximum matchers per silence. */
 export const SILENCE_MATCHERS_MAX = 64;
 
-/** Plans that repeat silences; each is looked at every ten minutes. */
+/** Maximum recurring silences. */
 export const SILENCE_PLANS_MAX = 500;
 
-/** Characters of a plan as JSON: some hundred hosts by name. */
+/** Maximum characters in the JSON of a recurring silence. */
 export const SILENCE_PLAN_LENGTH_MAX = 64 * 1024;
 
-/** So long before it begins is a plan's silence made, ms: members that do not know plans have it in time. */
+/**
+ * Each occurrence of a recurring silence is created this long in advance, so that members of older
+ * releases get it in time.
+ */
 export const SILENCE_PLANS_AHEAD_MS = 24 * 60 * 60 * 1000;
 
-/** The time between two checks whether plans must make their next silences, ms. */
+/** How often recurring silences create their next occurrences. */
 export const SILENCE_PLANS_LOOK_MS = 10 * 60 * 1000;
 
-/** Characters of a matcher, of an author and of a comment; longer ones are refused. */
+/** Maximum characters in a silence's matcher, author or comment. */
 export const SILENCE_TEXT_MAX = 1_000;
 
-/** A test message that takes longer is reported as not accepted, ms. */
+/** Timeout for a test notification. */
 export const HANDLER_TEST_MS = 10_000;
 
 /**
- * Events that handlers are owed, the newest of an ID or all; beyond it the one that is owed longest is given up. About 2 KiB
- * each: all series of a large installation may be silenced at once.
+ * Maximum events queued for all `keep: all` handlers, at about 2 KiB each. Beyond that, the oldest
+ * is dropped.
  */
 export const ORDERED_EVENTS_MAX = 50_000;
 
 /**
- * The end of an alert is owed for so long, ms, as is each event to a handler that wants all: nobody mends a receiver for a week and
- * waits for the news of its first day. The time of silences does not count.
+ * How long a recovery, or any event of a `keep: all` handler, is retried. Time under a silence does
+ * not count.
  */
 export const DEFERRED_AGE_MAX_MS = 7 * 24 * 60 * 60 * 1000;
 
-/** The time between two checks whether owed events can be sent, ms. */
+/** How often the reconciler checks timers and retries. */
 export const RECONCILE_TICK_MS = 500;
 
-/** A receiver that could not be reached is tried with one owed event after this pause, which doubles up to the longest, ms. */
+/** The backoff for an unreachable receiver doubles from this minimum to the maximum. */
 export const BACKOFF_MIN_MS = 1_000;
 export const BACKOFF_MAX_MS = 60_000;
 
-/** An event that failed so often while others were accepted is a suspect (`delivery/retry/receiver-backoff.ts`). */
+/**
+ * An event that fails this often while others succeed is a suspect. See
+ * `delivery/retry/receiver-backoff.ts`.
+ */
 export const SUSPECT_TRIES = 3;
 
-/** An owed event whose outcome is not known after so long is sent again, ms: twice as long as anybody goes on trying. */
+/** A deferred event whose outcome is still unknown after this long is sent again. */
 export const IN_FLIGHT_MAX_MS = 2 * 60 * 60 * 1000;
 
-/** A deleted handler may be defined again within this time, ms: alerts that wait for it are kept. */
+/** How long a deleted handler's records are kept, in case it is defined again. */
 export const DELETED_HANDLER_KEPT_MS = 10 * 60 * 1000;
 
 /**
- * Marks in the history, removed ones among them; beyond it the earliest are forgotten, and one that is earlier than all is
- * refused. Where every deployment is marked, they last for months.
+ * Maximum marks, including tombstones. The oldest are evicted, and a new mark that is older than
+ * all others is rejected.
  */
 export const MARKS_MAX = 10_000;
 
-/** Characters of a mark's text and of its maker's name; longer ones are refused. */
+/** Maximum characters in a mark's text or author. */
 export const MARK_TEXT_MAX = 1_000;
 
-/** Characters of a message or of a receiver's words in the history; what is longer is cut there. */
+/** Messages and receiver errors are truncated to this many characters in the history. */
 export const HISTORY_TEXT_MAX = 2_000;
 
-/** Characters of an event's tags as JSON in the history; larger ones are left out there. */
+/** An event's tags are omitted from the history if their JSON is longer than this. */
 export const HISTORY_TAGS_MAX = 8_000;
 
-/** Characters of an event's fields in the history; where they are more, none is kept there. */
+/** An event's fields are omitted from the history if they are longer than this, in characters. */
 export const HISTORY_FIELDS_MAX = 500;
 
-/**
- * Event IDs that recovered and that the recorder remembers; beyond it those that recovered more than an hour ago are forgotten.
- */
+/** Above this many resolved alerts, the recorder forgets those resolved more than an hour ago. */
 export const HISTORY_RECOVERED_MAX = 10_000;
 
-/** The history is written so long after something came, ms: a kill loses no more of it. */
+/** How long history entries are buffered, and therefore the most that a crash can lose. */
 export const HISTORY_DELAY_MS = 1_000;
 
-/** Entries written in one go; the others follow at once, so that nothing else waits for more than some milliseconds. */
+/** The number of history entries that are encoded before yielding to the event loop. */
 export const HISTORY_STEP_ENTRIES = 1_000;
 
-/** Entries that wait to be written; beyond it further ones are lost and counted. A storm of a whole installation. */
+/** Maximum buffered history entries. Further entries are dropped and counted. */
 export const HISTORY_WAITING_MAX = 200_000;
 
-/**
- * Characters of a part of the history, which is written anew with each of its entries: small enough for that, and large enough
- * for months to be a few thousand.
- */
+/** The size of a full history part, in characters. Months of history take a few thousand parts. */
 export const HISTORY_PART_LENGTH = 64 * 1024;
 
-/** Parts read without letting others work: about two milliseconds. */
+/** The number of history parts that are read before yielding, which takes about 2 ms. */
 export const HISTORY_STEP_PARTS = 4;
 
-/** The time between two removals of parts that are too old, ms. */
+/** How often expired history parts are deleted. */
 export const HISTORY_SWEEP_MS = 10 * 60 * 1000;
 
-/** Events in one page of the history; more are refused. */
+/** Maximum events in one page of the history. */
 export const HISTORY_PAGE_MAX = 1_000;
 
-/** Events that are read at once where all are needed: some megabytes, and less than 100 ms of work. */
+/** The page size for internal reads of the whole history. A page takes less than 100 ms. */
 export const HISTORY_READ_MAX = 10_000;
 
-/** Events that a start takes from the history into the trace, in the background: the alerts of a large installation's bad day. */
+/** Maximum events that are loaded from the history into the trace at startup. */
 export const HISTORY_RECALLED_MAX = HISTORY_READ_MAX;
 
-/** Names for which it is remembered which parts of the history lack them; beyond it those asked for longest ago are forgotten. */
+/**
+ * Maximum query filters for which non-matching parts are cached. The least recently used is
+ * evicted.
+ */
 export const HISTORY_NAMES_MAX = 100;
 
 /**
- * An alert that goes on in another topic is raised there when its end has been sent in the old one: so often that is checked, …
+ * An alert that moves to another topic waits for its recovery in the old one. This is the polling
+ * interval.
  */
 export const MOVED_LOOK_MS = 20;
-/** … and after this time it is raised in any case, ms. */
+/** The maximum time that a moved alert waits for that recovery. */
 export const MOVED_WAIT_MAX_MS = 2_000;
 
-/** A receiver that is left may accept no end of its alerts for so long, ms: then the new receiver is notified of them … */
+/** If a former receiver accepts no recovery for this long, the new receiver is notified anyway. */
 export const FORMER_RECEIVER_WAIT_MS = 3_000;
-/** … with such a pause before an end that failed is sent again, ms. */
+/** The delay before a failed recovery is retried at a former receiver. */
 export const FORMER_RECEIVER_RETRY_MS = 500;
-/** Ends that are begun in one turn of the event loop. */
+/** The number of recoveries for a former receiver that are started before yielding. */
 export const FORMER_RECEIVER_BATCH = 20;
 
 /** Records that the reconciler or the sweep evaluates before it yields to the event loop. */

@@ -1,9 +1,9 @@
 /**
- * A handler's `match` expression, compiled once and asked per event.
+ * Compiles a handler's `match` expression and evaluates it for events.
  *
- * The language is the lambda's (tick/lambda/match.ts); here it meets an event. An expression that fails,
- * for example because its result depends on a missing tag, does not match and says why.
- * Hours are those of the machine's time zone, as in scripts.
+ * The syntax is defined in `tick/lambda/match.ts`. An expression that fails, for example because
+ * its result depends on a missing tag, does not match and reports the error. Times of day use the
+ * server's time zone, as in scripts.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -19,7 +19,7 @@ import type { Level } from "./level.ts";
 
 export type MatchVerdict =
   | { readonly kind: "matches" }
-  /** `why`: where that is not what the expression says. */
+  /** `why` is set if the event was rejected for a reason other than the expression. */
   | { readonly kind: "differs"; readonly why?: string }
   /** Evaluation failed; the event is not handled. */
   | { readonly kind: "error"; readonly error: string };
@@ -29,12 +29,15 @@ export type EventMatch = (event: AlertEvent, previousLevel: Level) => MatchVerdi
 const MATCHES: MatchVerdict = { kind: "matches" };
 const DIFFERS: MatchVerdict = { kind: "differs" };
 
-/** Finds what is certainly wrong with an expression, though events may not get as far. Throws like `compileEventMatch`. */
+/**
+ * Returns a static error in the expression, even in a branch that may never run. Throws like
+ * `compileEventMatch`.
+ */
 export function matchProblem(expression: string, clock: Clock): string | undefined {
   return expression === "" ? undefined : compileMatch(expression, servicesOf(clock)).staticError();
 }
 
-/** The same with what is hardly meant, in a sentence for whoever defines the handler. */
+/** Like `matchProblem`, but also warns about likely mistakes. */
 export function matchAdvice(expression: string, clock: Clock): string | undefined {
   if (expression === "") return undefined;
   const match = compileMatch(expression, servicesOf(clock));
@@ -44,20 +47,23 @@ export function matchAdvice(expression: string, clock: Clock): string | undefine
   return doubt && `match: ${doubt}`;
 }
 
-/** Does it ask for fields, which members of the first releases do not see? Throws like `compileEventMatch`. */
+/**
+ * True if the expression reads fields, which the first releases do not support. Throws like
+ * `compileEventMatch`.
+ */
 export function matchesFields(expression: string): boolean {
   return expression !== "" && compileMatch(expression, NO_CLOCK).needsFields();
 }
 
-/** Does somebody have the alert of an event? */
+/** Returns true if the event's alert is acknowledged. */
 export type IsTaken = (event: Pick<AlertEvent, "topic" | "id">) => boolean;
 
 /** Lets every event pass. */
 export const MATCHES_ALL: EventMatch = () => MATCHES;
 
 /**
- * The empty expression matches everything. Throws `Error` with the parser's text. Without a clock there is no `now()`; without
- * `isTaken` nobody has any alert.
+ * An empty expression matches everything. Throws `Error` on a syntax error. `now()` needs a clock,
+ * and `acknowledged()` is always false without its callback.
  */
 export function compileEventMatch(
   expression: string,
@@ -80,14 +86,14 @@ export function compileEventMatch(
   };
 }
 
-/** Where `now()` is known, but never asked. */
+/** For static checks, which must recognize `now()` but never call it. */
 const NO_CLOCK: LambdaServices = { now: () => ({ ms: 0, ns: 0 }) };
 
 function servicesOf(clock: Clock | undefined): LambdaServices | undefined {
   return clock && { now: () => clock.now(), zoneOffsetMs: (ms) => localZone().offsetMs(ms) };
 }
 
-/** A tag or, where there is none of the name, a field. */
+/** Looks up a tag, or else a field with that name. */
 function findIn({ tags, fields, fieldTypes }: AlertEvent, name: string): Evaluated | undefined {
   const tag = Object.hasOwn(tags, name) ? tags[name] : undefined;
   if (tag !== undefined) return { type: "string", value: tag };
@@ -97,7 +103,7 @@ function findIn({ tags, fields, fieldTypes }: AlertEvent, name: string): Evaluat
   return { type: lambdaTypeOf(type), value: fieldValue(type, value) };
 }
 
-/** The type of a value where the event does not name it, as from members of earlier releases. */
+/** Infers a field's type, for events from older releases that do not include types. */
 function typeOf(value: Exclude<FieldValue, null>): FieldType {
   if (typeof value === "string") return "string";
   if (typeof value === "boolean") return "boolean";

@@ -1,8 +1,9 @@
 /**
- * Handler options: how a kind declares them, and how what users wrote is read into them.
+ * Declares and decodes handler options.
  *
- * Keys match exactly, then without regard to case; unknown keys are refused; the error texts are those that
- * clients of the original know. Durations are nanoseconds or, beyond the original, texts like `5m`.
+ * Keys are matched exactly first, and then ignoring case. Unknown keys are rejected, with the same
+ * error messages as upstream. A duration is a number of nanoseconds or, as an extension, a string
+ * such as `5m`.
  */
 
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "@sinclair/typebox";
@@ -13,7 +14,9 @@ import type { DurationNs } from "#lib/int64.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { typeName } from "#template/values.ts";
 
-/** The Go type an option decodes to; kept in the schema, because JSON Schema has no durations. */
+/**
+ * The Go type of an option. It is stored in the schema, because JSON Schema has no duration type.
+ */
 type GoType =
   | "string"
   | "bool"
@@ -40,10 +43,10 @@ export const mapOption = (doc: string) => option<Readonly<Record<string, unknown
 /** A list of objects of one shape. */
 export const listOption = <P extends TProperties>(doc: string, item: TObject<P>) =>
   option<readonly Static<TObject<P>>[]>("list", doc, { items: item });
-/** A value the kind reads by itself. */
+/** A value that the handler kind decodes itself. */
 export const anyOption = (doc: string) => option<unknown>("any", doc);
 
-/** The closed schema of a kind's options. */
+/** Builds an options schema that rejects unknown keys. */
 export function optionsSchema<P extends TProperties>(properties: P): TObject<P> {
   return Type.Object(properties, { additionalProperties: false });
 }
@@ -53,10 +56,10 @@ export const IGNORED_OPTIONS = Type.Object({}, { additionalProperties: true });
 
 export type Decoded =
   | { readonly ok: true; readonly value: Readonly<Record<string, unknown>> }
-  /** In the original's form: `2 error(s) decoding:\n\n* …\n* …`. */
+  /** `error` has upstream's format: `2 error(s) decoding:` followed by a list. */
   | { readonly ok: false; readonly error: string };
 
-/** Reads options by their schema. Left-out ones are absent from the value. */
+/** Decodes options against their schema. Options that are not given stay absent. */
 export function decodeOptions(schema: TSchema, given: unknown): Decoded {
   const errors: string[] = [];
   const value = decodeObject(schema, given ?? {}, "", errors);
@@ -102,7 +105,9 @@ function decodeObject(
   return out;
 }
 
-/** The option a given key means; a differently cased key only counts when the exact one is not given too. */
+/**
+ * Finds the option for a key. A key in a different case matches only if the exact key is absent.
+ */
 function nameFor(
   names: readonly string[],
   key: string,
@@ -149,8 +154,8 @@ function decodeDuration(given: unknown): DurationNs | undefined {
 }
 
 /**
- * The refusal of a duration that nobody means, or undefined: who writes `timeout: 10` wants seconds and gets nanoseconds.
- * For new definitions; stored ones go on as they are.
+ * Returns an error for an implausibly short duration: `timeout: 10` means nanoseconds, not seconds.
+ * Only new definitions are checked.
  */
 export function tinyDuration(
   schema: TSchema,
@@ -207,7 +212,7 @@ function wrongText(path: string, value: unknown): string {
   return `'${path}' expected type 'string', got unconvertible type '${kindName(value)}'${hint}`;
 }
 
-/** The name of a JSON value's type in the original's errors, where every number is a float64. */
+/** Returns the type name that upstream's errors use for a JSON value. Every number is a float64. */
 function kindName(value: unknown): string {
   return typeof value === "number" || typeof value === "bigint" ? "float64" : typeName(value);
 }

@@ -1,22 +1,22 @@
 /**
- * Addresses of the web pages for people who read a message: `[http] public-url` leads to them. The pages give themselves the
- * same ones (`ui/components/route.ts`).
+ * Builds links to the web UI from `[http] public-url`. They must match the routes in
+ * `ui/components/route.ts`.
  *
  * The URL is added when a notification is sent, because one event can be in several topics.
  */
 
-/** The page of one alert; empty without a public address. */
+/** Returns the URL of an alert's page, or an empty string if there is no public URL. */
 export function alertAddress(publicUrl: string, topic: string, id: string): string {
   return addressOf(publicUrl, "event", { topic, id });
 }
 
-/** The list of a topic's alerts; empty without a public address. */
+/** Returns the URL of a topic's alert list, or an empty string if there is no public URL. */
 export function topicAddress(publicUrl: string, topic: string): string {
   const value = /[\s"]/.test(topic) ? `"${topic.replaceAll('"', "")}"` : topic;
   return addressOf(publicUrl, "alerts", { q: `topic=${value}` });
 }
 
-/** The page of rotas; empty without a public address. */
+/** Returns the URL of the on-call page, or an empty string if there is no public URL. */
 export function oncallAddress(publicUrl: string): string {
   return publicUrl === "" ? "" : `${publicUrl.replace(/\/*$/, "/")}#oncall`;
 }
@@ -27,7 +27,7 @@ function addressOf(
   query: Readonly<Record<string, string>>,
 ): string {
   if (publicUrl === "") return "";
-  // Chats take these for markup.
+  // Chat services would interpret `_` and `*` as markup.
   const words = String(new URLSearchParams(query)).replaceAll("_", "%5F").replaceAll("*", "%2A");
   return `${publicUrl.replace(/\/*$/, "/")}#${page}?${words}`;
 }

@@ -18,38 +18,41 @@ import type { Level } from "./level.ts";
 import type { Silence, SilenceDraft } from "./silences/silence.ts";
 import type { TraceEvaluation } from "./trace.ts";
 
-/** Decides who notifies. Implemented by cluster/ownership (which runs with one member too). */
+/** Decides which member sends each notification. Implemented in `delivery/ownership/`. */
 export interface Ownership {
   /**
-   * Takes an event raised on this member and returns at once. `local` topics (a task's anonymous topic, replays)
-   * never leave this member.
+   * Publishes an event raised on this member, without waiting. `local` events, such as those of
+   * replays, never leave this member.
    */
   publish(event: AlertEvent, scope: "cluster" | "local"): void;
-  /** Raises an event again that was sent then; returns it as others know it. Events that are raised after it are later. */
+  /**
+   * Returns a copy of an already sent event with a new ordering time, so that it can be raised
+   * again.
+   */
   repeated(event: AlertEvent): AlertEvent;
   /**
-   * A task's own topic has these handlers from now on; equal texts describe equal sets. Members whose sets are equal send each
-   * notification once.
+   * Registers an inline topic. `handlers` is a fingerprint of its handlers, and members with equal
+   * fingerprints deduplicate their notifications.
    */
   openInline(topic: string, handlers: string): void;
   closeInline(topic: string): void;
   /** The number of events of a topic for which this member may still have to send notifications. */
   pending(topic: string): number;
-  /** Does this member send for the topic? */
+  /** True if this member currently owns the topic. */
   isOwner(topic: string): boolean;
   /**
-   * Does this member own the topic by its place among the members, or because no such one is there? A mere stand-in does not
-   * know of earlier notifications.
+   * True if this member is a regular owner of the topic, or no regular owner is available. A
+   * stand-in does not know of earlier notifications.
    */
   isHomeOwner(topic: string): boolean;
   /**
-   * Does this member do what one of those that run a task does for all of them? `topic`: of one of its alert nodes, opened just now.
-   * Resolves when the others are known. Absent: it does.
+   * True if this member acts on behalf of all members that run the inline topic's task. Resolves
+   * once those members are known. Defaults to true.
    */
   isFirst?(topic: string): Promise<boolean>;
-  /** Does another live member own the topic, too, and keep what this one keeps? */
+  /** True if another live member also owns the topic, and so has the same data. */
   isShared(topic: string): boolean;
-  /** Is this member the first to send for the topic? */
+  /** True if this member is the first in line to send for the topic. */
   isFirstOwner(topic: string): boolean;
   /** False while this member is still learning what others have sent for the topic. */
   isReady(topic: string): boolean;
@@ -62,24 +65,25 @@ export interface Ownership {
   /** Ends the send that was started with this ticket. The next owner tries a failed one at once. */
   sendFinished(ticket: number, result: SendResult): void;
   /**
-   * Resolves when every event published so far is safe: written to disk here, or held by another live owner. Rejects when the
-   * disk refuses one that nobody else holds. `/write` waits for it, so an acknowledged point's alert survives kill -9.
+   * Resolves when every event published so far is on disk here or at another live owner. Rejects if
+   * the disk fails for an event that no other member has. `/write` waits for this, so that the
+   * alert of an acknowledged point survives a crash.
    */
   settled(): Promise<void>;
-  /** Forgets everything about a topic that was deleted, but for events stamped after `before`. */
+  /** Forgets a deleted topic, except for events stamped after `before`. */
   forgetTopic(topic: string, before?: number): void;
   /** Makes one handler send a queued event, unless it has sent that or a newer one. */
   sendDeferred(event: AlertEvent, handlerId: string): void;
   /**
-   * Gives one handler a turn to send, with a key after `since` and after its last completion. Owners
-   * that ask for the same notification choose the same key, so it is sent once.
+   * Gives one handler a turn to send, with a key after `since` and after its last completion.
+   * Owners that ask for the same notification choose the same key, so it is sent once.
    */
   resend(event: AlertEvent, handlerId: string, since: Time): void;
   /** The newest completion of an alert ID at a handler, on any member. */
   lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Completion | undefined;
-  /** Is an event of this ID queued for the handler, or being sent? */
+  /** True if an event of this alert is queued for the handler, or being sent. */
   isSending(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): boolean;
-  /** Is this very event still unsettled here? */
+  /** True if this exact event is still pending on this member. */
   holds(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): boolean;
 }
 
@@ -138,32 +142,42 @@ export type SendResult =
 export type SendEnd = "done" | "superseded" | "failed" | "refused" | "deferred" | "handed over";
 
 /**
- * The rule by which a topic finds the latest event of an ID. `raised`: the event that arrives, because only this member raises
- * events of the topic. `data time`: the event with the latest time, because events also come from other members or from disk.
- * `own`: the topic belongs to one task, and each member that runs the task keeps the state that it raised itself (`record`).
+ * How a topic determines the latest event of an alert.
  *
- * Data time alone would be wrong: a batch task whose period is longer than its interval raises a recovery with the end of its
- * range, and the next alert with the time of a point before that.
+ * - `raised`: the last to arrive, because only this member raises events in the topic.
+ * - `data time`: the newest timestamp, because events also come from other members or from disk.
+ * - `own`: the topic is inline, and each member keeps the state that it raised itself.
+ *
+ * Timestamps alone are not enough. A batch task with overlapping periods stamps a recovery with the
+ * end of its range, and the next alert with the time of an earlier point.
  */
 export type EventOrder = "raised" | "data time" | "own";
 
-/** The pace that a receiver has asked for; all 0: none. */
+/** A receiver's rate limit. All zeros mean that there is none. */
 export interface ReceiverRate {
-  /** The receiver wants nothing for so long, ms. */
+  /** The remaining pause that the receiver has requested, in ms. */
   readonly pausedMs: number;
-  /** Between the requests that it takes, ms; 0 = not known. */
+  /** The minimum time between requests, in ms, or 0 if unknown. */
   readonly gapMs: number;
-  /** The receiver has asked for nothing: the event waits for others of its group, so long, ms. */
+  /**
+   * Set if the event waits for its notification group instead: the time until the group is due, in
+   * ms.
+   */
   readonly dueMs?: number;
 }
 
-/** Offered by the alert core to `Ownership`. Synchronous; never throws, and does not call `Ownership` within a call. */
+/**
+ * The alert service, as seen by `Ownership`. Its methods are synchronous, never throw, and never
+ * call back into `Ownership`.
+ */
 export interface EventSink {
   /**
-   * First copy of an event on this owner. Updates the topic's state, counts it, and returns the IDs of the handlers outside the
-   * process that want it (after match, inhibition and silences), in a stable order; handlers inside the process get it within the
-   * call. `isShared`: other live members get it, too, so its state need not be on disk at once. `only`: an earlier start had
-   * accepted it and is done with all other handlers outside the process, or owes it to them.
+   * Accepts the first copy of an event on this owner, and updates the topic's state. Internal
+   * handlers run immediately. Returns the IDs of the external handlers that have to send the event,
+   * in a stable order.
+   *
+   * `isShared` means that other live members get the event too, so its state can be written later.
+   * `only` limits the external handlers to those that had not finished before a restart.
    */
   accept(
     event: AlertEvent,
@@ -171,36 +185,42 @@ export interface EventSink {
     isShared: boolean,
     only?: readonly string[],
   ): readonly string[];
-  /** An event of a shared topic of a task's own was raised on this member: updates and counts the topic's state. */
+  /** Updates the state and count of a shared inline topic with an event raised on this member. */
   record(event: AlertEvent): void;
   /**
-   * A member saw an event ID reach this level at another time than the one that is believed. Nobody is notified of that, but an alert
-   * began with the first of these times, on all members.
+   * Reports a duplicate level change that another member saw at a different time. It is not sent,
+   * but all members use the earliest time as the alert's start.
    */
   overruled(topic: string, id: string, seen: EventPosition): void;
-  /** The level of its ID before an event. */
+  /** Returns the alert's level before this event. */
   levelBefore(event: AlertEvent): Level;
   /**
-   * After a start: an earlier one had accepted this event, which will be accepted again, perhaps as another member knows it.
-   * `levelBefore`: what the topic knew then; by now it knows the event itself.
+   * Reports at startup that the previous process had accepted this event. `levelBefore` is the
+   * level at that time, which the topic's state no longer shows.
    */
   acceptedEarlier(event: AlertEvent, levelBefore: Level): void;
-  /** Other owners had the event, which is accepted here next: they may have sent it. */
+  /** Reports that other owners had this event first, and may have sent it. */
   takenOver(event: AlertEvent): void;
   /**
    * It is this member's turn to send. Ends in exactly one `Ownership.sendFinished`. `mayBeSent`:
    * another owner may have made a request without learning its outcome.
    */
   send(ticket: number, event: AlertEvent, handlerId: string, mayBeSent: boolean): void;
-  /** The send is not wanted any more: another owner does it or has. `sendFinished` is then not awaited. */
+  /**
+   * Cancels a send that another owner has taken over or finished. No `sendFinished` is expected.
+   */
   cancel(ticket: number): void;
-  /** The reason why a send waits; `undefined`: the request to the receiver has begun. */
+  /** Returns why a send is waiting, or `undefined` if its request has started. */
   waitOf(ticket: number): ReceiverRate | undefined;
   /**
-   * Another owner reports the pace that a handler's receiver has asked it for: the member that takes over continues at this pace.
+   * Passes on the rate limit that another owner has learned, so that it still applies after a
+   * takeover.
    */
   heardPace(topic: string, handlerId: string, pace: ReceiverRate): void;
-  /** Called on every owner when a handler's notification has ended. `by`: the other member that sent it. */
+  /**
+   * Called on every owner when a handler's notification has ended. `by`: the other member that sent
+   * it.
+   */
   ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void;
   /** Another member has a newer completion. `isLive`: it has just happened. */
   learned(
@@ -210,44 +230,44 @@ export interface EventSink {
   ): void;
   /** The members that own topics may have changed, or one of them has restarted. */
   ownersChanged(): void;
-  /** Events that an earlier start left are taken up, and the handlers are attached. */
+  /** Called once startup has attached the handlers and resumed the pending events. */
   recovered(): void;
   /**
-   * This member is about to go: notifications that wait for others of their group are sent now. `removed`: it leaves its cluster
-   * and goes on alone, and the remaining members send the reminders of their topics.
+   * Called before this member leaves, to send waiting groups immediately. With `removed`, it
+   * continues standalone, and the remaining members take over the refreshes.
    */
   leaving(why: "leaving" | "removed"): void;
 }
 
 /**
- * Where topic states live across restarts. Writes are durable when the promise resolves; reads are immediate. Shared states,
- * which other members know, too, may come to disk somewhat later.
+ * Persistent storage for topic states. Reads are immediate, and writes are durable when their
+ * promise resolves. States that other members also have may be written with a delay.
  */
 export interface TopicStore {
   load(): Iterable<{ readonly topic: string; readonly state: EventState }>;
   put(topic: string, state: EventState, isShared?: boolean): Promise<void>;
   /**
-   * For states that the disk refused and that no other member knows: resolves when they are there, rejects while they are not.
-   * `undefined`: there are none.
+   * Resolves when the failed writes of unshared states have succeeded, and rejects while they keep
+   * failing. Returns `undefined` if no write has failed.
    */
   settled?(): Promise<void> | undefined;
-  /** All its states, or all but those to be kept. */
+  /** Deletes the topic's states, except those that `isKept` accepts. */
   deleteTopic(topic: string, isKept?: (state: EventState) => boolean): Promise<void>;
-  /** Some states of a topic are not needed any more. At most `RECOVERED_AT_ONCE`. */
+  /** Deletes up to `RECOVERED_AT_ONCE` states of a topic. */
   forget(topic: string, ids: readonly string[]): void;
   /** Passes the states that wait for their commit to the database. */
   flush?(): void;
-  /** All states that still wait are written now. */
+  /** Writes all buffered states. */
   close(): void;
 }
 
-/** The clocks of a cluster at a topic's deletion. */
+/** Identifies when and where a topic was deleted. */
 export interface TopicDeletion {
-  /** Stamp: what was raised up to it is older than the deletion. */
+  /** Events with a hybrid clock timestamp up to this one predate the deletion. */
   readonly before: number;
   /**
-   * The member that deleted it. Among events that are known when the deletion arrives, only those that this member raised after
-   * it are later for sure: a clock that runs ahead stamps so what was there before.
+   * The member that deleted the topic. Of the events already stored, only its own are certainly
+   * newer than the deletion, because another member's clock may be ahead.
    */
   readonly by: string;
 }
@@ -261,127 +281,140 @@ export interface TopicInfo {
   readonly collected: number;
 }
 
-/** Reads and deletes topics; implemented by the alert core, wrapped by the cluster when states live elsewhere. */
+/**
+ * Reads and deletes topics; implemented by the alert core, wrapped by the cluster when states live
+ * elsewhere.
+ */
 export interface Topics {
-  /** Sorted by ID. `pattern` is a glob; an invalid one throws `Error("syntax error in pattern")`. */
+  /**
+   * Sorted by ID. `pattern` is a glob; an invalid one throws `Error("syntax error in pattern")`.
+   */
   list(pattern: string, minLevel: Level): readonly TopicInfo[];
   get(topic: string): TopicInfo | undefined;
   events(topic: string, minLevel: Level): readonly EventState[] | undefined;
   event(topic: string, id: string): EventState | undefined;
   /**
-   * Does the topic belong to a task that does not run here? Then it is kept for the next start, and unknown until then.
-   * Default: no.
+   * True for the inline topic of a task that is not running here. Such a topic is hidden until the
+   * task starts again.
    */
   isClosed?(topic: string): boolean;
   delete(topic: string): Promise<void>;
 }
 
-/** Topic states as members compare and join them; offered by the alert core to the cluster. */
+/** The topic states, as the cluster compares and merges them. */
 export interface TopicStates extends Topics {
-  /** Takes a state of another member if it is newer than the known one; no handler sends it. True when it was newer. */
+  /** Stores another member's state if it is newer, and returns true in that case. */
   mergeState(topic: string, state: EventState): boolean;
-  /** Another member has counted so many events of a topic: the larger count is kept. */
+  /** Merges another member's event count for a topic by keeping the larger one. */
   mergeCollected?(topic: string, collected: number): void;
-  /** Since when it is known here that an event is over; monotonic, ms. `undefined`: it is not, or nothing is known of it. */
+  /**
+   * Returns when this member learned of the alert's recovery, in monotonic ms. Returns `undefined`
+   * if the alert is firing or unknown.
+   */
   recoveredSince?(topic: string, id: string): number | undefined;
 }
 
-/** The other members' knowledge of topics. */
+/** What the other members know about topics. */
 export interface OtherTopics {
-  /** Do they know this one? */
+  /** True if the topic is replicated to other members. */
   isShared(topic: string): boolean;
-  /** All of them know of the recoveries that were known here before this time; monotonic, ms. */
+  /** Returns the time before which all members have all our recoveries, in monotonic ms. */
   knownUntil(): number;
 }
 
-/** Reads of topics that may have to ask other members; each is bounded in time and falls back to what is known here. */
+/** Cluster-wide topic reads. Each has a timeout, and falls back to the local state. */
 export interface TopicReads {
   list(pattern: string, minLevel: Level): Promise<readonly TopicInfo[]>;
   get(topic: string): Promise<TopicInfo | undefined>;
   events(topic: string, minLevel: Level): Promise<readonly EventState[] | undefined>;
   event(topic: string, id: string): Promise<EventState | undefined>;
-  /** The owners' stories of the topic's alerts, by event ID; `undefined` where this member is one, or none answers. */
+  /**
+   * Fetches the timelines of a topic's alerts from an owner, by event ID. Returns `undefined` if
+   * this member is an owner, or no owner responds.
+   */
   stories(topic: string, id?: string): Promise<ReadonlyMap<string, AlertStory> | undefined>;
-  /** Every member that may own the topic, the first to act first. */
+  /** Returns every member that may own the topic, in rank order. */
   owners(topic: string): Promise<readonly OwnerReport[]>;
-  /** The health of all handlers on all members; of one that several know, the worst. */
+  /**
+   * Returns the health of all handlers. If members disagree about a handler, the worst result wins.
+   */
   health(): Promise<readonly HandlerHealth[]>;
 }
 
-/** The duties of a member for one topic. */
+/** A member's workload for one topic. */
 export interface OwnerDuties {
-  /** Handlers attached there. */
+  /** The number of attached handlers. */
   readonly handlers: number;
-  /** Events that it keeps until handlers have sent them, as an owner or for the owners. */
+  /** The number of pending events, including copies kept for the owners. */
   readonly pending: number;
-  /** Sends under way. */
+  /** The number of sends in flight. */
   readonly sending: number;
 }
 
-/** One member as seen by a topic. */
+/** A member's role for one topic. */
 export interface OwnerReport {
   readonly id: string;
   readonly apiAddress: string;
-  /** Status word of the API. */
+  /** The member's status, as the API shows it. */
   readonly status: string;
-  /** Owner by the table of members, well or not. */
+  /** True if the member is a regular owner, even if it is down. */
   readonly home: boolean;
-  /** Owner that acts now. */
+  /** True if the member currently acts as an owner. */
   readonly acting: boolean;
-  /** Absent: it did not answer in time. */
+  /** Absent if the member did not respond in time. */
   readonly duties?: OwnerDuties;
 }
 
-/** Attached topic handlers; offered by the alert core to handler replication. */
+/** The attached topic handlers, as handler replication sees them. */
 export interface HandlerTable {
   /**
-   * The inner error text (`unsupported action kind "x"`, `failed to decode options …`), or undefined when good. `force`: the
-   * configuration may still lack what the handler names.
+   * Validates a handler, and returns an error message or `undefined`. `force` allows references to
+   * configuration that does not exist yet.
    */
   check(spec: HandlerSpec, force?: boolean): string | undefined;
-  /** Attaches, or replaces the one with the same topic and ID (the old one drains and closes). */
+  /** Attaches a handler. An existing handler with the same topic and ID is drained and closed. */
   set(spec: HandlerSpec): void;
   remove(topic: string, id: string): void;
 }
 
-/** The result of an edit of a handler; `error` is the reason without the route's prefix. */
+/** The result of a handler edit. `error` is the message without the route's prefix. */
 export type HandlerEdit =
   | { readonly kind: "done" }
   | { readonly kind: "refused"; readonly error: string };
 
-/** Topic handler definitions, replicated to all members; implemented by cluster/replicate for the API. */
+/** The replicated topic handler definitions, as the API sees them. */
 export interface HandlerDefinitions {
   /** Sorted by ID. */
   list(topic: string): readonly HandlerSpec[];
   topics(): readonly string[];
   get(topic: string, id: string): HandlerSpec | undefined;
-  /** The reason why such a handler would be refused, without asking the topic's owners; undefined when there is none. */
+  /** Validates a handler without contacting the topic's owners. Returns an error or `undefined`. */
   check(spec: HandlerSpec, force: boolean): string | undefined;
-  /** `force` skips the owners' liveness gate. Resolves when all live owners have it on disk. */
+  /** Resolves when all live owners have stored the handler. `force` allows unreachable owners. */
   create(spec: HandlerSpec, force: boolean): Promise<HandlerEdit>;
   /** Replaces `id`; `spec.id` may differ (rename). */
   replace(topic: string, id: string, spec: HandlerSpec, force: boolean): Promise<HandlerEdit>;
   delete(topic: string, id: string, force: boolean): Promise<HandlerEdit>;
 }
 
-/** Does a handler's receiver accept notifications? */
+/** Reports whether a handler's receiver accepts notifications. */
 export interface HandlerHealth {
   readonly topic: string;
-  /** In a topic of an alert node's own: the one that its script names. */
+  /** For an inline topic: the script's named topic. */
   readonly shownIn?: string;
   readonly id: string;
   readonly health: HandlerCondition;
-  /** Events that wait for their turn or for the end of a pause. */
+  /** The number of queued events. */
   readonly waiting: number;
-  /** See `AttachedHandler.reason`. */
+  /** See `ActiveHandler.reason`. */
   readonly reason: string;
 }
 
-/** A handler whose receiver refuses or does not answer, or whose events wait for long. */
+/** A handler whose receiver is failing, or whose events have been queued for too long. */
 export interface HandlerTrouble {
   readonly topic: string;
   readonly id: string;
-  /** See `AttachedHandler.reason`. */
+  /** See `ActiveHandler.reason`. */
   readonly reason: string;
   /** The age of the oldest event that has not been sent, ms. */
   readonly waitedMs: number;
@@ -398,13 +431,16 @@ export interface DeliveryAudit {
   readonly retrying: number;
 }
 
-/** The ends of events and the work of handlers, as this member saw them; offered by the alert core to the API. */
+/** This member's delivery outcomes and handler statistics, for the API. */
 export interface DeliveryReports {
   /** Sweeps the notification log now. */
   audit(): Promise<DeliveryAudit>;
   /** The last evaluations of an event ID, oldest first; empty when nothing is remembered. */
   trace(topic: string, id: string): readonly TraceEvaluation[];
-  /** The same in short, with what is planned; `undefined` when nothing is remembered. */
+  /**
+   * Returns a summary of the trace with the pending escalation steps, or `undefined` if there is no
+   * trace.
+   */
   story(topic: string, id: string): AlertStory | undefined;
   /** All attached handlers, inline ones too, or those of one topic. */
   handlerReports(topic?: string): readonly HandlerReport[];
@@ -414,32 +450,35 @@ export interface DeliveryReports {
   handlerHealth(): readonly HandlerHealth[];
   /** The number of receivers to which the handlers of a topic send. */
   receivers(topic: string): number;
-  /** Handlers in trouble, and those with an event that has waited for longer than `waitedMs`. */
+  /**
+   * Returns the handlers that are failing, or have an event that has waited longer than `waitedMs`.
+   */
   handlerTroubles(waitedMs: number): Iterable<HandlerTrouble>;
   /**
-   * Configuration sections that are off although a handler needs them: nobody is notified until they are on. `task`: as in the
-   * names of its own topics.
+   * Returns the disabled configuration sections that a task or handler needs. `task` is the prefix
+   * of the task's inline topics.
    */
   switchedOff(of: { readonly task: string } | { readonly spec: HandlerSpec }): readonly string[];
-  /**
-   * Flaws of a handler that can never work, though it is defined: mistakes in its templates and in those of the configuration.
-   */
+  /** Returns warnings about templates in the handler or the configuration that can never work. */
   flaws(spec: HandlerSpec): readonly string[];
   /**
-   * Sends a test message through a handler: why the receiver did not take it, empty when it did; `undefined` when there is no
-   * such handler. Bounded in time.
+   * Sends a test notification, with a timeout. Resolves to the error, an empty string on success,
+   * or `undefined` if the handler does not exist.
    */
   test(topic: string, id: string): Promise<string | undefined>;
 }
 
-/** Where silences, or marks, live across restarts. Writes are durable when the promise resolves. */
+/** Persistent storage for silences or marks. Writes are durable when their promise resolves. */
 export interface RecordStore<Change> {
   load(): Iterable<Change>;
   put(change: Change): Promise<void>;
   remove(ids: readonly string[]): Promise<void>;
 }
 
-/** The result of an edit. `invalid`: the request has a mistake; `full`: too many silences; `unknown`: no such silence. */
+/**
+ * The result of an edit. `invalid` means a bad request, `full` too many silences, and `unknown`
+ * that the silence does not exist.
+ */
 export type SilenceEdit =
   | { readonly kind: "done"; readonly silence: Silence }
   | {
@@ -450,35 +489,38 @@ export type SilenceEdit =
 
 /** Silences for the API; edits resolve when they are on disk and reject with `StorageError`. */
 export interface SilenceDefinitions {
-  /** In the order in which they were made, expired ones too. */
+  /** Returns all silences, including expired ones, in order of creation. */
   list(): readonly Silence[];
   get(id: string): Silence | undefined;
   create(draft: SilenceDraft): Promise<SilenceEdit>;
-  /** Ends it now; done already when it has expired. */
+  /** Ends the silence now. Succeeds if it has already expired. */
   expire(id: string): Promise<SilenceEdit>;
 }
 
-/** An event that a handler is owed. */
+/** The stored form of a deferred notification. */
 export interface DeferredEvent {
   readonly event: AlertEvent;
   readonly handler: string;
-  /** The last level that the handler sent; `undefined`: in doubt. */
+  /** The last level that the handler sent, or `undefined` if that is uncertain. */
   readonly told: Level | undefined;
   /** Wall-clock time, ms. */
   readonly since: number;
-  /** Its row, where all events are kept for the handler, not the newest of an ID alone. */
+  /** The row key, for a handler with `keep: all`. */
   readonly row?: string;
-  /** For a handler with `after` or `repeat`: the wall-clock time of its last notification, ms, and the event that it sent. */
+  /**
+   * For a handler with `after` or `repeat`: the wall-clock time of its last notification, ms, and
+   * the event that it sent.
+   */
   readonly toldAt?: number | undefined;
   readonly last?: EventPosition | undefined;
-  /** For a person on call: by how much those before were notified late, ms. */
+  /** For a person on call: how late the previous people were notified, in ms. */
   readonly lateMs?: number;
 }
 
-/** Where owed events live across restarts. */
+/** Persistent storage for deferred notifications. */
 export interface DeferredStore {
   load(): Iterable<DeferredEvent>;
-  /** Puts rows, and removes those without a value; on disk when the promise resolves. */
+  /** Writes the rows, and deletes those without a value. Resolves when they are on disk. */
   write(
     rows: readonly { readonly key: string; readonly owed: DeferredEvent | undefined }[],
   ): Promise<void>;

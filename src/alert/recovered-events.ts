@@ -1,6 +1,7 @@
 /**
- * Forgets events that have recovered, a day after every member knows it: one that was away might otherwise bring back that the
- * alert goes on. The time counts since this process began.
+ * Purges resolved alerts a day after every member knows of their recovery. If they were purged
+ * earlier, a member that was offline could restore them as firing. The day restarts with the
+ * process.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
@@ -15,7 +16,7 @@ export interface RecoveredEventsParts extends OtherTopics {
 
 export class RecoveredEvents {
   readonly #parts: RecoveredEventsParts;
-  /** The times until which every member knew all recoveries, during the last day. */
+  /** The samples of `knownUntil` from the last day. */
   readonly #known: { readonly at: number; readonly until: number }[] = [];
   #cancel: Cancel | undefined;
 
@@ -39,7 +40,7 @@ export class RecoveredEvents {
     this.#known.push({ at: now, until: knownUntil() });
     while ((this.#known[1]?.at ?? now) <= dayAgo) this.#known.shift();
     const isDay = (this.#known[0]?.at ?? now) <= dayAgo;
-    // A member whose disk was full, or that was put back, may know less after its start than before.
+    // Use the minimum, because a member may lose data through a full disk or a restored backup.
     const until = Math.min(...this.#known.map((known) => known.until));
     const shared = isDay ? until : Number.NEGATIVE_INFINITY;
     topics.forgetRecovered((topic) => (isShared(topic) ? shared : dayAgo), RECOVERED_AT_ONCE);

@@ -1,4 +1,7 @@
-/** The words that a handler's definition uses, as members compare them: see `src/cluster/capabilities/capabilities.ts`. */
+/**
+ * Finds the capabilities that a handler definition needs. See
+ * `src/cluster/capabilities/capabilities.ts`.
+ */
 
 import { ZONED } from "#tick/functions/time.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
@@ -18,7 +21,7 @@ export function handlerWords(spec: HandlerSpec): readonly string[] {
   ];
 }
 
-/** Words of the functions that an expression calls. */
+/** Returns the capabilities needed by the functions that an expression calls. */
 export function functionWords(expression: Expression): readonly string[] {
   return callsOf(expression).flatMap(({ name, args }) => {
     const isZoned = ZONED.has(name) && args.length > 1;
@@ -26,7 +29,10 @@ export function functionWords(expression: Expression): readonly string[] {
   });
 }
 
-/** Words of templates that members of an earlier release cannot render: they would send a plain text in its place. */
+/**
+ * Returns the capabilities that a template needs. Without them, a member would send the default
+ * text.
+ */
 export function templateWords(text: string): readonly string[] {
   return [
     ...(text.includes(".AckURL") ? ["template AckURL"] : []),
@@ -40,7 +46,7 @@ function matchWords(match: string): readonly string[] {
     const functions = functionWords(parseExpression(match));
     return matchesFields(match) ? [...functions, "match on fields"] : functions;
   } catch {
-    // Refused for that.
+    // Validation reports the syntax error.
     return [];
   }
 }

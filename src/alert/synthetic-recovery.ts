@@ -1,7 +1,8 @@
 /**
- * The recovery of an alert whose task does not raise it: somebody ends the alert, or its rule is gone.
+ * Builds a recovery that no task has raised, because a user resolved the alert or its rule was
+ * deleted.
  *
- * The data is not known any more: the message is the earlier one with the level of now.
+ * There is no data point, so the message is the alert's last message with the level replaced.
  */
 
 import { add } from "#lib/int64.ts";
@@ -17,7 +18,7 @@ export interface Ending {
 
 export function recoveryOf(topic: string, state: EventState, { at, why }: Ending): AlertEvent {
   const { time: last, tags = {}, name = "" } = state;
-  // Of two events of an ID the later one counts, and a sender's clock may run ahead.
+  // The recovery must be newer than the last event, even if the data source's clock is ahead.
   const isLater = compareTime(at.ms, at.ns, last.ms, last.ns) > 0;
   const time = isLater ? at : { ms: last.ms + 1, ns: last.ns };
   const { noRecoveries, raisedAt: _, raisedBy: _by, toldTime: _told, ...known } = state;
@@ -34,7 +35,10 @@ export function recoveryOf(topic: string, state: EventState, { at, why }: Ending
   };
 }
 
-/** The same where several members end the alert, each in its time: all raise one event, whose time follows from the last one. */
+/**
+ * Like `recoveryOf`, but derives the time from the last event, so that all members raise the same
+ * recovery.
+ */
 export function sharedRecoveryOf(topic: string, state: EventState, ending: Ending): AlertEvent {
   const event = recoveryOf(topic, state, ending);
   return { ...event, time: { ms: state.time.ms + 1, ns: state.time.ns }, toldTime: event.time };
@@ -45,7 +49,7 @@ export function isSilentRecovery(event: AlertEvent): boolean {
   return event.level === OK && hasNoRecoveries(event);
 }
 
-/** An earlier message with another level. */
+/** Returns an earlier message with its level replaced. */
 export function retold(before: Pick<EventState, "message" | "level">, level: Level): string {
   const [then, now] = [levelName(before.level), levelName(level)];
   return before.message.includes(then)

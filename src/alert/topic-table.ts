@@ -1,11 +1,13 @@
 /**
- * The memory of topics: the last state of every event ID, per topic, and how many events came.
+ * Keeps the latest state of every alert, by topic.
  *
- * The level of a topic is kept as a count of IDs per level, so it is the true maximum and costs nothing to ask for. Each change
- * is written to the store by itself; the store's trouble is counted and logged and never stops an alert. Per ID the event
- * raised last counts where one member alone raises them. Else the higher data time wins, so a late event does not undo a newer
- * state; at the same time the stamp of the member that raised it decides, then the level, then the member. Events stamped
- * before their topic was deleted are discarded.
+ * Each topic counts its alerts per level, so its highest level is available without a scan. Every
+ * change is written to the store. A storage failure is logged and counted, but never blocks an
+ * alert.
+ *
+ * If only this member raises an alert, the last event wins. Otherwise the newer data timestamp
+ * wins, with ties broken by hybrid clock timestamp, level and member. Events that predate the
+ * deletion of their topic are discarded.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -22,19 +24,23 @@ import type { EventOrder, EventPosition, TopicDeletion, TopicInfo, TopicStore } 
 interface Topic {
   readonly id: string;
   readonly states: Map<string, EventState>;
-  /** IDs per level. */
+  /** The number of alerts at each level. */
   readonly counts: [number, number, number, number];
   collected: number;
-  /** The state before one that came from another member; its event may still be on its way here. */
+  /**
+   * The state that a peer's state replaced. It is needed if the peer's event arrives here later.
+   */
   readonly beforeMerge: Map<string, EventState | undefined>;
-  /** IDs that are OK, and since when that is known here; monotonic, ms. The first to recover first. */
+  /** When each resolved alert's recovery was learned, in monotonic ms, oldest first. */
   readonly recovered: Map<string, number>;
 }
 
-/** Is it of an alert node with handlers of its own, which are attached while its task runs? `main:cpu:alert2`. */
+/**
+ * True for an inline topic such as `main:cpu:alert2`, which holds the handlers of one alert node.
+ */
 export const isOwnTopic = (topic: string): boolean => /^main:[^:]+:[^:]+\d$/.test(topic);
 
-/** The topic of alerts about alerting itself. No task raises them. */
+/** The topic for health alerts. */
 export const TROUBLE_TOPIC = "kapacitor";
 
 export class TopicTable {
@@ -42,16 +48,16 @@ export class TopicTable {
   readonly #log: Log;
   readonly #now: () => number;
   readonly #topics = new Map<string, Topic>();
-  /** Topic → the last stamp that is older than its deletion; the one deleted last at the end. */
+  /** The cutoff timestamp of each deleted topic, oldest deletion first. */
   readonly #deletions = new Map<string, number>();
   #discarded = 0;
   #storeFailures = 0;
-  /** All changes so far that only this member knows are stored, or were refused. */
+  /** Resolves when all writes of unshared states have finished or failed. */
   #stored: Promise<void> = Promise.resolve();
-  /** The writes taken last, of own and of shared states: those of one turn are one. */
+  /** The latest writes of unshared and shared states. Writes in the same tick share a promise. */
   readonly #written: { own?: Promise<void>; shared?: Promise<void> } = {};
 
-  /** Restores all states from the store; counts start at 0. `now`: monotonic, ms. */
+  /** Loads all states from the store. Event counts start at 0. `now` returns monotonic ms. */
   constructor(store: TopicStore, log: Log, now = () => 0) {
     this.#store = store;
     this.#log = log;
@@ -59,14 +65,14 @@ export class TopicTable {
     for (const { topic, state } of store.load()) this.#remember(this.#topic(topic), state);
   }
 
-  /** Makes the topic exist: a handler was attached to it. */
+  /** Creates the topic if it does not exist. */
   ensure(id: string): void {
     this.#topic(id);
   }
 
   /**
-   * Counts an event and stores its state if it is the later one; `settled` does not wait for one that is shared with other
-   * live members. Returns the level of the ID before.
+   * Counts an event, stores its state if it is newer, and returns the alert's previous level.
+   * `settled` does not wait for a shared state.
    */
   record(event: AlertEvent, order: EventOrder = "data time", isShared = false): Level {
     const topic = this.#topic(event.topic);
@@ -80,20 +86,23 @@ export class TopicTable {
       this.#keep(topic.id, state, isShared);
     } else if (isAwaited) topic.beforeMerge.delete(event.id);
     else this.sawBegin(event.topic, event.id, event);
-    // An earlier start took it in, and another member sends it again.
+    // Another member may resend an event that was accepted before a restart.
     const isRepeated =
       order === "data time" && !isAwaited && known !== undefined && isOf(event, known);
     return isRepeated ? levelBefore(known) : (previous?.level ?? OK);
   }
 
-  /** Was the event raised before its topic was deleted? Then it is discarded, and counted. One without a stamp is not. */
+  /**
+   * True if the event predates its topic's deletion, in which case it is counted as discarded.
+   * Events without a timestamp are never discarded.
+   */
   isDiscarded(topic: string, raisedAt: number | undefined): boolean {
     if (raisedAt === undefined || raisedAt > (this.#deletions.get(topic) ?? -1)) return false;
     this.#discarded++;
     return true;
   }
 
-  /** Somebody saw the ID at this level then: the alert may have begun earlier than was known here. */
+  /** Moves the start of the alert's incident back, if another member saw it begin earlier. */
   sawBegin(id: string, eventId: string, seen: EventPosition): void {
     const topic = this.#topics.get(id);
     const known = topic?.states.get(eventId);
@@ -103,8 +112,8 @@ export class TopicTable {
   }
 
   /**
-   * Takes over the state that another member has of an ID if it is newer; not counted as an event. Equal states are the same,
-   * whoever raised them first: producers of one event stamp it each by its own clock.
+   * Stores another member's state if it is newer, without counting an event. States that differ
+   * only in who raised them are equal, because each producer assigns its own timestamp.
    */
   merge(id: string, state: EventState): boolean {
     if (this.isDiscarded(id, state.raisedAt)) return false;
@@ -124,15 +133,15 @@ export class TopicTable {
   }
 
   /**
-   * Owners count the same events, so the largest count is the truest: one that started anew goes on from what another
-   * one has counted. Topics that are not known here stay unknown.
+   * Keeps the larger event count, so that a restarted owner continues from its peers' count.
+   * Unknown topics are ignored.
    */
   mergeCollected(id: string, collected: number): void {
     const topic = this.#topics.get(id);
     if (topic !== undefined) topic.collected = Math.max(topic.collected, collected);
   }
 
-  /** Takes over a state from elsewhere, whatever is known; not counted as an event. */
+  /** Stores a state unconditionally, without counting an event. */
   restore(topic: string, state: EventState): void {
     this.#remember(this.#topic(topic), state);
     this.#keep(topic, state, false);
@@ -160,18 +169,23 @@ export class TopicTable {
     return this.#topics.get(id)?.states.get(eventId);
   }
 
-  /** Is the event what is known of its ID now? */
+  /** True if the event is the alert's current state. */
   isNewest({ topic, id, time }: AlertEvent): boolean {
     const state = this.event(topic, id);
     return state === undefined || compareTime(time.ms, time.ns, state.time.ms, state.time.ns) >= 0;
   }
 
-  /** Since when it is known here that the event is over; `undefined`: it is not, or nothing is known of it. Monotonic, ms. */
+  /**
+   * Returns when this member learned of the alert's recovery, in monotonic ms. Returns `undefined`
+   * if the alert is firing or unknown.
+   */
   recoveredSince(topic: string, id: string): number | undefined {
     return this.#topics.get(topic)?.recovered.get(id);
   }
 
-  /** Forgets at most so many events whose recovery was known here before `before` says of their topic. */
+  /**
+   * Purges up to `most` alerts whose recovery was learned before the time that `before` returns.
+   */
   forgetRecovered(before: (topic: string) => number, most: number): void {
     let left = most;
     for (const topic of this.#topics.values()) {
@@ -193,14 +207,14 @@ export class TopicTable {
     }
   }
 
-  /** True when no ID of the topic is known. */
+  /** True if the topic has no alerts. */
   isBlank(id: string): boolean {
     return (this.#topics.get(id)?.states.size ?? 0) === 0;
   }
 
   /**
-   * Forgets the topic's states, but for those that are surely later; resolves when the store has. A later event or
-   * handler makes it anew.
+   * Deletes the topic's states, except those that are certainly newer than the deletion. A later
+   * event or handler recreates the topic.
    */
   async delete(id: string, deletion?: TopicDeletion): Promise<void> {
     if (deletion !== undefined) this.recallDeletion(id, deletion.before);
@@ -213,7 +227,7 @@ export class TopicTable {
     await this.#store.deleteTopic(id, isLater);
   }
 
-  /** The topic was deleted: what is stamped up to `before` is older than that. */
+  /** Restores a deletion's cutoff: events stamped up to `before` are discarded. */
   recallDeletion(id: string, before: number): void {
     const known = this.#deletions.get(id) ?? 0;
     this.#deletions.delete(id);
@@ -223,17 +237,17 @@ export class TopicTable {
     this.#deletions.delete(oldest);
   }
 
-  /** Resolves when every state taken so far that no other member knows is stored; rejects when the disk refuses one. */
+  /** Resolves when all unshared states are stored. Rejects if a write fails. */
   settled(): Promise<void> {
     return this.#stored.then(() => this.#store.settled?.());
   }
 
-  /** No state is kept back to be written later. */
+  /** Writes all buffered states. */
   close(): void {
     this.#store.close();
   }
 
-  /** Events and states that were older than the deletion of their topic. */
+  /** Returns the number of events and states that predated the deletion of their topic. */
   discarded(): number {
     return this.#discarded;
   }
@@ -265,7 +279,7 @@ export class TopicTable {
     topic.counts[state.level]++;
     topic.states.set(state.id, state);
     topic.beforeMerge.delete(state.id);
-    // The event stands behind those that recovered before.
+    // Delete first, so that the map stays ordered by recovery time.
     if (previous?.level === OK) topic.recovered.delete(state.id);
     if (state.level === OK) topic.recovered.set(state.id, this.#now());
   }
@@ -280,13 +294,13 @@ export class TopicTable {
       this.#log.error("topic state is not on disk yet", { err: errorMessage(error) });
     });
     if (isShared) return;
-    // A write that is refused is over before those that wait for the disk.
+    // A failed write can finish before earlier ones, so wait for those too.
     const earlier = this.#stored;
     this.#stored = ended.then(() => earlier);
   }
 }
 
-/** Has another member already reported the state that this event brings? */
+/** True if this event's state has already been merged from another member. */
 function overtaken({ states, beforeMerge }: Topic, event: AlertEvent): boolean {
   const state = states.get(event.id);
   return state !== undefined && beforeMerge.has(event.id) && isOf(event, state);
@@ -307,7 +321,7 @@ function compareStates(a: EventState, b: EventState): number {
   );
 }
 
-/** Does the event replace what is known of its ID? Where a stamp is missing, the one that came last does. */
+/** True if the event replaces the known state. Without timestamps, the last to arrive wins. */
 function isNews(event: AlertEvent, known: EventState): boolean {
   const order = compareTime(event.time.ms, event.time.ns, known.time.ms, known.time.ns);
   if (order !== 0) return order > 0;
@@ -315,7 +329,7 @@ function isNews(event: AlertEvent, known: EventState): boolean {
   return compareStates(event, known) >= 0;
 }
 
-/** Equal but for who raised it. */
+/** True if the states differ only in who raised them. */
 function isSame(a: EventState, b: EventState): boolean {
   return (
     a.level === b.level &&

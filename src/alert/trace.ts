@@ -1,10 +1,9 @@
 /**
- * Remembers why handlers sent an event or not: the last evaluations of each event ID, and for each handler the stage that stopped
- * or sent the event, with the reason.
+ * Records why each handler did or did not send the recent events of an alert.
  *
- * The trace is in memory only, and bounded for each ID, in the number of IDs and in all; the IDs that were first evaluated
- * longest ago make room. Steps arrive later (a send ends long after its evaluation), so they are added by event key. Their texts
- * repeat: each is kept once, and a step takes a reference and its time.
+ * The trace is in memory, with limits per alert and in total. The alerts that were first seen
+ * longest ago are evicted. A send ends long after its evaluation, so steps find their evaluation by
+ * event key. Step texts repeat, and are interned to save memory.
  */
 
 import { NS_PER_MS, type Time } from "#lib/time.ts";
@@ -20,7 +19,7 @@ import {
   TRACED_IDS_MAX,
 } from "./limits.ts";
 
-/** Where a decision was made. These are values of the API. */
+/** The delivery stage that made a decision. These values are part of the API. */
 export type StageName =
   | "match"
   | "inhibit"
@@ -39,7 +38,7 @@ export interface TraceStep {
   readonly reason: string;
   /** Wall-clock time of the step. */
   readonly at: Time;
-  /** Another member whose doing it was. */
+  /** The member that performed the step, if it was not this one. */
   readonly by?: string;
 }
 
@@ -60,16 +59,16 @@ export type TracedEvent = Pick<
 /** The text of a step, without its time. */
 type StepText = Omit<TraceStep, "at">;
 
-/** As it is kept. */
+/** The compact in-memory form of an evaluation. */
 class Evaluation {
   readonly ms: number;
   readonly ns: number;
   readonly level: Level;
   readonly previousLevel: Level;
   readonly texts: StepText[] = [];
-  /** The time of each step, ms with its fraction: a wall clock is exact to microseconds. */
+  /** The time of each step, in fractional ms, which is precise enough for a wall clock. */
   readonly times: number[] = [];
-  /** Somebody was notified. */
+  /** True if any handler sent the event. */
   #hasSent = false;
 
   constructor({ time, level, previousLevel }: Omit<TraceEvaluation, "steps">) {
@@ -91,7 +90,7 @@ class Evaluation {
     return { time: { ms, ns }, level, previousLevel, steps };
   }
 
-  /** Changes nothing, and notified nobody. */
+  /** True if the event did not change the level and was not sent. */
   get isRepeat(): boolean {
     return this.level === this.previousLevel && !this.#hasSent;
   }
@@ -105,7 +104,7 @@ function timeOf(at: number): Time {
   return us === NS_PER_MS / NS_PER_US ? { ms: ms + 1, ns: 0 } : { ms, ns: us * NS_PER_US };
 }
 
-/** Of one stage. */
+/** Compares two steps of the same stage. */
 function isSame(a: StepText, b: StepText): boolean {
   const isSaid = a.verdict === b.verdict && a.reason === b.reason;
   return isSaid && a.handler === b.handler && (a.by ?? "") === (b.by ?? "");
@@ -124,29 +123,29 @@ interface Entry {
 
 export interface TraceOptions {
   readonly idsMax?: number;
-  /** The most steps of all IDs. */
+  /** Maximum steps in the whole trace. */
   readonly stepsMax?: number;
   onStep?(event: TracedEvent, step: TraceStep): void;
 }
 
 export class Trace {
-  /** Topic → event ID → entry; joining both to one key would cost more than the second look-up. */
+  /** Topic → event ID → entry. Two lookups are cheaper than building a combined key. */
   readonly #topics = new Map<string, Map<string, Entry>>();
-  /** Entries in the order of their first evaluation; a ring, because a Map is a slow queue. */
+  /** Entries in order of first evaluation. A ring buffer, because a `Map` is slow as a queue. */
   readonly #ring: (Entry | undefined)[];
   readonly #idsMax: number;
   readonly #stepsMax: number;
   #oldest = 0;
   #count = 0;
-  /** Steps of all evaluations. */
+  /** The total number of steps. */
   #steps = 0;
   readonly #texts = new Map<string, StepText>();
-  /** The last of each stage, which nearly always says the same as the next. */
+  /** The last text of each stage. The next step usually has the same text, which saves a lookup. */
   readonly #last = new Map<StageName, StepText>();
-  /** Of the last event in a node's own topic: the topic that the script names gets the event after it. */
+  /** The steps of the last inline topic event, kept until the named topic gets the same event. */
   #ahead: Ahead | undefined = undefined;
 
-  /** Called for each step, remembered or not. */
+  /** Called for every step, including those that the trace does not keep. */
   readonly #onStep: ((event: TracedEvent, step: TraceStep) => void) | undefined;
 
   constructor({
@@ -160,7 +159,7 @@ export class Trace {
     this.#ring = new Array(idsMax).fill(undefined);
   }
 
-  /** A new evaluation of an ID; later steps refer to it by the event. */
+  /** Starts a new evaluation. Later steps refer to it by its event. */
   begin(event: TracedEvent, previousLevel: Level): void {
     const { time, level } = event;
     const { evaluations } = this.#entry(event.topic, event.id);
@@ -176,18 +175,18 @@ export class Trace {
     this.#ahead = undefined;
   }
 
-  /** Forgets the oldest repeat first: what changed the level, and what notified anybody, says more. */
+  /** Evicts the oldest repeat first, because level changes and sent events are more useful. */
   #makeRoom(evaluations: Evaluation[]): void {
     const repeat = Math.max(
       0,
       evaluations.findIndex(({ isRepeat }) => isRepeat),
     );
     this.#steps -= evaluations[repeat]?.texts.length ?? 0;
-    // Nearly every event of a storm comes here, and `splice` makes a list of what it takes out.
+    // This is a hot path, and `splice` would allocate an array.
     evaluations.copyWithin(repeat, repeat + 1).pop();
   }
 
-  /** Puts what the history knows before what is remembered since the start; `events` of one ID, the oldest first. */
+  /** Prepends an alert's events from the history, which must be oldest first. */
   recall(topic: string, id: string, events: readonly HistoryEvent[], self: string): void {
     const { evaluations } = this.#entry(topic, id);
     const remembered = evaluations.map((one) => one.shown());
@@ -205,8 +204,7 @@ export class Trace {
   }
 
   /**
-   * Adds a step to the event's evaluation, and to that of the same event in the topic that the script names, as far as the trace
-   * has them.
+   * Adds a step to the event's evaluation. For an inline topic, also adds it in the named topic.
    */
   step(event: TracedEvent, step: TraceStep): void {
     this.#onStep?.(event, step);
@@ -224,12 +222,12 @@ export class Trace {
     if (++this.#steps > this.#stepsMax) this.#forgetOldest();
   }
 
-  /** The last word on a handler, while the evaluation is remembered. */
+  /** Returns the handler's last step for the event, if it is still in the trace. */
   lastStep(event: TracedEvent, handler: string): StepText | undefined {
     return this.#find(event)?.texts.findLast((step) => step.handler === handler);
   }
 
-  /** The level before the event, while its evaluation is remembered. */
+  /** Returns the level before the event, if it is still in the trace. */
   previousLevel(event: TracedEvent): Level | undefined {
     return this.#find(event)?.previousLevel;
   }
@@ -244,7 +242,7 @@ export class Trace {
     );
   }
 
-  /** The same object for steps that say the same. */
+  /** Interns the step's text. */
   #textOf(step: StepText): StepText {
     const last = this.#last.get(step.stage);
     if (last !== undefined && isSame(last, step)) return last;
@@ -263,7 +261,9 @@ export class Trace {
     return text;
   }
 
-  /** A late event is one of the node's own topic alone: it belongs to the last one of its level. */
+  /**
+   * A late event exists only in the inline topic, so it maps to the last evaluation of its level.
+   */
   #twin(event: TracedEvent, topic: string): Evaluation | undefined {
     const same = this.#find({ ...event, topic });
     if (same !== undefined || event.owedTo === undefined) return same;
@@ -276,7 +276,7 @@ export class Trace {
     if (entry === undefined) return undefined;
     const { evaluations } = entry;
     const { time, level } = event;
-    // Asked for several times per event, and nearly always for one of the last.
+    // Search backwards, because the event is nearly always one of the last.
     for (let i = evaluations.length - 1; i >= 0; i--) {
       const one = evaluations[i];
       if (one?.ms === time.ms && one.ns === time.ns && one.level === level) return one;

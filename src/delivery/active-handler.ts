@@ -1,8 +1,9 @@
 /**
- * A handler attached to a topic: its checked definition, its queue and its counters.
+ * A handler that is attached to a topic, with its definition, queue and counters.
  *
- * A definition this member cannot run (a kind or option of a newer version, a file that is gone) stays attached as
- * *broken*: its sends end at once as `retry`, so that another owner may do them, and the reason is shown.
+ * If this member cannot run the definition, for example because it comes from a newer release, the
+ * handler is attached as *broken*. Its sends then fail immediately with `retry`, so that another
+ * owner can take over.
  */
 
 import type { EscalationPolicy } from "#alert/escalation-policy.ts";
@@ -35,7 +36,7 @@ import { TemplateStatus } from "./template-status.ts";
 /** Why an event was not sent when it arrived. */
 export type StopReason = "matchFalse" | "matchError" | "silenced";
 
-/** A handler's work, as the API shows it. */
+/** A handler's statistics, as the API shows them. */
 export interface HandlerReport extends Readonly<DeliveryCounters> {
   readonly topic: string;
   readonly id: string;
@@ -45,25 +46,27 @@ export interface HandlerReport extends Readonly<DeliveryCounters> {
   /** The reason why the handler cannot run here; empty when it can. */
   readonly broken: string;
   readonly health: HandlerCondition;
-  /** The time between two requests that the receiver accepts, ms; 0 = it has not asked for fewer lately. */
+  /**
+   * The time between requests that the receiver's rate limit requires, in ms, or 0 for no limit.
+   */
   readonly gapMs: number;
-  /** Groups of events that wait to be sent in one message; absent where the handler has no groups. */
+  /** The groups that are waiting to be sent. Absent if the handler does not group. */
   readonly groups?: readonly OpenGroup[];
 }
 
 /**
- * `unused`: nothing was sent yet. `slow`: the receiver is well, takes less than there is, and events wait. `failing`: the last
- * attempt failed. `broken`: it cannot run here.
+ * `unused`: nothing was sent yet. `slow`: events are waiting because of a rate limit. `failing`:
+ * the last attempt failed. `broken`: the handler cannot run on this member.
  */
 export type HandlerCondition = (typeof HANDLER_CONDITIONS)[number];
 
-/** From well to worst. */
+/** Ordered from best to worst. */
 export const HANDLER_CONDITIONS = ["unused", "ok", "slow", "broken", "failing"] as const;
 
-/** The handler's names; `spec` is undefined for inline handlers. */
+/** Identifies a handler. `spec` is undefined for inline handlers. */
 export interface HandlerIdentity {
   readonly topic: string;
-  /** As in its events. */
+  /** For an inline topic: the script's named topic. */
   readonly shownIn?: string;
   readonly id: string;
   readonly kind: string;
@@ -76,13 +79,13 @@ export interface ActiveHandlerDeps extends Omit<HandlerQueueDeps, "handler"> {
   /** See `LogStore.committed`. */
   committed(): Promise<void> | undefined;
   wake(record: LogRecord): void;
-  /** Does this member send for the handler's topic? */
+  /** True if this member owns the handler's topic. */
   isOwner(): boolean;
-  /** Mistakes because of which a part of the handler can never work, though it is attached. */
+  /** Returns warnings about options that can never work. */
   flaws(checked: CheckedHandler): readonly string[];
 }
 
-/** The parts of a handler that runs here. */
+/** The state of a handler that is not broken. */
 interface Running {
   readonly queue: HandlerQueue;
   readonly groups: Grouper | undefined;
@@ -95,14 +98,14 @@ interface Running {
 export class ActiveHandler {
   readonly identity: HandlerIdentity;
   readonly match: EventMatch;
-  /** Sends outside of the process; the others run on every owner. */
+  /** True if the handler sends outside the process. Internal handlers run on every owner. */
   readonly external: boolean;
   readonly stopped: Record<StopReason, number> = { matchFalse: 0, matchError: 0, silenced: 0 };
   /** See `HandlerSpec.keep`. */
   readonly keepsAll: boolean;
-  /** When the handler notifies of an alert that nobody has; `undefined`: at once, of every event. */
+  /** The `after` and `repeat` settings. If `undefined`, every event is sent immediately. */
   readonly escalation: EscalationPolicy | undefined;
-  /** As it was opened; `undefined`: it cannot run here. */
+  /** The validated definition, or `undefined` if the handler cannot run here. */
   readonly checked: CheckedHandler | undefined;
   readonly log: HandlerLog;
   /** Equal for definitions with the same kind and options. Empty if it cannot run here. */
@@ -130,7 +133,7 @@ export class ActiveHandler {
     this.#broken = "broken" in running ? running.broken : "";
   }
 
-  /** Opens a checked handler. When that fails it is attached as broken. */
+  /** Opens a validated handler. If that fails, the handler is marked as broken. */
   static open(
     identity: HandlerIdentity,
     checked: CheckedHandler,
@@ -176,19 +179,19 @@ export class ActiveHandler {
     return new ActiveHandler(identity, records, { keepsAll, match, escalation }, { broken });
   }
 
-  /** The groups whose events go out in one message; `undefined`: each event has its own. */
+  /** `undefined` if the handler does not group its notifications. */
   get groups(): Grouper | undefined {
     return this.#running?.groups;
   }
 
-  /** See `Handler`; `undefined`: once is enough. */
+  /** See `Handler.remindMs`. `undefined` if the receiver needs no refreshes. */
   get remindMs(): (() => number) | undefined {
     const { groups, opened } = this.#running ?? {};
-    // A message that names many is none of the alerts that its receiver could be reminded of.
+    // Grouped notifications are not refreshed, because they do not map to single alerts.
     return groups === undefined ? opened?.remindMs?.bind(opened) : undefined;
   }
 
-  /** Does its service want to know who has an alert? An incident of many alerts is nobody's. */
+  /** True if acknowledgements are forwarded to the service. They are not forwarded for groups. */
   get forwardsAcks(): boolean {
     const { groups, kind } = this.#running ?? {};
     return kind?.hearsOfAcks === true && groups === undefined;
@@ -203,27 +206,27 @@ export class ActiveHandler {
     else groups.enqueue(notification, record);
   }
 
-  /** The record gets a turn, on this owner or another one. */
+  /** Announces that some owner is about to send this record, so that its group waits for it. */
   expect(record: LogRecord): void {
     const { groups, queue } = this.#running ?? {};
     if (groups !== undefined) groups.expect(record);
     else queue?.worsened(record.id, record.latest.level);
   }
 
-  /** Another member has sent it an event. */
+  /** Records that another member has sent an event to the receiver. */
   sentElsewhere(event: AlertEvent): void {
     this.#running?.queue.health.sentElsewhere(event);
   }
 
-  /** Takes it back. */
+  /** Cancels a queued or in-flight notification. */
   cancel(notification: Notification): void {
     this.#running?.groups?.cancel(notification);
     this.#running?.queue.cancel(notification);
   }
 
   /**
-   * The reason why a notification waits: others of its group, or the pace that the receiver has asked for, which may be
-   * nothing; `undefined` when the receiver has begun with it.
+   * Returns the group delay or rate limit that a notification waits for, or `undefined` if its
+   * request has started.
    */
   waitOf(notification: Notification): ReceiverRate | undefined {
     const { groups, queue } = this.#running ?? {};
@@ -232,7 +235,7 @@ export class ActiveHandler {
     return dueMs === undefined ? this.pace() : { pausedMs: 0, gapMs: 0, dueMs };
   }
 
-  /** The reason why each waiting notification of the handler is not sent now, and the time until it may be, ms. */
+  /** Yields the reason and the remaining time, in ms, for each waiting notification. */
   *waits(): Iterable<{ readonly reason: WaitReason; readonly nextMs?: number | undefined }> {
     const { groups, queue } = this.#running ?? {};
     const { pausedMs } = this.pace();
@@ -241,19 +244,19 @@ export class ActiveHandler {
     for (const nextMs of groups?.dues() ?? []) yield { reason: "group", nextMs };
   }
 
-  /** The pace that the receiver has asked for. */
+  /** Returns the receiver's current rate limit. */
   pace(): ReceiverRate {
     const line = this.#running?.queue.line;
     if (line?.isPaced !== true) return { pausedMs: 0, gapMs: 0 };
     return { pausedMs: line.pausedMs(), gapMs: line.gapMs };
   }
 
-  /** See `EventReceiver.heardPace`. */
+  /** Adopts the rate limit that another owner has learned. */
   heardPace(pace: ReceiverRate): void {
     this.#running?.queue.line.heard(pace);
   }
 
-  /** The number of owed events for which the handler has room now. */
+  /** The number of deferred notifications that the queue has room for. */
   get freeCapacity(): number {
     const { limits } = this.#running?.options ?? {};
     return limits === undefined ? Number.POSITIVE_INFINITY : limits.waitingMax - this.#waiting;
@@ -282,7 +285,7 @@ export class ActiveHandler {
     };
   }
 
-  /** See `Handler.receiver`; files and programs are receivers of their own. */
+  /** See `Handler.receiver`. Each file or program counts as a separate receiver. */
   get receiver(): string {
     const { topic, id } = this.identity;
     return this.#running?.opened.receiver?.() || JSON.stringify([topic, id]);
@@ -298,12 +301,17 @@ export class ActiveHandler {
     return this.#running?.opened.passesTo ?? [];
   }
 
-  /** The reason why the handler fails, cannot run, or sends another text than its template says; empty when all is well. */
+  /**
+   * Why the handler is failing, is broken, or falls back from its template. Empty if it is healthy.
+   */
   get reason(): string {
     return this.#failure() || this.#broken || (this.#running?.fit.problem ?? "");
   }
 
-  /** The reason why the last attempt failed; empty once other members send for the topic, because it may be outdated then. */
+  /**
+   * Returns the last attempt's error. It is empty once this member no longer owns the topic,
+   * because it may be outdated.
+   */
   #failure(): string {
     const { options, queue } = this.#running ?? {};
     if (queue === undefined || queue.health.reason === "") return "";
@@ -325,7 +333,10 @@ export class ActiveHandler {
     return sent > 0 ? "ok" : "unused";
   }
 
-  /** Hands over what its receiver has not begun with, oldest first, to the handler that takes the place of this one. */
+  /**
+   * Removes and returns the notifications that have not started, oldest first, for a replacement
+   * handler.
+   */
   release(): readonly Notification[] {
     const { groups, queue } = this.#running ?? {};
     return groups?.release() ?? queue?.release() ?? [];
@@ -338,7 +349,10 @@ export class ActiveHandler {
   }
 }
 
-/** Receivers get the event with the time of its data; other topics get it as it is. */
+/**
+ * Wraps `send` so that receivers get the original data timestamp. Events for other topics stay
+ * unchanged.
+ */
 function withOutgoingEvents(
   handler: Handler,
   deps: Pick<Running, "fit" | "kind"> &
@@ -364,7 +378,10 @@ function withOutgoingEvents(
   };
 }
 
-/** Receivers repeat what they refuse, and their words are kept. */
+/**
+ * Redacts link tokens from the outcome, because receivers quote rejected requests and errors are
+ * stored.
+ */
 function withoutTokens(outcome: Outcome): Outcome {
   if (outcome.kind !== "sent") return { ...outcome, error: withoutAckTokens(outcome.error) };
   const { note } = outcome;

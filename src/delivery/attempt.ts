@@ -1,4 +1,4 @@
-/** One attempt to send a notification to a handler's receiver: bounded in time, and it ends exactly once. */
+/** One attempt to send a notification. It has a timeout, and ends exactly once. */
 
 import type { Delivery, Handler } from "#alert/handler.ts";
 import type { Outcome } from "#alert/outcome.ts";
@@ -11,7 +11,7 @@ export class Attempt {
   readonly #ended: (outcome: Outcome) => void;
   #isOver = false;
 
-  /** `ended` is called once, never within a call of this. */
+  /** `ended` is called once, and never synchronously. */
   constructor(clock: Clock, limitMs: number, ended: (outcome: Outcome) => void) {
     this.#ended = ended;
     this.#cancelLimit = clock.after(limitMs, () =>
@@ -23,9 +23,9 @@ export class Attempt {
     void send(handler, delivery, this.#abort.signal).then((outcome) => this.#end(outcome));
   }
 
-  /** Breaks it off; it ends as `retry`. */
+  /** Aborts the attempt, which ends with the outcome `retry`. */
   stop(error: string): void {
-    // Not within this call: who cancels is in the middle of something.
+    // End asynchronously, because the caller may be in the middle of updating its state.
     queueMicrotask(() => this.#end({ kind: "retry", error }));
     this.#abort.abort(new Error(error));
   }

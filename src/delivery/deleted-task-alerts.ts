@@ -1,7 +1,7 @@
 /**
- * Alerts whose task was deleted while they were open. The handlers in its script sent their end, because nobody else would have,
- * but in the topic that the script names the alerts go on. When the task is defined anew, these handlers have to notify of them
- * again.
+ * Tracks alerts that were firing when their task was deleted. The inline handlers have sent a
+ * recovery, but the alerts keep firing in the named topic. If the task is defined again, its inline
+ * handlers must send them again.
  */
 
 import type { EventState } from "#alert/event.ts";
@@ -9,10 +9,12 @@ import { OK } from "#alert/level.ts";
 import { LEFT_ALERTS_MAX } from "#alert/limits.ts";
 
 export class LeftAlerts {
-  /** By the topic of the script's own handlers: event IDs. */
+  /** Event IDs by inline topic. */
   readonly #ids = new Map<string, Set<string>>();
 
-  /** The topic is deleted. `levelOf`: of an event in another one. */
+  /**
+   * Records the deletion of an inline topic. `levelOf` returns an alert's level in another topic.
+   */
   deleted(
     topic: string,
     states: readonly EventState[],
@@ -23,7 +25,7 @@ export class LeftAlerts {
         level === OK && shownIn !== undefined && (levelOf(shownIn, id) ?? OK) !== OK,
     );
     if (left.length === 0) return;
-    // The task may have been deleted before, and have had no data since.
+    // Keep the IDs from an earlier deletion, in case the task has had no data since.
     const ids = new Set([...left.map(({ id }) => id), ...(this.#ids.get(topic) ?? [])]);
     this.#ids.delete(topic);
     this.#ids.set(topic, new Set([...ids].slice(0, LEFT_ALERTS_MAX)));
@@ -32,7 +34,10 @@ export class LeftAlerts {
     this.#ids.delete(oldest);
   }
 
-  /** The topic is about to know the alert again: true once for each that it was left with. */
+  /**
+   * Called when the topic restores an alert. Returns true once for each alert that must be sent
+   * again.
+   */
   takesUp(topic: string, { id, level }: EventState): boolean {
     if (this.#ids.size === 0) return false;
     const ids = this.#ids.get(topic);

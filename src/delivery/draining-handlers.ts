@@ -1,9 +1,9 @@
 /**
- * Handlers of inline topics that were closed: they still send the events that were raised before.
+ * Keeps the handlers of closed inline topics running until their pending events are sent.
  *
- * Events of one ID are sent one after the other, so when a task ends, most of a burst may still wait. The handlers stay until
- * nothing of their topic waits any more, or until the number of waiting events has not fallen for the drain time. It cannot fall
- * while a receiver wants a pause; how long that may go on is bounded, too.
+ * The events of an alert are sent in order, so most of a burst may still be queued when a task
+ * stops. The handlers close once the topic has no pending events, or after the drain timeout
+ * without progress. A pause that the receiver requests extends this, up to a limit.
  */
 
 import { LEAVING_LOOK_MS } from "#alert/limits.ts";
@@ -13,9 +13,9 @@ import type { ActiveHandler } from "./active-handler.ts";
 export interface DrainingHandlersDeps {
   readonly clock: Clock;
   readonly drainMs: number;
-  /** The longest that pauses of receivers may hold them up, ms. */
+  /** The maximum time by which a receiver's pauses can extend the drain, in ms. */
   readonly ageMaxMs: number;
-  /** Events of the topic for which notifications may still have to be sent. */
+  /** Returns the number of the topic's events that may still have to be sent. */
   pending(topic: string): number;
   retire(handler: ActiveHandler): void;
 }
@@ -24,10 +24,10 @@ interface Draining {
   readonly handlers: readonly ActiveHandler[];
   readonly began: number;
   least: number;
-  /** When `least` became less, ms. */
+  /** When `least` last decreased, in ms. */
   since: number;
   cancelCheck: Cancel;
-  /** Called at their end. */
+  /** Called when the handlers have closed. */
   next: (() => void) | undefined;
 }
 
@@ -58,19 +58,19 @@ export class DrainingHandlers {
     this.#check(topic, draining);
   }
 
-  /** Runs something once the handlers of a topic have gone: at once when there are none. */
+  /** Calls `next` once the topic's handlers have closed, or immediately if none are draining. */
   whenGone(topic: string, next: () => void): void {
     const draining = this.#topics.get(topic);
     if (draining === undefined) next();
     else draining.next = next;
   }
 
-  /** The topic is opened anew: what waits for the end of the old handlers must not wait any more. */
+  /** The topic was reopened, so the callback that waits for its old handlers is canceled. */
   reopened(topic: string): void {
     if (this.#topics.get(topic)?.next !== undefined) this.end(topic);
   }
 
-  /** Lets the handlers of a topic go now. */
+  /** Closes the topic's draining handlers immediately. */
   end(topic: string): void {
     const draining = this.#topics.get(topic);
     if (draining === undefined) return;

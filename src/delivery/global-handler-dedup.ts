@@ -1,6 +1,7 @@
 /**
- * Receivers of all alerts (`global = true`) that are to get each alert once: such a handler leaves an event to another one that
- * notifies the same receiver, in the script, at the topic that the script names, or where that topic publishes it.
+ * Implements `global-once`: a global handler skips an event that another handler sends to the same
+ * receiver. That handler can be in the script, in its named topic, or in a topic that the event is
+ * published to.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -19,7 +20,10 @@ export class GlobalHandlerDedup {
     this.#clock = clock;
   }
 
-  /** For the handler `id` of an alert node's own topic; `named`: the topic that the script names, or "". */
+  /**
+   * Returns the match for the global handler `id` of an inline topic. `named` is the script's named
+   * topic, or an empty string.
+   */
   unless(own: string, named: string, id: string): EventMatch {
     return (event, previousLevel) => {
       const handler = this.#registry.findToSend(own, id);
@@ -38,7 +42,7 @@ export class GlobalHandlerDedup {
 
   *#others(event: AlertEvent, level: Level, named: string, id: string): Iterable<ActiveHandler> {
     for (const other of this.#registry.of(event.topic)) {
-      // Of two that would leave it to each other, the first one sends.
+      // If two global handlers have the same receiver, the first one sends.
       if (other.identity.id === id) break;
       if (this.#sends(other, event, level)) yield other;
     }
@@ -55,7 +59,10 @@ export class GlobalHandlerDedup {
     }
   }
 
-  /** At once: one that waits whether somebody takes the alert leaves the first word to others. */
+  /**
+   * True if the handler sends the event immediately. A handler that waits for `after` does not
+   * count.
+   */
   #sends(
     { match, escalation: steps }: ActiveHandler,
     event: AlertEvent,

@@ -1,7 +1,8 @@
 /**
- * Remembers whether a handler's receiver accepts notifications from this member, and logs failures: the first one at once, with
- * the receiver's reason, then one line a minute with a count, so that a dead receiver neither hides nor fills the log. A receiver
- * that only wants fewer requests gets a warning of its own.
+ * Tracks whether a handler's receiver accepts notifications from this member, and logs failures.
+ *
+ * The first failure is logged immediately, and later ones are summarized once a minute. Throttling
+ * gets a separate warning.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -17,15 +18,15 @@ export class HandlerHealth {
   /** The reason why the last attempt failed. */
   #reason = "";
   #failedAt = Number.NEGATIVE_INFINITY;
-  /** Events with a failed attempt of this member. */
+  /** The events that this member has failed to send. */
   readonly #tried = new WeakSet<FailedEvent>();
-  /** Another member has sent what this one could not. */
+  /** True if another member has sent an event that this member failed to send. */
   #isOwnFailure = false;
-  /** Since the last line. */
+  /** The number of failures since the last log line. */
   #failures = 0;
   #lastError = "";
   #cancelLine: Cancel | undefined;
-  /** When the log last said that the receiver wants less. */
+  /** When throttling was last logged. */
   #slowedAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, log: Log) {
@@ -34,8 +35,8 @@ export class HandlerHealth {
   }
 
   /**
-   * The reason why the last attempt failed; empty after the receiver has accepted something else, here or from another member.
-   * Where only this member failed with an event, the reason stays for a while.
+   * The last attempt's error. It is cleared when the receiver accepts a notification from any
+   * member, but stays for a while if only this member fails.
    */
   get reason(): string {
     const age = this.#clock.monoMs() - this.#failedAt;
@@ -47,13 +48,15 @@ export class HandlerHealth {
     this.#reason = "";
   }
 
-  /** Another member has sent an event: the receiver is well, but this member may not reach it. */
+  /**
+   * Another member has sent an event, so the receiver is up, although this member may not reach it.
+   */
   sentElsewhere(event: FailedEvent): void {
     if (this.#tried.has(event)) this.#isOwnFailure = true;
     else this.#reason = "";
   }
 
-  /** The receiver is well and wants less. */
+  /** Records that the receiver is throttling. */
   slowed(reason: string, waiting: number): void {
     this.#reason = "";
     const now = this.#clock.monoMs();
@@ -92,7 +95,7 @@ export class HandlerHealth {
     });
   }
 
-  /** False when nothing failed since the last line. */
+  /** Logs a summary of the failures. Returns false if there were none since the last one. */
   #say(): boolean {
     if (this.#failures === 0) return false;
     const failures = this.#failures;

@@ -1,8 +1,8 @@
 /**
- * Handlers by their definitions: checks them, and attaches those of topics and of scripts.
+ * Validates handler definitions, and attaches topic handlers and inline handlers.
  *
- * A handler that is defined anew takes over what the one before it had not begun to send. The configuration adds handlers to
- * each alert node (`global-handlers.ts`).
+ * A redefined handler takes over the notifications that its predecessor had not started. Global
+ * handlers are added to each alert node (`alert/global-handlers.ts`).
  */
 
 import { type SwitchedOff, sectionOf } from "#alert/disabled-services.ts";
@@ -65,7 +65,7 @@ export class HandlerManager implements HandlerTable {
     this.#onCall = new OnCallHandlers({ ...this.attaching, reconsider });
   }
 
-  /** The rotas, for handlers that ask who is on call. */
+  /** Sets the people and rotas that on-call handlers use. */
   setRoster(roster: Roster): void {
     this.#onCall.setRoster(roster);
   }
@@ -116,13 +116,13 @@ export class HandlerManager implements HandlerTable {
     const { registry, lifecycle } = this.#deps;
     const handler = registry.find(topic, id);
     if (handler === undefined) return;
-    // The handler still sends what it holds, by its records as they are now.
+    // The detached handler still drains its queue, using the current records.
     registry.detach(topic, id);
     lifecycle.detached(handler);
     lifecycle.deleted(handler);
   }
 
-  /** These sections of the configuration have changed: a service may be on, or found, that was not. */
+  /** Called when these configuration sections change, which may make a service available. */
   configured(sections: readonly string[]): void {
     const { registry, kinds } = this.#deps;
     const changed = kinds.kinds().filter((kind) => sections.includes(sectionOf(kind)));
@@ -132,11 +132,11 @@ export class HandlerManager implements HandlerTable {
     }
   }
 
-  // Those of scripts.
+  // Inline handlers.
 
   /**
-   * Handlers that are opened within the call are opened although the configuration lacks what one of them needs: the others
-   * still notify.
+   * Runs `open` without rejecting handlers whose configuration is missing, so that a task's other
+   * handlers still work.
    */
   leniently<T>(open: () => T): T {
     this.#isLenient = true;
@@ -148,8 +148,8 @@ export class HandlerManager implements HandlerTable {
   }
 
   /**
-   * Attaches a task's own handlers to its topic; `named`: the topic in which its node also raises the events. Throws `Error` for
-   * wrong options.
+   * Attaches a script's handlers to its inline topic. `named` is the script's named topic. Throws
+   * `Error` for invalid options.
    */
   openInline(topic: string, calls: readonly PropertyCall[], named: string): void {
     const { registry, kinds, services, lifecycle, switchedOff, toldElsewhere } = this.#deps;
@@ -184,7 +184,7 @@ export class HandlerManager implements HandlerTable {
     }
   }
 
-  /** Shared events are passed on; events that were raised here and wait are sent before the handlers go. */
+  /** Shared events are passed to other members. Local events are sent before the handlers close. */
   closeInline(topic: string): void {
     const { registry, lifecycle, switchedOff } = this.#deps;
     switchedOff.closed(topic);
@@ -193,7 +193,7 @@ export class HandlerManager implements HandlerTable {
     registry.closeInline(topic);
   }
 
-  /** Handlers that the configuration adds to an alert node with these properties. */
+  /** Returns the global handlers for an alert node with these properties. */
   globals(calls: readonly PropertyCall[]): {
     readonly kinds: readonly string[];
     readonly stateChangesOnly: boolean;
@@ -204,13 +204,13 @@ export class HandlerManager implements HandlerTable {
     return { kinds: globals.kinds.map((kind) => kind.kind), stateChangesOnly };
   }
 
-  /** The handler properties of the alert node, for the language's environment. */
+  /** Returns the TICKscript handler properties of the alert node. */
   properties(): readonly PropertySpec[] {
     return this.#deps.kinds.properties();
   }
 }
 
-/** Equal texts for equal handler sets, whoever opens them. */
+/** Returns a description that is equal on all members for equal sets of handlers. */
 function describe(handlers: readonly CheckedHandler[]): string {
   return JSON.stringify(
     handlers.map(({ kind, options, escalation: steps }) => [

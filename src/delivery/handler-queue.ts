@@ -1,11 +1,10 @@
 /**
- * The notifications of one handler: each is tried once, when its turn before the receiver comes.
+ * Queues the notifications of one handler, and attempts each one once.
  *
- * Notifications of one ID go out one after another in the order given; different IDs go out side by side, as their turns come
- * in the line before the receiver (`delivery/queue/receiver-queue.ts`), which other handlers share. A receiver that only wants less has
- * not failed: the notification takes its place in the line again. A failed notification ends here: another owner tries it, or
- * it is owed and tried again from there. Where a receiver answers nothing at all, the notifications that wait for it fail with
- * the rest, without a try of their own.
+ * Notifications of the same alert are sent in order. Different alerts are sent concurrently, as the
+ * shared receiver queue (`queue/receiver-queue.ts`) allows. A throttled notification is requeued. A
+ * failed one is reported, and is retried by another owner or by the reconciler. If the receiver is
+ * down, the queued notifications fail without an attempt.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -21,20 +20,23 @@ import type { EndReason, Notification } from "./notification.ts";
 import type { QueueEntry } from "./queue/priority.ts";
 import type { ReceiverQueue, ReceiverQueues } from "./queue/receiver-queue.ts";
 
-/** A handler's work since it was attached. All but `waiting`, `inFlight` and `lastError` only grow. */
+/**
+ * A handler's counters since it was attached. All but `waiting`, `inFlight` and `lastError` only
+ * grow.
+ */
 export interface DeliveryCounters {
   sent: number;
-  /** The receiver refused them for good. */
+  /** Notifications that the receiver rejected permanently. */
   failed: number;
-  /** They failed for now: another owner tries them, or they are owed. */
+  /** Notifications that failed temporarily, and are passed to another owner or deferred. */
   retried: number;
-  /** Attempts that the receiver put off because it wants less. */
+  /** Attempts that the receiver throttled. */
   slowed: number;
-  /** Left over when the handler was removed. */
+  /** Notifications that were still queued when the handler was removed. */
   dropped: number;
-  /** Now waiting for their turn. */
+  /** Notifications that are currently queued. */
   waiting: number;
-  /** Attempts under way now. */
+  /** Attempts that are currently in flight. */
   inFlight: number;
   /** The reason of the last attempt that failed, without secrets; empty when none did. */
   lastError: string;
@@ -51,9 +53,9 @@ export interface HandlerQueueDeps {
 interface Job {
   readonly notification: Notification;
   readonly cameAt: number;
-  /** The place of the first notification of its ID, until its turn comes. */
+  /** The entry in the receiver queue. Only the first job of each alert has one. */
   place: { readonly line: ReceiverQueue; readonly turn: QueueEntry } | undefined;
-  /** In flight. */
+  /** Set while the request is in flight. */
   attempt: Attempt | undefined;
   isCancelled: boolean;
 }
@@ -63,13 +65,13 @@ const REMOVED: Outcome = { kind: "retry", error: "the handler was removed" };
 export class HandlerQueue {
   readonly #deps: HandlerQueueDeps;
   readonly health: HandlerHealth;
-  /** Where the receiver has no name. */
+  /** The private queue of a handler without a receiver key. */
   #ownLine: ReceiverQueue | undefined;
-  /** The first that came stands first. */
+  /** All jobs, oldest first. */
   readonly #jobs = new Map<Notification, Job>();
-  /** By ID; the first of each is in flight or has a place in the line. */
+  /** Jobs by alert ID. The first of each list is in flight or in the receiver queue. */
   readonly #ids = new Map<string, Job[]>();
-  /** Attempts of any ID that failed since the receiver last gave an answer to act on. */
+  /** The number of consecutive failed attempts, across all alerts. */
   #failures = 0;
   #isClosing = false;
   #idle: (() => void) | undefined;
@@ -119,24 +121,27 @@ export class HandlerQueue {
     this.worsened(id, level);
   }
 
-  /** Something newer of an ID has this level: what goes before it must not hold it up. */
+  /**
+   * Raises the priority of an alert's first notification, so that it does not delay a more severe
+   * one behind it.
+   */
   worsened(id: string, level: Level): void {
     const first = this.#ids.get(id)?.[0];
     if (first !== undefined && first.attempt === undefined) this.#enter(first, level);
   }
 
-  /** Its receiver has not begun with it: what it put off, it has not taken. */
+  /** True if the notification's request has not started, or was throttled and requeued. */
   isWaiting(notification: Notification): boolean {
     const job = this.#jobs.get(notification);
     return job !== undefined && job.attempt === undefined;
   }
 
-  /** Notifications that the receiver has not begun with. */
+  /** Returns the jobs whose request has not started. */
   waiting(): readonly Job[] {
     return [...this.#jobs.values()].filter(({ attempt }) => attempt === undefined);
   }
 
-  /** The line before the receiver as it is called now. */
+  /** The receiver queue for the current configuration. */
   get line(): ReceiverQueue {
     const { handler, limits, lines } = this.#deps;
     const name = handler.receiver?.() ?? "";
@@ -145,26 +150,32 @@ export class HandlerQueue {
     return this.#ownLine;
   }
 
-  /** Takes it back; `ended` is not called for it. */
+  /** Cancels a notification without calling its `ended`. */
   cancel(notification: Notification): void {
     const job = this.#jobs.get(notification);
     if (job === undefined) return;
     job.isCancelled = true;
     this.#jobs.delete(notification);
-    // The one in flight is taken out when its attempt ends.
+    // A job in flight is removed when its attempt ends.
     if (job.attempt !== undefined) job.attempt.stop("cancelled");
     else this.#leave(job);
   }
 
-  /** Hands over what is not in flight, oldest first, to the handler that takes the place of this one. */
+  /**
+   * Removes and returns the notifications that have not started, oldest first, for a replacement
+   * handler.
+   */
   release(): readonly Notification[] {
     const waiting = this.waiting();
-    // The last first, so that none moves up to be sent.
+    // Cancel in reverse order, so that no cancellation starts the next notification.
     for (const { notification } of waiting.toReversed()) this.cancel(notification);
     return waiting.map(({ notification }) => notification);
   }
 
-  /** Takes no more, lets what is held go on for the drain time, then gives it up and closes the handler. */
+  /**
+   * Stops accepting notifications, sends the queued ones until the drain timeout, and closes the
+   * handler.
+   */
   async close(): Promise<void> {
     this.#isClosing = true;
     if (this.#jobs.size > 0) await this.#drained();
@@ -190,7 +201,10 @@ export class HandlerQueue {
     notification.ended(REMOVED, "dropped");
   }
 
-  /** Waits for its turn, which may come within this call. A notification that waits already only moves up, to a worse level. */
+  /**
+   * Adds the job to the receiver queue, which may start it immediately. A job that is already
+   * queued can only move to a higher level.
+   */
   #enter(job: Job, level: Level, number?: number): void {
     const { place } = job;
     if (place !== undefined && place.turn.level >= level) return;
@@ -200,13 +214,13 @@ export class HandlerQueue {
     line.run();
   }
 
-  /** Its turn has come. */
+  /** Called when the job reaches the front of the receiver queue. */
   #start(job: Job): void {
     const { notification, place } = job;
     job.place = undefined;
     const { line } = this;
     if (place?.line !== line) {
-      // The configuration names another receiver by now.
+      // The receiver has changed since the job was queued.
       this.#enter(job, notification.level);
       return;
     }
@@ -265,7 +279,10 @@ export class HandlerQueue {
     for (const waiting of this.waiting().toReversed()) this.#end(waiting, outcome, "failed");
   }
 
-  /** Does the receiver say when it takes more? One that has taken nothing for long is not well. */
+  /**
+   * True if the outcome counts as throttling. A receiver that has accepted nothing for too long
+   * counts as failing instead.
+   */
   #isPutOff({ cameAt }: Job, outcome: Exclude<Outcome, { kind: "sent" }>): boolean {
     if (outcome.kind === "rejected" || outcome.kind === "failed") return false;
     if (outcome.kind === "retry" && (outcome.afterMs ?? 0) <= 0) return false;
@@ -280,7 +297,7 @@ export class HandlerQueue {
     this.#leave(job);
   }
 
-  /** The next of its ID takes its place. */
+  /** Removes a job, and queues the next job of the same alert. */
   #leave(job: Job): void {
     if (job.place !== undefined) job.place.turn.isOver = true;
     job.place = undefined;

@@ -1,8 +1,9 @@
 /**
- * Keeps the handlers that are attached to each topic, and closes those that are detached.
+ * Keeps the handlers that are attached to each topic, and closes detached ones.
  *
- * Topic handlers are in ascending order of IDs, inline ones in script order. A detached handler sends the events it holds within
- * its drain time; those of a closed inline topic stay until its events are sent (`draining-handlers.ts`).
+ * Topic handlers are sorted by ID, and inline handlers are in script order. A detached handler
+ * sends its queued events until the drain timeout. For closed inline topics, see
+ * `draining-handlers.ts`.
  */
 
 import type { Gathered, HandlerServices, HandlerSpec } from "#alert/handler.ts";
@@ -30,11 +31,11 @@ export interface HandlerRegistryDeps {
   gathered(topic: string, handlerId: string): Gathered;
   readonly records: NotificationLog;
   wake(record: LogRecord): void;
-  /** Does this member send for the topic? */
+  /** True if this member owns the topic. */
   isOwner(topic: string): boolean;
   /** See `HandlerKinds`. */
   flaws(checked: CheckedHandler): readonly string[];
-  /** Events of a topic for which notifications may still have to be sent. */
+  /** Returns the number of the topic's events that may still have to be sent. */
   pending(topic: string): number;
 }
 
@@ -78,7 +79,7 @@ export class HandlerRegistry {
     return known?.identity.id === id ? known : undefined;
   }
 
-  /** Also finds a handler of an inline topic that was closed: it still sends what was raised before. */
+  /** Like `find`, but includes the handlers of a closed inline topic that are still draining. */
   findToSend(topic: string, id: string): ActiveHandler | undefined {
     return this.find(topic, id) ?? this.#draining.find(topic, id);
   }
@@ -100,7 +101,7 @@ export class HandlerRegistry {
     return handler;
   }
 
-  /** Opens a handler that no topic has, until the answer's `close`. */
+  /** Opens a handler without attaching it to a topic. The caller must close it. */
   openAlone({ identity, checked }: HandlerDefinition): ActiveHandler {
     return ActiveHandler.open(
       identity,
@@ -120,7 +121,7 @@ export class HandlerRegistry {
     this.#retire(handler);
   }
 
-  /** `named`: the topic that the script names, or "". */
+  /** `named` is the script's named topic, or an empty string. */
   openInline(topic: string, checked: readonly CheckedHandler[], named = ""): void {
     this.closeInline(topic);
     this.#draining.reopened(topic);
@@ -145,7 +146,7 @@ export class HandlerRegistry {
     for (const { groups } of this.all()) groups?.hurry();
   }
 
-  /** Calls `next` once no handler of a closed inline topic has anything left to send. */
+  /** Calls `next` once the handlers of a closed inline topic have drained. */
   whenGone(topic: string, next: () => void): void {
     this.#draining.whenGone(topic, next);
   }
@@ -201,15 +202,20 @@ export class HandlerRegistry {
   }
 }
 
-/** From so many handlers on the order of IDs is used to find one: people on call are thousands of one topic. */
+/**
+ * Lists of this length use binary search. The topic for people on call has thousands of handlers.
+ */
 const LONG = 32;
 
-/** In order of IDs, and worth it; those of scripts are in another order, and few. */
+/**
+ * True if binary search applies: the list is long, and sorted by ID because it is not from a
+ * script.
+ */
 function isLong(handlers: readonly ActiveHandler[]): boolean {
   return handlers.length >= LONG && handlers[0]?.identity.spec !== undefined;
 }
 
-/** Where an ID is among those of a long list, or would be. */
+/** Returns the index of an ID in a sorted list, or the index at which to insert it. */
 function indexOf(id: string, handlers: readonly ActiveHandler[]): number {
   let [from, until] = [0, handlers.length];
   while (from < until) {

@@ -1,25 +1,25 @@
-/** An event as handlers send it to their receivers. */
+/** Prepares an event for a receiver by restoring its data timestamp and adding links. */
 
 import { type AnswerableAlert, withAckAddress } from "#alert/acks/ack-url.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { alertAddress } from "#alert/page-url.ts";
 
-/** The addresses in a notification. */
+/** Provides the links in a notification. */
 export interface Addresses {
-  /** The address of the web pages; empty where nobody has said it. */
+  /** The public URL of the web UI. Empty if it is not configured. */
   readonly publicUrl: string;
-  /** Opens the alert's answer page without a login; empty: nothing does. */
+  /** Returns the acknowledgement link, or an empty string if links are not available. */
   ackUrl(alert: AnswerableAlert): string;
-  /** The reason why no task will end an open alert; empty when one may. */
+  /** Returns why the alert is orphaned, or an empty string. */
   stuck(event: AlertEvent): string;
 }
 
-/** With the time of its data, and with addresses where people can reach them. */
+/** Returns the event with its original data timestamp and, if there is a public URL, its links. */
 export function outgoingEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresses): AlertEvent {
   const told = event.toldTime === undefined ? event : { ...event, time: event.toldTime };
   if (publicUrl === "" || told.url !== undefined) return told;
-  // People take the alert where the pages show it, and other handlers wait.
+  // Link to the named topic, because that is where the alert is listed and acknowledged.
   const { topic, shownIn = topic, id } = event;
   const answer = event.level === OK ? "" : ackUrl({ ...event, topic: shownIn });
   return {
@@ -32,15 +32,15 @@ export function outgoingEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresse
 }
 
 /**
- * A default message leads to a page; those that people write have `{{ .URL }}` and `{{ .AckURL }}`. `hasButton`: `ackUrl` is
- * shown beside the message.
+ * Appends a link to a default message. Custom messages use `{{ .URL }}` and `{{ .AckURL }}`
+ * instead. `hasButton` means that the receiver shows `ackUrl` separately.
  */
 export function withAddress(event: AlertEvent, hasButton = false): AlertEvent {
   const { message, parts, url = "", ackUrl = url } = event;
   if (url === "" && ackUrl === "") return event;
   if (hasButton && event.ackUrl !== undefined) return event;
   if (parts !== undefined && parts.length > 1) {
-    // A default digest ends with the address of the topic's page.
+    // A default digest ends with the URL of the topic's page.
     const isDefault = url !== "" && message.endsWith(`\n${url}`);
     return isDefault ? { ...event, message: `${message.slice(0, -url.length)}${ackUrl}` } : event;
   }
@@ -54,7 +54,7 @@ function isLate({ level, owedTo, isReminder }: AlertEvent): boolean {
   return level !== OK && owedTo !== undefined && isReminder !== true;
 }
 
-/** A late or repeated notification says why nothing ends the alert. */
+/** Adds a note to a late or repeated notification if its alert is orphaned. */
 export function withReason(event: AlertEvent, { stuck }: Addresses): AlertEvent {
   if (event.parts === undefined && !isLate(event)) return event;
   const late = (event.parts?.map((part) => part.event) ?? [event]).filter(isLate);

@@ -1,7 +1,8 @@
 /**
- * The level that a topic knew for an event's ID before the event: what handlers and `match` expressions call its change.
+ * Remembers the alert's level before each event, for handlers and for `changed()`.
  *
- * Kept with the event as long as it may be sent, because a storm of one ID outruns what the trace remembers.
+ * The level is kept for as long as the event may be sent. The trace cannot provide it, because a
+ * burst of events evicts old evaluations.
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
@@ -14,7 +15,10 @@ export class PreviousLevels {
   readonly #topics: TopicTable;
   readonly #trace: Trace;
   readonly #levels = new WeakMap<AlertEvent, Level>();
-  /** Levels that an earlier start knew, by event key: another member may send the event before it is taken up here. */
+  /**
+   * Levels from before a restart, by event key. Another member's copy may arrive before ours is
+   * resumed.
+   */
   readonly #earlier = new Map<string, Level>();
   readonly #hadBefore = new WeakSet<AlertEvent>();
 
@@ -27,38 +31,40 @@ export class PreviousLevels {
     this.#levels.set(event, level);
   }
 
-  /** An earlier start evaluated the event. */
+  /** Restores the level of an event that was evaluated before a restart. */
   recall(event: AlertEvent, level: Level): void {
     this.#levels.set(event, level);
     this.#earlier.set(eventKey(event), level);
     this.#hadBefore.add(event);
   }
 
-  /** Other owners had the event. */
+  /** Records that other owners had the event first. */
   takenOver(event: AlertEvent): void {
     this.#hadBefore.add(event);
   }
 
-  /** Did an earlier start, or other owners, have the event before this member took it in? */
+  /** True if the previous process or other owners had the event, and may have sent it. */
   mayBeSent(event: AlertEvent): boolean {
     return (
       this.#hadBefore.has(event) || (this.#earlier.size > 0 && this.#earlier.has(eventKey(event)))
     );
   }
 
-  /** Events that an earlier start left are taken up. */
+  /** Called once the events from before the restart have been resumed. */
   recovered(): void {
     this.#earlier.clear();
   }
 
-  /** As evaluated before, even by an earlier start; `undefined`: this is the first time. */
+  /**
+   * Returns the level from an earlier evaluation of the event, or `undefined` if there was none.
+   */
   evaluated(event: AlertEvent): Level | undefined {
     const known = this.#levels.get(event);
     if (known !== undefined || this.#earlier.size === 0) return known;
     return this.#earlier.get(eventKey(event));
   }
 
-  /** As evaluated here, else what an older stored state says. */
+  /** Returns the level from the event's evaluation, or else from an older stored state. */
   of(event: AlertEvent): Level {
     const known = this.evaluated(event) ?? this.#trace.previousLevel(event);
     if (known !== undefined) return known;

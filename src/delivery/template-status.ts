@@ -1,21 +1,21 @@
 /**
- * Remembers whether a handler's templates fit its events. Where one does not, another text is sent: the alert's trace says so,
- * and the handler shows as broken until one fits.
+ * Tracks whether a handler's templates render. If one fails, a fallback text is sent, and the
+ * handler is shown as broken until a render succeeds.
  */
 
 import type { Outcome } from "#alert/outcome.ts";
 
 export class TemplateStatus {
   readonly #flaws: () => readonly string[];
-  /** `undefined`: nobody has asked yet. */
+  /** `undefined` until it is first computed. */
   #problem: string | undefined;
 
-  /** `flaws`: what is known to be wrong whatever the event. */
+  /** `flaws` returns the errors that occur for every event. */
   constructor(flaws: () => readonly string[]) {
     this.#flaws = flaws;
   }
 
-  /** Empty when all is well. */
+  /** The template error, or an empty string. */
   get problem(): string {
     this.#problem ??= this.#flaws().join("; ");
     return this.#problem;
@@ -29,7 +29,7 @@ export class TemplateStatus {
     });
     if (outcome.kind !== "sent") return outcome;
     if (misfits === undefined) {
-      // The configuration may have been mended since.
+      // The configuration may have been fixed since.
       if (this.#problem !== "") this.#problem = undefined;
       return outcome;
     }

@@ -1,9 +1,8 @@
 /**
- * Alerts that go on in another topic, because their script was changed.
+ * Delays an alert that has moved to another topic until its recovery in the old topic is sent.
  *
- * Handlers of both topics may notify the same receiver, and one that keeps incidents by the alert's ID would close the incident
- * when the end comes last. Topics have owners of their own, so the member that raises the event keeps it, and later events of its
- * ID, until the end has been sent.
+ * Handlers of both topics may use the same receiver, which would close the incident if the recovery
+ * arrived last. The topics can have different owners, so the producer buffers the alert's events.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -14,7 +13,7 @@ type Scope = "cluster" | "local";
 
 export interface TopicMigrationDeps {
   readonly clock: Clock;
-  /** The number of events of a topic that are still to be sent, as far as this member knows. */
+  /** Returns the number of the topic's events that this member knows to be unsent. */
   pending(topic: string): number;
   publish(event: AlertEvent, scope: Scope): void;
 }
@@ -29,7 +28,10 @@ export class TopicMigration {
     this.#deps = parts;
   }
 
-  /** True when the event is published later. `behind`: see the engine's `AlertPort`. */
+  /**
+   * Returns true if the event is buffered and published later. For `behind`, see the engine's
+   * `AlertPort`.
+   */
   takes(event: AlertEvent, scope: Scope, behind: readonly string[] = []): boolean {
     if (behind.length === 0 && this.#waiting.size === 0) return false;
     const key = JSON.stringify([event.topic, event.id]);
@@ -43,7 +45,7 @@ export class TopicMigration {
     return true;
   }
 
-  /** Resolves when no event waits. */
+  /** Resolves when no event is buffered. */
   settled(): Promise<void> {
     if (this.#waiting.size === 0) return Promise.resolve();
     return new Promise((resolve) => void this.#waiters.push(resolve));

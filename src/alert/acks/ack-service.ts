@@ -1,7 +1,8 @@
 /**
- * Acknowledgements from the API's side: taken, given back, handed over, and carried between members.
+ * Creates, removes and reassigns acknowledgements for the API, and replicates them.
  *
- * An edit is confirmed when every owner of the topic has it, because owners send; those that have not may still notify.
+ * An edit is confirmed once every owner of the topic has it, because an owner without it may still
+ * escalate.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
@@ -27,27 +28,27 @@ import {
   isOfIncident,
 } from "./acknowledgement.ts";
 
-/** An event ID of a topic. */
+/** Identifies an alert by its topic and event ID. */
 export interface AlertName {
   readonly topic: string;
   readonly id: string;
 }
 
-/** The words of people who take an alert. */
+/** The user's input for an acknowledgement. */
 export type AckDraft = Pick<
   Acknowledgement,
   "who" | "isVerified" | "comment" | "until" | "via" | "browser"
 > & {
-  /** The call in which a key was pressed. */
+  /** The ID of the phone call, if the alert was acknowledged with a key press. */
   readonly call?: string;
 };
 
 export type AckEdit =
   | {
       readonly kind: "done";
-      /** As it is now; `ended` where nobody has the alert any more. */
+      /** The updated acknowledgement. Its `ended` is set if the alert is now unacknowledged. */
       readonly ack: Acknowledgement;
-      /** API addresses of owners that may not know it yet, and so may still notify. */
+      /** API addresses of the owners that have not confirmed the edit, and may still escalate. */
       readonly unreached: readonly string[];
     }
   | {
@@ -58,18 +59,21 @@ export type AckEdit =
 
 /** Acknowledgements, for the API. */
 export interface AckDefinitions {
-  /** Acknowledgements in force, the latest first. */
+  /** Returns the active acknowledgements, newest first. */
   list(): readonly Acknowledgement[];
-  /** The one in force; `state`: how the alert is, where this member may know less. */
+  /** Returns the active acknowledgement. Pass `state` if this member's own copy may be outdated. */
   of(alert: AlertName, state?: EventState): Acknowledgement | undefined;
-  /** The last one of an event ID, whether in force or not. */
+  /** Returns the alert's latest acknowledgement, even if it has ended. */
   last(alert: AlertName): Acknowledgement | undefined;
   take(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
-  /** Done already when nobody has it. */
+  /** Unacknowledges the alert. Succeeds if the alert is already unacknowledged. */
   giveBack(alert: AlertName): Promise<AckEdit>;
-  /** A handler of the topic notifies; whoever has the alert, or takes it by this, keeps it until somebody else takes it. */
+  /**
+   * Reassigns the alert by notifying a handler. The current assignee, or else the caller, keeps the
+   * alert until another person acknowledges it.
+   */
   hand(alert: AlertName, handler: string, draft: AckDraft): Promise<AckEdit>;
-  /** Adds a line to the comment; whoever has the alert keeps it. */
+  /** Appends a line to the comment without changing the assignee. */
   note(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
 }
 
@@ -78,17 +82,17 @@ export interface AckParts {
   readonly log: Log;
   readonly acks: Acknowledgements;
   readonly table: SharedTable<Acknowledgement>;
-  /** The state of an alert, as the owners of its topic know it. */
+  /** Reads the state of an alert from the owners of its topic. */
   stateOf(alert: AlertName): Promise<EventState | undefined>;
-  /** Members that may send for a topic. `isThere`: it is not known to be away. */
+  /** Returns the owners of a topic. `isThere` is false for an owner that is known to be down. */
   owners(topic: string): readonly { readonly apiAddress: string; readonly isThere: boolean }[];
   /** IDs of a topic's handlers. */
   handlers(topic: string): readonly string[];
-  /** Makes a handler notify, once, whichever owners are asked. */
+  /** Makes a handler send the alert once, even if several owners call this. */
   ask(alert: AlertName, handler: string): void;
-  /** Notifies services that keep incidents of the person who has one, in the same way. */
+  /** Forwards the acknowledgement, once, to incident services such as PagerDuty. */
   taken(ack: Acknowledgement): void;
-  /** For the history: somebody has an alert, or says something more of it. */
+  /** Records a new acknowledgement or comment in the history. */
   held(ack: Acknowledgement): void;
 }
 
@@ -104,7 +108,7 @@ export class AckService implements AckDefinitions {
     acks.onEnded((ack) => this.#ended(ack));
   }
 
-  /** Starts sweeping. */
+  /** Starts the periodic cleanup. */
   open(): void {
     this.#cancelSweep = every(this.#parts.clock, ACKS_SWEEP_MS, () => void this.#sweep());
   }
@@ -223,7 +227,9 @@ export class AckService implements AckDefinitions {
     }
   }
 
-  /** Each owner of the topic finds it and says the same; nobody waits for that. */
+  /**
+   * Replicates the end of an acknowledgement in the background. Every owner writes the same change.
+   */
   #ended(ack: Acknowledgement): void {
     const { log, table } = this.#parts;
     const known = table.get(idOf(ack));
@@ -233,7 +239,7 @@ export class AckService implements AckDefinitions {
     });
   }
 
-  /** Forgets acknowledgements of alerts that were over a day ago. */
+  /** Deletes the acknowledgements of alerts that were resolved more than a day ago. */
   async #sweep(): Promise<void> {
     const { clock, log, stateOf, table } = this.#parts;
     const before = clock.now().ms - ACK_KEPT_MS;
@@ -256,7 +262,9 @@ function notOpen({ topic, id }: AlertName, why = "there is no such open alert"):
   return { kind: "refused", reason: "not open", error };
 }
 
-/** Event IDs may be of any length, IDs of shared records not: long ones are cut, with a sum of what they say. */
+/**
+ * Shared record IDs have a length limit, so a long event ID is truncated and gets a hash suffix.
+ */
 function idOf({ topic, id }: AlertName): string {
   const text = JSON.stringify([topic, id]);
   if (text.length <= ID_LENGTH_MAX) return text;
@@ -266,7 +274,7 @@ function idOf({ topic, id }: AlertName): string {
 }
 
 const ID_LENGTH_MAX = 900;
-/** A prime that leaves room for a step of the sum below 2^53. */
+/** The hash modulus: a prime small enough to keep each step below 2^53. */
 const SUM_BELOW = 281_474_976_710_597;
 
 export const acknowledgements = sharedRecord<Acknowledgement>({
@@ -299,7 +307,7 @@ export const acknowledgements = sharedRecord<Acknowledgement>({
       ...(who === undefined
         ? {}
         : { asked: { handler: readText(who["handler"]), at: readTime(who["at"]) } }),
-      // A reason that only a later release knows ends it here, too.
+      // An unknown reason from a newer release still ends the acknowledgement.
       ...(ended === undefined ? {} : { ended: readText(ended) as AckEnd }),
     };
   },

@@ -1,23 +1,23 @@
 /**
- * Addresses that open an alert's answer page without signing in.
+ * Acknowledgement links, which work without signing in.
  *
- * Only what is sent holds one. Texts that are stored have the address of the alert's page in its place, which asks for a login,
- * with a word at its end by which the place is found again.
+ * Only outgoing notifications contain such a link. Stored texts contain a placeholder instead: the
+ * URL of the alert's page, which requires a login, with a marker at the end.
  */
 
 import type { AlertEvent } from "../event.ts";
 
-/** The claim of such an address. */
+/** The data that is encrypted in an acknowledgement link. */
 export interface AckClaim extends Pick<AlertEvent, "topic" | "id" | "time"> {
-  /** ID of the handler whose notification holds it. */
+  /** The ID of the handler that sent the link. */
   readonly handler: string;
-  /** For a message about several alerts: the tags that they share. Its `id` is empty. */
+  /** The common tags of a grouped notification. `id` is empty in that case. */
   readonly tags?: AlertEvent["tags"];
-  /** Name of the only one who got it; absent: nobody knows who reads what the handler sends. */
+  /** The recipient's name, if the link was sent to exactly one known person. */
   readonly person?: string;
 }
 
-/** The subject of an answer page: an alert, or those of a message that share tags. */
+/** The target of an acknowledgement link: one alert, or a group of alerts with common tags. */
 export interface AnswerableAlert extends Pick<AlertEvent, "topic" | "id" | "time"> {
   readonly shared?: AlertEvent["tags"];
 }
@@ -31,12 +31,14 @@ export function claimOf(
   return { topic, id, time, ...whose, ...(shared === undefined ? {} : { tags: shared }) };
 }
 
-/** The text of `.AckURL` in an event's own texts. `page`: the address of the alert's page, which may be empty. */
+/**
+ * Returns the placeholder that `.AckURL` renders as. `page` is the alert's URL, and may be empty.
+ */
 export function ackPlace(page: string): string {
   return page === "" ? "" : `${page}&ack=1`;
 }
 
-/** In HTML and in JSON some characters are written in another way. */
+/** Matches `&`, including its HTML and JSON escapes. */
 const AND = "(?:&(?:amp;|#38;)?|\\\\u0026)";
 const VALUE = "(?:[\\w.%+-]|&#43;)*";
 const PLACE = new RegExp(
@@ -44,7 +46,7 @@ const PLACE = new RegExp(
   "g",
 );
 
-/** The text with the address where its place is; empty: the page's address stays. */
+/** Replaces the placeholder with the link. If `address` is empty, the alert's URL remains. */
 export function withAckAddress(text: string, address: string): string {
   if (!text.includes("ack=1")) return text;
   return text.replace(PLACE, (_, page: string) => (address === "" ? page : address));

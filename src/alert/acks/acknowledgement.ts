@@ -1,9 +1,9 @@
 /**
- * Acknowledgements: who has an alert.
+ * Acknowledgements and their in-memory table.
  *
- * An acknowledgement belongs to one incident of an event ID. It ends with the incident, when the alert gets worse, after the
- * time that it was made for, and when its holder gives the alert back. All members keep the last one of each event ID; each
- * member finds by itself what an event changes about it.
+ * An acknowledgement belongs to one incident. It ends when the incident ends, the alert gets worse,
+ * its duration expires, or the assignee unacknowledges. Every member stores the latest
+ * acknowledgement of each alert, and decides locally whether an event ends it.
  */
 
 import { compareTime, type Time } from "#lib/time.ts";
@@ -16,46 +16,46 @@ export interface Acknowledgement {
   readonly topic: string;
   /** Event ID. */
   readonly id: string;
-  /** Time of the newest event that its holder knew of, and that event's level. */
+  /** The time and level of the newest event when the alert was acknowledged. */
   readonly seen: Time;
   readonly level: Level;
-  /** Name of the holder. */
+  /** The assignee's name. */
   readonly who: string;
-  /** The holder had signed in, or followed an address that was sent to that person alone. */
+  /** True if the assignee was signed in, or used a personal link. */
   readonly isVerified: boolean;
-  /** By the wall clock, as all that follows. */
+  /** This and the following times are wall-clock times. */
   readonly at: Time;
   readonly until?: Time;
   readonly comment: string;
-  /** ID of the handler whose notification had reached the holder. */
+  /** The ID of the handler whose notification the assignee responded to. */
   readonly via?: string;
-  /** Distinguishes the browser of an unknown holder from others with the same address. */
+  /** Distinguishes anonymous assignees who use the same link. */
   readonly browser?: string;
-  /** Calls in which a key took this alert, whoever has it since: the same request may come again. */
+  /** The phone calls that have acknowledged this alert, so that a repeated request is ignored. */
   readonly calls?: readonly string[];
-  /** The holder has asked for somebody else, who has not answered. */
+  /** A reassignment that nobody has acknowledged yet. */
   readonly asked?: Asked;
-  /** The reason why the holder no longer has the alert, though the incident may go on; absent while the holder has it. */
+  /** Why the acknowledgement ended. Absent while it is active. */
   readonly ended?: AckEnd;
 }
 
 export interface Asked {
-  /** ID of the handler that notifies. */
+  /** The ID of the handler that the alert was reassigned to. */
   readonly handler: string;
   readonly at: Time;
 }
 
 export type AckEnd = "given back" | "worse";
 
-/** Does it hold for an alert as it is now? */
+/** True if the acknowledgement applies to the alert's current state. */
 export function isInForce(ack: Acknowledgement, state: EventState | undefined, now: Time): boolean {
   if (ack.ended !== undefined || isOver(ack, now)) return false;
-  // The event itself may not have come yet.
+  // The acknowledgement may have been replicated before its event.
   if (state === undefined) return true;
   return state.level !== OK && state.level <= ack.level && isOfIncident(ack, state);
 }
 
-/** Is the alert that it was made for the one of this state? */
+/** True if the acknowledgement belongs to the state's incident. */
 export function isOfIncident({ seen }: Acknowledgement, state: EventState): boolean {
   return hadBegun(state, seen);
 }
@@ -64,7 +64,7 @@ function isOver({ until }: Acknowledgement, now: Time): boolean {
   return until !== undefined && compareTime(now.ms, now.ns, until.ms, until.ns) >= 0;
 }
 
-/** The mistake in the name or comment of an acknowledgement; undefined when there is none. */
+/** Validates an acknowledgement's name and comment. Returns an error message or `undefined`. */
 export function ackTextProblem({
   who,
   comment,
@@ -76,7 +76,7 @@ export function ackTextProblem({
 
 export interface AcksHost {
   now(): Time;
-  /** The state of an event ID, as it is known here. */
+  /** Returns this member's state of an alert. */
   stateOf(topic: string, id: string): EventState | undefined;
 }
 
@@ -84,17 +84,17 @@ export interface AcksHost {
 export class Acknowledgements {
   readonly #host: AcksHost;
   readonly #listeners: ((ack: Acknowledgement) => void)[] = [];
-  /** By topic and event ID: asked for every event. */
+  /** Indexed by topic and event ID, because every event needs a lookup. */
   readonly #topics = new Map<string, Map<string, Acknowledgement>>();
 
-  /** Changes with every acknowledgement that is made, changed or removed. */
+  /** Incremented whenever an acknowledgement is added, changed or removed. */
   version = 0;
 
   constructor(host: AcksHost) {
     this.#host = host;
   }
 
-  /** Takes it, whatever was known. */
+  /** Stores the acknowledgement, replacing any earlier one. */
   put(ack: Acknowledgement): void {
     const ids = this.#topics.get(ack.topic) ?? new Map<string, Acknowledgement>();
     this.#topics.set(ack.topic, ids.set(ack.id, ack));
@@ -108,17 +108,17 @@ export class Acknowledgements {
     if (ids?.size === 0) this.#topics.delete(topic);
   }
 
-  /** The last one of an event ID, also one that has ended. */
+  /** Returns the alert's latest acknowledgement, even if it has ended. */
   last(topic: string, id: string): Acknowledgement | undefined {
     return this.#topics.get(topic)?.get(id);
   }
 
-  /** The one in force; `undefined`: nobody has the alert. */
+  /** Returns the active acknowledgement, or `undefined` if the alert is unacknowledged. */
   of(topic: string, id: string): Acknowledgement | undefined {
     if (this.#topics.size === 0) return undefined;
     const { now, stateOf } = this.#host;
     const state = stateOf(topic, id);
-    // People take an alert of a node's own topic in the one that its script names.
+    // An alert in an inline topic is acknowledged in the named topic of its script.
     const { shownIn = topic } = state ?? {};
     const acks = [this.last(topic, id), shownIn === topic ? undefined : this.last(shownIn, id)];
     return acks.find((ack) => ack !== undefined && isInForce(ack, state, now()));
@@ -129,8 +129,8 @@ export class Acknowledgements {
   }
 
   /**
-   * Ends the acknowledgement of an alert that gets worse by this event, and returns it. To be called before the event changes the
-   * topic's state.
+   * Ends and returns the alert's acknowledgement if this event makes the alert worse. Call it
+   * before the event updates the topic's state.
    */
   endBy(event: AlertEvent): Acknowledgement | undefined {
     const last = this.last(event.topic, event.id);
@@ -142,7 +142,7 @@ export class Acknowledgements {
     return ended;
   }
 
-  /** Called when an alert got worse and is nobody's any more. */
+  /** The listener is called when an acknowledgement ends because its alert got worse. */
   onEnded(listener: (ack: Acknowledgement) => void): void {
     this.#listeners.push(listener);
   }

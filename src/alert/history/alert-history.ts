@@ -1,7 +1,8 @@
 /**
- * The history of alerts on this member: recorded as alerts happen, kept on disk, read in pages.
+ * Records this member's alert history and reads it in pages.
  *
- * Reading goes through the parts whose times are asked for, the latest first, and lets others work in between.
+ * A read scans the parts that overlap the requested time range, newest first, and yields to the
+ * event loop in between.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -34,11 +35,11 @@ export interface AlertHistoryParts {
   readonly store: HistoryStore;
   readonly clock: Clock;
   readonly log: Log;
-  /** This member. */
+  /** Returns this member's ID. */
   self(): string;
-  /** The age at which entries are removed, ms; 0: no history is kept. */
+  /** How long entries are kept, in ms. 0 disables the history. */
   readonly retentionMs: number;
-  /** Characters on disk. */
+  /** Maximum size on disk, in characters. */
   readonly lengthMax: number;
 }
 
@@ -46,7 +47,9 @@ export class AlertHistory implements HistoryReads {
   readonly #clock: Clock;
   readonly #retentionMs: number;
   readonly #log: HistoryLog;
-  /** Parts that hold nothing of what was asked for, by its names: a page that shows an event asks again and again. */
+  /**
+   * For each query filter, the parts known to have no match. The web UI repeats the same queries.
+   */
   readonly #without = new Map<string, Set<number>>();
   readonly recorder: HistoryRecorder;
 
@@ -75,8 +78,8 @@ export class AlertHistory implements HistoryReads {
   }
 
   /**
-   * Calls `take` with the last events before this start, by ID and the oldest first: lists of alerts also show the notifications
-   * of that time. Lets others work in between.
+   * Calls `take` with the last events from before this start, grouped by alert and oldest first.
+   * This lets alert lists show notifications from before a restart.
    */
   async recall(
     take: (topic: string, id: string, events: readonly HistoryEvent[]) => void,
@@ -106,7 +109,7 @@ export class AlertHistory implements HistoryReads {
     const without = this.#partsWithout(found.names);
     let read = 0;
     for (const part of parts) {
-      // Everything later than what this part holds is known.
+      // The page is already full of events that are newer than this part.
       if (found.countAfter(part.toMs) > limit) break;
       if (part.id !== undefined && without?.has(part.id) === true) continue;
       if (read++ > 0 && read % HISTORY_STEP_PARTS === 0) await this.#pause();
@@ -116,11 +119,11 @@ export class AlertHistory implements HistoryReads {
     return { events: events.slice(0, limit), isWhole: events.length <= limit };
   }
 
-  /** `undefined` where no names were asked for. */
+  /** Returns `undefined` for a query without name filters. */
   #partsWithout(names: string): Set<number> | undefined {
     if (names === "") return undefined;
     const known = this.#without.get(names) ?? new Set();
-    // The member that was asked last is asked next.
+    // Reinsert the key, so that the least recently used one is evicted first.
     this.#without.delete(names);
     this.#without.set(names, known);
     for (const oldest of this.#without.keys()) {
@@ -135,11 +138,11 @@ export class AlertHistory implements HistoryReads {
   }
 }
 
-/** The events that were found so far. */
+/** Collects the events that match a query. */
 class Found {
   readonly #query: HistoryQuery;
   readonly #matches: (event: HistoryEvent) => boolean;
-  /** Texts of which a part must hold one. */
+  /** A part can match only if it contains one of these strings. */
   readonly #needles: readonly string[];
   readonly #oldestMs: number;
   readonly #events = new Map<string, HistoryEvent>();
@@ -154,12 +157,12 @@ class Found {
     this.#oldestMs = clock.now().ms - retentionMs;
   }
 
-  /** The names that are asked for, as one text; empty: everything. */
+  /** The query's name filters as a cache key. Empty if there are none. */
   get names(): string {
     return this.#needles.join("");
   }
 
-  /** False when it holds nothing with these names. */
+  /** Scans a part. Returns false if no entry matches the name filters. */
   take(part: ReadablePart): boolean {
     let hasAny = false;
     for (const line of part.lines()) {
@@ -180,7 +183,7 @@ class Found {
     return hasAny;
   }
 
-  /** Events that are later than a time; counted only as far as it matters. */
+  /** Counts the events that are newer than `ms`. */
   countAfter(ms: number): number {
     if (this.#events.size <= this.#query.limit) return 0;
     let count = 0;
@@ -188,7 +191,7 @@ class Found {
     return count;
   }
 
-  /** In their order, with their ends. */
+  /** Returns the events in list order, with their outcomes. */
   events(): readonly HistoryEvent[] {
     return [...this.#events.entries()]
       .map(([key, event]) => {
@@ -231,13 +234,13 @@ class Found {
   }
 }
 
-/** After a start an event may have been taken in again, also as one that changes nothing: the first time counts. */
+/** An event may be recorded again after a restart. The first record wins. */
 function isEarlier(event: HistoryEvent, known: HistoryEvent): boolean {
   const [isChange, wasChange] = [event, known].map((one) => one.level !== one.previousLevel);
   return isChange === wasChange ? event.atMs < known.atMs : isChange === true;
 }
 
-/** A line that the disk has spoilt costs no more than itself. */
+/** Returns `undefined` for a corrupt line, so that the rest of the part stays readable. */
 function entryIn(line: string): HistoryEntry | undefined {
   try {
     return decodeEntry(line);
@@ -260,7 +263,7 @@ function matcherOf(
     (match === "" || isMatch(expression, event));
 }
 
-/** An expression asks for an event's tags, fields, level, task and duration. */
+/** Evaluates a match expression against the event's tags, fields, level, task and duration. */
 function isMatch(expression: EventMatch, event: HistoryEvent): boolean {
   const { topic, id, level, message, tags, fields, name, taskName, duration, time } = event;
   const asked: AlertEvent = {
@@ -284,7 +287,7 @@ function isMatch(expression: EventMatch, event: HistoryEvent): boolean {
   return expression(asked, event.previousLevel).kind === "matches";
 }
 
-/** Where the next page begins; `undefined` after the last. */
+/** Returns the cursor for the next page, or `undefined` on the last page. */
 export function placeAfter({ events, isWhole }: HistoryPage): HistoryPlace | undefined {
   return isWhole ? undefined : events.at(-1);
 }

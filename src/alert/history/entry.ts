@@ -1,8 +1,9 @@
 /**
- * The entries of the history: events that changed a level, how each notification ended, and who took the alert.
+ * History entries: level changes, notification outcomes and acknowledgements.
  *
- * All are lines of JSON, lists that begin with their kind: a change of this form gets a new word there. Entries of a later
- * program are left out when read. The end of an event comes later than it, and names it by topic, ID, level and the time sent.
+ * Each entry is a JSON array on one line, starting with its kind. An incompatible format needs a
+ * new kind, and readers skip unknown kinds. An outcome is written after its event, and refers to it
+ * by topic, ID, level and data timestamp.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -14,11 +15,11 @@ import { HISTORY_FIELDS_MAX, HISTORY_TAGS_MAX, HISTORY_TEXT_MAX } from "../limit
 import type { StageName, TraceStep } from "../trace.ts";
 import { SUPERSEDED } from "../trace-reasons.ts";
 
-/** The outcome of an event at one handler: sent, failed, or the stage that stopped it before. */
+/** The outcome of an event at one handler: sent, failed, or stopped by an earlier stage. */
 export interface HistoryEnd extends Omit<TraceStep, "at" | "by"> {
   /** Wall-clock time, ms. */
   readonly atMs: number;
-  /** The member whose doing it was; empty where that is not known. */
+  /** The member that made the attempt. Empty if unknown. */
   readonly by: string;
 }
 
@@ -26,36 +27,38 @@ export interface HistoryEvent
   extends Pick<AlertEvent, "topic" | "id" | "level" | "message" | "tags" | "name" | "taskName"> {
   /** Set in an inline topic whose script also names this topic, which has the same event. */
   readonly shownIn?: string;
-  /** Puts events in order: data time, or a moment later where a late point made news. */
+  /** The ordering time: the data timestamp, or slightly later for a late point. */
   readonly time: Time;
   /** The data time that notifications contain. */
   readonly toldTime: Time;
-  /** Wall-clock time at which this member took it in, ms. */
+  /** When this member accepted the event, in wall-clock ms. */
   readonly atMs: number;
-  /** The same level where it was known already and the history was not: after a start. */
+  /** Equals `level` for the first event that is recorded after a restart. */
   readonly previousLevel: Level;
   readonly duration: DurationNs;
-  /** The fields of the point that made it; none where they are many. */
+  /** The fields of the point that caused the event. Empty if they are too large. */
   readonly fields: HistoryFields;
-  /** In the order in which they came. */
+  /** The outcomes, oldest first. */
   readonly ends: readonly HistoryEnd[];
-  /** The people who took the alert while it had this level, the first one first; absent: nobody. */
+  /** The people who acknowledged the alert at this level, in order. Absent if nobody did. */
   readonly holders?: readonly HistoryHolder[];
 }
 
-/** Somebody who took an alert. */
+/** A person who acknowledged an alert. */
 export interface HistoryHolder {
   readonly who: string;
-  /** As it was last. */
+  /** The latest comment. */
   readonly comment: string;
   /** Wall-clock time, ms. */
   readonly atMs: number;
 }
 
-/** Numbers that are none are left out, those beyond 2^53 are rounded: this is to be looked at. */
+/**
+ * Fields for display only: non-finite numbers are omitted, and integers beyond 2^53 are rounded.
+ */
 export type HistoryFields = Readonly<Record<string, string | number | boolean>>;
 
-/** The names of the event that something belongs to. */
+/** Identifies the event that an entry belongs to. */
 interface OfEvent {
   readonly topic: string;
   readonly id: string;
@@ -86,7 +89,7 @@ const EVENT = "e";
 const END = "d";
 const HOLDER = "h";
 
-/** A line without its line feed. Texts that are too long are cut: the history is no archive of messages. */
+/** Encodes an entry as a line without a newline. Long texts are truncated. */
 export function encodeEntry(entry: HistoryEntry): string {
   if (entry.kind === "end") return encodeEnd(entry.end);
   if (entry.kind === "holder") return encodeHolder(entry.holder);
@@ -123,12 +126,12 @@ function encodeHolder(holder: HolderOf): string {
   return JSON.stringify([HOLDER, ...headOf(holder), holder.who, cut(holder.comment)]);
 }
 
-/** The event that an end or a holder belongs to, and when that was. */
+/** Returns the common leading elements of outcome and acknowledgement lines. */
 function headOf({ topic, id, level, time, toldTime, atMs }: EndOf | HolderOf): readonly unknown[] {
   return [topic, id, nanosOf(time), nanosOf(toldTime), atMs, level];
 }
 
-/** The fields that are kept of an event. */
+/** Returns the event's fields in the form that the history stores. */
 export function fieldsOf(fields: AlertEvent["fields"]): HistoryFields {
   const shown: Record<string, string | number | boolean> = {};
   let length = 0;
@@ -144,7 +147,7 @@ export function fieldsOf(fields: AlertEvent["fields"]): HistoryFields {
   return shown;
 }
 
-/** Characters of a number with its quotes and commas, about. */
+/** The estimated size of one encoded field, in characters, not counting its strings. */
 const FIELD_LENGTH = 10;
 
 const nanosOf = ({ ms, ns }: Time): string => nanosText(ms, ns);
@@ -153,7 +156,7 @@ function cut(text: string): string {
   return text.length <= HISTORY_TEXT_MAX ? text : `${text.slice(0, HISTORY_TEXT_MAX).trimEnd()}…`;
 }
 
-/** `undefined` for a line of another kind. Throws for what is no line of ours: it may come from another member. */
+/** Returns `undefined` for an unknown kind. Throws if the line is malformed. */
 export function decodeEntry(line: string): HistoryEntry | undefined {
   const row: unknown = JSON.parse(line);
   if (!Array.isArray(row)) return undefined;
@@ -209,7 +212,7 @@ function textIn(row: readonly unknown[], at: number): string {
 function timeIn(row: readonly unknown[], at: number): Time {
   const nanos = textIn(row, at);
   if (!/^-?\d{1,30}$/.test(nanos)) throw notOurs();
-  // Thousands are read at once, nearly all of them of this century.
+  // Avoid BigInt for the usual 19-digit timestamps, because a read parses thousands of them.
   if (nanos.length !== 19 || nanos.startsWith("-")) return timeFromNanos(BigInt(nanos));
   return { ms: Number(nanos.slice(0, 13)), ns: Number(nanos.slice(13)) };
 }
@@ -238,7 +241,7 @@ function notOurs(): Error {
   return new Error("history entry of an unknown form");
 }
 
-/** Each once: when they took it first, with the last comment. */
+/** Merges the acknowledgements of each person, keeping the first time and the last comment. */
 export function joinHolders(all: readonly HistoryHolder[]): readonly HistoryHolder[] {
   const joined = new Map<string, HistoryHolder>();
   for (const { who, comment, atMs } of all.toSorted((a, b) => a.atMs - b.atMs)) {
@@ -247,16 +250,16 @@ export function joinHolders(all: readonly HistoryHolder[]): readonly HistoryHold
   return [...joined.values()];
 }
 
-/** The key that an event and all its ends have in common, on all members. */
+/** Returns the key that links an event to its outcomes. It is equal on all members. */
 export function historyKey(of: Pick<EndOf, "topic" | "id" | "level" | "toldTime">): string {
   const { topic, id, level, toldTime } = of;
   return `${toldTime.ms}.${toldTime.ns} ${level} ${topic.length} ${topic}${id}`;
 }
 
-/** A place in the history, equal on all members. */
+/** A position in the history, which is valid on all members. */
 export type HistoryPlace = Pick<HistoryEvent, "time" | "topic" | "id" | "level">;
 
-/** Negative when `a` is listed before `b`: the latest first. */
+/** Sorts newest first. */
 export function comparePlaces(a: HistoryPlace, b: HistoryPlace): number {
   return (
     compareTime(b.time.ms, b.time.ns, a.time.ms, a.time.ns) ||
@@ -266,7 +269,7 @@ export function comparePlaces(a: HistoryPlace, b: HistoryPlace): number {
   );
 }
 
-/** The outcome at a handler in one word, as lists of alerts show it; `undefined` while nothing has ended. */
+/** The outcome at a handler, as shown in alert lists. */
 export type HistoryOutcome =
   | "told"
   | "failed"
@@ -287,7 +290,7 @@ export function outcomeOf(
   const { stage, verdict, reason } = step;
   if (verdict === "sent") return "told";
   if (verdict === "failed") return reason.startsWith(SUPERSEDED) ? "overtaken" : "failed";
-  // Planned notifications are listed beside those that have ended.
+  // A pending escalation is not an outcome. Lists show it separately.
   if (verdict === "passed") return stage === "answer" ? "unwanted" : undefined;
   return STOPPED[stage] ?? "unwanted";
 }

@@ -1,9 +1,10 @@
 /**
- * The history on disk: *parts* of many entries, written behind.
+ * Stores the history on disk in blocks of many entries, called parts.
  *
- * Entries wait in memory and are written once a second, as a small part of their own; nobody waits for that. When enough came
- * together, one part takes the place of the small ones. A part's *head* says which times it holds, so that reading finds its
- * parts without opening them. Parts go when they are too old, and the oldest when all are too long.
+ * Entries are buffered and written in the background once a second, as a small part. Once enough
+ * have accumulated, one full part replaces the small ones. Each part has a head with its time
+ * range, so that a read can skip the part without loading it. Parts are deleted by age and by total
+ * size.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
@@ -23,24 +24,24 @@ export interface HistoryLogParts {
   readonly store: HistoryStore;
   readonly clock: Clock;
   readonly log: Log;
-  /** The age at which entries are removed, ms; 0: none is kept. */
+  /** How long entries are kept, in ms. 0 disables the history. */
   readonly retentionMs: number;
-  /** Characters of all parts. */
+  /** Maximum total size of all parts, in characters. */
   readonly lengthMax: number;
 }
 
-/** Entries since the last whole part. */
+/** The entries that were added since the last full part. */
 interface Growing {
   readonly lines: string[];
   length: number;
   fromMs: number;
   toMs: number;
-  /** Lines that are on disk, or on their way there, in small parts. */
+  /** The number of lines that have been written, or are being written, as small parts. */
   written: number;
   readonly small: number[];
 }
 
-/** A whole part, and the small ones whose place it takes. */
+/** A full part, and the small parts that it replaces. */
 interface Whole {
   readonly part: HistoryPart;
   readonly small: readonly number[];
@@ -48,12 +49,12 @@ interface Whole {
 
 /** A part as readers see it. */
 export interface ReadablePart {
-  /** Absent while it still grows. */
+  /** Absent for the part that is still growing. */
   readonly id?: number;
-  /** The first and the last time of its entries, ms. */
+  /** The time range of the part's entries, in ms. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** None when it is gone meanwhile. */
+  /** Returns no lines if the part has been deleted in the meantime. */
   lines(): readonly string[];
 }
 
@@ -65,12 +66,12 @@ export class HistoryLog {
   #nextId = 1;
   #growing = nothing();
   #waiting: HistoryEntry[] = [];
-  /** Not written yet. */
+  /** Full parts that are not written yet. */
   #whole: readonly Whole[] = [];
   #cancel: Cancel | undefined;
   #cancelSweep: Cancel = () => {};
   #writing: Promise<void> = Promise.resolve();
-  /** Entries whose commit is under way. */
+  /** The number of entries that are being committed. */
   #flying = 0;
   #isClosed = false;
   #lost = 0;
@@ -91,7 +92,7 @@ export class HistoryLog {
     this.#sweep();
   }
 
-  /** Writes what waits. */
+  /** Flushes the buffered entries. */
   async close(): Promise<void> {
     this.#cancelSweep();
     this.#cancel?.();
@@ -101,7 +102,7 @@ export class HistoryLog {
     await this.#writing;
   }
 
-  /** Returns at once. */
+  /** Buffers an entry without waiting for the disk. */
   add(entry: HistoryEntry): void {
     if (this.#parts.retentionMs === 0) return;
     if (this.#waiting.length >= HISTORY_WAITING_MAX) {
@@ -112,7 +113,7 @@ export class HistoryLog {
     this.#cancel ??= this.#parts.clock.after(HISTORY_DELAY_MS, () => this.#step());
   }
 
-  /** All parts, with all that was added until now. `pause` lets others work. */
+  /** Returns all parts, including buffered entries. `pause` yields to the event loop. */
   async parts(pause: () => Promise<void>): Promise<readonly ReadablePart[]> {
     while (this.#waiting.length > 0) {
       this.#encode();
@@ -155,7 +156,7 @@ export class HistoryLog {
     this.#cancel = this.#parts.clock.after(0, () => this.#step());
   }
 
-  /** Turns some of what waits into lines. */
+  /** Encodes the next batch of buffered entries. */
   #encode(): void {
     const some = this.#waiting.slice(0, HISTORY_STEP_ENTRIES);
     this.#waiting = this.#waiting.slice(some.length);
@@ -203,7 +204,7 @@ export class HistoryLog {
     };
     this.#writing = store.write(parts, gone).then(landed, (error: unknown) => {
       landed();
-      // The part is tried again with the next one; a disk without room must not fill the memory.
+      // Retry with the next write, but limit the backlog so that a full disk cannot exhaust memory.
       this.#whole = [...whole, ...this.#whole].slice(-WHOLE_KEPT);
       growing.written = Math.min(growing.written, written);
       if (this.#failures++ === 0) {
@@ -212,7 +213,7 @@ export class HistoryLog {
     });
   }
 
-  /** The oldest parts, while all are too long. */
+  /** Removes the oldest parts until the size limit is met, and returns their IDs. */
   #takeSurplus(): readonly number[] {
     const gone: number[] = [];
     for (const { id, length } of this.#heads.values()) {
@@ -231,7 +232,7 @@ export class HistoryLog {
     for (const { id, length } of gone) this.#forget(id, length);
     const ids = gone.map(({ id }) => id);
     store.write([], ids).catch((error: unknown) => {
-      // The parts are found again after a restart.
+      // The removal is retried after a restart.
       log.error("old history of alerts was not removed", { err: errorMessage(error) });
     });
   }
@@ -247,7 +248,7 @@ export class HistoryLog {
   }
 }
 
-/** Whole parts that wait for a disk without room. */
+/** Maximum full parts kept in memory while the disk rejects writes. */
 const WHOLE_KEPT = 16;
 
 function nothing(): Growing {

@@ -1,6 +1,4 @@
-/**
- * Marks from the API's side: made, removed, kept on disk and carried between members.
- */
+/** Creates and removes marks for the API, stores them, and applies changes from other members. */
 
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -29,7 +27,7 @@ export class MarkService implements MarkDefinitions {
     for (const change of parts.store.load()) this.#marks.put(change);
   }
 
-  /** Resolves when what was begun is on disk. */
+  /** Resolves when all pending edits are on disk. */
   async close(): Promise<void> {
     await this.#edits.close();
   }
@@ -64,9 +62,11 @@ export class MarkService implements MarkDefinitions {
     });
   }
 
-  // For replication.
+  // Replication.
 
-  /** Takes a change of another member; resolves when it is on disk, with false when it is nothing new. */
+  /**
+   * Applies a change from another member and stores it. Resolves to false if it was already known.
+   */
   apply(change: MarkChange): Promise<boolean> {
     return this.#edits.run(async () => {
       if (!this.#marks.wants(change)) return false;
@@ -75,12 +75,14 @@ export class MarkService implements MarkDefinitions {
     });
   }
 
-  /** Every mark, and those that were removed. */
+  /** Returns all marks, including tombstones. */
   changes(): readonly MarkChange[] {
     return this.#marks.changes();
   }
 
-  /** Called after every edit made here, when it is on disk; the edit's answer waits for what is returned. */
+  /**
+   * The listener is called once a local edit is on disk. The edit waits for the returned promise.
+   */
   onChange(listener: (change: MarkChange) => Promise<void>): void {
     this.#edits.onChange(listener);
   }
@@ -90,7 +92,7 @@ export class MarkService implements MarkDefinitions {
     await store.put(change);
     const gone = this.#marks.put(change);
     if (gone.length === 0) return;
-    // After a restart they are found again, and go then.
+    // If the removal fails, it is retried after a restart.
     await store.remove(gone).catch((error: unknown) => {
       log.error("marks for which there is no room were not removed", { err: errorMessage(error) });
     });

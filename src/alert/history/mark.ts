@@ -1,21 +1,22 @@
 /**
- * Marks: moments that people name in the history, as "outage".
+ * Marks: annotations that users add to the history, such as "outage".
  *
- * A mark is made and perhaps removed, never changed. A removed one is remembered without its words, so that no member that was
- * away brings it back. The latest marks by their time are kept, removed ones among them: so all members forget the same.
+ * A mark can be removed but not edited. A removed mark is kept as a tombstone, so that a member
+ * that was offline cannot restore it. Only the newest marks and tombstones are kept, so all members
+ * evict the same ones.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import { MARK_TEXT_MAX, MARKS_MAX } from "../limits.ts";
 
-/** A person's remark on a moment. */
+/** The user's input for a new mark. */
 export interface MarkDraft {
   readonly time: Time;
   readonly text: string;
-  /** The mark was made for "now": `time` is by the clock of the member that keeps it. */
+  /** True if the mark was created for "now", so that `time` depends on the member's clock. */
   readonly isNow?: true;
-  /** The person who made it; empty where nobody knows. */
+  /** The author. Empty if unknown. */
   readonly user: string;
 }
 
@@ -24,19 +25,19 @@ export interface Mark extends MarkDraft {
 }
 
 export interface MarkChange {
-  /** Without words when removed. */
+  /** The text is empty if the mark was removed. */
   readonly mark: Mark;
   readonly isRemoved: boolean;
 }
 
-/** The mistake in a new mark; undefined when there is none. */
+/** Validates a new mark. Returns an error message or `undefined`. */
 export function checkMark({ text, user }: MarkDraft): string | undefined {
   if (text.trim() === "") return "a mark needs a text";
   const isLong = [text, user].some(({ length }) => length > MARK_TEXT_MAX);
   return isLong ? `text and user have at most ${MARK_TEXT_MAX} characters` : undefined;
 }
 
-/** A mark of a member whose clock is ahead of ours by this, ms. */
+/** Converts a peer's mark to the local clock. `aheadMs` is how far the peer's clock is ahead. */
 export function markInOurTime(mark: Mark, aheadMs: number): Mark {
   if (aheadMs === 0 || !mark.isNow) return mark;
   const { ms, ns } = mark.time;
@@ -45,17 +46,17 @@ export function markInOurTime(mark: Mark, aheadMs: number): Mark {
 
 export class Marks {
   readonly #byId = new Map<string, MarkChange>();
-  /** All, the latest first; made when it is asked for. */
+  /** Cache of all changes, newest first. */
   #sorted: readonly MarkChange[] | undefined;
 
-  /** The latest first, without those that were removed. */
+  /** Returns the marks that are not removed, newest first. */
   list(): readonly Mark[] {
     return this.changes()
       .filter(({ isRemoved }) => !isRemoved)
       .map(({ mark }) => mark);
   }
 
-  /** The latest first. */
+  /** Returns all marks and tombstones, newest first. */
   changes(): readonly MarkChange[] {
     this.#sorted ??= [...this.#byId.values()].sort(later);
     return this.#sorted;
@@ -65,7 +66,7 @@ export class Marks {
     return this.#byId.get(id);
   }
 
-  /** Does it say anything new, and is it not earlier than all that is kept? */
+  /** True if the change is new, and not so old that it would be evicted immediately. */
   wants(change: MarkChange): boolean {
     const known = this.#byId.get(change.mark.id);
     if (known !== undefined) return change.isRemoved && !known.isRemoved;
@@ -74,7 +75,7 @@ export class Marks {
     return earliest === undefined || later(change, earliest) < 0;
   }
 
-  /** Takes it, whatever was known. Gives the IDs of those that there is no room for any more. */
+  /** Stores the change unconditionally. Returns the IDs of the marks that were evicted. */
   put(change: MarkChange): readonly string[] {
     this.#byId.set(change.mark.id, change);
     this.#sorted = undefined;

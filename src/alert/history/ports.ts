@@ -1,74 +1,76 @@
-/** The needs of the history of alerts from outside, and its offers to the API. */
+/** The interfaces between the alert history, its storage and the API. */
 
 import type { Level } from "../level.ts";
 import type { HistoryEvent, HistoryPlace } from "./entry.ts";
 import type { Mark, MarkDraft } from "./mark.ts";
 
-/** The result of an edit. `invalid`: the request has a mistake; `unknown`: there is no such mark. */
+/**
+ * The result of an edit. `invalid` means a bad request, and `unknown` that the mark does not exist.
+ */
 export type MarkEdit =
   | { readonly kind: "done"; readonly mark: Mark }
   | { readonly kind: "refused"; readonly reason: "invalid" | "unknown"; readonly error: string };
 
 /** Marks for the API; edits resolve when they are on disk and reject with `StorageError`. */
 export interface MarkDefinitions {
-  /** The latest first. */
+  /** Returns the marks, newest first. */
   list(): readonly Mark[];
   create(draft: MarkDraft): Promise<MarkEdit>;
-  /** Done already when it was removed before. */
+  /** Succeeds if the mark is already removed. */
   remove(id: string): Promise<MarkEdit>;
 }
 
-/** The outline of a part of the history, known without reading it. */
+/** The metadata of a history part, which is available without loading the part. */
 export interface HistoryHead {
-  /** Ascends. */
+  /** Increases with each part. */
   readonly id: number;
-  /** Characters. */
+  /** The size in characters. */
   readonly length: number;
-  /** The first and the last time of its entries, ms. */
+  /** The time range of the part's entries, in ms. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** Wall-clock time of its last entry, ms. */
+  /** When the part's last entry was written, in wall-clock ms. */
   readonly writtenMs: number;
 }
 
 export interface HistoryPart {
   readonly head: HistoryHead;
-  /** An entry per line. */
+  /** One entry per line. */
   readonly text: string;
 }
 
-/** Where the history lives across restarts. */
+/** Persistent storage for the history. */
 export interface HistoryStore {
   heads(): Iterable<HistoryHead>;
   read(id: number): string | undefined;
-  /** Puts parts, or puts them anew, and removes others. */
+  /** Writes or replaces `parts`, and deletes the parts in `gone`. */
   write(parts: readonly HistoryPart[], gone: readonly number[]): Promise<void>;
 }
 
 export interface HistoryQuery {
-  /** Any of these; empty: all. */
+  /** Matches any of these topics. An empty list matches all. */
   readonly topics: readonly string[];
   readonly ids: readonly string[];
   readonly levels: readonly Level[];
-  /** As a handler's `match`; empty: all. */
+  /** A handler `match` expression. An empty string matches all. */
   readonly match: string;
   /** Inclusive, ms. */
   readonly sinceMs: number;
   /** Exclusive. */
   readonly untilMs: number;
-  /** Only what is listed after this place. */
+  /** Pagination cursor: only events after this position are returned. */
   readonly after?: HistoryPlace;
   readonly limit: number;
 }
 
 export interface HistoryPage {
-  /** The latest first. */
+  /** Newest first. */
   readonly events: readonly HistoryEvent[];
-  /** No event comes after them. */
+  /** True on the last page. */
   readonly isWhole: boolean;
 }
 
-/** Reads the history. Rejects with `Error` for a `match` that is no expression. */
+/** Reads the history. Rejects with `Error` if the query's `match` is invalid. */
 export interface HistoryReads {
   read(query: HistoryQuery): Promise<HistoryPage>;
 }

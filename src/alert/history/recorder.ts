@@ -1,10 +1,11 @@
 /**
- * Decides which parts of an alert's life are history: changes of level, and outcomes of notifications that say something new.
+ * Decides what is recorded in the history: level changes, new notification outcomes and
+ * acknowledgements.
  *
- * An alert that stays critical raises an event with every point where its task wants that. Such events are no history, but the
- * first success of a handler after a failure is: outcomes belong to the change that began the level. So the last change of each
- * ID is remembered, with the last outcome per handler; of IDs that recovered it is forgotten after a while. The person who takes
- * an alert belongs to that change, too.
+ * A task may raise an event for every point while an alert stays critical. These repeats are not
+ * recorded, but their outcomes can be, such as the first success after a failure. Outcomes and
+ * acknowledgements are attached to the alert's last level change, which the recorder keeps in
+ * memory along with each handler's last outcome.
  *
  * An event of an inline topic may also be in a topic that the script names. Its outcomes are
  * recorded once, for both.
@@ -21,7 +22,7 @@ import { fieldsOf, type HistoryEntry, outcomeOf } from "./entry.ts";
 
 export interface RecorderParts {
   readonly clock: Clock;
-  /** This member. */
+  /** Returns this member's ID. */
   self(): string;
   add(entry: HistoryEntry): void;
 }
@@ -30,15 +31,15 @@ interface Change {
   readonly level: Level;
   readonly time: Time;
   readonly toldTime: Time;
-  /** Wall-clock time at which it was taken in, ms. */
+  /** When the event was accepted, in wall-clock ms. */
   readonly atMs: number;
-  /** The last end by handler, as a text to compare. */
+  /** Each handler's last outcome, as a string for comparison. */
   readonly ends: Ends;
 }
 
-/** Few handlers for each of many IDs: a Map would take more than twice as much. */
+/** A small map from handler to outcome. A `Map` for every alert would use twice the memory. */
 class Ends {
-  /** Handler, text, and so on. */
+  /** Alternating handler IDs and outcomes. */
   readonly #texts: string[] = [];
 
   get(handler: string): string | undefined {
@@ -69,12 +70,15 @@ export class HistoryRecorder {
     this.#parts = parts;
   }
 
-  /** A topic has taken in an event. A late event was taken in before. */
+  /**
+   * Records an event that a topic has accepted. Late events are skipped, because their original is
+   * already recorded.
+   */
   took(event: AlertEvent, previousLevel: Level): void {
     const { topic, id, level, time, toldTime = time } = event;
     if (event.owedTo !== undefined) return;
     if (level === previousLevel) {
-      // After a start the first event of a level that lasts is kept: what becomes of it belongs somewhere.
+      // Record the first repeat after a restart, so that its outcomes have an event to attach to.
       if (level === OK || this.#find(topic, id)?.level === level) return;
     }
     const atMs = this.#parts.clock.now().ms;
@@ -102,13 +106,13 @@ export class HistoryRecorder {
     });
   }
 
-  /** Something became of an event; only ends are kept. */
+  /** Records a trace step if it is an outcome. */
   step(event: TracedEvent, step: TraceStep): void {
     const outcome = outcomeOf(step);
-    // The outcome at another member comes by `toldBy`.
+    // Outcomes at other members are recorded when their completion arrives.
     const isElsewhere = step.stage === "own" && step.verdict === "stopped";
     if (outcome === undefined || step.handler === "" || isElsewhere) return;
-    // All owners stop it alike.
+    // Every owner stops an event in the same way, so no member is named.
     this.#end(event, step, step.verdict === "stopped" ? "" : this.#parts.self());
   }
 
@@ -118,7 +122,7 @@ export class HistoryRecorder {
     this.#end(event, { stage: "send", handler, verdict: "sent", reason: "sent", at }, by);
   }
 
-  /** An evaluation that inhibition stopped: it changed nothing, and would be repeated with each point. */
+  /** Records an inhibited evaluation once, although it repeats with each point. */
   inhibited(event: TracedEvent, reason: string): void {
     const { topic, id, level } = event;
     const atMs = this.#parts.clock.now().ms;
@@ -152,10 +156,10 @@ export class HistoryRecorder {
     });
   }
 
-  /** Somebody has the alert, or says something more of it. */
+  /** Records a new acknowledgement or comment. */
   held({ topic, id, who, comment, at }: Acknowledgement): void {
     const change = this.#find(topic, id);
-    // Members that do not own the topic know nothing of it.
+    // Members that do not own the topic have no level change to attach it to.
     if (change === undefined || change.level === OK) return;
     const { level, time, toldTime } = change;
     const of = { topic, id, level, time, toldTime };
@@ -170,7 +174,7 @@ export class HistoryRecorder {
     const { stage, handler, verdict, reason, at } = step;
     const { topic, id, level, time, toldTime = time, shownIn = topic } = event;
     const known = this.#find(topic, id);
-    // A test of a handler is about no event of the topic, and a reminder is no news.
+    // Handler tests and refreshes are not recorded.
     const isNews = event.owedTo !== undefined && event.isReminder !== true;
     if (known === undefined && !isNews) return;
     const atMs = at.ms;
@@ -178,7 +182,7 @@ export class HistoryRecorder {
       known?.level === level ? known : { level, time, toldTime, atMs, ends: new Ends() };
     const said = verdict === "sent" ? "sent" : `${verdict} ${reason}`;
     const before = change.ends.get(handler);
-    // A repeat that the handler does not want changes nothing for those it has notified.
+    // A repeat that the handler skips does not replace the outcome "sent".
     if (before === said || (before === "sent" && outcomeOf(step) === "unwanted")) return;
     change.ends.set(handler, said);
     if (known === undefined) this.#remember(topic, id, change);
@@ -215,7 +219,7 @@ export class HistoryRecorder {
     if (change.level === OK && ++this.#recovered > this.#sweepAt) this.#sweep();
   }
 
-  /** IDs that recovered are forgotten, but for those whose recovery may be on its way. */
+  /** Forgets resolved alerts, unless their recovery may still be waiting to be sent. */
   #sweep(): void {
     const oldest = this.#parts.clock.now().ms - RECOVERED_KEPT_MS;
     this.#recovered = 0;
@@ -235,5 +239,5 @@ function shownInOf({ shownIn }: Pick<AlertEvent, "shownIn">): Pick<AlertEvent, "
   return shownIn === undefined ? {} : { shownIn };
 }
 
-/** As long as an event may be tried. */
+/** How long a resolved alert is remembered, so that retries of its recovery are recorded. */
 const RECOVERED_KEPT_MS = 60 * 60 * 1000;

@@ -1,59 +1,60 @@
 /**
- * Sums up a time: how many alerts came and when, which events and tasks were the noisiest, how long recoveries took.
+ * Summarizes a time range: alert counts over time, the noisiest alerts and tasks, and recovery
+ * times.
  *
- * An *alert* begins when an event leaves OK and ends when it is OK again; it counts where it began, with the worst level that
- * it had. The history is given from its latest event back, so each alert's end is known before its beginning.
+ * An alert lasts from leaving OK until its recovery. It is counted at its start time, with its
+ * worst level. Events are added newest first, so each recovery is seen before the alert's start.
  */
 
 import { type Level, OK } from "../level.ts";
 import type { HistoryEvent } from "./entry.ts";
 
 export interface SummaryOptions {
-  /** The time that is summed up: from here (inclusive) to there (exclusive), ms. */
+  /** The time range in ms. The start is inclusive and the end exclusive. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** Alerts are counted in steps of this length, ms. */
+  /** The bucket size for the counts, in ms. */
   readonly stepMs: number;
   /** Selects the alerts that are counted; absent: all. */
   readonly isCounted?: (alert: Pick<Noise, "id" | "message" | "worst">) => boolean;
 }
 
-/** Alerts of one event ID or task. */
+/** The totals of one event ID or task. */
 export interface Noise {
   readonly topic: string;
   readonly id: string;
   readonly taskName: string;
   readonly alerts: number;
-  /** The total time of its alerts, ms. */
+  /** The total firing time, in ms. */
   readonly troubleMs: number;
   readonly worst: Level;
-  /** The message of its latest alert. */
+  /** The message of the latest alert. */
   readonly message: string;
 }
 
 export interface HistorySummary {
   readonly alerts: number;
-  /** Alerts that ended. */
+  /** The number of alerts that were resolved. */
   readonly recoveries: number;
-  /** From the beginning to the end of those; `undefined` when there are none. */
+  /** The mean duration of the resolved alerts. `undefined` if there are none. */
   readonly meanRecoveryMs: number | undefined;
-  /** Alerts that began in each step, by their worst level. */
+  /** The number of alerts that began in each bucket, by their worst level. */
   readonly steps: readonly (readonly number[])[];
   /** The noisiest first. */
   readonly events: readonly Noise[];
   readonly tasks: readonly Noise[];
 }
 
-/** An event ID, as far as the history was read back. */
+/** The scan state of one event ID. */
 interface Track {
-  /** When the alert that is being read ended. */
+  /** When the current alert was resolved. */
   endMs: number;
   hasEnded: boolean;
-  /** Its beginning was read, and no end of an alert before it. */
+  /** True from an alert's start until the scan reaches the recovery of the previous alert. */
   hasBegun: boolean;
-  /** OK: no alert is being read. */
+  /** The worst level of the current alert, or OK between alerts. */
   worst: Level;
-  /** Its last words; empty while only its end is known. */
+  /** The alert's last message. Empty while only its recovery has been seen. */
   message: string;
   taskName: string;
 }
@@ -77,7 +78,7 @@ export class HistorySummer {
     this.#steps = Array.from({ length: count }, () => [0, 0, 0, 0]);
   }
 
-  /** Events are given in the order in which they are listed: the latest first. */
+  /** Events must be added newest first. */
   add(event: HistoryEvent): void {
     // An inhibited event has changed nothing.
     if (event.ends.some(({ stage, handler }) => stage === "inhibit" && handler === "")) return;
@@ -100,7 +101,7 @@ export class HistorySummer {
       if (taskName !== "") track.taskName = taskName;
       return;
     }
-    // Its point came late, with a time before the alert's beginning.
+    // This event came from a late point, with a timestamp before the alert's start.
     if (track.hasBegun && previousLevel !== OK) return;
     if (track.message === "") track.message = message;
     if (level > track.worst) track.worst = level;
@@ -111,9 +112,9 @@ export class HistorySummer {
     Object.assign(track, { endMs: time.ms, ...begun });
   }
 
-  /** The largest `most` events and tasks. */
+  /** Returns the summary, with up to `most` of the noisiest events and tasks. */
   summary(most: number): HistorySummary {
-    // An alert that had begun before was trouble in this time, but no new alert.
+    // An alert that began before the range adds to the firing time, but not to the count.
     for (const track of this.#tracks.values()) {
       if (track.worst === OK || this.#options.isCounted?.(track) === false) continue;
       this.#note(track, track.endMs - this.#options.fromMs, 0);

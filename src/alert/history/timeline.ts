@@ -1,4 +1,4 @@
-/** An alert's story in lists, beside its state: how its level changed, and what became of it at each handler since it began. */
+/** Builds an alert's timeline for lists: its level changes and the outcome at each handler. */
 
 import type { Time } from "#lib/time.ts";
 import { type Level, OK } from "../level.ts";
@@ -9,7 +9,7 @@ import { type HistoryOutcome, outcomeOf } from "./entry.ts";
 export type StoryOutcome = HistoryOutcome | "waiting" | "elsewhere";
 
 export interface HandlerEnd {
-  /** Empty for what concerns the alert as a whole. */
+  /** Empty if the outcome applies to all handlers. */
   readonly handler: string;
   readonly outcome: StoryOutcome;
   readonly reason: string;
@@ -25,13 +25,13 @@ export interface PlannedStep {
 export interface AlertStory {
   readonly changes: readonly { readonly time: Time; readonly level: Level }[];
   readonly handlers: readonly HandlerEnd[];
-  /** Notifications that will be sent unless somebody takes the alert, the next first; absent: none. */
+  /** The pending escalation steps, earliest first. Absent if there are none. */
   readonly next?: readonly PlannedStep[];
-  /** The same where somebody has it, so that they are not sent. */
+  /** The escalation steps that an acknowledgement has canceled. */
   readonly spared?: readonly PlannedStep[];
 }
 
-/** `undefined` where nothing is remembered. */
+/** Returns `undefined` if there are no evaluations. */
 export function storyOf(evaluations: readonly TraceEvaluation[]): AlertStory | undefined {
   const last = evaluations.at(-1);
   if (last === undefined) return undefined;
@@ -47,14 +47,17 @@ export function storyOf(evaluations: readonly TraceEvaluation[]): AlertStory | u
   };
 }
 
-/** Is it one event? A late event, as after a silence, is evaluated again a moment of data time later. */
+/**
+ * True if both evaluate the same event. A late event has a slightly later timestamp than its
+ * original.
+ */
 function isSame(a: TraceEvaluation, b: TraceEvaluation | undefined): boolean {
   return a.level === b?.level && Math.abs(a.time.ms - b.time.ms) <= 1;
 }
 
 /**
- * The last outcome at each handler. A repeat that a handler does not want, or does not send because another member saw the same a
- * moment earlier, changes nothing for those it has notified.
+ * Returns the last outcome at each handler. A repeat that is skipped or superseded does not replace
+ * the outcome "sent".
  */
 function endsOf(evaluations: readonly TraceEvaluation[]): readonly HandlerEnd[] {
   const ends = new Map<string, HandlerEnd>();

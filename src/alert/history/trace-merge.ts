@@ -1,10 +1,12 @@
-/** Joins the history's evaluations of an event with those that the trace of this member remembers since its start. */
+/** Merges an alert's evaluations from the stored history with those in the in-memory trace. */
 
 import { compareTime } from "#lib/time.ts";
 import type { TraceEvaluation, TraceStep } from "../trace.ts";
 import type { HistoryEnd, HistoryEvent } from "./entry.ts";
 
-/** Both the oldest first. An event that was taken up again after a start is one evaluation with its earlier ends. */
+/**
+ * Both lists are oldest first. An event that was resumed after a restart becomes one evaluation.
+ */
 export function joinEvaluations(
   stored: readonly HistoryEvent[],
   remembered: readonly TraceEvaluation[],
@@ -38,11 +40,14 @@ function isSame(a: TraceEvaluation, b: TraceEvaluation): boolean {
   return a.level === b.level && compareTime(a.time.ms, a.time.ns, b.time.ms, b.time.ns) === 0;
 }
 
-/** Both know what this member did since its start, and the trace in more words. */
+/**
+ * Steps since the restart are in both. The trace's version is preferred, because it has more
+ * detail.
+ */
 function joined(stored: TraceEvaluation, remembered: TraceEvaluation): TraceEvaluation {
   const startMs = remembered.steps[0]?.at.ms ?? Number.POSITIVE_INFINITY;
   const more = stored.steps.filter(({ at, by }) => at.ms < startMs || by !== undefined);
-  // After a start the trace has what other members did from the history, too.
+  // After a restart, the trace also has other members' steps, loaded from the history.
   const known = new Set(more.filter(({ by }) => by !== undefined).map(wordsOf));
   const others = remembered.steps.filter((step) => !known.has(wordsOf(step)));
   const steps = [...more, ...others].sort((a, b) => a.at.ms - b.at.ms);

@@ -1,6 +1,6 @@
 /**
- * Edits of records that members share (silences, marks): one after the other, so the disk never holds less than memory, and each
- * is sent to the other members.
+ * Serializes edits of silences and marks, so that memory is never ahead of the disk, and replicates
+ * each edit.
  */
 
 export interface Decided<Edit, Change> {
@@ -13,18 +13,21 @@ export class RecordEdits<Edit, Change> {
   readonly #listeners: ((change: Change) => Promise<void>)[] = [];
   #last: Promise<unknown> = Promise.resolve();
 
-  /** Resolves when what was begun is on disk. */
+  /** Resolves when all pending edits are on disk. */
   async close(): Promise<void> {
     await this.#last;
   }
 
-  /** Called after every edit made here, when it is on disk; the edit's answer waits for what is returned. */
+  /**
+   * The listener is called once a local edit is on disk. The edit waits for the returned promise.
+   */
   onChange(listener: (change: Change) => Promise<void>): void {
     this.#listeners.push(listener);
   }
 
   /**
-   * Edits are sent to other members outside of their order here: two members that send to each other must not wait in a circle.
+   * Replication happens outside the lock, so that two members pushing to each other cannot
+   * deadlock.
    */
   async edit(decide: () => Promise<Decided<Edit, Change>>): Promise<Edit> {
     const { edit, change } = await this.run(decide);
@@ -32,7 +35,7 @@ export class RecordEdits<Edit, Change> {
     return edit;
   }
 
-  /** Runs an edit in the order of edits, and sends it to nobody. */
+  /** Runs an edit under the lock, without replicating it. */
   run<T>(edit: () => Promise<T>): Promise<T> {
     const result = this.#last.then(edit);
     this.#last = result.catch(() => {});

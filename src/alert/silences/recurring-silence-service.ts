@@ -1,4 +1,4 @@
-/** Plans from the API's side, and the silences that come of them. */
+/** Manages recurring silences for the API, and creates their occurrences. */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { type EditResult, Edits, refused, saving } from "#lib/edits.ts";
@@ -31,7 +31,7 @@ export class PlanService {
     });
   }
 
-  /** From here on it makes silences. */
+  /** Starts creating occurrences. */
   open(): void {
     const look = async (): Promise<void> => {
       for (const plan of this.#parts.plans.list()) await this.#make(plan);
@@ -48,7 +48,7 @@ export class PlanService {
     return this.#parts.plans.list();
   }
 
-  /** Says what would be refused of a plan. */
+  /** Validates a recurring silence. Returns an error message or `undefined`. */
   check(given: unknown): string | undefined {
     const read = readPlan(given);
     return read.ok ? undefined : read.error;
@@ -63,7 +63,7 @@ export class PlanService {
     );
   }
 
-  /** Ends what of it is in force. */
+  /** Deletes a recurring silence and expires its occurrences. */
   delete(id: string): Promise<EditResult<string>> {
     const { plans } = this.#parts;
     return this.#edits.edit({ ok: true, value: id }, () =>
@@ -73,13 +73,16 @@ export class PlanService {
     );
   }
 
-  /** Ends silences that the plan had made and that are not wanted now; the others go on without a gap. */
+  /**
+   * Expires the occurrences that no longer match the definition. The others continue without a gap.
+   */
   async #follow({ now, before }: SharedChange<SilencePlan>): Promise<void> {
     const wanted = now === undefined ? [] : await this.#make(now);
     if (before === undefined) return;
     const { silences, clock } = this.#parts;
     const time = clock.now();
-    // A member whose clock is ahead has made more than this one would.
+    // Look twice as far ahead, because a member with a fast clock may have created later
+    // occurrences.
     for (const { id } of silencesOf(before, time.ms, time.ms + 2 * SILENCE_PLANS_AHEAD_MS)) {
       const silence = silences.get(id);
       if (silence === undefined || wanted.includes(id)) continue;
@@ -87,7 +90,10 @@ export class PlanService {
     }
   }
 
-  /** Gives the IDs of all that there are to be. One that somebody has ended stays so. */
+  /**
+   * Creates the upcoming occurrences and returns their IDs. One that a user has expired stays
+   * expired.
+   */
   async #make(plan: SilencePlan): Promise<readonly string[]> {
     const { silences, clock } = this.#parts;
     const { ms } = clock.now();

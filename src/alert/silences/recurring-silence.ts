@@ -1,8 +1,8 @@
 /**
- * A plan repeats silences each week: "backups, on Sundays from 02:00 to 04:00".
+ * A recurring silence repeats weekly, for example on Sundays from 02:00 to 04:00.
  *
- * All members have it, and each makes its silences a day ahead: ordinary ones, which members of earlier releases obey, too. An ID
- * is made of all that its silence says, so whoever makes it makes the same one.
+ * Every member creates the occurrences a day ahead, as ordinary silences that older releases also
+ * honor. An occurrence's ID is a hash of its content, so all members create the same silence.
  */
 
 import { encodeJson } from "#lib/formats/json.ts";
@@ -22,13 +22,13 @@ import { localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
 import { SILENCE_MATCHERS_MAX, SILENCE_PLAN_LENGTH_MAX, SILENCE_PLANS_MAX } from "../limits.ts";
 import { checkSilence, type Silence, type SilenceMatcher } from "./silence.ts";
 
-/** `silence-plans/backups.yaml`. */
+/** The content of a file such as `silence-plans/backups.yaml`. */
 export interface SilencePlan {
   readonly id: string;
   readonly matchers: readonly SilenceMatcher[];
-  /** IANA name; its clocks say when silences begin and end. */
+  /** The IANA time zone for `hours`. */
   readonly zone: string;
-  /** As those of a rota: `sun 02:00-04:00, mon-fri 22:00-06:00`. */
+  /** Weekly hours, such as `sun 02:00-04:00, mon-fri 22:00-06:00`. */
   readonly hours: string;
   readonly author: string;
   readonly comment: string;
@@ -92,7 +92,7 @@ export const silencePlans = sharedRecord<SilencePlan>({
   },
 });
 
-/** Its silences that end after `fromMs` and begin before `untilMs`. */
+/** Returns the occurrences that overlap the range from `fromMs` to `untilMs`. */
 export function silencesOf(plan: SilencePlan, fromMs: number, untilMs: number): readonly Silence[] {
   const { zone, matchers, author, comment } = plan;
   const found: Silence[] = [];
@@ -102,7 +102,7 @@ export function silencesOf(plan: SilencePlan, fromMs: number, untilMs: number): 
       if (range.days[weekday(day)] !== true) continue;
       const starts = momentOf(zone, day, range.from);
       const ends = momentOf(zone, day, range.until);
-      // Hours that clocks leave out do not come.
+      // An occurrence is empty if daylight saving time skips its hours.
       if (starts >= ends || ends <= fromMs || starts >= untilMs) continue;
       const said = { matchers, author, comment: comment || `plan ${plan.id}` };
       const end = { ms: ends, ns: 0 };
@@ -123,14 +123,17 @@ function idOf(plan: string, content: unknown): string {
   return `plan-${plan}-${hashOf(text, 0x811c9dc5)}${hashOf(text, 0x2f0b4a27)}`;
 }
 
-/** FNV-1a of 32 bits, as eight digits. */
+/** Returns the 32-bit FNV-1a hash as eight digits. */
 function hashOf(text: string, start: number): string {
   let hash = start;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return (hash >>> 0).toString(16).padStart(8, "0");
 }
 
-/** The plan that a silence was made by; `undefined`: somebody made it. */
+/**
+ * Returns the ID of the recurring silence that created this silence, or `undefined` for a manual
+ * one.
+ */
 export function planOf(silence: string): string | undefined {
   return /^plan-(.+)-[0-9a-f]{16}$/s.exec(silence)?.[1];
 }

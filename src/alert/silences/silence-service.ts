@@ -1,8 +1,8 @@
 /**
- * Silences from the API's side: made, ended, kept on disk, swept, and carried between members.
+ * Creates and expires silences for the API, stores them, and deletes old ones.
  *
- * An edit here becomes a change with a new version; it is written, taken into the table that delivery asks, and
- * handed to whoever replicates. A change of another member takes the same way through `apply`.
+ * A local edit gets a new version, is written to disk, is added to the in-memory table, and is then
+ * replicated. Changes from other members come in through `apply`.
  */
 
 import { type Cancel, type Clock, every, everyAligned } from "#lib/clock.ts";
@@ -26,7 +26,7 @@ import {
 } from "./silence.ts";
 
 export interface SilenceParts {
-  /** The table of the alert service. */
+  /** The in-memory table that delivery reads. */
   readonly silences: Silences;
   readonly store: RecordStore<SilenceChange>;
   readonly clock: Clock;
@@ -59,7 +59,7 @@ export class SilenceService implements SilenceDefinitions {
     for (const change of parts.store.load()) parts.silences.put(change);
   }
 
-  /** Starts sweeping. */
+  /** Starts the periodic cleanup. */
   open(): void {
     const sweep = (): void => void this.#edits.run(() => this.#sweep()).catch(() => {});
     const { clock } = this.#parts;
@@ -69,7 +69,7 @@ export class SilenceService implements SilenceDefinitions {
     sweep();
   }
 
-  /** Resolves when what was begun is on disk. */
+  /** Resolves when all pending edits are on disk. */
   async close(): Promise<void> {
     this.#cancelSweep();
     this.#cancelClock();
@@ -101,8 +101,8 @@ export class SilenceService implements SilenceDefinitions {
   }
 
   /**
-   * Makes one that has its ID already, as other members do at the same time. Its version is the oldest that there can be: it
-   * takes the place of nothing that people have changed.
+   * Creates an occurrence of a recurring silence. It gets the lowest possible version, so that it
+   * never overwrites a user's edit.
    */
   plan(silence: Silence): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
@@ -142,9 +142,12 @@ export class SilenceService implements SilenceDefinitions {
     });
   }
 
-  // For replication.
+  // Replication.
 
-  /** Takes a change of another member; resolves when it is on disk, with false when ours is as new. */
+  /**
+   * Applies a change from another member and stores it. Resolves to false if it is not newer than
+   * ours.
+   */
   apply(change: SilenceChange): Promise<boolean> {
     return this.#edits.run(async () => {
       const { silences, clock, store } = this.#parts;
@@ -155,12 +158,14 @@ export class SilenceService implements SilenceDefinitions {
     });
   }
 
-  /** Every silence with its version, but for those that members forget. */
+  /** Returns all silences with their versions, except those that are about to be deleted. */
   changes(): readonly SilenceChange[] {
     return this.#parts.silences.changes(this.#parts.clock.now());
   }
 
-  /** Called after every edit made here, when it is on disk; the edit's answer waits for what is returned. */
+  /**
+   * The listener is called once a local edit is on disk. The edit waits for the returned promise.
+   */
   onChange(listener: (change: SilenceChange) => Promise<void>): void {
     this.#edits.onChange(listener);
   }
@@ -173,7 +178,10 @@ export class SilenceService implements SilenceDefinitions {
     return change;
   }
 
-  /** Silences whose length was given would last longer when the clock is set back, and those that are over would be in force again. */
+  /**
+   * Adjusts silences when the clock is set back. Otherwise they would last too long, or become
+   * active again.
+   */
   #followClock(): void {
     const backMs = this.#clockSteps.backMs();
     if (backMs === 0) return;
@@ -198,7 +206,7 @@ export class SilenceService implements SilenceDefinitions {
     try {
       await store.remove(gone);
     } catch (error) {
-      // The silences are gone from memory; after a restart they are swept again.
+      // The removal is retried after a restart.
       log.error("expired silences were not removed", { err: errorMessage(error) });
     }
   }

@@ -1,9 +1,8 @@
 /**
- * Silences: for a time, handlers do not send events that match. The state of the topic changes all the same.
+ * Silences mute the notifications of matching events for a time. Topic states are still updated.
  *
- * A silence is plain data, replicated like handlers: every version is a whole silence, the newest wins everywhere. Ending one
- * early is a newer version that ends now, so nothing is ever deleted by hand and nothing can come back. `Silences` is the table
- * in memory; it answers "is this event silenced now, and by which".
+ * Each version of a silence is replicated whole, and the newest wins. Expiring a silence creates a
+ * newer version that ends now, so no tombstone is needed. `Silences` is the in-memory table.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -19,29 +18,29 @@ import {
   SILENCES_MAX,
 } from "../limits.ts";
 
-/** One condition on an event; all of a silence's must hold. */
+/** One condition on an event. A silence applies if all of its matchers match. */
 export interface SilenceMatcher {
   /** `topic`, `id`, `level` or `tag:<key>`; a missing tag counts as the empty string. */
   readonly name: string;
-  /** The text, or an RE2 expression for the whole text. */
+  /** A literal string, or an RE2 expression that must match the whole value. */
   readonly value: string;
   readonly isRegex: boolean;
-  /** False turns the condition round. */
+  /** False negates the condition. */
   readonly isEqual: boolean;
 }
 
-/** The words of people who make a silence. */
+/** The user's input for a new silence. */
 export interface SilenceDraft {
   readonly matchers: readonly SilenceMatcher[];
-  /** In force from here (inclusive), wall-clock time … */
+  /** The start, inclusive, by the wall clock. */
   readonly starts: Time;
-  /** … to here (exclusive). */
+  /** The end, exclusive. */
   readonly ends: Time;
-  /** The silence was to start "now": so it does on every member, whatever its clock says. */
+  /** True if the silence starts immediately on every member, regardless of clock skew. */
   readonly startsNow?: true;
   /**
-   * The silence was to last for a while from "now" on, or was ended by hand: `ends` is by the clock of the member that keeps
-   * it.
+   * True if `ends` is relative to the member's clock, because it came from a duration or from
+   * expiring the silence.
    */
   readonly endsByClock?: true;
   readonly author: string;
@@ -50,7 +49,10 @@ export interface SilenceDraft {
 
 export interface Silence extends SilenceDraft {
   readonly id: string;
-  /** The end it was made with. A silence is remembered until after this, so that an older version cannot revive it. */
+  /**
+   * The original end. The silence is kept beyond this time, so that an older version cannot revive
+   * it.
+   */
   readonly plannedEnds: Time;
 }
 
@@ -73,7 +75,10 @@ export function silenceStatus({ starts, ends, startsNow }: Silence, now: Time): 
   return compareTime(now.ms, now.ns, starts.ms, starts.ns) < 0 ? "pending" : "active";
 }
 
-/** A silence of a member whose clock is ahead of ours by this, ms. A time of day that people have written stays. */
+/**
+ * Converts a peer's silence to the local clock. `aheadMs` is how far the peer's clock is ahead.
+ * Absolute times that the user entered stay unchanged.
+ */
 export function inOurTime(silence: Silence, aheadMs: number): Silence {
   if (aheadMs === 0) return silence;
   const { starts, ends, plannedEnds, startsNow, endsByClock } = silence;
@@ -85,7 +90,7 @@ export function inOurTime(silence: Silence, aheadMs: number): Silence {
   };
 }
 
-/** The mistake in a new silence; undefined when there is none. */
+/** Validates a new silence. Returns an error message or `undefined`. */
 export function checkSilence(draft: SilenceDraft, now: Time): string | undefined {
   const { matchers, starts, ends, author, comment } = draft;
   if (matchers.length === 0) return "a silence needs at least one matcher";
@@ -127,30 +132,41 @@ function matcherProblem(matcher: SilenceMatcher): string | undefined {
 /** The parts of an event that matchers look at. */
 export type Matchable = Pick<AlertEvent, "topic" | "shownIn" | "id" | "level" | "tags">;
 
-/** Returns the test for events that a silence covers while it is in force; none where its matchers are not understood here. */
+/**
+ * Returns a predicate for the events that a silence matches. It matches nothing if this release
+ * does not support the matchers.
+ */
 export function coverageOf(silence: Silence): (event: Matchable) => boolean {
   const tests = compileAll(silence);
   return (event) => tests?.every((test) => test(event)) === true;
 }
 
-/** In place of a silence's ID: the member sends nothing at all. */
+/** Used instead of a silence ID while this member is suspended and sends nothing. */
 export const SET_ASIDE = "the member was removed from its cluster, whose others send";
 
 interface Entry extends SilenceChange {
-  /** Absent for a silence of a newer program whose matchers are not understood here; it covers nothing. */
+  /**
+   * Absent if the matchers come from a newer release and are not supported. The silence then
+   * matches nothing.
+   */
   readonly tests: readonly ((event: Matchable) => boolean)[] | undefined;
 }
 
 export class Silences {
   readonly #byId = new Map<string, Entry>();
-  /** Silences that may be in force until `#validToMs`, because looking at all for each event would be slow. */
+  /**
+   * Cache of the active silences, valid until `#validToMs`, so that events need not scan all of
+   * them.
+   */
   #near: readonly Entry[] = [];
   #validFromMs = 0;
   #validToMs = Number.POSITIVE_INFINITY;
   #looks = 0;
   #isSetAside = false;
 
-  /** A member that was removed from its cluster holds back everything, as by a silence. */
+  /**
+   * A member that was removed from its cluster mutes all notifications, as if they were silenced.
+   */
   setAside(isSetAside: boolean): void {
     this.#isSetAside = isSetAside;
     this.#validToMs = Number.NEGATIVE_INFINITY;
@@ -160,7 +176,7 @@ export class Silences {
     return this.#byId.get(id)?.silence;
   }
 
-  /** In the order in which they came. */
+  /** Returns the silences in insertion order. */
   list(): readonly Silence[] {
     return [...this.#byId.values()].map(({ silence }) => silence);
   }
@@ -170,7 +186,7 @@ export class Silences {
     return [...this.#byId.values()].map(({ silence, version }) => ({ silence, version }));
   }
 
-  /** The same for replication: those about to be forgotten are left out. */
+  /** Like `all`, but omits silences that are about to be deleted. Used for replication. */
   changes(now: Time): readonly SilenceChange[] {
     return this.all().filter(({ silence }) => !isForgotten(silence, now));
   }
@@ -179,12 +195,12 @@ export class Silences {
     return this.#byId.size;
   }
 
-  /** Silences that are not expired. */
+  /** Returns the number of unexpired silences. */
   current(now: Time): number {
     return this.list().filter((silence) => silenceStatus(silence, now) !== "expired").length;
   }
 
-  /** The highest counter seen. */
+  /** The highest version counter seen. */
   get counter(): number {
     let highest = 0;
     for (const { version } of this.#byId.values()) highest = Math.max(highest, version.counter);
@@ -192,8 +208,8 @@ export class Silences {
   }
 
   /**
-   * Is this version newer than what is known, and not so old that it would already be forgotten? And is there room: a
-   * peer in trouble must not fill the memory.
+   * True if this version is newer than ours, is not due for deletion, and fits within the size
+   * limit.
    */
   wants({ silence, version }: SilenceChange, now: Time): boolean {
     const known = this.#byId.get(silence.id)?.version;
@@ -201,15 +217,15 @@ export class Silences {
     return !isForgotten(silence, now) && this.#byId.size < SILENCES_MAX + SILENCES_KEPT_MAX;
   }
 
-  /** Takes a version, whatever was known. */
+  /** Stores a version unconditionally. */
   put({ silence, version }: SilenceChange): void {
     this.#byId.set(silence.id, { silence, version, tests: compileAll(silence) });
     this.#validToMs = Number.NEGATIVE_INFINITY;
   }
 
   /**
-   * Drops silences whose planned end is long past, and of the other expired ones those that were to end first, when
-   * there are too many. Returns their IDs.
+   * Deletes silences that ended long ago, and the oldest expired ones above the limit. Returns
+   * their IDs.
    */
   forget(now: Time): readonly string[] {
     const expired = this.list().filter((silence) => silenceStatus(silence, now) === "expired");
@@ -223,7 +239,7 @@ export class Silences {
     return ids;
   }
 
-  /** A number that is another one once a silence has begun, ended or changed. */
+  /** Returns a counter that changes whenever a silence starts, ends or is edited. */
   changesUntil(now: Time): number {
     if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#look(now.ms);
     return this.#looks;
@@ -231,7 +247,7 @@ export class Silences {
 
   /** The ID of a silence in force that covers the event, or `SET_ASIDE`, or `undefined`. */
   covering(event: AlertEvent, now: Time): string | undefined {
-    // Members divide some events among them: no other one has seen these.
+    // Events from a partitioned source are still sent, because no other member has them.
     if (this.#isSetAside && event.isDivided !== true) return SET_ASIDE;
     if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#look(now.ms);
     for (const { silence, tests } of this.#near) {
@@ -241,7 +257,7 @@ export class Silences {
     return undefined;
   }
 
-  /** Finds what is in force in this millisecond, and up to when that does not change. */
+  /** Rebuilds the cache of active silences, and computes how long it stays valid. */
   #look(nowMs: number): void {
     this.#looks++;
     const near: Entry[] = [];
@@ -281,7 +297,7 @@ function compile({ name, isEqual, ...wanted }: SilenceMatcher): (e: Matchable) =
   const read = readerOf(name);
   const fits = testOf(name, wanted);
   if (name !== "topic") return (event) => fits(read(event)) === isEqual;
-  // An event in a node's own topic is also one of the topic that its script names.
+  // An event in an inline topic also matches the script's named topic.
   return ({ topic, shownIn }) =>
     (fits(topic) || (shownIn !== undefined && fits(shownIn))) === isEqual;
 }
@@ -294,7 +310,7 @@ function testOf(
     const wanted = name === "level" ? value.toUpperCase() : value;
     return (text) => text === wanted;
   }
-  // Checked alone first: in the frame below `a)(b` would pass.
+  // Validate the pattern before anchoring it, because `a)(b` would be valid inside parentheses.
   new Regex(value);
   const whole = new Regex(`^(?:${value})$`);
   return (text) => whole.test(text);

@@ -1,9 +1,7 @@
 /**
- * The parts of alert ownership.
+ * Creates the components of alert ownership and wires them together.
  *
- * Read it from top to bottom: what is remembered, what events and notices go through, what changes around this member.
- * All parts are made here and given to each other: each names those it speaks to, from its first call on, not while it
- * is made.
+ * Components depend on each other in cycles, so a constructor must not call another component.
  */
 
 import { Rankings } from "#cluster/placement/ranking.ts";
@@ -38,16 +36,16 @@ import { Outbox } from "./protocol/outbox.ts";
 import type { CompletionEntry } from "./protocol/peer-messages.ts";
 import { Questions } from "./protocol/takeover-check.ts";
 
-/** The state of the world when the process starts. */
+/** The initial state when the process starts. */
 export interface CoreStart {
   readonly view: ClusterView;
-  /** Core time. */
+  /** The current core time: monotonic ms, excluding process stalls. */
   readonly now: number;
-  /** As found on disk. */
+  /** The completions loaded from disk. */
   readonly completions: Iterable<CompletionEntry>;
 }
 
-/** Values that all parts share. */
+/** Values that all components share. */
 type Shared =
   | "boot"
   | "counts"
@@ -67,12 +65,12 @@ type Shared =
   | "self"
   | "timers";
 
-/** The parts that one part speaks to, and the shared values. */
+/** A component's dependencies: the named components and the shared values. */
 export type Host<Part extends keyof CoreParts> = Pick<CoreParts, Shared | Part>;
 
 export class CoreParts {
   readonly self: MemberId;
-  /** Distinguishes this start of the process from others. */
+  /** Identifies this run of the process. */
   readonly boot: string;
   readonly delayMs: number;
   readonly fullSyncMs: number;
@@ -81,21 +79,21 @@ export class CoreParts {
   readonly outputs = new Outputs();
   readonly timers = new TimerHeap();
   readonly counts = new ReasonCounts();
-  /** Core time. */
+  /** Returns the core time: monotonic ms, excluding process stalls. */
   readonly now: () => number;
-  /** Is there no other member? */
+  /** True if there is no other member. */
   readonly isAlone = (): boolean => this.topology.isAlone;
-  /** Is this member about to go? */
+  /** True if this member is leaving. */
   readonly isLeaving = (): boolean => this.departure.isLeaving;
-  /** Members of the table besides this one. */
+  /** Returns the other members of the cluster. */
   readonly others = (): readonly MemberId[] =>
     this.rankings.members.filter((member) => member !== this.self);
   readonly isLinked = (member: MemberId): boolean => this.absences.link(member) === "up";
-  /** Is it a topic of a single task, shared by the members that run that? */
+  /** True for an inline topic, which is shared only by the members that run its task. */
   readonly isInline: (topic: string) => boolean;
   readonly planted: (bug: PlantedAlertBug) => boolean;
 
-  // Memory.
+  // State.
   readonly rankings: Rankings;
   readonly absences: Absences;
   readonly runners: Runners;
@@ -103,7 +101,7 @@ export class CoreParts {
   readonly journal: Journal;
   readonly recent = new RecentKeys((...raised) => this.kept.isOverruled(...raised));
 
-  // The way of events and notices.
+  // Processing of events and peer messages.
   readonly kept: KeptEvents;
   readonly outbox: Outbox;
   readonly persistence: Persistence;
@@ -115,7 +113,7 @@ export class CoreParts {
   readonly intake: Intake;
   readonly inbox: NoticeInbox;
 
-  // Changes around this member.
+  // Membership and task changes.
   readonly inline: InlineTopics;
   readonly placement: Placement;
   readonly pullAnswers: PullAnswers;
@@ -124,7 +122,7 @@ export class CoreParts {
   readonly departure: Departure;
   readonly topology: Topology;
 
-  /** `now` gives core time. */
+  /** `now` returns the core time. */
   constructor(
     ports: CorePorts,
     random: Random,

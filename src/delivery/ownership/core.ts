@@ -1,10 +1,12 @@
 /**
- * Alert ownership of one member as a state machine: who sends each event, and that it happens once.
+ * The state machine that decides which member sends each event, so that it is sent once.
  *
- * An input is a call of the part that it belongs to (`components.ts`), at a time (`at`); outputs are collected and taken with
- * `flush`. The machine never waits, reads a clock or touches a socket, so the simulator runs the same lines. Time is *core
- * time*: monotonic milliseconds without the stalls of this process, so that every wait is extended by a stall without being
- * touched. A stand-alone daemon is a cluster of one and takes the same path.
+ * To give it an input, set the time with `at` and call a component (`components.ts`). Then collect
+ * the outputs with `flush`. It never waits, reads a clock or uses a socket, so the simulator runs
+ * the same code. A standalone server is a cluster of one.
+ *
+ * All times are *core time*: monotonic ms excluding stalls of this process. A stall therefore
+ * extends every timer automatically.
  */
 
 import type { Random } from "#lib/random.ts";
@@ -16,7 +18,7 @@ import type { CoreOptions, CorePorts } from "./ports.ts";
 export class OwnershipCore {
   readonly parts: CoreParts;
   #now: number;
-  /** The number of the last batch or write that was put out. */
+  /** The sequence number of the last batch or write. */
   #number = 0;
   #isClosing = false;
 
@@ -31,10 +33,13 @@ export class OwnershipCore {
     return this.parts;
   }
 
-  /** Takes what is to be done. Call it once after a run of inputs; what they have in common travels together. */
+  /**
+   * Returns the pending outputs. Call it once after a series of inputs, so that they are batched.
+   */
   flush(): readonly Output[] {
     const { departure, outbox, outputs } = this.parts;
-    // An alert need not wait for messages, which wake other members up. Behind many alerts the others would wait too long.
+    // The first few sends go before peer messages, for low latency. More would delay the peers too
+    // long.
     outputs.putBehindSends(
       outbox.takeBatches(() => ++this.#number),
       SENDS_AHEAD_MAX,
@@ -44,7 +49,10 @@ export class OwnershipCore {
     return outputs.take();
   }
 
-  /** To be called when all of `flush` is carried out: takes what is to be done for events that have to wait. */
+  /**
+   * Call this after performing the outputs of `flush`. Returns the outputs for events that have to
+   * wait.
+   */
   flushWaiting(): readonly Output[] {
     const { outputs, persistence } = this.parts;
     persistence.storeWaiting();
@@ -59,7 +67,7 @@ export class OwnershipCore {
     if (writes !== undefined) outputs.push({ kind: "write", number: this.#number, writes });
   }
 
-  /** The last `flush` follows, so nothing is kept back to be written or sent later. */
+  /** Stops batching, so that the final `flush` returns all buffered writes and messages. */
   closing(): void {
     const { journal, outbox } = this.parts;
     this.#isClosing = true;

@@ -1,14 +1,14 @@
 /**
- * Every reason for which an event or notice is suppressed, dropped, passed on, repeated or taken over; each is a counter.
- * "Why was I not paged?" is answered by one of these.
+ * Counters for every reason why an event or peer message is suppressed, dropped, passed on,
+ * repeated or taken over.
  */
 
 export type Reason =
-  // an event was not taken in
+  // Events that were not accepted.
   | "duplicate_pending"
   | "duplicate_settled"
   | "held_full"
-  // a send was not started, or the event settled without one
+  // Sends that were not started.
   | "no_handler"
   | "already_done"
   | "superseded"
@@ -19,14 +19,14 @@ export type Reason =
   | "topic_forgotten"
   | "handed_over"
   | "settled_by_owner"
-  // a send was started, by whom it should have been or instead of another
+  // Sends that were started, in turn or by takeover.
   | "sent_by_rank_0"
   | "takeover_gone"
   | "takeover_wait"
   | "takeover_passed"
   | "takeover_hold_cap"
   | "takeover_no_owner_answered"
-  // how sends ended
+  // Outcomes of sends.
   | "send_succeeded"
   | "send_failed"
   | "kept_behind"
@@ -34,7 +34,7 @@ export type Reason =
   | "send_cancelled_leaving"
   | "send_unknown_ticket"
   | "send_withdrawn"
-  // waits
+  // Waits.
   | "wait_held_by_other"
   | "wait_recomputed"
   | "waits_for_handlers"
@@ -44,23 +44,23 @@ export type Reason =
   | "pull_timeout"
   | "pull_failed"
   | "stall"
-  // producers that disagree
+  // Disagreements between producers.
   | "kept_for_lead"
   | "kept_taken"
   | "lead_said_same"
   | "lead_said_late"
-  // inline topics
+  // Inline topics.
   | "inline_passed"
   | "inline_not_shared_full"
   | "inline_list_repaired"
-  // members
+  // Membership.
   | "gone_left"
   | "gone_refused"
   | "gone_dead_refused"
   | "gone_dead_silent"
   | "stand_in"
   | "event_for_non_owner"
-  // notices and batches
+  // Peer messages and batches.
   | "heartbeats_sent"
   | "notice_late"
   | "notices_dropped_gone"
@@ -72,13 +72,13 @@ export type Reason =
   | "batch_refused"
   | "settled_forwarded"
   | "watched_offered_again"
-  // disk
+  // Storage.
   | "pending_persisted"
   | "pending_recovered"
   | "persist_failed"
   | "completion_evicted";
 
-/** Counts per reason, only those that happened. */
+/** Counts by reason. Reasons that never occurred are omitted. */
 export class ReasonCounts {
   readonly #counts = new Map<Reason, number>();
 

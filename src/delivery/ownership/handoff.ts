@@ -1,8 +1,9 @@
 /**
- * Leaving: hands over what was not begun, waits for what is being sent, cuts it off when that takes too long.
+ * Hands off pending events when this member leaves. Unstarted sends are passed on, and sends in
+ * flight get a timeout.
  *
- * A member that is being removed from its cluster only goes on by itself: as soon as its table has no others, or with
- * them if the removal did not happen.
+ * A member that is only being removed from its cluster resumes afterwards: standalone if the
+ * removal happened, and otherwise as part of the cluster.
  */
 
 import type { HeapTimer } from "#lib/timer-heap.ts";
@@ -17,10 +18,10 @@ type DepartureHost = Host<
 export class Departure {
   readonly #host: DepartureHost;
   #leaving = false;
-  /** Leaving this cluster only. */
+  /** True if the process keeps running after it leaves the cluster. */
   #resumable = false;
   #left = false;
-  /** Bounds of the leaving that is under way. */
+  /** The timeouts of the current handoff. */
   readonly #timers: HeapTimer[] = [];
 
   constructor(host: DepartureHost) {
@@ -31,7 +32,7 @@ export class Departure {
     return this.#leaving;
   }
 
-  /** Everything was handed over. */
+  /** True once the handoff is complete. */
   get hasLeft(): boolean {
     return this.#left;
   }
@@ -51,7 +52,7 @@ export class Departure {
     this.#timers.push(timers.set(now + LEAVE_MAX_MS, () => this.#cutOff()));
   }
 
-  /** To be called when everything that can be put out was. */
+  /** Completes the handoff if nothing is left. Call it after all outputs have been flushed. */
   endIfHandedOver(): void {
     if (!this.#leaving || this.#left) return;
     const { dispatch, outbox } = this.#host;
@@ -59,8 +60,8 @@ export class Departure {
   }
 
   /**
-   * Takes part again, if it was only removed: what others took over is theirs, the rest is its own business again.
-   * `alone`: there are no others any more that it could share with.
+   * Resumes sending after a removal, except for events that others took over. `alone` means that no
+   * other member is left.
    */
   resume(alone: boolean): void {
     if (!this.#resumable) return;
@@ -70,7 +71,7 @@ export class Departure {
     this.#leaving = false;
     this.#left = false;
     for (const held of events.snapshot()) {
-      // Its producers wait for word of it and are no help: an owner must have it.
+      // Producers are waiting for this event to be settled, so an owner must get it.
       if (held.solo) continue;
       if (alone ? this.#isOfOthers(held) : this.#isWithOwners(held)) {
         events.drop(held, "handed_over");
@@ -85,16 +86,15 @@ export class Departure {
   }
 
   /**
-   * A member outside of the cluster does not care for events that others raised and sent here without knowing of the removal:
-   * their producer keeps them until they are settled, and gives them to the present owners, unless it is gone. Events that were
-   * raised here need an owner.
+   * True for an event that a peer raised and sent here before it learned of the removal. It needs
+   * no handoff, because its producer passes it to the new owners, unless that producer is gone.
    */
   #isOfOthers(held: Held): boolean {
     if (held.producer) return this.#isWithOwners(held);
     return held.copies.isElsewhere() || held.sources.length > 0;
   }
 
-  /** The time for sends in flight is over. */
+  /** Aborts the sends that are still in flight. */
   #cutOff(): void {
     if (this.#left) return;
     const { dispatch, events, journal } = this.#host;

@@ -1,34 +1,33 @@
 /**
- * Deliberate faults of alert ownership, only ever passed by the simulator's tests, which must find each of them.
- * Production passes none.
+ * Bugs that tests inject to prove that the simulator detects them. Production code injects none.
  */
 
 export type PlantedAlertBug =
-  /** Sends are not held back after a stall, a start or a reconnect. */
+  /** Sends are not blocked after a stall, a start or a reconnect. */
   | "no-pull-gate"
   /** Events are sent although a newer one of their ID was sent already. */
   | "no-order"
-  /** Completions that other owners report are not believed. */
+  /** Completions from other owners are ignored. */
   | "ignores-done"
   /** A long send is not announced to the waiting owners, also when they ask. */
   | "no-hold"
   /** A batch that was not delivered is not sent again. */
   | "forgets-batches"
-  /** An event that the first owner is expected to raise as well is not sent when it does not. */
+  /** A producer never forwards an event that it expects the first owner to raise. */
   | "trusts-first-word"
-  /** Waiting owners wait for ever. */
+  /** Waiting owners never take over. */
   | "no-takeover"
   /** An older completion replaces a newer one. */
   | "older-completion-wins"
-  /** Producers that are no owners keep their copies. */
+  /** Producers that are not owners never drop their copies. */
   | "keeps-copies"
-  /** Silence counts as gone at once. */
+  /** An unresponsive member counts as gone immediately. */
   | "silence-is-gone"
-  /** Every owner takes itself for the first. */
+  /** Every owner acts as the first owner. */
   | "everybody-first"
-  /** The next first owner does not know what was sent, when the first one goes. */
+  /** Completions are not sent to the member that would become the first owner. */
   | "forgets-heirs"
-  /** Owners are the best by score, wherever they are. */
+  /** The ranking ignores failure domains. */
   | "ignores-places"
   /** A pause of the process is not noticed. */
   | "no-stall";

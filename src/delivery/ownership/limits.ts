@@ -1,145 +1,169 @@
-/** Bounds and waits of alert ownership, with units and reasons. */
+/** Limits and timeouts for alert ownership. Constants that end in `_MS` are milliseconds. */
 
 /**
- * Unsettled events kept per member (outbox and pending together); beyond it the oldest is dropped and counted. As many notices wait
- * for one peer; what it misses its next pull repairs.
+ * Maximum pending events per member. Beyond that, the oldest is dropped and counted. It also limits
+ * the messages queued for one peer.
  */
 export const HELD_MAX = 200_000;
-/** Keys of settled events remembered to recognise late copies; the oldest are forgotten. */
+/** Maximum keys of settled events that are kept to detect late duplicates. */
 export const RECENT_KEYS_MAX = 65_536;
-/** (topic, event ID) pairs whose last completions are kept; the longest untouched are forgotten. */
+/** Maximum alerts in the completion table. The least recently changed is evicted. */
 export const COMPLETION_IDS_MAX = 200_000;
-/** Topics, or handlers of members, in tables that start anew beyond it and are learned again. */
+/** Maximum entries in the per-topic and per-handler caches, which are cleared when full. */
 export const CACHED_MAX = 20_000;
 
-/** Events waiting for one peer, no more than half of them unsettled; beyond it those that are settled go and are counted. */
+/** Maximum events queued for one peer. Beyond that, settled events are dropped and counted. */
 export const PEER_EVENTS_MAX = 2 * HELD_MAX;
-/** So many sends are begun before messages go to other members. */
+/** Maximum sends that are started before messages to peers go out. */
 export const SENDS_AHEAD_MAX = 8;
 /**
- * An event that the first owner is likely to raise as well waits so long for its word, before its other producers send it, ms.
+ * How long a producer waits for the first owner to forward an event before forwarding it itself.
  */
 export const FIRST_WORD_WAIT_MS = 50;
-/** So many events may wait for that, or because their producer goes its own way; further ones are taken at once. */
+/**
+ * Maximum events delayed by forward suppression or by a producer dispute. Further ones are not
+ * delayed.
+ */
 export const KEPT_BACK_MAX = 10_000;
-/** After it missed one, the first owner is waited for once it has said so many of a topic's events in a row. */
+/** After a miss, the first owner must forward this many consecutive events to be trusted again. */
 export const WORDS_AFTER_MISS = 16;
-/** Notices, completions or topics in one message, events, and a guess of bytes, well below the frame limit. */
+/** Maximum items, events and estimated bytes in one message, well below the frame limit. */
 export const PAGE_MAX = 2000;
 export const BATCH_EVENTS_MAX = 500;
 export const BATCH_BYTES_MAX = 4 * 1024 * 1024;
-/** Batches on the wire to one peer before the first is acknowledged. */
+/** Maximum unacknowledged batches per peer. */
 export const BATCHES_IN_FLIGHT_MAX = 4;
-/** … and when only notices are to be sent. */
+/** The same limit for batches that contain no events. */
 export const NOTICE_BATCHES_IN_FLIGHT_MAX = 16;
-/** Notices follow others after this, ms, unless events go: nobody waits for one that precisely. */
+/** The minimum time between batches without events, so that peer messages are sent together. */
 export const NOTICES_PAUSE_MS = 5;
-/** Retry of a batch that failed: doubles between these, ms. The first one is within the grace of the next in rank. */
+/**
+ * The backoff range for a failed batch. The first retry falls within the next owner's grace period.
+ */
 export const RESEND_MIN_MS = 30;
 export const RESEND_MAX_MS = 2000;
 
-/** Pages of a pull asked for in a row; the rest comes with the next sync. */
+/** Maximum pages in one log sync. The rest follows in the next sync. */
 export const PULL_PAGES_MAX = 100;
-/** A failed pull is tried again after this, while sends wait for it, ms. */
+/** The retry delay for a failed log sync that is blocking sends. */
 export const PULL_RETRY_MS = 100;
 /**
- * Members learn of a change this far apart, ms. So long (never longer than `delay-per-member`) a pull holds sends back, each owner
- * leaves those before it to show that they act, and a closed topic of a task passes everything on.
+ * The grace period for all members to learn of a change, capped at `delay-per-member`. It applies
+ * to log syncs, takeovers and closed inline topics.
  */
 export const GRACE_MS = 1000;
-/** … and so long at most they wait for each other after a start, or a change of the members; who joined, for its handlers. */
+/**
+ * The maximum wait for peers after a start or a membership change, and for handlers after joining.
+ */
 export const SETTLE_WAIT_MAX_MS = 5000;
 
-/** HOLD extends others' waits up to this many times `delay-per-member`. */
+/** `hold` messages delay a takeover by at most this many times `delay-per-member`. */
 export const HOLD_CAP_DELAYS = 6;
-/** HOLD is repeated this many times per `delay-per-member`. */
+/** The number of `hold` heartbeats per `delay-per-member`. */
 export const HOLDS_PER_DELAY = 3;
-/** … of so many works; of further ones that wait for their receivers at least once in `HOLD_TRUST_DELAYS`. */
+/** Maximum `hold` messages per heartbeat. Further queued sends get one per `HOLD_TRUST_DELAYS`. */
 export const HOLDS_AT_ONCE_MAX = 1000;
-/** An owner whose queue for a handler moves is trusted for so many delays to work on all that it has for it. */
+/** Progress in an owner's queue counts as a `hold` for all of its events, for this many delays. */
 export const HOLD_TRUST_DELAYS = 3;
 
-/** An event no other owner acknowledged within this is written to disk, so that `settled` does not hang, ms. */
+/**
+ * An event that no other owner acknowledges within this time is written to disk, so that `settled`
+ * resolves.
+ */
 export const SAFE_WAIT_MS = 250;
-/** An event that is not sent by then is written to disk by every owner, ms: a receiver that is well has answered. */
+/** Every owner writes an event to disk if it is not sent within this time. */
 export const TOLD_WITHIN_MS = 1000;
-/** Rows that are collected while others are being written; a larger commit would hold up points. */
+/**
+ * Maximum rows collected while another commit is in progress. A larger commit would delay writes of
+ * points.
+ */
 export const ROWS_COLLECTED_MAX = 256;
-/** The time for which removals of settled events are collected, ms. A kill in this time lets their events be sent again. */
+/**
+ * How long deletions of settled events are batched. A crash in this window can cause duplicates.
+ */
 export const REMOVAL_WAIT_MS = 5;
-/** Rows of completions that others know, too, kept back to be written together; at this number they are. */
+/** Maximum replicated completions that are buffered before they are written. */
 export const SHARED_ROWS_MAX = 1000;
-/** On leaving, sends in flight may end within this; then they are passed on, ms. */
+/** How long a leaving member waits for sends in flight before passing them on. */
 export const LEAVE_MAX_MS = 10_000;
 
-/** A member that handed over to be removed, and was not, takes part again after this, ms. */
+/**
+ * If a member has handed off its events but is not removed within this time, it resumes sending.
+ */
 export const REMOVAL_MAX_MS = 30_000;
 
-/** Stall detection: how late a beat may be, ms. */
+/** A heartbeat that is later than this counts as a stall. */
 export const STALL_MIN_MS = 500;
-/** Wait for the answer to a question or an announcement, ms. */
+/** Timeout for log sync and announcement calls. */
 export const CALL_TIMEOUT_MS = 2000;
 
 /**
- * Wait for the answer to a batch, ms: well below `delay-per-member`, so that a repeat still arrives before the next owner
- * acts.
+ * Returns the timeout for a batch. It is well below `delay-per-member`, so that a retry arrives
+ * before the next owner takes over.
  */
 export function batchTimeoutMs(delayMs: number): number {
   return Math.min(5000, Math.max(500, delayMs / 2));
 }
 
 /**
- * Inline topics of one member that are shared with others, some 200 bytes each: ten times the tasks that a member is made
- * for. Further ones are sent by each member by itself.
+ * Maximum shared inline topics per member, at about 200 bytes each. Further topics are not
+ * deduplicated.
  */
 export const INLINE_TOPICS_MAX = 1_000_000;
-/** Withdrawn topics remembered for members that missed it; beyond it they get the whole list. */
-export const WITHDRAWN_KEPT_MAX = 1000;
-/** An announcement that failed is repeated after this, ms. */
-export const ANNOUNCE_RETRY_MS = 500;
 /**
- * An inline topic that others run too sends nothing for this long after it was opened here, ms: meanwhile everybody
- * learns of it, and what they sent before that is known here.
+ * Maximum withdrawn topics that are remembered. A peer that is further behind gets the whole list.
  */
+export const WITHDRAWN_KEPT_MAX = 1000;
+/** The retry delay for a failed announcement. */
+export const ANNOUNCE_RETRY_MS = 500;
+/** A shared inline topic sends nothing for this long after it opens, so that members can sync. */
 export const INLINE_QUIET_MS = 500;
 
-/** Members that got a changed script have left its former handlers and know of each other after this time, ms. */
+/**
+ * The time after a script change within which members close the old handlers and discover each
+ * other.
+ */
 export const INLINE_MEET_MS = GRACE_MS + 2 * INLINE_QUIET_MS;
-/** Pause between looks whether its sends have ended, ms; they get `LEAVE_MAX_MS`. */
+/**
+ * How often a closed inline topic checks whether its sends have ended. They get up to
+ * `LEAVE_MAX_MS`.
+ */
 export const INLINE_DRAIN_LOOK_MS = 200;
 
 /**
- * Event IDs of which this member knows what it raised last, some 300 bytes each; beyond it the one raised longest ago is
- * forgotten, and a late point of that ID notifies nobody.
+ * Maximum alerts whose last raised event is remembered, at about 300 bytes each. A late point of an
+ * evicted alert sends no notification.
  */
 export const RAISED_IDS_MAX = 50_000;
-/** Events of an ID at one time, or late after each other, that are distinguished; beyond it a repeat may be sent again. */
+/**
+ * Maximum reordered events remembered per alert. Beyond that, a repeated point may be sent again.
+ */
 export const RAISED_AT_ONCE_MAX = 1_000;
 
-/**
- * So long after a start an event of an ID may be older than what the topic knows because a sender or broker gives points again, ms.
- */
+/** For this long after a start, an outdated event is assumed to come from a redelivered point. */
 export const DOUBTFUL_FOR_MS = 15_000;
 
-/** An event that is not later than the one before it counts as so much later, ms: a notification that is sent late fits between. */
+/** The gap between a reordered event and its predecessor, which leaves room for late events. */
 export const LATE_ROOM_MS = 1;
-/** … where its time is so much earlier, ms, and its level another one: 500 repeated notifications fit between. */
+/**
+ * A level change that goes back in time by this much gets a larger gap, with room for 500 repeats.
+ */
 export const CLOCK_BACK_MS = 1_000;
 export const REPEATS_ROOM_MS = 100;
 
-/** Event IDs whose producers are remembered; beyond it all are forgotten and learned anew. */
+/** Maximum alerts whose producers are tracked. The table is cleared when it is full. */
 export const LEAD_IDS_MAX = 100_000;
 /**
- * The part of `delay-per-member` for which an event is kept whose producer disagrees with others. The rest is left so that the
- * next owner learns of the event before it acts, also where a lost packet held the event up.
+ * A disputed event is delayed by this fraction of `delay-per-member`. The rest of the time lets the
+ * next owner learn the decision, even after packet loss.
  */
 export const KEPT_SHARE = 0.8;
-/** A lead that repeats a level is waited for until its usual time between repeats has passed so many times. */
+/** The lead's next repeat is awaited for this multiple of its usual repeat interval. */
 export const REPEAT_PATIENCE = 1.5;
 
-/** Stamps this far ahead are reserved on disk; a start goes on after them, ms. */
+/** How far ahead hybrid clock timestamps are reserved on disk. */
 export const HLC_RESERVE_MS = 5_000;
-/** Stamps that are too far ahead are warned of at most this often, ms. */
+/** The minimum time between warnings about timestamps that are too far in the future. */
 export const HLC_WARN_EVERY_MS = 60_000;
-/** Topics that a member with a wrong clock deleted; beyond it the oldest entry is forgotten. */
+/** Maximum topics tracked for deletions by a member with a wrong clock. The oldest is evicted. */
 export const HLC_FLOORS_MAX = 10_000;

@@ -1,7 +1,7 @@
 /**
- * The wishes of the state machine: collected while inputs run, taken together by its shell.
+ * Buffers the outputs of the state machine until `OwnershipService` performs them.
  *
- * A send that the shell has not taken yet can still be taken back: nothing has gone to its receiver.
+ * A send that is still in the buffer can be withdrawn.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -10,7 +10,7 @@ import type { Announcement } from "./owners/announcements.ts";
 import type { StoredWrite } from "./pending/journal.ts";
 import type { Batch, PullRequest } from "./protocol/peer-messages.ts";
 
-/** One thing that the shell has to do. */
+/** An action for `OwnershipService` to perform. */
 export type Output =
   | {
       readonly kind: "batch";
@@ -28,14 +28,14 @@ export type Output =
   | { readonly kind: "write"; readonly number: number; readonly writes: readonly StoredWrite[] }
   | { readonly kind: "pull"; readonly from: MemberId; readonly request: PullRequest }
   | { readonly kind: "announce"; readonly to: MemberId; readonly announcement: Announcement }
-  /** Everything is handed over; the process may end. */
+  /** The handoff is complete, and the process may exit. */
   | { readonly kind: "left" };
 
 export class Outputs {
   #waiting: Output[] = [];
-  /** Tickets of the sends among them that were not taken back: there may be thousands. */
+  /** The tickets of the buffered sends that have not been withdrawn. */
   readonly #starts = new Set<number>();
-  /** Some of those that wait were taken back. */
+  /** True if a buffered send has been withdrawn. */
   #hasDropped = false;
 
   push(output: Output): void {
@@ -43,7 +43,7 @@ export class Outputs {
     this.#waiting.push(output);
   }
 
-  /** Puts these before what waits already, but for the sends it begins with, at most so many. */
+  /** Inserts outputs at the front of the buffer, but after up to `most` leading sends. */
   putBehindSends(outputs: readonly Output[], most: number): void {
     if (outputs.length === 0) return;
     this.#sweep();
@@ -60,12 +60,12 @@ export class Outputs {
     return taken;
   }
 
-  /** Is this send among what was not taken yet? */
+  /** True if the send is still in the buffer. */
   hasStart(ticket: number): boolean {
     return this.#starts.has(ticket);
   }
 
-  /** Takes a send back; false when the shell has it already. */
+  /** Withdraws a send. Returns false if it has already left the buffer. */
   dropStart(ticket: number): boolean {
     if (!this.#starts.delete(ticket)) return false;
     this.#hasDropped = true;

@@ -1,9 +1,10 @@
 /**
- * Alert ownership on the real world: the `Ownership` port over the core, RPC, the store and the clock.
+ * Implements the `Ownership` port by connecting the state machine (`core.ts`) to RPC, storage and
+ * the clock.
  *
- * Inputs run the core at once, one after the other; what they ask for is performed together at the end of the turn, so
- * a thousand events published in one go leave in a few batches and one commit. Stalls of the process are measured here
- * and taken out of the core's time.
+ * Inputs are applied immediately, and outputs are performed together at the end of the tick. A
+ * thousand events published at once thus need only a few batches and one commit. Process stalls are
+ * measured here and subtracted from the core time.
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
@@ -46,7 +47,7 @@ import { type Batch, type CompletionEntry, isSameBatch } from "./protocol/peer-m
 import { positionAt } from "./stamp.ts";
 import { alertCompletions, pendingAlerts } from "./tables.ts";
 
-/** The membership, as far as it is needed. */
+/** The subset of the membership API that ownership uses. */
 export interface OwnershipMembership {
   view(): ClusterView;
   onChange(listener: (view: ClusterView) => void): void;
@@ -60,13 +61,13 @@ export interface OwnershipParts {
   readonly rpc: Rpc;
   readonly membership: OwnershipMembership;
   readonly receiver: EventSink;
-  /** Stamps what is raised here, and cuts stamps of others that are too far ahead; absent: neither. */
+  /** Timestamps local events and clamps the timestamps of peers. If absent, neither happens. */
   readonly stamps?: Pick<EventStamps, "stamped" | "taken">;
-  /** Makes news of late points; absent: what is raised here with an older time is older. */
+  /** Reorders events from late points. If absent, events keep their timestamps. */
   readonly order?: RaisedOrder;
-  /** Is it a task's own topic, and the task does not run? Absent: no topic is one. */
+  /** True for the inline topic of a task that is not running. Defaults to false. */
   readonly isClosed?: (topic: string) => boolean;
-  /** See `Ownership`. Absent: they do. */
+  /** See `Ownership`. Defaults to true. */
   readonly peersKeepLog?: () => boolean;
   /** See `CorePorts`. */
   readonly settledByOwners?: (event: AlertEvent) => void;
@@ -75,7 +76,10 @@ export interface OwnershipParts {
 export interface OwnershipOptions extends Omit<CoreOptions, "boot"> {
   /** Boot number of this process. */
   readonly boot: bigint;
-  /** `[alert] deduplicate-inline`: share them with the members that run the same. Default true. */
+  /**
+   * `[alert] deduplicate-inline`: whether inline topics are shared between members. Defaults to
+   * true.
+   */
   readonly sharesInline?: boolean;
 }
 
@@ -85,14 +89,14 @@ interface SettledWaiter {
   readonly reject: (error: unknown) => void;
 }
 
-/** On leaving, what the hand-over itself takes at most beyond the sends in flight, ms. */
+/** Extra time for the handoff, on top of the timeout for sends in flight. */
 const LEAVE_MARGIN_MS = 500;
 
 export class OwnershipService implements Ownership {
   readonly #parts: OwnershipParts;
   readonly #options: OwnershipOptions;
   readonly #core: OwnershipCore;
-  /** Woken when everything is handed over. */
+  /** Callbacks that wait for the handoff to complete. */
   #leavers: (() => void)[] = [];
   #waiters: SettledWaiter[] = [];
   /** Inputs that arrived while the core was running. */
@@ -101,9 +105,9 @@ export class OwnershipService implements Ownership {
   #flushSet = false;
   #beatAt: number;
   #stalledMs = 0;
-  /** The last payload of the flush under way. */
+  /** The last batch encoded in the current flush. */
   #lastSent: { readonly batch: Batch; readonly payload: EncodedPayload } | undefined;
-  /** Events that an earlier start left on disk, until they are taken up. */
+  /** Pending events loaded from disk, until `recover` resumes them. */
   #unsettled: readonly PendingRow[];
   readonly #closedTopics = new ClosedTopics();
   readonly #doubtful: DoubtfulEvents | undefined;
@@ -113,7 +117,7 @@ export class OwnershipService implements Ownership {
   #epochSeen = 0;
   #closed = false;
 
-  /** Reads what an earlier start left on disk. Events may be published from now on. Throws `StorageError`. */
+  /** Loads the stored state. Events may be published once it returns. Throws `StorageError`. */
   constructor(parts: OwnershipParts, options: OwnershipOptions) {
     this.#parts = parts;
     this.#options = options;
@@ -150,7 +154,9 @@ export class OwnershipService implements Ownership {
     for (const { event, before } of this.#unsettled) receiver.acceptedEarlier(event, before);
   }
 
-  /** Starts answering and listening to other members. Call it before RPC accepts connections. */
+  /**
+   * Registers the RPC handlers and membership listeners. Call it before RPC accepts connections.
+   */
   open(): void {
     const { clock, membership, rpc } = this.#parts;
     serve(rpc, deliverAlerts, (from, batch) => {
@@ -176,8 +182,8 @@ export class OwnershipService implements Ownership {
   }
 
   /**
-   * Takes up the events that an earlier start left unsettled on disk. Call it when topic handlers are attached and
-   * tasks run, because an event for which no handler is found is settled.
+   * Resumes the pending events from disk. Call it once handlers are attached and tasks are running,
+   * because an event without handlers is settled unsent.
    */
   recover(): void {
     this.#input(({ inline }) => inline.announcements.ready());
@@ -197,7 +203,7 @@ export class OwnershipService implements Ownership {
     });
   }
 
-  /** Something newer has come, or the topic was deleted. */
+  /** Deletes stored events that were superseded, or whose topic was deleted. */
   #discard(rows: readonly PendingRow[]): void {
     if (rows.length === 0) return;
     this.#input(({ journal }) => {
@@ -209,7 +215,7 @@ export class OwnershipService implements Ownership {
     this.#discard(this.#closedTopics.take(event.topic, event.id));
     this.#input(({ intake, isAlone }) => {
       const { order, stamps } = this.#parts;
-      // The order is decided only here: by now, events that were raised before this one are in their topics.
+      // Order the event only now, when all earlier events have reached their topics.
       const how = isAlone() && event.isDivided !== true ? "placedAlone" : "placed";
       if (how === "placed") this.#doubtful?.raised(event, scope);
       const placed = order?.[how](event) ?? event;
@@ -257,12 +263,15 @@ export class OwnershipService implements Ownership {
     this.#input(({ inline }) => inline.close(topic));
   }
 
-  /** A task has something that one of the members that run it does for all. `topic`: as of an alert node. */
+  /**
+   * Registers an action that one member performs on behalf of all that run the task. `topic` is
+   * named like an inline topic.
+   */
   shareDuty(topic: string): void {
     this.#input(({ inline }) => inline.open(topic, "duty"));
   }
 
-  /** See `InlineTopics`. */
+  /** See `owners/inline-topic-sharing.ts`. */
   actingFor(topic: string): "alone" | "first" | "other" {
     return this.#core.at(this.#now()).inline.actingFor(topic);
   }
@@ -272,7 +281,7 @@ export class OwnershipService implements Ownership {
     await new Promise<void>((resolve) => void this.#parts.clock.after(INLINE_MEET_MS, resolve));
     const { localId, members } = this.#parts.membership.view();
     const group = this.#core.parts.runners.groupOf(topic);
-    // Members of an earlier release do not know that they are to do something.
+    // Members of older releases cannot perform this action.
     const able = members.filter(
       (member) =>
         member.status === "alive" && group.includes(member.id) && !lacksCapabilities(member),
@@ -339,7 +348,7 @@ export class OwnershipService implements Ownership {
     return promise;
   }
 
-  /** The handlers of the cluster that this member joined are known here: events may be matched to them. */
+  /** Called once the cluster's handlers are synced, so that waiting events can be routed. */
   handlersKnown(): void {
     this.#input(({ acceptance }) => acceptance.handlersKnown());
   }
@@ -353,24 +362,27 @@ export class OwnershipService implements Ownership {
     return this.#core.parts.rankings.of(topic);
   }
 
-  /** The time since the completions of each other member were last read, ms; without members that were never asked. */
+  /**
+   * Returns the time since the last log sync with each member, in ms. Members never synced are
+   * omitted.
+   */
   syncAges(): ReadonlyMap<MemberId, number> {
     return this.#core.parts.pulls.ages();
   }
 
-  /** Events kept for a topic, and sends of it under way. */
+  /** Returns the number of the topic's pending events and sends in flight. */
   duties(topic: string): { readonly pending: number; readonly sending: number } {
     return this.#core.parts.events.duties(topic);
   }
 
   /**
-   * Hands unsettled events over to other members; resolves when that is done, after 10 s at the latest. A member that is
-   * removed goes on by itself as soon as its view shows no others.
+   * Hands off pending events to other members, which takes at most 10 s. A removed member resumes
+   * standalone once its view has no other members.
    */
   async handOver(why: "leaving" | "removed"): Promise<void> {
     if (this.#closed) return;
     this.#input(({ departure }) => departure.leave(why));
-    // Sends that others can take over were taken back by now.
+    // By now, all sends that others can take over have been withdrawn.
     this.#parts.receiver.leaving(why);
     if (this.#core.parts.departure.hasLeft) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -380,7 +392,7 @@ export class OwnershipService implements Ownership {
     cancel();
   }
 
-  /** Hands over if that was not done, writes what is left to disk, and stops. */
+  /** Completes the handoff, writes the remaining events to disk, and stops. */
   async close(): Promise<void> {
     if (this.#closed) return;
     await this.handOver("leaving");
@@ -397,7 +409,10 @@ export class OwnershipService implements Ownership {
     return { ...this.#core.counters(), stalled_ms: Math.round(this.#stalledMs) };
   }
 
-  /** Runs the core now, or after the run that is under way: accepting an event may publish another one. */
+  /**
+   * Applies an input, or queues it if the core is running. Accepting an event can publish another
+   * one.
+   */
   #input(run: (parts: CoreParts) => void): void {
     if (this.#closed) return;
     this.#later.push(run);
@@ -419,7 +434,7 @@ export class OwnershipService implements Ownership {
     });
   }
 
-  /** Core time: monotonic, without the stalls. */
+  /** Returns the core time: monotonic ms, excluding process stalls. */
   #now(): number {
     return this.#parts.clock.monoMs() - this.#stalledMs;
   }
@@ -429,7 +444,7 @@ export class OwnershipService implements Ownership {
     this.#beatAt = this.#parts.clock.monoMs();
   }
 
-  /** A heartbeat that is late by too much means that this process was away; the core learns it before anything else. */
+  /** Detects a stall from a late heartbeat, and reports it to the core before any other input. */
   #checkStall(): void {
     const mono = this.#parts.clock.monoMs();
     const late = mono - this.#beatAt - SHARED_TICK_MS;
@@ -456,13 +471,13 @@ export class OwnershipService implements Ownership {
   #armTimer(): void {
     const at = this.#core.parts.timers.nextAt() ?? Number.POSITIVE_INFINITY;
     if (at === this.#timerAt) return;
-    // Also when it is later than before: what was waited for has mostly happened, and waking up in vain costs far more.
+    // Reset the timer even for a later time, because that is much cheaper than a needless wake-up.
     this.#cancelTimer();
     this.#timerAt = at;
     if (at === Number.POSITIVE_INFINITY) return;
     this.#cancelTimer = this.#parts.clock.after(Math.max(0, at - this.#now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY;
-      // Adding and subtracting stalls may lose the last bit: never tick before the time that was asked for.
+      // Stall arithmetic can round down, so never tick before the requested time.
       this.#input(({ timers }) => {
         const now = this.#now();
         const due = now < at && at - now < 1 ? at : now;
@@ -511,7 +526,7 @@ export class OwnershipService implements Ownership {
     );
   }
 
-  /** A batch that goes to several members alike is encoded once. */
+  /** Encodes a batch, reusing the last payload if the same batch goes to several members. */
   #payloadOf(batch: Batch): EncodedPayload {
     const last = this.#lastSent;
     if (last !== undefined && isSameBatch(last.batch, batch)) return last.payload;
@@ -539,7 +554,10 @@ export class OwnershipService implements Ownership {
     );
   }
 
-  /** An input with an answer, also while this member stops: no call comes from within the core, so it runs now. */
+  /**
+   * Applies an input and returns its result, even during shutdown. It is never called from within
+   * the core.
+   */
   #answer<T>(run: (parts: CoreParts) => T): T {
     const answers: T[] = [];
     this.#input((parts) => answers.push(run(parts)));
@@ -565,7 +583,7 @@ export class OwnershipService implements Ownership {
     );
   }
 
-  /** Nobody else has what those wait for. */
+  /** Rejects the `settled` calls that wait for this generation or a later one. */
   #rejectFrom(generation: number, error: unknown): void {
     const waiters = this.#waiters;
     this.#waiters = waiters.filter((waiter) => waiter.generation < generation);
@@ -582,7 +600,7 @@ export class OwnershipService implements Ownership {
   }
 }
 
-/** The peer will never take it: its payload was understood to be wrong, or no frame can carry it. */
+/** True if retrying cannot help, because the payload is invalid or too large. */
 function isRefusal(error: unknown): boolean {
   return error instanceof RpcError && (error.reason === "answered" || error.reason === "too-large");
 }
@@ -600,7 +618,7 @@ function toWrite(write: StoredWrite): Write {
   }
 }
 
-/** In the order in which they were taken in. */
+/** Loads the pending events in the order in which they were accepted. */
 function unsettledAlerts(store: Store): readonly PendingRow[] {
   return store
     .table(pendingAlerts)

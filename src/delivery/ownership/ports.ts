@@ -1,9 +1,9 @@
 /**
- * The surroundings of alert ownership: the questions it asks the alert core, its settings, and the rows that it finds on disk
- * at a start.
+ * The ownership state machine's dependencies: callbacks into the alert service, settings and stored
+ * rows.
  *
- * The questions are answered within the call, because the state machine waits for nothing. Work that takes time goes the other
- * way, as an `Output`, and its end comes back as an input.
+ * Callbacks are synchronous, because the state machine never waits. Slow work leaves as an
+ * `Output`, and its result returns as an input.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -11,7 +11,7 @@ import type { Level } from "#alert/level.ts";
 import type { EventSink } from "#alert/ports.ts";
 import type { PlantedAlertBug } from "./injected-bugs.ts";
 
-/** Questions to the alert core, answered within the call; it must not call the core. */
+/** Synchronous callbacks into the alert service. They must not call back into the state machine. */
 export interface CorePorts
   extends Pick<
     EventSink,
@@ -26,35 +26,35 @@ export interface CorePorts
     | "takenOver"
     | "waitOf"
   > {
-  /** The owners of an event raised here have settled it. */
+  /** Called when the owners have settled an event that this member raised. */
   settledByOwners(event: AlertEvent): void;
 }
 
 export interface CoreOptions {
-  /** Distinguishes this start of the process from others. */
+  /** Identifies this run of the process. */
   readonly boot: string;
   /** `[alert] delay-per-member`, ms. */
   readonly delayMs: number;
   /** `[alert] full-sync-interval`, ms. */
   readonly fullSyncMs: number;
-  /** Topics of single tasks, shared by the members that run them; none when absent. */
+  /** True for an inline topic that is shared between members. If absent, none is shared. */
   readonly isInline?: (topic: string) => boolean;
-  /** Deliberate faults, passed by tests only. */
+  /** Injected bugs, passed only by tests. */
   readonly planted?: ReadonlySet<PlantedAlertBug>;
 }
 
-/** An event that is not settled, as it is kept on disk. */
+/** The stored form of a pending event. */
 export interface PendingAlert {
   readonly event: AlertEvent;
-  /** The event is of a topic that never leaves its member. */
+  /** True if the event's topic never leaves this member. */
   readonly local: boolean;
-  /** The level of its ID before it. */
+  /** The alert's level before this event. */
   readonly before: Level;
-  /** Handlers not finished with; absent = all. */
+  /** The handlers that have not finished. Absent means all. */
   readonly left?: readonly string[];
 }
 
-/** One that was found there after a start, with the key of its row. */
+/** A pending event loaded from disk, with its row key. */
 export interface PendingRow extends PendingAlert {
   readonly row: string;
 }

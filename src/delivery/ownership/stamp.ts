@@ -1,5 +1,6 @@
 /**
- * The order of one event ID's events: data time, then level. Two events of an ID with equal stamps are the same event.
+ * A stamp orders the events of an alert by data timestamp and then by level. Equal stamps mean the
+ * same event.
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
@@ -26,7 +27,7 @@ export function compareStamps(a: Stamp, b: Stamp): number {
   return a.ms - b.ms || a.ns - b.ns || a.level - b.level;
 }
 
-/** The key of an event, from its parts. */
+/** Builds an event's deduplication key. */
 export function keyOf(topic: string, id: string, stamp: Stamp): string {
   return eventKey({ topic, id, time: stamp, level: stamp.level });
 }

@@ -1,8 +1,8 @@
 /**
- * A member that was removed from its cluster runs on, but sends no alerts: the others send them. It is set aside until an
- * operator wants it to go on by itself, or until it is in a cluster again.
+ * Suspends notifications on a member that was removed from its cluster, because the remaining
+ * members send them. The suspension lasts until an operator ends it or the member joins a cluster.
  *
- * Kept on disk, so that a start changes nothing. A member that nobody was left to follow is not set aside.
+ * It is stored on disk, so it survives restarts. The last member of a cluster is never suspended.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -10,7 +10,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { jsonCodec, put, remove, StorageError, type Store } from "#storage/store.ts";
 
-/** One row while it is so. */
+/** Has one row while the member is suspended. */
 export const setAsideKind = jsonCodec("set_aside", (input) => {
   const sinceMs: unknown = Object(input).sinceMs;
   if (typeof sinceMs === "number") return { sinceMs };
@@ -46,7 +46,7 @@ export class SetAside {
     this.#listeners.push(listener);
   }
 
-  /** The cluster has removed this member and goes on. */
+  /** Suspends this member after its removal from the cluster. */
   begin(): void {
     if (this.#isSo) return;
     const { store, clock, log } = this.#parts;
@@ -57,14 +57,14 @@ export class SetAside {
       .catch((error: unknown) => log.error("removal not saved", { err: errorMessage(error) }));
   }
 
-  /** It is in a cluster, and sends with the others. */
+  /** Ends the suspension because this member has joined a cluster. */
   joined(): void {
     this.#end("joined").catch((error: unknown) => {
       this.#parts.log.error("joining not saved", { err: errorMessage(error) });
     });
   }
 
-  /** An operator wants it to go on by itself. Rejects with `StorageError`; nothing changes where it sent all the time. */
+  /** Ends the suspension at an operator's request, if there is one. Rejects with `StorageError`. */
   resume(): Promise<void> {
     return this.#end("asked");
   }

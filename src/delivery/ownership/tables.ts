@@ -1,8 +1,8 @@
 /**
- * The rows of alert ownership on disk: events not yet settled, which handler was notified of what, and what handlers are owed.
+ * Storage tables for pending events, completions and deferred notifications.
  *
- * Rows are written one by one as things happen and removed when they are settled, so both tables stay as large as what is going
- * on. Their values use the wire forms of `cluster/calls`.
+ * A pending event's row is deleted once it is settled. Values use the wire format of
+ * `calls/alert-payloads.ts`.
  */
 
 import { OK } from "#alert/level.ts";
@@ -19,10 +19,11 @@ import { positionAt } from "./stamp.ts";
 
 const HANDLERS_MAX = 10_000;
 
-/** Key: start of the process and a number; its order means nothing. */
+/** Keyed by process run and sequence number. The key's string order is not meaningful. */
 export const pendingAlerts: TableCodec<PendingAlert> = {
   name: "pending_alerts",
-  // An event that a crash brings back is found sent, or is sent once more; both are so also for the shortest wait.
+  // Delaying deletions is safe: after a crash, the event is found in the completions or sent once
+  // more.
   removalsMayWait: true,
   packed: true,
   encode: ({ event, local, before, left }) =>
@@ -30,7 +31,7 @@ export const pendingAlerts: TableCodec<PendingAlert> = {
       local,
       event: encodeAlert(event),
       left,
-      // Nearly all are new; absent in rows of earlier releases, too.
+      // Omitted for OK, which is the usual case. Rows from older releases omit it too.
       before: before === OK ? undefined : before,
     }),
   decode(text) {
@@ -76,16 +77,19 @@ export const alertCompletions: TableCodec<CompletionRow> = {
   },
 };
 
-/** Events that handlers are owed. Key: topic, handler and event ID, joined; with time and level where all are kept. */
+/**
+ * Deferred notifications, keyed by topic, handler and event ID. With `keep: all`, the key also has
+ * the time and level.
+ */
 export const owedEvents = ofHandlers("owed_events");
 
-/** Alerts that receivers know and would forget. Key: topic, handler and event ID, joined. */
+/** Alerts that must be refreshed at their receiver, keyed by topic, handler and event ID. */
 export const reminders = ofHandlers("reminders");
 
-/** Events that handlers are to sum up. Key: handler and event, joined. */
+/** Events that `aggregate` handlers have buffered, keyed by handler and event. */
 export const gatheredEvents = ofHandlers("gathered_events");
 
-/** Open alerts for handlers with `after` or `repeat`. Key: as above. */
+/** Escalation timers of firing alerts, keyed by topic, handler and event ID. */
 export const alertSteps = ofHandlers("alert_steps");
 
 function ofHandlers(name: string): TableCodec<DeferredEvent> {
@@ -120,11 +124,11 @@ function ofHandlers(name: string): TableCodec<DeferredEvent> {
 }
 
 export interface HybridClockRow {
-  /** Stamps before this millisecond may have been used. */
+  /** Timestamps before this millisecond may have been issued. */
   readonly untilMs: number;
 }
 
-/** One row under this key; none until the member is of a cluster with others. */
+/** The key of the table's only row, which is first written when the member has peers. */
 export const HYBRID_CLOCK_ROW = "bound";
 
 export const hybridClock: TableCodec<HybridClockRow> = jsonCodec("hybrid_clock", (input) => ({

@@ -1,24 +1,24 @@
 /**
- * Decides whose turn it is before a receiver: the worst level first, and among equals the one that came first.
+ * Orders the notifications for a receiver: most severe first, and then by arrival.
  *
- * One turn in `TURNS_OLDEST` goes to the notification that has waited longest, so that recoveries and information are sent too
- * while new critical alerts keep coming.
+ * A fixed share of requests goes to the oldest notification, so that a stream of critical alerts
+ * cannot starve recoveries.
  */
 
 import type { Level } from "#alert/level.ts";
 import { TURNS_OLDEST } from "#alert/limits.ts";
 
-/** Somebody who waits: an event ID of a handler. */
+/** The next notification of one alert at one handler. */
 export interface QueueEntry {
   readonly level: Level;
-  /** Smaller came earlier; given by `enter`. */
+  /** The arrival sequence number, assigned by `enter`. */
   readonly number: number;
-  /** Called when it has come; may find that there is nothing to send any more. */
+  /** Called when the entry reaches the front. There may be nothing left to send by then. */
   readonly start: () => void;
   isOver: boolean;
 }
 
-/** Taken from the head in bulk: one by one would cost the length each time. */
+/** Consumed entries are removed in batches of this size, because removing each one is O(n). */
 const COMPACT_AT = 1024;
 
 class Row {
@@ -41,7 +41,7 @@ class Row {
     this.#turns.push(turn);
   }
 
-  /** Behind those that came before it: few, as it was at the head a moment ago. */
+  /** Reinserts an entry in arrival order. The search is short, because it was just at the front. */
   putBack(turn: QueueEntry): void {
     let at = this.#head;
     while ((this.#turns[at]?.number ?? Number.POSITIVE_INFINITY) < turn.number) at++;
@@ -50,12 +50,12 @@ class Row {
 }
 
 export class PriorityQueue {
-  /** By level. */
+  /** One FIFO queue per level. */
   readonly #rows: readonly [Row, Row, Row, Row] = [new Row(), new Row(), new Row(), new Row()];
   #number = 0;
   #taken = 0;
 
-  /** `number`: the place it had before, when its turn led to nothing. */
+  /** Pass an entry's earlier `number` to requeue it without losing its position. */
   enter(level: Level, start: () => void, number?: number): QueueEntry {
     const turn: QueueEntry = { level, number: number ?? ++this.#number, start, isOver: false };
     if (number === undefined) this.#rows[level].add(turn);

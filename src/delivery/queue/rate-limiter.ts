@@ -1,49 +1,51 @@
 /**
- * Finds the rate at which a receiver accepts requests, from its answers alone.
+ * Learns a receiver's rate limit from its responses.
  *
- * A receiver is *free* as long as it has never asked for fewer requests: they go out side by side. Their number doubles with each
- * round of answers, so a healthy receiver gets a burst as fast as it can take it, and a slow one refuses some before hundreds are
- * sent. It is *paced* once it has asked for fewer: all requests wait for the pause that it wants, and then go one by one, at the
- * mean rate that it accepted before, with the pause counted in. After a row of accepted requests the gap between them is
- * shortened. If the receiver refuses that, the old gap comes back, and the next trial needs twice as many answers and is a
- * smaller step. So a fixed limit costs a handful of refusals however many alerts there are, and a receiver that recovers is
- * noticed.
+ * Until the receiver throttles, requests are concurrent, and the concurrency doubles with each
+ * round trip. After it throttles, all requests wait for the requested pause, and are then spaced at
+ * the mean rate that it accepted before.
+ *
+ * After a run of successes, a shorter gap is tried. If that trial is throttled, the old gap is
+ * restored, and the next trial is smaller and needs twice as many successes. A fixed limit
+ * therefore costs only a few throttled requests, and a raised limit is still detected.
  */
 
 import { PACE_LIMITS as limits } from "#alert/limits.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
 
-/** Its multiples fall evenly between whole numbers, and never on the same spot. */
+/**
+ * The golden ratio's fraction, used as deterministic jitter: its multiples spread evenly modulo 1.
+ */
 const GOLDEN = 0.618;
 
 export class RateLimiter {
-  /** Requests under way at a time, now and at most. */
+  /** The current and maximum number of concurrent requests. */
   #window: number;
   readonly #windowMax: number;
   #widenedAt = Number.NEGATIVE_INFINITY;
   #inFlight = 0;
   #lastStartAt = Number.NEGATIVE_INFINITY;
 
-  /** Between the starts of two requests, ms; 0 = free. */
+  /** The time between request starts, in ms. 0 means no rate limit. */
   #gapMs = 0;
-  /** The gap follows from nothing that the receiver took: it is halved with every answer. */
+  /** True if the gap was not measured. It is then halved after every success. */
   #isGuess = false;
   #guesses = 0;
-  /** The gap to go back to when the present one, on trial, is refused. */
+  /** The gap to restore if the current trial is throttled. */
   #provenGapMs: number | undefined;
-  /** Answers in a row after which a shorter gap is tried, and those there were. */
+  /** The consecutive successes needed before the next trial, and the number so far. */
   #patience = limits.patienceMin;
   #row = 0;
-  /** The factor by which the next trial shortens the gap; it approaches 1 while trials are refused. */
+  /** The factor by which the next trial shortens the gap. It approaches 1 while trials fail. */
   #trial = limits.faster;
 
   #pausedUntil = Number.NEGATIVE_INFINITY;
-  /** The last pause that it asked for. */
+  /** The last pause that the receiver requested. */
   #pausedMs = 0;
-  /** The receiver asked for less, and the gap was not adjusted yet: answers may still be on their way. */
+  /** True between throttling and adjusting the gap, while responses may still be in flight. */
   #isSlowed = false;
   #slowedAt = Number.NEGATIVE_INFINITY;
-  /** Since the last pause, or since it was idle: when that was, and what the receiver took. */
+  /** The start of the current measurement, and the number of requests accepted since. */
   #stretchAt = Number.NEGATIVE_INFINITY;
   #taken = 0;
   #tookAt = Number.NEGATIVE_INFINITY;
@@ -53,17 +55,17 @@ export class RateLimiter {
     this.#window = Math.min(windowFirst, windowMax);
   }
 
-  /** Has it asked for less lately? */
+  /** True if the receiver has throttled recently. */
   get isPaced(): boolean {
     return this.#gapMs > 0 || this.#isSlowed;
   }
 
-  /** Is no request under way, and all knowledge too old to count? */
+  /** True if no request is in flight and the learned rate has expired. */
   isForgotten(now: number): boolean {
     return this.#inFlight === 0 && now - this.#nextAt() > limits.rememberedMs;
   }
 
-  /** When the receiver last took anything. */
+  /** When the receiver last accepted a request. */
   get tookAt(): number {
     return this.#tookAt;
   }
@@ -72,27 +74,30 @@ export class RateLimiter {
     return this.#gapMs;
   }
 
-  /** The rest of the pause, or of the gap after the last request, ms. */
+  /** Returns the remaining pause or gap, in ms. */
   pausedMs(now: number): number {
     return Math.max(0, this.#nextAt() - now);
   }
 
-  /** The time until the next request may begin, ms: 0 = now, infinite = when one under way has ended. */
+  /**
+   * Returns the time until the next request may start, in ms, or `Infinity` if it must wait for a
+   * request in flight.
+   */
   waitMs(now: number): number {
     const pausedMs = this.pausedMs(now);
-    // Less is lost when it is added to the time: a timer for it would come at once, again and again.
+    // A tiny wait would be lost to rounding, and its timer would fire in a tight loop.
     if (pausedMs > limits.leastMs) return pausedMs;
     if (this.#inFlight < this.#window) return 0;
     if (this.#window >= this.#windowMax) return Number.POSITIVE_INFINITY;
     const untilWider = this.#widenedAt + limits.widenMs - now;
     if (untilWider > limits.leastMs) return untilWider;
-    // The receiver is not fast, but does not refuse either.
+    // The receiver is slow but has not throttled, so allow more concurrency.
     this.#window = Math.min(2 * this.#window, this.#windowMax);
     this.#widenedAt = now;
     return 0;
   }
 
-  /** The pace that another member was asked for counts where nothing was learned lately. */
+  /** Adopts another member's rate limit, unless this member has recent data of its own. */
   heard(now: number, { gapMs, pausedMs }: ReceiverRate): void {
     if (now - this.#lastStartAt <= limits.rememberedMs) return;
     this.#gapMs = Math.min(gapMs, limits.gapMaxMs);
@@ -110,7 +115,7 @@ export class RateLimiter {
     this.#inFlight++;
   }
 
-  /** The receiver took it. */
+  /** Records an accepted request. */
   took(now: number): void {
     this.#answered(now);
     this.#taken++;
@@ -120,18 +125,20 @@ export class RateLimiter {
     else if (++this.#row >= this.#patience) this.#tryFaster();
   }
 
-  /** The request failed, which says nothing about pace; `afterMs`: the receiver wants to be left alone for so long. */
+  /**
+   * Records a failure, which does not affect the rate. `afterMs` is the receiver's `Retry-After`.
+   */
   failed(now: number, afterMs = 0): void {
     this.#answered(now);
     if (afterMs > 0) this.#pause(now, afterMs);
   }
 
-  /** The receiver wants less; `afterMs`: it said for how long it wants nothing. */
+  /** Records a throttled request. `afterMs` is the receiver's `Retry-After`. */
   refused(begunAt: number, now: number, afterMs: number | undefined): void {
     this.#inFlight--;
     const ownMs = Math.min(Math.max(limits.pauseMs, 2 * this.#gapMs), limits.pauseMaxMs);
     this.#pause(now, Math.max(0, afterMs ?? ownMs));
-    // Requests that went out before it was known are refused for the same reason.
+    // Requests that were already in flight count as the same throttling event.
     if (begunAt <= this.#slowedAt) return;
     this.#slowedAt = now;
     this.#isSlowed = true;
@@ -155,7 +162,7 @@ export class RateLimiter {
   }
 
   #tryFaster(): void {
-    // The last trial went well.
+    // The last trial succeeded.
     if (this.#provenGapMs !== undefined) {
       this.#patience = this.#leastPatience();
       this.#trial = Math.max(this.#trial ** 2, limits.fastest);
@@ -170,12 +177,12 @@ export class RateLimiter {
     if (this.#gapMs < limits.gapMinMs) this.#gapMs = 0;
   }
 
-  /** Where answers are rare, fewer must do. */
+  /** Requires fewer successes before a trial when the gap is long. */
   #leastPatience(): number {
     return Math.min(limits.patienceMin, Math.ceil(limits.patienceMs / this.#gapMs));
   }
 
-  /** The pause is over: how far apart are requests from now on? */
+  /** Computes the new gap after a pause. */
   #adjust(): void {
     const spentMs = this.#pausedUntil - this.#stretchAt;
     if (this.#provenGapMs !== undefined) {
@@ -188,10 +195,10 @@ export class RateLimiter {
       this.#isGuess = false;
       this.#patience = this.#leastPatience();
     } else {
-      // Other senders use up what the receiver takes, or it takes nothing.
+      // The receiver accepted nothing, perhaps because other senders use up its quota.
       const leastMs = Math.min(Math.max(this.#pausedMs, limits.gapAnewMs), limits.pauseMs);
       const gapMs = Math.min(Math.max(2 * this.#gapMs, leastMs), limits.gapMaxMs);
-      // Never in step with what others do every second or minute.
+      // Add jitter, to avoid synchronizing with other periodic senders.
       this.#guesses++;
       this.#gapMs = gapMs * (0.7 + 0.3 * ((this.#guesses * GOLDEN) % 1));
       this.#isGuess = true;

@@ -1,8 +1,8 @@
 /**
- * The line before a receiver: all notifications for it wait here, whatever event ID, handler or task they are of.
+ * The queue for one receiver, shared by all handlers that send to it.
  *
- * A receiver counts the requests of an account, not of our handlers, so the pace it asks for holds for all of them (`rate-limiter.ts`).
- * `priority.ts` says whose turn is next. Handlers whose receiver has no name have a line of their own.
+ * Receivers limit requests per account, so these handlers share one rate limit (`rate-limiter.ts`).
+ * `priority.ts` decides the order. A handler without a receiver key has its own queue.
  */
 
 import type { Level } from "#alert/level.ts";
@@ -27,20 +27,20 @@ export class ReceiverQueue {
     this.#pace = newPace();
   }
 
-  /** Waits for a turn, which comes with a `run`. `number`: see `TurnOrder`. */
+  /** Queues an entry, which a later `run` starts. For `number`, see `priority.ts`. */
   enter(level: Level, start: () => void, number?: number): QueueEntry {
     if (this.isIdle()) this.#pace = this.#newPace();
     return this.#order.enter(level, start, number);
   }
 
-  /** An attempt begins; returns when. To be called within a turn. */
+  /** Records the start of an attempt and returns its time. Call it from an entry's `start`. */
   begin(): number {
     const now = this.#clock.monoMs();
     this.#pace.begin(now);
     return now;
   }
 
-  /** The attempt that began then is over; `run` lets others begin. */
+  /** Records the outcome of an attempt. Call `run` afterwards to start the next entries. */
   end(begunAt: number, outcome: Outcome): void {
     const now = this.#clock.monoMs();
     if (outcome.kind === "sent") this.#pace.took(now);
@@ -48,7 +48,7 @@ export class ReceiverQueue {
     else this.#pace.failed(now, outcome.kind === "retry" ? outcome.afterMs : undefined);
   }
 
-  /** Lets begin who may. */
+  /** Starts as many entries as the rate limit allows. */
   run(): void {
     for (;;) {
       if (this.#order.isEmpty) return;
@@ -61,12 +61,12 @@ export class ReceiverQueue {
     }
   }
 
-  /** Nobody waits, and nothing is remembered that matters. */
+  /** True if the queue is empty and has no rate limit to remember. */
   isIdle(): boolean {
     return this.#order.isEmpty && this.#pace.isForgotten(this.#clock.monoMs());
   }
 
-  /** Has the receiver asked for less lately? */
+  /** True if the receiver has throttled recently. */
   get isPaced(): boolean {
     return this.#pace.isPaced;
   }
@@ -76,12 +76,12 @@ export class ReceiverQueue {
     return this.#pace.gapMs;
   }
 
-  /** The rest of the pause, or of the gap after the last request, ms. */
+  /** Returns the remaining pause or gap, in ms. */
   pausedMs(): number {
     return this.#pace.pausedMs(this.#clock.monoMs());
   }
 
-  /** Takes over the pace that the receiver has asked another member for, unless this member has sent it something lately. */
+  /** Adopts another member's rate limit, unless this member has sent to the receiver recently. */
   heard(pace: ReceiverRate): void {
     this.#pace.heard(this.#clock.monoMs(), pace);
   }
@@ -103,7 +103,7 @@ export class ReceiverQueue {
   }
 }
 
-/** All lines of this process, by the names that handlers give their receivers. */
+/** All receiver queues of this process, by receiver key. */
 export class ReceiverQueues {
   readonly #clock: Clock;
   readonly #inFlightMax: number;
@@ -124,12 +124,14 @@ export class ReceiverQueues {
     return line;
   }
 
-  /** For a handler whose receiver has no name: nobody else uses it, and it starts with all there may be. */
+  /**
+   * Creates a private queue for a handler without a receiver key. It starts at full concurrency.
+   */
   own(inFlightMax: number): ReceiverQueue {
     return new ReceiverQueue(this.#clock, () => new RateLimiter(inFlightMax, inFlightMax));
   }
 
-  /** Names change with the configuration. */
+  /** Removes idle queues, which accumulate because receiver keys change with the configuration. */
   #sweep(): void {
     for (const [name, line] of this.#lines) if (line.isIdle()) this.#lines.delete(name);
   }

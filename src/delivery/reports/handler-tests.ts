@@ -1,6 +1,6 @@
 /**
- * Test messages: one handler notifies its receiver of an alert that nobody raised, and then of its end, so that no incident stays
- * open. Test messages go through the handler's queue like any event, and leave no trace in topics.
+ * Sends a test alert through a handler, followed by its recovery so that no incident stays open.
+ * Test events use the handler's queue, but are not recorded in any topic.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -10,7 +10,7 @@ import type { Clock } from "#lib/clock.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import { notificationOf } from "../notification.ts";
 
-/** Resolves with why the receiver did not take it; empty when it did. Bounded in time. */
+/** Resolves to the error, or an empty string on success. The test has a timeout. */
 export async function testHandler(handler: ActiveHandler, clock: Clock): Promise<string> {
   const { topic, id } = handler.identity;
   const text = `This is a test of the handler ${id}. Nothing is wrong.`;
@@ -40,7 +40,10 @@ export async function testHandler(handler: ActiveHandler, clock: Clock): Promise
   return "";
 }
 
-/** Sends what no topic knows of. Resolves with why the receiver did not take it; empty when it did. Bounded in time. */
+/**
+ * Sends one event that is not in any topic, with a timeout. Resolves to the error or an empty
+ * string.
+ */
 export function sendOnce(handler: ActiveHandler, event: AlertEvent, clock: Clock): Promise<string> {
   return new Promise<string>((done) => {
     const notification = notificationOf({ event, previousLevel: OK }, (outcome, why) => {

@@ -1,6 +1,4 @@
-/**
- * Counters that a handler kind keeps beside its queue's, under names and tags that dashboards of the original know.
- */
+/** Counters specific to a handler kind, with the names and tags that upstream's dashboards use. */
 
 import { KIND_COUNTS_MAX } from "#alert/limits.ts";
 
@@ -13,7 +11,7 @@ export interface KindCount {
 export class KindCounts {
   readonly #series = new Map<string, KindCount & { readonly values: Record<string, number> }>();
 
-  /** Adds one. At `KIND_COUNTS_MAX` series further ones are not counted. */
+  /** Increments a counter. New series beyond `KIND_COUNTS_MAX` are ignored. */
   add(name: string, tags: Readonly<Record<string, string>>, counter: string): void {
     const key = JSON.stringify([name, tags]);
     let series = this.#series.get(key);

@@ -1,4 +1,4 @@
-/** Reads from the notification log what waits, and until when. */
+/** Reports which notifications in the log are waiting, and until when. */
 
 import type { PlannedStep } from "#alert/history/timeline.ts";
 import { OK } from "#alert/level.ts";
@@ -15,7 +15,7 @@ export interface DeferredCounts {
   /** Notifications that wait for anything but an unreachable receiver. */
   readonly deferred: number;
   readonly unreachable: number;
-  /** Those of `unreachable` that are not in flight, by `handlerKey`. */
+  /** The number of `unreachable` notifications that are not in flight, by `handlerKey`. */
   readonly retried: ReadonlyMap<string, number>;
 }
 
@@ -37,7 +37,7 @@ export function deferredCounts(
   return { deferred, unreachable: heldUp.length, retried };
 }
 
-/** Why each record of a handler waits, by the reason that `due` gives now. */
+/** Yields the current reason from `due` for each waiting record of a handler. */
 export function* waitsOf(
   context: DeliveryContext,
   reconciler: Reconciler,

@@ -1,4 +1,4 @@
-/** Reports on delivery: handlers with their counters, why events wait, and what became of an alert. */
+/** Delivery reports for the API: handler counters, waiting notifications and alert timelines. */
 
 import type { SwitchedOff } from "#alert/disabled-services.ts";
 
@@ -37,7 +37,7 @@ export interface ReportsDeps
   readonly kinds: HandlerKinds;
   readonly counts: KindCounts;
   readonly switchedOff: SwitchedOff;
-  /** Events that came before anybody could take them, beyond the bound. */
+  /** Returns the number of events dropped because the startup buffer was full. */
   earlyDropped(): number;
 }
 
@@ -80,7 +80,7 @@ export class Reports implements DeliveryReports {
     const all = this.#context.registry.all();
     return this.handlerReports().flatMap(({ topic, id, health, waiting }, i) => {
       const { reason = "", identity } = all[i] ?? {};
-      // Thousands of people have ways; only those that do not work matter.
+      // There may be thousands of contact methods, so report only those that are failing.
       if (topic === PEOPLE_TOPIC && reason === "") return [];
       const twin = identity?.shownIn === undefined ? {} : { shownIn: identity.shownIn };
       return { topic, id, health, waiting, reason, ...twin };
@@ -114,7 +114,7 @@ export class Reports implements DeliveryReports {
     return handler && testHandler(handler, this.#context.clock);
   }
 
-  /** The stories of the topic's alerts that are remembered, or of one of them, by event ID. */
+  /** Returns the timelines of the topic's traced alerts by event ID. `only` selects one alert. */
   stories(topic: string, only?: string): ReadonlyMap<string, AlertStory> {
     const stories = new Map<string, AlertStory>();
     if (only !== undefined) {
@@ -137,13 +137,15 @@ export class Reports implements DeliveryReports {
     return { ...(story ?? { changes: [], handlers: [] }), ...steps };
   }
 
-  /** While this member was away, handlers on other members may have sent an alert that goes on. */
+  /**
+   * Adds the notifications that other members sent for a firing alert while this member was down.
+   */
   #withOthers(topic: string, id: string, story: AlertStory | undefined): AlertStory | undefined {
     const { registry, topics } = this.#context;
     const state = topics.event(topic, id);
     if (state === undefined || state.level === OK) return story;
     const { since } = state.incident ?? { since: state.time };
-    // A handler that wants no repeat may have notified before.
+    // A handler that skipped a repeat may have sent the alert earlier.
     const known = (story?.handlers ?? []).filter(({ outcome }) => outcome !== "unwanted");
     const names = new Set(known.map(({ handler }) => handler));
     const ends = registry.of(topic).flatMap(({ log }): HandlerEnd[] => {
@@ -160,12 +162,12 @@ export class Reports implements DeliveryReports {
     return { changes: [], ...story, handlers: [...others, ...ends] };
   }
 
-  /** The last evaluations of an event ID, oldest first: they say why handlers sent it or not. */
+  /** Returns the recent evaluations of an alert, oldest first. */
   trace(topic: string, id: string): readonly TraceEvaluation[] {
     return this.#context.trace.of(topic, id);
   }
 
-  /** One entry per handler, and one about the whole, for `debug/vars`. */
+  /** Returns one entry per handler and one with the totals, for `debug/vars`. */
   statistics(): readonly AlertStatistic[] {
     const { earlyEventsDropped, topicStoreFailures } = this.counters();
     const values = {
@@ -206,7 +208,7 @@ function handlerStatistic(report: HandlerReport, isOff: boolean): AlertStatistic
       waiting,
       in_flight: inFlight,
       slowed,
-      // Dashboards ask for them.
+      // Always 0, but existing dashboards query these counters.
       superseded: 0,
       expired: 0,
       passed_on: 0,

@@ -1,13 +1,13 @@
-/** The reasons why notifications of a handler wait, for all places where they can wait. */
+/** The reasons why a handler's notifications can be waiting. */
 
 export interface Wait {
   readonly reason: WaitReason;
   readonly events: number;
-  /** The time until the next of them is sent or tried again, as far as that is known, ms. */
+  /** The time until the next attempt, in ms, if it is known. */
   readonly nextMs?: number;
 }
 
-/** Reasons as people read them. */
+/** The display text of each reason. */
 export const WAIT_REASONS = {
   turn: "others are sent first",
   pace: "the receiver wants fewer",

@@ -1,6 +1,6 @@
 /**
- * Events that handlers have taken and sum up later: on disk until they have, so that neither a kill nor a restart within the
- * interval costs them. Every owner of a topic keeps its own.
+ * Stores the events that `aggregate` handlers have buffered, so that a crash or restart does not
+ * lose them. Every owner of a topic has its own buffer.
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
@@ -12,9 +12,9 @@ import { FORGETTING, RowWriter } from "./retry-store.ts";
 
 export interface AggregateBufferDeps {
   readonly log: Log;
-  /** Absent: what is gathered is forgotten with the process. */
+  /** If absent, buffered events are lost on restart. */
   readonly store: DeferredStore | undefined;
-  /** Does another live member own the topic, too? */
+  /** True if another live member also owns the topic. */
   isShared(topic: string): boolean;
 }
 
@@ -22,7 +22,7 @@ export class AggregateBuffer {
   readonly #deps: AggregateBufferDeps;
   readonly #rows: RowWriter;
   readonly #entries = new Map<string, DeferredEvent>();
-  /** Keys of what an earlier start left and no handler has taken over yet. */
+  /** The keys of events from before the restart that no handler has claimed yet. */
   readonly #left = new Set<string>();
   #isClosing = false;
 
@@ -37,9 +37,9 @@ export class AggregateBuffer {
     }
   }
 
-  /** The store of a handler. */
+  /** Returns the buffer of one handler. */
   of(topic: string, handler: string): Gathered {
-    /** Events that an earlier start left may be taken up again, too. */
+    /** Buffered events from before the restart may also be resumed as pending events. */
     const earlier = new Set<string>();
     return {
       left: () => {
@@ -69,18 +69,18 @@ export class AggregateBuffer {
     };
   }
 
-  /** Handlers are attached: what nobody has taken over belongs to one that is gone. */
+  /** Called once all handlers are attached. Unclaimed events belong to a deleted handler. */
   open(): void {
     for (const key of this.#left) this.#forget(key);
     this.#left.clear();
   }
 
-  /** From now on events wait for the next start to be summed up. */
+  /** Leaves the remaining events for the next process to aggregate. */
   close(): void {
     this.#isClosing = true;
   }
 
-  /** Resolves when all are on disk, or with others; rejects when the disk refuses one. */
+  /** Resolves when all events are on disk or at another owner. Rejects if a write fails. */
   async settled(): Promise<void> {
     if (this.#entries.size === 0) return;
     this.#rows.writeAgain();

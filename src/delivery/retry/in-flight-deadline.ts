@@ -1,10 +1,10 @@
-/** Events that are on their way to a handler, until their outcome is known. */
+/** Marks a deferred event as in flight until its outcome is known or a deadline passes. */
 
 import { IN_FLIGHT_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 
 export interface Sendable {
-  /** Monotonic, ms: by then its outcome would be known. */
+  /** The deadline for the outcome, in monotonic ms. */
   underWayUntil: number;
 }
 

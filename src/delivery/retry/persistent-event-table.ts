@@ -1,4 +1,4 @@
-/** Events on disk by key, with a timer that runs for as long as there are any. */
+/** A persistent map of events, with a periodic timer that runs while the map is not empty. */
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
@@ -9,7 +9,7 @@ import { FORGETTING, RowWriter } from "./retry-store.ts";
 export interface KeptEventsParts {
   readonly clock: Clock;
   readonly log: Log;
-  /** Absent: they are forgotten with the process. */
+  /** If absent, the events are lost on restart. */
   readonly store: DeferredStore | undefined;
   readonly lookEveryMs: number;
   look(): void;
@@ -17,7 +17,7 @@ export interface KeptEventsParts {
 
 export class PersistentEventTable<Entry extends DeferredEvent> {
   readonly #parts: KeptEventsParts;
-  /** The one that is kept longest first. */
+  /** Oldest first. */
   readonly #entries = new Map<string, Entry>();
   readonly #rows: RowWriter;
   #cancelLooks: Cancel | undefined;
@@ -29,7 +29,9 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
     this.#rows = new RowWriter({ log, store }, (key) => this.#entries.get(key));
   }
 
-  /** Takes up what an earlier start left; `undefined`: it is somebody else's. */
+  /**
+   * Loads the stored rows. The callback returns `undefined` for rows that belong to another table.
+   */
   load(
     read: (owed: DeferredEvent) => { readonly key: string; readonly entry: Entry } | undefined,
   ): void {
@@ -39,7 +41,7 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
     }
   }
 
-  /** Handlers are attached: from now on there are looks. */
+  /** Starts the timer. Call it once the handlers are attached. */
   open(): void {
     this.#isOpen = true;
     this.#begin();
@@ -62,7 +64,7 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
     return this.#entries.values();
   }
 
-  /** The entry may be written later than it is set. */
+  /** The entry is written to disk asynchronously. */
   set(key: string, entry: Entry): void {
     this.#entries.set(key, entry);
     this.#begin();
@@ -78,7 +80,7 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
     return isKnown;
   }
 
-  /** Resolves when all is on disk, or `isElsewhere`; rejects when the disk refuses it. */
+  /** Resolves when every event is on disk or passes `isElsewhere`. Rejects if a write fails. */
   settled(isElsewhere?: (event: AlertEvent) => boolean): Promise<void> {
     return this.#rows.settled(isElsewhere);
   }

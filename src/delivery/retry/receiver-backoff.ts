@@ -1,19 +1,23 @@
 /**
- * Handlers whose receivers could not be reached, and when each is tried again: after pauses that double until the receiver
- * accepts something. An event that fails while others are accepted has pauses of its own.
+ * Exponential backoff for each handler whose receiver fails. An event that fails while others
+ * succeed gets its own backoff.
  *
- * An event that failed several times in that way is a *suspect*: the receiver may never accept it. Suspects are tried one at a time.
- * An overloaded receiver makes suspects of many good events, so each suspect that it accepts lets two others go.
+ * An event that does so repeatedly is a *suspect*, which the receiver may never accept. Suspects
+ * are retried one at a time. An overloaded receiver turns many good events into suspects, so each
+ * accepted suspect releases two more.
  */
 
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, SUSPECT_TRIES } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 
-/** An event that is tried. */
+/** The retry state of one event. */
 export interface Retry {
   readonly event: { readonly topic: string };
   readonly handler: string;
-  /** Failed attempts: the first, and each one since which the receiver had accepted other events. 0 = none. */
+  /**
+   * The number of failures. After the first, a failure counts only if other events succeeded in
+   * between.
+   */
   tries: number;
   /** Monotonic, ms. */
   failedAt: number;
@@ -23,16 +27,22 @@ interface Backoff {
   pauseMs: number;
   /** Monotonic, ms. */
   nextAt: number;
-  /** Did the receiver accept an event since the last look, and when last? Monotonic, ms. */
+  /**
+   * Whether the receiver has accepted an event since the last round, and when it last did, in
+   * monotonic ms.
+   */
   hasRecovered: boolean;
   workedAt: number;
-  /** Pauses so far. */
+  /** The number of backoff intervals so far. */
   count: number;
-  /** Suspects that the receiver accepted since the last look. */
+  /** The number of suspects that were accepted since the last round. */
   cleared: number;
 }
 
-/** Where one message can hold all events, one attempt in so many has a single event: the receiver may refuse another one. */
+/**
+ * One in this many retries of a group has a single event, in case another event is the cause of the
+ * rejection.
+ */
 const ONE_IN = 4;
 
 export class ReceiverBackoff {
@@ -47,7 +57,7 @@ export class ReceiverBackoff {
     return this.#handlers.size === 0;
   }
 
-  /** Is every failing handler still in its pause? */
+  /** True if every failing handler is still backing off. */
   get areAllWaiting(): boolean {
     const now = this.#clock.monoMs();
     for (const { hasRecovered, nextAt } of this.#handlers.values()) {
@@ -63,7 +73,7 @@ export class ReceiverBackoff {
     const workedAt = known?.workedAt ?? Number.NEGATIVE_INFINITY;
     if (retry.tries === 0 || workedAt >= retry.failedAt) retry.tries++;
     retry.failedAt = now;
-    // Notifications that were under way together fail together.
+    // Concurrent failures count as one.
     if (known !== undefined && !known.hasRecovered && now < known.nextAt) return;
     const pauseMs = Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, 2 * (known?.pauseMs ?? 0)));
     const count = (known?.count ?? 0) + 1;
@@ -71,13 +81,16 @@ export class ReceiverBackoff {
     this.#handlers.set(key, { pauseMs, nextAt, hasRecovered: false, workedAt, count, cleared });
   }
 
-  /** Does it have a pause of its own? */
+  /** True if the event is waiting for its own backoff. */
   isBackingOff({ failedAt, tries }: Retry): boolean {
     const pauseMs = tries < 2 ? 0 : Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** (tries - 1));
     return this.#clock.monoMs() < failedAt + pauseMs;
   }
 
-  /** The receiver takes events again. `accepted`: the event, if it was owed. */
+  /**
+   * Records that the receiver accepted an event. `accepted` is the event's retry state, if it has
+   * one.
+   */
   recordSuccess(topic: string, handler: string, accepted: Retry | undefined): void {
     const backoff = this.#handlers.get(handlerKey(topic, handler));
     if (backoff === undefined) return;
@@ -87,7 +100,7 @@ export class ReceiverBackoff {
     this.reset(topic, handler);
   }
 
-  /** The handler or its service was defined anew: it need not wait, and what it refused before says nothing. */
+  /** Clears the backoff after the handler or its service was redefined. */
   reset(topic: string, handler: string): void {
     const backoff = this.#handlers.get(handlerKey(topic, handler));
     if (backoff === undefined) return;
@@ -104,7 +117,7 @@ export class ReceiverBackoff {
     return this.#clock.monoMs() >= nextAt;
   }
 
-  /** The number of events with which the present look tries a handler. `key`: see `keyOf`. */
+  /** Returns how many events to retry for a handler in this round. For `key`, see `keyOf`. */
   probeCount(key: string): number {
     return Math.max(1, 2 * (this.#handlers.get(key)?.cleared ?? 0));
   }
@@ -115,7 +128,7 @@ export class ReceiverBackoff {
     return Math.max(0, nextAt - this.#clock.monoMs());
   }
 
-  /** Does the next attempt have a single event, also where one message could hold all? */
+  /** True if the next retry of a group should contain only one event. */
   probesSingly(topic: string, handler: string): boolean {
     return (this.#handlers.get(handlerKey(topic, handler))?.count ?? 0) % ONE_IN === 0;
   }
@@ -129,8 +142,8 @@ export class ReceiverBackoff {
   }
 
   /**
-   * A check of the owed events is over. `failing`: handlers that failed with an event that is still owed. `full`: those that had
-   * no place for all events that their receivers accept again.
+   * Ends a retry round. `failing` has the handlers that still have a failed event. `full` has the
+   * recovered handlers whose queue had no room for all of their events.
    */
   endRound(failing: ReadonlySet<string>, full: ReadonlySet<string>): void {
     for (const [key, backoff] of this.#handlers) {

@@ -1,26 +1,25 @@
 /**
- * Limits the owed events that one check hands to each handler.
+ * Limits how many deferred notifications each handler gets per round.
  *
- * After a storm or a long silence, more events may be owed than a queue takes, and events that the queue refuses would count as
- * refused by the receiver. So owed events get half of the free places, new events the other half, and the rest follows with the
- * next checks.
+ * After a storm or a long silence, there may be more than a queue can hold. Deferred notifications
+ * get half of the free capacity, which leaves room for new events. The rest follow in later rounds.
  */
 
 import { handlerKey } from "./receiver-backoff.ts";
 
 export class RetryBudget {
   readonly #freeOf: (topic: string, handler: string) => number;
-  /** By handler. */
+  /** The remaining budget of each handler. */
   readonly #left = new Map<string, number>();
-  /** Handlers that have no place for some of what they are owed. */
+  /** The handlers whose budget ran out in this round. */
   readonly full = new Set<string>();
 
-  /** `freeOf`: places in a handler's queue. */
+  /** `freeOf` returns the free capacity of a handler's queue. */
   constructor(freeOf: (topic: string, handler: string) => number) {
     this.#freeOf = freeOf;
   }
 
-  /** Takes a place; false when there is none in this look. */
+  /** Uses one unit of the handler's budget. Returns false if none is left. */
   take(topic: string, handler: string): boolean {
     const key = handlerKey(topic, handler);
     const left = this.#left.get(key) ?? Math.ceil(this.#freeOf(topic, handler) / 2);

@@ -1,4 +1,4 @@
-/** Rows of owed events on their way to disk: what changes within one turn is one commit. */
+/** Writes deferred events to disk, with all changes of one tick in one commit. */
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
@@ -9,7 +9,7 @@ export class RowWriter {
   readonly #store: DeferredStore;
   readonly #log: Log;
   readonly #rowOf: (key: string) => DeferredEvent | undefined;
-  /** To be written or removed. */
+  /** The keys of the rows to write or delete. */
   readonly #changed = new Set<string>();
   readonly #refused = new Set<string>();
   /** Resolves when all commits so far have ended. */
@@ -18,7 +18,7 @@ export class RowWriter {
   /** The error of the last write that failed. */
   #refusal: unknown;
 
-  /** `rowOf`: what a key stands for when it is written. */
+  /** `rowOf` returns a key's current value when the row is written. */
   constructor(
     { log, store }: { readonly log: Log; readonly store: DeferredStore },
     rowOf: (key: string) => DeferredEvent | undefined,
@@ -37,7 +37,7 @@ export class RowWriter {
     this.writeAgain();
   }
 
-  /** Tries once more what could not be written. */
+  /** Retries the writes that failed. */
   writeAgain(): void {
     for (const key of this.#refused) this.#changed.add(key);
     this.#refused.clear();
@@ -47,12 +47,15 @@ export class RowWriter {
     this.#writing = this.#writeChanged().then(() => earlier);
   }
 
-  /** Resolves when what is owed by now is on disk, or `isElsewhere`; rejects when the disk refuses it. */
+  /**
+   * Resolves when every deferred event is on disk or passes `isElsewhere`. Rejects if a write
+   * fails.
+   */
   async settled(isElsewhere: (event: AlertEvent) => boolean = () => false): Promise<void> {
     await this.#writing;
     for (const key of this.#refused) {
       const owed = this.#rowOf(key);
-      // A removal that is missing costs a repetition and no alert.
+      // A failed deletion is ignored, because it can cause a duplicate but not a lost alert.
       if (owed !== undefined && !isElsewhere(owed.event)) throw this.#refusal;
     }
   }

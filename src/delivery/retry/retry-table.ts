@@ -1,4 +1,4 @@
-/** Keeps in the store what handlers are owed or reminded of, behind the alert core's port. */
+/** Implements `DeferredStore` on a database table. */
 
 import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
 import { isStorableKey } from "#storage/encode.ts";
@@ -18,7 +18,7 @@ export class StoredDeferredEvents implements DeferredStore {
     for (const [, owed] of this.#store.table(this.#kind).entries()) yield owed;
   }
 
-  /** A row that cannot be stored must not take the others with it. */
+  /** Skips rows that cannot be stored, so that they do not fail the whole commit. */
   async write(rows: Parameters<DeferredStore["write"]>[0]): Promise<void> {
     const writes = rows
       .filter(({ key }) => isStorableKey(key))

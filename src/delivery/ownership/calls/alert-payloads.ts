@@ -1,8 +1,8 @@
 /**
- * The wire form of events, stamps, notices and lanes, shared by the calls of alert ownership.
+ * Wire format of events, stamps, peer messages and send queue IDs.
  *
- * Stamps travel as `[ms, ns, level]`, notices as short arrays led by their kind, because bursts carry thousands of
- * them; the first element decides how the rest is read. Readers throw `WireError` and change nothing.
+ * A burst has thousands of these, so they are compact: a stamp is `[ms, ns, level]`, and a message
+ * is an array that starts with its kind. Readers throw `WireError`.
  */
 
 import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
@@ -59,7 +59,7 @@ export function readAlert(input: unknown): AlertEvent {
   wireRecord(raw["fields"], "event fields");
   if (typeof raw["recoverable"] !== "boolean") throw new WireError("event: bad recoverable");
   if (!Number.isSafeInteger(raw["hops"])) throw new WireError("event: bad hops");
-  // Left out by members of an earlier release, which pass on what they do not know.
+  // Older releases do not set this property, but they preserve it when forwarding.
   if (raw["raisedAt"] !== undefined) wireCount(raw["raisedAt"], "event raisedAt");
   if (raw["raisedBy"] !== undefined) readMember(raw["raisedBy"]);
   if (raw["owedTo"] !== undefined) wireText(raw["owedTo"], "event owedTo");
@@ -135,7 +135,7 @@ export function readNotice(input: unknown): Notice {
         event: readAlert(rest[0]),
         handlers: rest[1] === null ? null : readTexts(rest[1], "handlers"),
         failed: wireList(rest[2], "failed", NAMES_MAX).map(readMember),
-        // Before it stands a number, by which members of earlier releases count how often all have failed.
+        // The preceding item is a retry count that only older releases use.
         ...(rest[4] === undefined
           ? {}
           : { never: wireList(rest[4], "never", NAMES_MAX).map(readMember) }),

@@ -1,5 +1,6 @@
 /**
- * `deliver-alerts`: notices and events from one member to another. The answer means that they were applied in memory.
+ * `deliver-alerts`: sends a batch of events and ownership messages to another member. The response
+ * confirms that they were applied in memory.
  */
 
 import { defineCall, wireList, wireNothing, wireRecord } from "#cluster/rpc/define-call.ts";
@@ -14,7 +15,7 @@ import {
   readStamp,
 } from "./alert-payloads.ts";
 
-/** Far above what one batch holds; only a liar sends more. */
+/** Sanity limit, far above the size of a real batch. */
 const ITEMS_MAX = 100_000;
 
 export const deliverAlerts = defineCall<Batch, null>({

@@ -1,5 +1,6 @@
 /**
- * `pull-completions`: what was sent while I was away? One page of completions, newest first, and what is being sent now.
+ * `pull-completions`: returns one page of completions, newest first, and the sends that are in
+ * flight.
  */
 
 import { defineCall, wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";

@@ -1,8 +1,8 @@
 /**
- * Makes this member an owner of an event: asks which handlers are to send it, and gives each its work.
+ * Accepts an event as its owner, and creates a pending send for each handler that wants it.
  *
- * A member that has just joined a cluster, or was away from all others, may not know its handlers yet: an event that came before
- * them would find none and be settled, so it waits for them, for a bounded time.
+ * A member that has just joined or reconnected may not have the cluster's handlers yet. Events wait
+ * for them, with a timeout, because an event without handlers would be settled unsent.
  */
 
 import type { EventOrder } from "#alert/ports.ts";
@@ -16,16 +16,16 @@ type AcceptanceHost = Host<
 
 export class Acceptance {
   readonly #host: AcceptanceHost;
-  /** Joined a cluster, or came back to one, whose handlers may not be known here yet. */
+  /** True after joining or reconnecting, until the handlers are synced. */
   #awaitsHandlers = false;
-  /** Events that came meanwhile. */
+  /** The events that are waiting for the handlers. */
   readonly #unaccepted = new Set<Held>();
 
   constructor(host: AcceptanceHost) {
     this.#host = host;
   }
 
-  /** Becomes an owner of an event that others had. */
+  /** Becomes an owner of an event that other owners had first. */
   takeOver(held: Held): void {
     this.#host.ports.takenOver(held.event);
     this.becomeOwner(held);
@@ -47,7 +47,8 @@ export class Acceptance {
     const handlers = only === undefined ? accepted : accepted.filter((one) => only.includes(one));
     if (handlers.length > 0) {
       this.#host.dispatch.take(held, handlers);
-      // The next start must not ask a handler again that has refused it: by then it may have forgotten why.
+      // Update the row, so that a handler that has skipped the event is not asked again after a
+      // restart.
       if (only !== undefined && handlers.length < only.length)
         this.#host.journal.updatePending(held);
       this.#host.persistence.taken(held);
@@ -57,14 +58,14 @@ export class Acceptance {
     events.settle(held, "no_handler");
   }
 
-  /** Holds events back until the handlers are known here: they would find none and be settled. */
+  /** Delays new events until the handlers are synced. */
   awaitHandlers(): void {
     if (this.#awaitsHandlers) return;
     this.#awaitsHandlers = true;
     this.#host.timers.set(this.#host.now() + SETTLE_WAIT_MAX_MS, () => this.handlersKnown());
   }
 
-  /** The handlers are known, or were waited for long enough. */
+  /** Called when the handlers are synced, or the wait has timed out. */
   handlersKnown(): void {
     if (!this.#awaitsHandlers) return;
     this.#awaitsHandlers = false;
@@ -80,14 +81,17 @@ export class Acceptance {
     return !solo && rankings.of(event.topic).acting.some((member) => member !== self);
   }
 
-  /** There are no handlers here just now: the next in rank is not to wait for this member. */
+  /**
+   * Passes the event on because the topic has no handlers here, so that the next owner need not
+   * wait.
+   */
   #passOn(held: Held): void {
     const { outbox, self } = this.#host;
     outbox.tellOwners(held, { kind: "pass", event: held.event, handlers: null, failed: [self] });
   }
 }
 
-/** An event with a row was found on disk, and may be older than what the topic knows. */
+/** An event with a row was loaded from disk, and may be older than the topic's state. */
 function orderOf({ inline, row, solo }: Held): EventOrder {
   if (inline) return "own";
   return solo && row === "" ? "raised" : "data time";

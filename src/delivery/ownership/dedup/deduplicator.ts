@@ -1,9 +1,10 @@
 /**
- * Taking events in: raised here, sent by another member, or found on disk after a start.
+ * Receives and deduplicates events, whether they are raised here, sent by a peer, or loaded from
+ * disk.
  *
- * A copy of what is held or was settled lately is counted and answered, never taken twice. A new event is kept with its role:
- * as owner when this member is an acting one (or there is nobody else), as watcher when others are. An event that comes to a
- * member that takes itself for no owner is accepted anyway.
+ * A duplicate of a pending or recently settled event is counted and acknowledged. A new event
+ * becomes pending, with this member as an owner, or as a watcher if other members own the topic. An
+ * event that a peer sends here is accepted even if this member does not consider itself an owner.
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
@@ -34,14 +35,14 @@ type IntakeHost = Host<
 
 export class Intake {
   readonly #host: IntakeHost;
-  /** Numbers the events that only this member may send, so that equal ones are distinguished. */
+  /** A counter that gives each solo event a unique key. */
   #solo = 0;
 
   constructor(host: IntakeHost) {
     this.#host = host;
   }
 
-  /** An event was raised here. */
+  /** Publishes an event that was raised on this member. */
   publish(event: AlertEvent, scope: "cluster" | "local"): void {
     const { counts, events, journal, kept, persistence, recent, runners, self } = this.#host;
     const { isDivided = false } = event;
@@ -50,9 +51,9 @@ export class Intake {
     const inline = scope === "local" && !alone && isShared;
     const local = scope === "local" && !inline;
     const solo = local || alone;
-    // A late event was recorded and said when it was raised.
+    // The original of a late event has already been recorded and reported to the arbiter.
     const isLate = event.owedTo !== undefined;
-    // Other producers are not asked whether they say the same: of a divided event they do not.
+    // Events from a partitioned source have only one producer, so there is nothing to arbitrate.
     const isSaid = !solo && !isLate && !isDivided;
     if (inline && !isLate) this.#host.ports.record(event);
     const key = this.#key(event, solo);
@@ -74,25 +75,31 @@ export class Intake {
     if (held.role === "watcher") persistence.watch(held);
   }
 
-  /** Publishes an event that a handler is owed like a new one, unless another owner is known to have sent it meanwhile. */
+  /**
+   * Publishes a deferred event for one handler, unless another owner has sent it in the meantime.
+   */
   sendDeferred(event: AlertEvent, handler: string): void {
     const { completions } = this.#host;
     const last = completions.last(event.topic, event.id, handler);
     const stamp = stampOf(beforeLate(event, handler));
     const isTold = last !== undefined && compareStamps(stamp, last.stamp) <= 0;
-    // A member that is alone may have raised events with data times that run backwards.
+    // On a standalone member, timestamps may run backwards, so a newer completion proves nothing.
     if (isTold && !this.#host.isAlone()) this.#host.ports.ended(event, handler, "done");
     else this.#publishLate(lateEvent(event, handler), handler);
   }
 
-  /** Has a handler notify again of an alert that goes on: as an event later than `since` and than the last one that it sent. */
+  /**
+   * Makes a handler send an alert again, with a key later than both `since` and its last
+   * completion.
+   */
   resend(event: AlertEvent, handler: string, since: Time): void {
     const { toldTime = event.time } = event;
     const last = this.#host.completions.last(event.topic, event.id, handler)?.stamp;
     const isTold = last !== undefined && compareTime(last.ms, last.ns, since.ms, since.ns) >= 0;
     const time = isTold ? { ms: last.ms, ns: last.ns } : since;
     const placed = { ...event, time, toldTime };
-    // A new owner may not know yet that the handler was notified: then this event is no news.
+    // Without a known completion, use a late event, which is skipped if the handler has already
+    // sent it.
     this.#publishLate((isTold ? repeatedEvent : lateEvent)(placed, handler), handler);
   }
 
@@ -100,13 +107,14 @@ export class Intake {
     const { ports, recent } = this.#host;
     const key = eventKey(late);
     if (recent.has(key)) {
-      // Another owner was faster, and it is over already.
+      // Another owner has already settled this event.
       ports.ended(late, handler, recent.toldOf(key).includes(handler) ? "done" : "deferred");
     } else this.publish(late, this.#host.isInline(late.topic) ? "local" : "cluster");
   }
 
   /**
-   * Another member sent an event. `before`: see `Batch`. `passed`: the event came with a `pass` notice.
+   * Handles an event from a peer. `passed` means that it came in a `pass` message. For `before`,
+   * see `Batch`.
    */
   receive(from: MemberId, event: AlertEvent, before: Before, passed = false): void {
     const { events, kept, recent } = this.#host;
@@ -135,7 +143,7 @@ export class Intake {
     this.#host.persistence.storeIfAlone(held);
   }
 
-  /** A row on disk says that this event was not settled when the process ended. */
+  /** Resumes an event that was still pending when the previous process ended. */
   recover({ row, event, local, left }: PendingRow): void {
     const { counts, events, journal } = this.#host;
     counts.add("pending_recovered");
@@ -153,7 +161,7 @@ export class Intake {
     this.#placePublished(held, "take");
   }
 
-  /** An event that only this member has is no copy of another one, so a number is enough. */
+  /** A solo event cannot be a duplicate, so a counter is enough as its key. */
   #key(event: AlertEvent, solo: boolean): string {
     return solo ? `#${++this.#solo}` : eventKey(event);
   }
@@ -212,13 +220,16 @@ export class Intake {
     else if (!home.includes(self)) counts.add("stand_in");
   }
 
-  /** The event came while this member leaves, perhaps unknown to the others, who would wait for it. */
+  /**
+   * Passes on an event that arrived while this member is leaving, so that the others do not wait
+   * for it.
+   */
   #giveOn(held: Held): void {
     this.#host.outbox.sendToOwners(held);
     this.#host.dispatch.handOver([held], "finish claimed");
   }
 
-  /** Handlers are open here, and they are the ones that the other member means. */
+  /** True if the inline topic is open here, with the same handlers as on the sender. */
   #takesInline(from: MemberId, topic: string, passed: boolean): boolean {
     const { runners } = this.#host;
     return runners.isOpen(topic) && (passed || runners.isInGroup(topic, from));

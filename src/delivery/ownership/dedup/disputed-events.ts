@@ -1,9 +1,10 @@
 /**
- * Notes which member raised which event of an ID, and keeps events back while it is open which of these producers is believed.
+ * Delays events while their producers disagree. `producer-arbiter.ts` has the rules.
  *
- * Only the first acting owner decides, because two owners could disagree. The others note the events that they receive, so that
- * one of them can continue, and are informed of dropped events. Kept events wait for less than `delay-per-member`: the next owner
- * learns of the decision before it would act. `producer-arbiter.ts` has the rules for the decision.
+ * Only the first acting owner decides, because two owners could decide differently. The other
+ * owners track the producers so that they can take over, and are informed of dropped events. An
+ * event is delayed for less than `delay-per-member`, so the next owner learns the decision before
+ * its turn.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -37,7 +38,7 @@ export class KeptEvents {
     return this.#kept.size;
   }
 
-  /** This member raises an event that it had not known. */
+  /** Reports a new event that this member has raised. */
   say(held: Held): Verdict {
     const { self } = this.#host;
     const { topic, id } = held.event;
@@ -45,7 +46,10 @@ export class KeptEvents {
     return this.judge(held, self, held.before);
   }
 
-  /** This member raises what another one did; returns what it raised of the ID before. */
+  /**
+   * Reports that this member has raised an already known event. Returns its previous event for the
+   * alert.
+   */
   sayKnown(event: AlertEvent): Before {
     const { self } = this.#host;
     const before = this.#leads.lastOf(event.topic, event.id, self) ?? "first";
@@ -53,25 +57,31 @@ export class KeptEvents {
     return before;
   }
 
-  /** Do its producers disagree, as far as this member knows? */
+  /** True if the alert's producers are known to disagree. */
   isDisputed({ topic, id }: AlertEvent): boolean {
     return this.#leads.isDisputed(topic, id);
   }
 
-  /** Was the event dropped when another producer raised it, but not for this one's reasons? */
+  /**
+   * True if the event was dropped as another producer's duplicate, but is a real change for this
+   * producer.
+   */
   isOverruled(event: AlertEvent, producer: MemberId, last: Before): boolean {
     const { topic, id } = event;
     const before = producer === this.#host.self ? this.#leads.lastOf(topic, id, producer) : last;
     return this.#leads.isOverruled(saidBy(producer, event, before, true));
   }
 
-  /** A producer said what is known already. */
+  /** Records that a producer has raised an already known event. */
   note(producer: MemberId, event: AlertEvent, last: Before): void {
     if (last === undefined) return;
     this.#leads.said(saidBy(producer, event, last, false), false);
   }
 
-  /** A producer said something new; what is to be kept is decided later through the host. */
+  /**
+   * Decides whether to accept a producer's new event. A delayed event is decided later, by
+   * callback.
+   */
   judge(held: Held, producer: MemberId, last: Before): Verdict {
     if (last === undefined) return "take";
     const { counts, delayMs, now, rankings, self, timers } = this.#host;
@@ -88,7 +98,7 @@ export class KeptEvents {
     return verdict;
   }
 
-  /** The event was taken or given up for another reason. */
+  /** Stops tracking an event that was accepted or dropped for another reason. */
   letGo(held: Held): void {
     const { kept } = held;
     if (kept === undefined) return;
@@ -106,7 +116,7 @@ export class KeptEvents {
     return (member === self || !rankings.isAway(member)) && this.#runs(member, topic);
   }
 
-  /** Does the member run the task, as far as that is known? */
+  /** True unless the member is known not to run the topic's task. */
   #runs(member: MemberId, topic: string): boolean {
     const { isInline, runners, self } = this.#host;
     if (!isInline(topic)) return true;

@@ -1,17 +1,18 @@
 /**
- * The order in which this member raises the events of an ID, as others can follow it.
+ * Gives the events of an alert increasing timestamps, in the order in which this member raises
+ * them.
  *
- * Owners know an event by its data time and level, and send nothing older than what they have sent already: a repeat or
- * a straggler of another member must not undo the news. Two things that a task sees would be lost by that. A late point may
- * itself be the news: CRITICAL of 10:15 after OK of 10:20 means that it is critical now. And hosts that share an ID may turn
- * critical at one time. Such an event counts as a millisecond later than the one raised before it, on every member that saw the
- * same, and its message has its own time. A handler may have sent the one before late, and that counts as up to a tenth of a
- * millisecond later (`resend-event.ts`). Each repeated notification adds two tenths, so a change of level is a tenth of a second
- * later where the clock was set back.
+ * Owners never send an event that is older than one already sent. That would lose two kinds of real
+ * change: a late point, such as CRITICAL at 10:15 after OK at 10:20, and hosts that share an alert
+ * ID and fire at the same time. Such an event is therefore ordered 1 ms after its predecessor,
+ * equally on all members. Its notification still shows the original time.
  *
- * A start forgets the order, because sources like Kafka give points again, which must not be news. But where the topic's last event is
- * ahead of the clock, the host that sent it had a wrong one, and all that it sends until that time would be old. The order goes
- * on from there. `out-of-order-events.ts` finds other hosts with a wrong clock.
+ * The gap leaves room for late events (`resend-event.ts`), which move by up to 0.1 ms, and by 0.2
+ * ms for each repeat. If the source's clock was set back, a level change gets a gap of 100 ms.
+ *
+ * A restart forgets the order, because sources such as Kafka redeliver points. The exception is a
+ * topic state in the future, which comes from a wrong clock and would hide all later events.
+ * `out-of-order-events.ts` handles clocks that are behind.
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
@@ -28,17 +29,17 @@ import { compareStamps, stampOf } from "../stamp.ts";
 type Raised = Pick<AlertEvent, "time" | "level" | "toldTime" | "tags">;
 
 export interface RaisedOrderHost {
-  /** Do all members leave a millisecond? Earlier releases do not, and members must agree. */
+  /** True if all members use the 1 ms gap. Older releases do not, and all members must agree. */
   leavesRoom(): boolean;
-  /** The topic's state of the event's ID. */
+  /** Returns the topic's state for the event's alert. */
   stateOf(event: AlertEvent): EventState | undefined;
   now(): Time;
 }
 
 export class RaisedOrder {
   /**
-   * The last events of an ID, later ones last: one, or those that were placed after each other. The ID that was raised
-   * longest ago comes first.
+   * Each alert's last event, or its run of reordered events. The least recently raised alert is
+   * first.
    */
   readonly #last = new Map<string, Raised[]>();
   readonly #host: RaisedOrderHost;
@@ -47,9 +48,12 @@ export class RaisedOrder {
     this.#host = host;
   }
 
-  /** The event, later than the one raised before it; the same object for what came in order. */
+  /**
+   * Returns the event with a timestamp after its predecessor's, or the same object if it is in
+   * order.
+   */
   placed(event: AlertEvent): AlertEvent {
-    // Every owner raises the events that handlers publish to other topics, in the order in which it gets them.
+    // Every owner republishes events in its own arrival order, so they must not be reordered.
     if (event.hops > 0) return event;
     const key = keyOf(event);
     const before = this.#last.get(key) ?? this.#found(event);
@@ -62,7 +66,7 @@ export class RaisedOrder {
     return placedAfter(before, event, () => this.#host.leavesRoom());
   }
 
-  /** Has this member raised an event of the ID? */
+  /** True if this member has raised an event of the alert. */
   knows(event: AlertEvent): boolean {
     return this.#last.has(keyOf(event));
   }
@@ -71,17 +75,17 @@ export class RaisedOrder {
     return this.#host.stateOf(event);
   }
 
-  /** Places the next events of the ID after the topic's state, although this event is older than that. */
+  /** Orders the alert's next events after the topic's state, although this event is older. */
   goOn(event: AlertEvent, state: EventState): void {
     this.#last.set(keyOf(event), [lastOf(event, state)]);
   }
 
   /**
-   * The same on a member that is alone: all that it raises is news, so the topic's last event is the one before. Also the same
-   * point twice is two events.
+   * The variant for a standalone member. The predecessor is the topic's state, and a repeated point
+   * counts as a new event.
    */
   placedAlone(event: AlertEvent): AlertEvent {
-    // When there are others again, what was raised meanwhile counts.
+    // Drop the cached predecessor, which would be outdated when other members join.
     if (this.#last.size > 0) this.#last.delete(keyOf(event));
     const last = this.#host.stateOf(event);
     if (last === undefined) return event;
@@ -90,7 +94,9 @@ export class RaisedOrder {
     return at(event, later(last.time, roomBetween(last, event)));
   }
 
-  /** The last event before this member knew the ID, if the new one would be old beside it by no fault of its source. */
+  /**
+   * Returns the stored state as the predecessor, if it would wrongly make the new event look old.
+   */
   #found(event: AlertEvent): Raised[] {
     const state = event.isDivided === true ? undefined : this.#host.stateOf(event);
     if (state === undefined) return [];
@@ -102,9 +108,9 @@ export class RaisedOrder {
   }
 }
 
-/** The topic's state as the event before this one. */
+/** Converts the topic's state to the event's predecessor. */
 function lastOf(event: AlertEvent, { time, level, tags = event.tags }: EventState): Raised {
-  // Another member has raised the event already, or it says nothing new.
+  // Another member has already raised the event, or the level has not changed.
   const isSame = level === event.level;
   return isSame ? { time, level, tags: event.tags, toldTime: event.time } : { time, level, tags };
 }
@@ -126,7 +132,7 @@ function placedAfter(before: Raised[], event: AlertEvent, leavesRoom: () => bool
     return own.toldTime === undefined ? event : at(event, own.time);
   }
   const hasRoom = leavesRoom();
-  // In earlier releases, a higher level at the same time is later as it is.
+  // In older releases, a higher level at the same timestamp already sorts later.
   const isLater = !hasRoom && compareStamps(stampOf(event), stampOf(last)) > 0;
   const next = hasRoom ? later(last.time, roomBetween(last, event)) : justAfter(last.time);
   const placed = isLater ? event : at(event, next);
@@ -135,7 +141,7 @@ function placedAfter(before: Raised[], event: AlertEvent, leavesRoom: () => bool
   return placed;
 }
 
-/** The same point, written twice or seen in two windows. */
+/** True if the event comes from the same point, written twice or seen in two windows. */
 function isRepeat({ time, level, toldTime = time }: Raised, event: AlertEvent): boolean {
   const { ms, ns } = event.time;
   return level === event.level && compareTime(toldTime.ms, toldTime.ns, ms, ns) === 0;
@@ -150,7 +156,10 @@ function at(event: AlertEvent, time: Time): AlertEvent {
   return { ...event, time, toldTime: event.toldTime ?? event.time };
 }
 
-/** The alert may be repeated for long while the time of its recovery is awaited. */
+/**
+ * Returns the gap to leave. After a clock change it is larger, because many repeats may have to fit
+ * in.
+ */
 function roomBetween(last: Pick<Raised, "time" | "level">, { level, time }: Raised): number {
   const isBack = last.time.ms - time.ms >= CLOCK_BACK_MS;
   return isBack && level !== last.level ? REPEATS_ROOM_MS : LATE_ROOM_MS;

@@ -1,11 +1,10 @@
 /**
- * Decides which of several members that raise an event sends it to the owners: the first acting owner, if it can be relied on.
+ * Avoids forwarding an event that the first owner is about to forward too.
  *
- * Members that run the same task raise the same events, and if each sent them to all the others, an event would cost n² messages.
- * So an owner that is not the first keeps its copies back for a moment: the first one, if it raises the event too, has sent it to
- * everybody by then, and the copies are not needed. An owner waits for the first one if that has lately sent the events of the
- * topic that this member raised, too. When the event does not come from there, the copies go out, and the first owner has to
- * earn that trust anew. The event is held here like any other meanwhile.
+ * Members that run the same task raise the same events. If each forwarded them to all others, an
+ * event would cost n² messages. The other owners therefore wait briefly for the first owner's copy,
+ * and forward their own only if it does not arrive. After such a miss, they stop waiting until the
+ * first owner has proved reliable again. The event is pending as usual during the wait.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
@@ -16,10 +15,10 @@ import type { Held } from "../pending/pending-event.ts";
 
 type FirstWordHost = Host<"kept" | "outbox">;
 
-/** The trust that the first owner of a topic sends the events that this member raises, too. */
+/** Tracks whether a topic's first owner reliably raises the same events as this member. */
 interface Reliance {
   readonly member: MemberId;
-  /** The number of our events that it must send in a row before it is trusted again; 0: it is trusted. */
+  /** The number of consecutive events that it must still forward to be trusted. 0 means trusted. */
   wanted: number;
 }
 
@@ -39,7 +38,7 @@ export class FirstWord {
     this.#host = host;
   }
 
-  /** This member raised it: it goes to the owners now, soon, or not at all. */
+  /** Forwards a local event to the owners, either now or after waiting for the first owner. */
   raised(held: Held): void {
     const { counts, outbox } = this.#host;
     const { topic } = held.event;
@@ -54,18 +53,18 @@ export class FirstWord {
     } else outbox.sendToOwners(held);
   }
 
-  /** Another member raised what is held here. */
+  /** Records that another member has raised an event that is pending here. */
   said(held: Held, from: MemberId): void {
     if (held.producer) this.#said(held, from);
   }
 
-  /** Another member raised what was settled here. */
+  /** Records that another member has raised an event that is already settled here. */
   saidSettled(key: string, from: MemberId): void {
     const waiting = this.#waiting.get(key);
     if (waiting !== undefined) this.#said(waiting.held, from);
   }
 
-  /** All that waits is sent. */
+  /** Forwards all waiting events now. */
   release(): void {
     for (const { held } of this.#waiting.values()) this.#host.outbox.sendPlanned(held);
     this.#waiting.clear();
@@ -81,7 +80,7 @@ export class FirstWord {
     if (this.#waiting.delete(held.key)) this.#arm();
   }
 
-  /** The first acting owner, where it is another one and this member is an owner as well. */
+  /** Returns the first acting owner, if this member is one of the later owners. */
   #first(topic: string): MemberId | undefined {
     const { rankings, self } = this.#host;
     const { acting } = rankings.of(topic);
@@ -95,7 +94,7 @@ export class FirstWord {
     return !this.#host.kept.isDisputed(event);
   }
 
-  /** The first owner said what this member raised. */
+  /** Records that the first owner has raised the same event as this member. */
   #kept(topic: string, first: MemberId): void {
     const known = this.#reliances.get(topic);
     if (known?.member === first) {
@@ -106,7 +105,7 @@ export class FirstWord {
     this.#reliances.set(topic, { member: first, wanted: 0 });
   }
 
-  /** One timer while anything waits; a look at which nothing is due yet sets the next. */
+  /** All waiting events share one timer, which is set again if it fires early. */
   #arm(): void {
     if (this.#waiting.size === 0) {
       if (this.#timer !== undefined) this.#timer.live = false;

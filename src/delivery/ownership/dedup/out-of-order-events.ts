@@ -1,10 +1,10 @@
 /**
- * Events that are older than what the topic knew before this member first raised one of their ID.
+ * Handles an alert's first events after a restart, if they are older than its stored state.
  *
- * Two things look alike then. Senders and brokers give points again after a start, and they must not be news. Or the clock of a
- * host has fallen behind, and each of its alerts would be lost until that clock has caught up. Points that come again are soon
- * followed by newer ones. So the last event of an ID is kept for a while, and is raised again as news if nothing newer has come and
- * the topic still says something else. From then on the order of the ID is known.
+ * There are two possible causes. A source may be redelivering points, which must not notify. Or a
+ * host's clock is behind, and its alerts must not be lost. Redelivered points are soon followed by
+ * newer ones, so the last event is kept for a while. It is raised again if nothing newer arrives
+ * and the topic still has a different level.
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
@@ -25,14 +25,14 @@ type Scope = "cluster" | "local";
 
 export class DoubtfulEvents {
   readonly #host: DoubtfulEventsHost;
-  /** The last one of each ID. */
+  /** The last event of each alert. */
   readonly #events = new Map<string, { readonly event: AlertEvent; readonly scope: Scope }>();
 
   constructor(host: DoubtfulEventsHost) {
     this.#host = host;
   }
 
-  /** This member is about to raise an event. */
+  /** Call this before raising an event. */
   raised(event: AlertEvent, scope: Scope): void {
     const { after, order } = this.#host;
     const key = keyOf(event);

@@ -1,28 +1,30 @@
 /**
- * Producers of one event ID that disagree about when its level changed: who is believed.
+ * Chooses one producer when members raise the same alert with different timestamps, as batch tasks
+ * on unaligned schedules do. Events with equal keys are not affected.
  *
- * Members that run the same task on the same data raise the same keys, and nothing here touches those, nor a key that one of
- * them missed. Proof of disagreement is a *pair*: the same level, said by both at different times within a short while, each
- * without having said what the other said (while they speak in order), and nothing else said in between (batch tasks on
- * unaligned schedules, repeats counted from another start). The first producer seen leads. The event of a producer that is
- * proven to disagree is kept: until the lead says the same level (dropped), the very same event, or is gone (taken), or the
- * wait is over: taken, and this producer leads from now on, unless the lead said that level shortly before or repeats it at
- * longer intervals.
+ * Two producers disagree if they report the same level at different times within a short window,
+ * and neither has reported the other's event. The first producer seen is the *lead*. An event from
+ * a producer that disagrees with the lead is delayed until one of these happens:
+ *
+ * - The lead reports the same level at another time. The event is dropped.
+ * - The lead reports the same event, or is gone. The event is accepted.
+ * - The delay ends. The event is accepted and its producer becomes the lead, unless the lead
+ *   reported that level shortly before or repeats it less often.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
 import { LEAD_IDS_MAX, REPEAT_PATIENCE } from "../limits.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 
-/** An event as far as its producers matter. */
+/** One producer's report of an event. */
 export interface Said {
   readonly topic: string;
   readonly id: string;
   readonly stamp: Stamp;
   readonly producer: MemberId;
-  /** The level that the producer said of the ID before; `undefined` = none. */
+  /** The producer's previous event for the alert, if any. */
   readonly before: Stamp | undefined;
-  /** Nobody said it before. */
+  /** True if no producer has reported this event before. */
   readonly isNew: boolean;
 }
 
@@ -30,22 +32,24 @@ export type Verdict = "take" | "keep" | "drop";
 
 export interface LeadsHost {
   readonly delayMs: number;
-  /** Core time. */
+  /** Returns the core time. */
   now(): number;
-  /** May it still be believed: not gone, and running the task as far as that is known? */
+  /** True if the member is not gone, and is not known to have stopped the task. */
   isActive(member: MemberId, topic: string): boolean;
-  /** A kept event is decided. */
+  /** Called with the decision on a delayed event. */
   decided(event: Said, how: "take" | "drop"): void;
 }
 
 interface Producer {
   readonly member: MemberId;
   last: Stamp;
-  /** When it said that; core time. */
+  /** When the producer reported its last event, in core time. */
   at: number;
-  /** Time between its last two sayings of the same level, ms; 0 = it did not repeat itself. */
+  /**
+   * The time between its last two reports of the same level, in ms, or 0 if it has not repeated.
+   */
   gap: number;
-  /** False: it was proven to go its own way since it last said what the lead said. */
+  /** False if the producer has disagreed with the lead since they last reported the same event. */
   agrees: boolean;
 }
 
@@ -56,14 +60,17 @@ interface Kept {
 
 interface Entry {
   lead: MemberId;
-  /** One or a few for each of many IDs: a list takes a fraction of the memory of a map. */
+  /** An array instead of a map, to save memory: there are many alerts with few producers each. */
   producers: readonly Producer[];
-  /** Taken from another one than the lead, who has not said it yet. */
+  /** An event that was accepted from another producer, and that the lead has not reported yet. */
   ahead: { readonly event: Said; readonly at: number } | undefined;
   kept: readonly Kept[];
-  /** A producer raised an older event after a newer one: who has said what is no proof of anything then. */
+  /**
+   * True if a producer has raised events out of order, which makes disagreement impossible to
+   * prove.
+   */
   isScrambled: boolean;
-  /** The newest that was taken. */
+  /** The newest accepted event. */
   newest: Stamp | undefined;
 }
 
@@ -76,21 +83,20 @@ export class Leads {
     this.#host = host;
   }
 
-  /** The last word of a producer on an ID, as far as it is remembered. */
+  /** Returns a producer's last event for the alert, if it is remembered. */
   lastOf(topic: string, id: string, producer: MemberId): Stamp | undefined {
     const entry = this.#topics.get(topic)?.get(id);
     return entry === undefined ? undefined : producerOf(entry, producer)?.last;
   }
 
-  /** Was a producer of the ID proven to go its own way, and has not agreed since? */
+  /** True if a producer of the alert currently disagrees with the lead. */
   isDisputed(topic: string, id: string): boolean {
     const entry = this.#topics.get(topic)?.get(id);
     return entry?.producers.some(({ agrees }) => !agrees) === true;
   }
 
   /**
-   * The verdict on an event that a producer raises; with `judge` false it is only noted. Kept events are decided through the
-   * host.
+   * Records a producer's event and returns the verdict. If `judge` is false, it is only recorded.
    */
   said(event: Said, judge: boolean): Verdict {
     const entry = this.#entry(event);
@@ -118,8 +124,8 @@ export class Leads {
   }
 
   /**
-   * An event was dropped because another producer had said its level before. Is it a change all the same: has the level been
-   * another one since, in the events that were taken or for the producer that raises it now?
+   * True if a dropped duplicate is a real change after all, because the accepted events or this
+   * producer have had a different level since.
    */
   isOverruled({ topic, id, stamp, before }: Omit<Said, "producer" | "isNew">): boolean {
     const newest = this.#topics.get(topic)?.get(id)?.newest;
@@ -130,7 +136,7 @@ export class Leads {
     return before !== undefined && isChange(before) && compareStamps(before, newest) > 0;
   }
 
-  /** The wait of a kept event is over. */
+  /** Decides a delayed event whose wait has ended. */
   expire(event: Said): void {
     const entry = this.#topics.get(event.topic)?.get(event.id);
     const kept = entry?.kept.find((one) => one.event === event);
@@ -146,7 +152,7 @@ export class Leads {
     this.#host.decided(event, "take");
   }
 
-  /** The event was taken, or given up, for another reason. */
+  /** Stops tracking a delayed event that was accepted or dropped for another reason. */
   forgetKept(event: Said): void {
     const entry = this.#topics.get(event.topic)?.get(event.id);
     if (entry !== undefined) entry.kept = entry.kept.filter((one) => one.event !== event);
@@ -157,7 +163,7 @@ export class Leads {
     this.#topics.delete(topic);
   }
 
-  /** A lead that is gone, or let others go ahead for a whole delay, leads no more. */
+  /** Replaces a lead that is gone, or has lagged behind another producer for a whole delay. */
   #moveLead(entry: Entry, { producer, topic }: Said): void {
     const { now, delayMs, isActive } = this.#host;
     const { ahead } = entry;
@@ -170,7 +176,10 @@ export class Leads {
     entry.ahead = undefined;
   }
 
-  /** Is the event proven to disagree, or does it say just now what the lead said at another time? */
+  /**
+   * True if the producer is known to disagree, or this event repeats the lead's level at another
+   * time.
+   */
   #isOdd(entry: Entry, { producer, stamp, before, isNew }: Said): boolean {
     const lead = producerOf(entry, entry.lead);
     if (!isNew || lead === undefined || entry.isScrambled) return false;
@@ -179,7 +188,7 @@ export class Leads {
     return isPair(lead.last, { stamp, before }) && this.#isRecent(lead, this.#host.now());
   }
 
-  /** The lead changes to a level that another one was believed to have changed to just now, at another time. */
+  /** True if the lead reports a level change that was just accepted from another producer. */
   #isLate(entry: Entry, { stamp, before, isNew }: Said): boolean {
     const { ahead, lead, newest } = entry;
     if (!isNew || ahead === undefined || newest?.level !== stamp.level) return false;
@@ -210,12 +219,17 @@ export class Leads {
     }
   }
 
-  /** Said within the delay, or so lately that the next repeat is not overdue. */
+  /**
+   * True if the producer's last report is within the delay, or its next repeat is not yet overdue.
+   */
   #isRecent({ at, gap }: Producer, now: number): boolean {
     return now - at <= this.#host.delayMs || now - at < REPEAT_PATIENCE * gap;
   }
 
-  /** The lead said this level while the event was kept or shortly before, or repeats it, only more rarely. */
+  /**
+   * True if the lead reported this level during or shortly before the wait, or repeats it less
+   * often.
+   */
   #leadRepeats(entry: Entry, { event, at }: Kept): boolean {
     const { now, delayMs, isActive } = this.#host;
     const lead = producerOf(entry, entry.lead);
@@ -263,7 +277,7 @@ export class Leads {
     return entry;
   }
 
-  /** Too many IDs: who leads is learned anew. Kept events are taken. */
+  /** Resets the table when it is full. All delayed events are accepted. */
   #forgetAll(): void {
     const all = this.#topics;
     this.#topics = new Map();
@@ -289,7 +303,10 @@ function take(entry: Entry, { stamp }: Said): void {
   if (newest === undefined || compareStamps(stamp, newest) > 0) entry.newest = stamp;
 }
 
-/** The same level at two times: the later one's producer has not said the earlier one. */
+/**
+ * True if both have the same level at different times, and the later producer never reported the
+ * earlier event.
+ */
 function isPair(earlier: Stamp, { stamp, before }: Pick<Said, "stamp" | "before">): boolean {
   if (earlier.level !== stamp.level || compareStamps(earlier, stamp) >= 0) return false;
   return before === undefined || compareStamps(before, earlier) < 0;

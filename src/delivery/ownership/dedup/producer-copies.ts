@@ -1,8 +1,9 @@
 /**
- * Lets a producer that is no owner care for its events: it keeps a copy and looks whether the owners take care of them.
+ * Lets a producer that is not an owner keep a copy of each event until the owners have settled it.
  *
- * When no owner acknowledged within the time that all of them together have, the producer acts itself. An owner that did is
- * asked by offering the event again: it says when all is settled, and a lost notice would leave the copy here for ever.
+ * If no owner acknowledges the event within their combined delays, the producer sends it itself.
+ * Otherwise it offers the event again, because a lost `settled` message would leave the copy here
+ * forever.
  */
 
 import type { Host } from "../components.ts";
@@ -18,24 +19,24 @@ export class Watchers {
     this.#host = host;
   }
 
-  /** Looks at it when all its owners had their time. */
+  /** Schedules a check for the time when every owner has had its turn. */
   watch(held: Held): void {
     this.#host.timers.setFor(held, this.#host.now() + this.#waitMs(held), this.#look);
   }
 
   /**
-   * Offers an event to acting owners that have it or may have it from others, to learn whether it is settled; false when this
-   * member is one itself, or none of them can be asked.
+   * Offers the event to the acting owners again, to learn whether it is settled. Returns false if
+   * this member is an acting owner, or none is reachable.
    */
   offerAgain(held: Held): boolean {
     const { counts, isLinked, outbox, rankings, self } = this.#host;
     const { acting } = rankings.of(held.event.topic);
     if (acting.includes(self)) return false;
-    // One that it came from has handed it over.
+    // Skip a member that sent us the event, because it has handed the event off.
     const asked = acting.filter((member) => isLinked(member) && held.copies.get(member) !== "came");
     if (asked.length === 0) return false;
     counts.add("watched_offered_again");
-    // It may have been offered for another handler just now.
+    // The event may already be queued for another of its handlers.
     for (const member of asked) {
       if (held.copies.get(member) === "acked") held.copies.delete(member);
     }
@@ -61,8 +62,8 @@ export class Watchers {
   }
 
   /**
-   * An owner that acknowledged it lost its connection since. That owner may have notified the handler. It is asked by offering
-   * the event anew when the connection is back, so the owners get their time once more, from the loss on.
+   * True if an owner acknowledged the event and then disconnected. It may have sent the
+   * notification, so the owners' delays start again from the disconnect.
    */
   #isOfferedAnew(held: Held): boolean {
     const { now, outbox, rankings, timers } = this.#host;

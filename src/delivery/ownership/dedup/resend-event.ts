@@ -1,28 +1,31 @@
 /**
- * The late event, by which a handler sends an event that it is owed, or sends one again. Its key is equal on all owners.
+ * Builds *late events*, with which one handler sends a deferred event or repeats an event.
  *
- * Owners know an event by its data time and level, and have settled this one. So the late event counts as raised some
- * nanoseconds later. Their number follows from the handler's name, because two handlers may send it at different times. The
- * message has the event's own time.
+ * The original event is already settled, so a late event needs a new key that is equal on all
+ * owners. Its timestamp is moved forward by a few nanoseconds, derived from the handler's ID so
+ * that handlers do not collide. The notification still shows the original time.
  *
- * The number of these *moves* shows the purpose. After an odd number the event is owed, and is not sent if the handler has sent
- * it meanwhile; each further attempt adds two. After an even number it repeats an event that the handler has sent.
+ * An odd number of such *moves* marks a deferred event, which is skipped if the handler has sent it
+ * in the meantime. Each retry adds two moves. An even number marks a deliberate repeat.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 
-/** Below a tenth of a millisecond: what is raised next is later. */
+/**
+ * The maximum size of one move, in ns. It is below 0.1 ms, so the next real event still sorts
+ * later.
+ */
 const PLACES = 99_991n;
 
-/** The event that a handler is owed, for the next attempt. */
+/** Returns the late event for the next attempt of a deferred event. */
 export function lateEvent(event: AlertEvent, handler: string): AlertEvent {
   const late = moved(event, handler);
   return movesOf(event, handler) === 0 ? late : moved(late, handler);
 }
 
-/** The event once more, for a handler that has sent it. */
+/** Returns the late event that repeats an event that the handler has already sent. */
 export function repeatedEvent(event: AlertEvent, handler: string): AlertEvent {
   const again = moved(moved(event, handler), handler);
   return movesOf(again, handler) % 2 === 0 ? again : moved(again, handler);
@@ -35,7 +38,7 @@ function moved(event: AlertEvent, handler: string): AlertEvent {
   return { ...event, time: placed, toldTime, owedTo: handler };
 }
 
-/** The number of moves between the event's own time and its present one; 0 also when they were made for another handler. */
+/** Returns how often the event's timestamp was moved for this handler. */
 function movesOf(
   { time, toldTime = time }: Pick<AlertEvent, "time" | "toldTime">,
   handler: string,
@@ -44,18 +47,21 @@ function movesOf(
   return ns > 0 && ns % placesOf(handler) === 0 ? ns / placesOf(handler) : 0;
 }
 
-/** Has the handler sent the event already? `last`: the newest that it sent. The owner that raised the late event missed that. */
+/**
+ * True if the handler has already sent the original of this late event. `last` is its newest
+ * completion.
+ */
 export function wasToldBefore({ event, stamp }: Late, last: Stamp): boolean {
   const { owedTo, toldTime } = event;
   if (owedTo === undefined) return false;
-  // Two owners can place steps of different levels at the same time.
+  // Two owners can give escalation steps of different levels the same timestamp.
   if (last.ms === stamp.ms && last.ns === stamp.ns) return last.level >= stamp.level;
   const isRetried = toldTime !== undefined && movesOf(event, owedTo) % 2 === 1;
   const before = isRetried ? { ...toldTime, level: stamp.level } : stampBefore(stamp, owedTo);
   return compareStamps(before, last) <= 0;
 }
 
-/** The event as it was before late attempts that failed: other owners know it by that time. */
+/** Undoes the moves of failed attempts, which gives the timestamp that the other owners know. */
 export function beforeLate(event: AlertEvent, handler: string): AlertEvent {
   const { toldTime } = event;
   const isOwed = toldTime !== undefined && movesOf(event, handler) % 2 === 1;

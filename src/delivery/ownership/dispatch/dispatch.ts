@@ -1,8 +1,9 @@
 /**
- * Has handlers send events: gives each event its works, and ends them by the outcomes here and at other members.
+ * Creates a pending send for each handler of an event, and settles it with the outcome from this
+ * member or a peer.
  *
- * `takeover-delay.ts` says whose turn it is; `send-queue-runner.ts` starts what is due, in order; `sends.ts` has
- * the sends that have begun, and `failures.ts` those that failed.
+ * `takeover-delay.ts` decides whose turn it is, and `send-queue-runner.ts` starts the sends that
+ * are due. `sends.ts` tracks started sends, and `failures.ts` handles failed ones.
  */
 
 import { PACE_LIMITS } from "#alert/limits.ts";
@@ -19,7 +20,7 @@ import { LaneRunner } from "./send-queue-runner.ts";
 import { Sends } from "./sends.ts";
 import { Turns } from "./takeover-delay.ts";
 
-/** The surroundings of dispatching, also for its parts. */
+/** The dependencies of the dispatcher and its helpers. */
 type DispatchHost = Host<
   | "absences"
   | "completions"
@@ -34,8 +35,8 @@ type DispatchHost = Host<
 >;
 
 /**
- * The message that reported a completion. `notice`: sent for this handler; `settled`: sent when all handlers of the event were
- * done, so perhaps late; `pull`: the answer to a question of this member.
+ * How a completion was reported: by a `done` message (`notice`), by a possibly late `settled`
+ * message, or in a log sync (`pull`).
  */
 type Via = "notice" | "settled" | "pull";
 
@@ -55,13 +56,13 @@ export class Dispatch {
     this.runner = new LaneRunner(host);
   }
 
-  /** Gives a held event one work per handler and starts what is due. */
+  /** Creates one pending send per handler, and starts those that are due. */
   take(held: Held, handlers: readonly string[]): void {
     const works = handlers.map((handler) => this.lanes.add(held, handler));
     for (const work of works) this.runner.run(work.lane);
   }
 
-  /** Looks at every lane again: ranks, failures or the end of a hold may have changed what is due. */
+  /** Reevaluates every send queue, after a change that may affect whose turn it is. */
   runAll(): void {
     for (const lane of [...this.lanes.all()]) {
       const head = lane.works[0];
@@ -70,14 +71,14 @@ export class Dispatch {
     }
   }
 
-  /** A member that passed its events on because it left, or was about to, takes its turn again. */
+  /** Restores the turn of a member that had passed its events on in order to leave. */
   cameBack(member: MemberId): void {
     for (const lane of this.lanes.all()) {
       for (const work of lane.works) this.failures.cameBack(work, member);
     }
   }
 
-  /** Another owner, or a pull, says that a handler has sent an event. */
+  /** Applies a completion from another member. */
   done(entry: CompletionEntry, via: Via): void {
     const isNews = this.#merge(entry, via);
     if (via !== "pull") this.turns.signs.told(entry);
@@ -85,7 +86,8 @@ export class Dispatch {
     if (lane === undefined) return;
     if (via !== "pull" && isNews) {
       const now = this.#host.now();
-      // A `settled` notice may come late. It does not show that the present holder of the lane has finished.
+      // A `settled` message may be late, so it does not prove that the queue's current holder has
+      // finished.
       if (via === "notice") lane.holder = undefined;
       lane.heldSince = lane.holder === undefined ? undefined : now;
       lane.renewedAt = now;
@@ -95,17 +97,17 @@ export class Dispatch {
   }
 
   /**
-   * Another owner says that it is working on a lane; `queued`: nothing has gone to the receiver yet, or the receiver has put it
-   * off; `grouped`: it waits for others of its group, on purpose. The receiver wants nothing from any member for `pausedMs`.
+   * Applies a `hold` message from another owner. `queued` means that its request has not started or
+   * was throttled, and `grouped` that it waits for its group. No member may send for `pausedMs`.
    */
   hold(id: LaneId, from: MemberId, how: "grouped" | "queued" | "sending", pausedMs = 0): void {
     const now = this.#host.now();
     const lane = this.lanes.open(id);
     const isQueued = how !== "sending";
     this.turns.signs.held(id, from, isQueued, pausedMs);
-    // A send that has begun is not queued again. The answer to "what are you doing?" does not say which of both it is.
+    // A started send never becomes queued again, but a log sync does not report the difference.
     const isOther = lane.holder !== from || (lane.holderQueued && !isQueued);
-    // An owner that waits on purpose is not hung.
+    // An owner that waits for its group is not hung.
     if (isOther || lane.heldSince === undefined || how === "grouped") {
       lane.heldSince = now;
       lane.holderQueued = isQueued;
@@ -119,7 +121,10 @@ export class Dispatch {
     this.runner.run(lane);
   }
 
-  /** Both work on it: who has not begun makes way for one who has, or for the earlier owner. */
+  /**
+   * Resolves a conflict over a send. An owner that has not started yields to one that has, or else
+   * to the higher-ranked owner.
+   */
   #meet(work: Work, from: MemberId, how: "queued" | "sending"): void {
     if (work.held.solo) return;
     if (how === "queued" && !this.turns.isBefore(from, work.lane.topic)) {
@@ -130,8 +135,8 @@ export class Dispatch {
   }
 
   /**
-   * This process was away for so long that others may have taken over what it is sending, or are about to. Sends of which
-   * nothing has gone to the receiver yet begin anew, behind the pull. Core time did not move meanwhile.
+   * Handles a stall long enough for others to have taken over. Sends that have not reached the
+   * receiver are restarted after a log sync.
    */
   wokeUp(awayMs: number): void {
     this.#host.counts.add("stall");
@@ -145,12 +150,14 @@ export class Dispatch {
     }
   }
 
-  /** Takes a send back that has not begun; false when it goes on. */
+  /**
+   * Withdraws a send that has not reached the receiver. Returns false if it is too late for that.
+   */
   #makesWay(work: Work): boolean {
     return !this.#host.isLeaving() && this.sends.takeBack(work);
   }
 
-  /** Some members could not send the event for these handlers (`null`: for any of its handlers). */
+  /** Applies a `pass` message: some members could not send the event for these handlers. */
   passed(held: Held, notice: PassNotice): void {
     const { handlers } = notice;
     for (const work of held.works) {
@@ -160,7 +167,10 @@ export class Dispatch {
     }
   }
 
-  /** The same for an event that is settled here: members that could not send it do not work on its lanes any more. */
+  /**
+   * Applies a `pass` message for an event that is settled here, which only releases the senders'
+   * holds.
+   */
   letGo({ event: { topic, id }, handlers, failed }: PassNotice): void {
     for (const handler of handlers ?? []) {
       const lane = this.lanes.get({ topic, id, handler });
@@ -184,8 +194,8 @@ export class Dispatch {
   }
 
   /**
-   * Leaving: passes on what was not claimed, with the event, so that the next in rank goes at once. `claimed` also
-   * cuts off the sends in flight.
+   * Passes unstarted sends to the next owner when this member leaves. `claimed` decides whether
+   * sends in flight finish or are aborted.
    */
   handOver(held: Iterable<Held>, claimed: "finish claimed" | "cut claimed off"): void {
     const { self } = this.#host;
@@ -194,7 +204,7 @@ export class Dispatch {
       const given: string[] = [];
       for (const work of one.works) {
         if (!this.#stops(work, claimed)) {
-          // The next owner is not to begin with what this one ends.
+          // Keep the next owner from starting a send that this member is finishing.
           if (work.state === "sending") this.sends.sayHold(work);
           continue;
         }
@@ -207,12 +217,12 @@ export class Dispatch {
     }
   }
 
-  /** Cuts off every send; the event rows stay on disk. */
+  /** Aborts every send. The events stay on disk. */
   cancelAll(): void {
     for (const work of this.sends.all()) this.sends.cutOff(work, "send_cancelled_leaving");
   }
 
-  /** Ends all works of a held event that are not being sent. */
+  /** Settles all of an event's sends that are not in flight. */
   drop(held: Held, reason: Reason): void {
     for (const work of held.works) {
       if (work.state === "sending") continue;
@@ -239,12 +249,15 @@ export class Dispatch {
     this.settle(work, "send_succeeded");
   }
 
-  /** Does another owner have the event, and so learn of its end? A row here would bring the event back after a crash. */
+  /**
+   * True if another owner has the event and will get its completion. A local row would only revive
+   * the event after a crash.
+   */
   #isShared({ copies, event, row, solo }: Held): boolean {
     return !solo && row === "" && copies.isWith(this.#host.rankings.of(event.topic).acting);
   }
 
-  /** True when it was not known. */
+  /** Returns true if the completion is new. */
   #merge(entry: CompletionEntry, via: Via): boolean {
     const { completions, counts, self } = this.#host;
     const known = completions.last(entry.topic, entry.id, entry.handler);
@@ -275,7 +288,7 @@ export class Dispatch {
     else this.settle(work, "superseded");
   }
 
-  /** Ends a work for this reason; `by`: another owner that sent the event. */
+  /** Settles a pending send. `by` is the other owner that sent the event, if any. */
   settle(work: Work, reason: Reason, by?: MemberId): void {
     const { held } = work;
     this.#host.counts.add(reason);
@@ -295,18 +308,19 @@ export class Dispatch {
   }
 
   /**
-   * Is the event owed nowhere else, while others keep a copy until it is settled here? The others must not forget it before
-   * this disk has taken it: see `Persistence.written`.
+   * True if only this member has deferred the event. Peers must then keep their copies until it is
+   * on disk here. See `Persistence.written`.
    */
   #isOwedHereAlone({ event, isStored, owed, sources }: Held): boolean {
     const { acting } = this.#host.rankings.of(event.topic);
     return owed.length > 0 && !isStored && sources.length > 0 && acting.length === 1;
   }
 
-  /** Leaving: may it be passed on, being taken back or cut off if it was begun? */
+  /** Stops a send for the handoff, if possible. Returns true if it can be passed on. */
   #stops(work: Work, claimed: "finish claimed" | "cut claimed off"): boolean {
     if (work.state !== "sending") return work.state !== "passed";
-    // A long queue would outlast the time for leaving: sends that have not reached their receiver are the next owner's.
+    // A long queue would outlast the handoff timeout, so the next owner gets all unstarted
+    // requests.
     if (this.sends.takeBack(work)) return true;
     if (claimed === "finish claimed") return false;
     this.sends.cutOff(work, "send_cancelled_leaving");
@@ -315,8 +329,8 @@ export class Dispatch {
 }
 
 /**
- * The works of a lane that are not newer than this. The works stand in order of their stamps, but for one that is being sent,
- * at the head, and those that only this member sends: so a long lane is not gone through for each of its events.
+ * Returns the queue's sends up to this stamp. They are sorted, except for the one in flight and
+ * solo events, so the scan can stop early.
  */
 function upTo(lane: Lane, stamp: Stamp): readonly Work[] {
   const found: Work[] = [];
@@ -328,7 +342,7 @@ function upTo(lane: Lane, stamp: Stamp): readonly Work[] {
   return found;
 }
 
-/** Reasons which show that the handler has sent the event, or a newer one. */
+/** The reasons that mean that the handler has sent this event or a newer one. */
 const TOLD: ReadonlySet<Reason> = new Set<Reason>([
   "send_succeeded",
   "done_elsewhere",
@@ -336,7 +350,7 @@ const TOLD: ReadonlySet<Reason> = new Set<Reason>([
   "superseded",
 ]);
 
-/** Ends after which the event waits in the notification log. */
+/** The outcomes after which the event waits in the notification log. */
 const WAITING: ReadonlySet<SendEnd> = new Set<SendEnd>(["failed", "refused", "deferred"]);
 
 const ENDS: { readonly [R in Reason]?: SendEnd } = {

@@ -1,9 +1,8 @@
 /**
- * Decides what follows a failed notification: the next owner's turn, and the end when all have failed. Every owner owes it to
- * the handler then, and tries it again from there (`delivery/retry/`).
+ * Passes a failed send to the next owner. Once all owners have failed, each of them defers the
+ * notification and retries it later (`delivery/retry/`).
  *
- * A work that this member gave up is *passed*: it stays here until another owner says that it was done, or nobody is left that
- * could.
+ * A *passed* send stays pending here until another owner completes it, or no owner is left to try.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
@@ -20,7 +19,10 @@ export class Failures {
     this.#host = host;
   }
 
-  /** A send of this member failed: the next owner goes at once. `deferred`: none is to try it now. */
+  /**
+   * Handles a local failure by passing the send to the next owner. With `deferred`, no owner tries
+   * it now.
+   */
   failedHere(work: Work, how: "failed" | "refused" | "deferred"): void {
     const { counts, outbox, rankings } = this.#host;
     const { handler, held, lane } = work;
@@ -47,7 +49,7 @@ export class Failures {
     this.#endIfAllFailed(work);
   }
 
-  /** This member has done what it could; `for good`: there is no use in asking it again. */
+  /** Marks the send as passed. `for good` means that this member must not be asked to try again. */
   markPassed(work: Work, how: "for now" | "for good"): void {
     const { now, self } = this.#host;
     work.state = "passed";
@@ -56,13 +58,13 @@ export class Failures {
     if (how === "for good") work.never = withAll(work.never, [self]);
   }
 
-  /** Nobody answered for what was passed on. */
+  /** Handles a passed send for which no owner has responded. */
   unanswered(work: Work): void {
     if (this.#host.isLeaving()) work.passedAt = this.#host.now();
     else this.#host.dispatch.settle(work, "passed_unanswered");
   }
 
-  /** Everybody it was passed to is gone: this member tries once more. */
+  /** Retries the send locally if every member that it was passed to is gone. */
   retryIfLast(work: Work): void {
     const { rankings, self } = this.#host;
     const { acting } = rankings.of(work.lane.topic);
@@ -72,7 +74,7 @@ export class Failures {
     work.state = "waiting";
   }
 
-  /** A member that left is back, or stayed: it can try like the others. */
+  /** Makes a member a candidate again after it has returned or canceled its departure. */
   cameBack(work: Work, member: MemberId): void {
     work.failed = without(work.failed, member);
     work.never = without(work.never, member);
@@ -80,8 +82,8 @@ export class Failures {
   }
 
   /**
-   * An owner that leaves did not try: where all owners leave, there will be others. Events behind one that nobody could send
-   * wait with it; where it was refused, the next one may be taken.
+   * Ends the send once every owner has failed. A leaving owner does not count, because it did not
+   * try. Later events of the alert are deferred too, unless the receiver rejected only this one.
    */
   #endIfAllFailed(work: Work): void {
     const { dispatch, isLeaving, rankings, self } = this.#host;

@@ -1,7 +1,8 @@
 /**
- * Signs of the queues of other owners: that they are long, and that they move.
+ * Tracks the progress of other owners' handler queues.
  *
- * A queue that moves is not hung, however long it is, and its owner need not speak of each event in it.
+ * An owner whose queue makes progress is not hung, so it need not send a `hold` for every queued
+ * event.
  */
 
 import { PACE_LIMITS } from "#alert/limits.ts";
@@ -9,15 +10,15 @@ import type { MemberId } from "#cluster/ports.ts";
 import { CACHED_MAX } from "../limits.ts";
 import type { CompletionEntry, LaneId } from "../protocol/peer-messages.ts";
 
-/** One member's queue for one handler; core time. */
+/** The activity of one member's queue for one handler, in core time. */
 export interface QueueSigns {
-  /** The owner said that it works on something, or that a send has ended. */
+  /** When the owner last reported a hold or a completion. */
   readonly heardAt: number;
-  /** The owner said that something has to wait there. */
+  /** When the owner last reported a queued send. */
   readonly queuedAt: number;
-  /** The owner has sent any event for the handler. */
+  /** When the owner last sent an event for the handler. */
   readonly toldAt: number;
-  /** Its receiver has asked for a pause. */
+  /** The end of the pause that the receiver has requested. */
   readonly pausedUntil: number;
 }
 
@@ -42,7 +43,7 @@ export class SignsOfQueues {
     signs.toldAt = signs.heardAt;
   }
 
-  /** The member works on something of the handler. */
+  /** Records a `hold` message from the member. */
   held(lane: LaneId, by: MemberId, isQueued: boolean, pausedMs: number): void {
     const signs = this.#change(lane, by);
     if (isQueued) signs.queuedAt = signs.heardAt;
@@ -54,7 +55,7 @@ export class SignsOfQueues {
     const key = keyOf(handler, member);
     let signs = this.#signs.get(key);
     if (signs === undefined) {
-      // Forgetting all costs nothing but an earlier end of the waits that are on now.
+      // Clearing the cache is harmless: it only shortens the current waits.
       if (this.#signs.size >= CACHED_MAX) this.#signs.clear();
       signs = { ...NONE };
       this.#signs.set(key, signs);

@@ -1,8 +1,9 @@
 /**
- * Keeps the order of sends: of each lane (topic, event ID, handler) only the oldest unsettled event is looked at.
+ * Runs the send queues. There is one for each topic, alert and handler, and only its oldest event
+ * can be sent.
  *
- * Its turn is waited for (`takeover-delay.ts`); when it has come the event is claimed, unless a completion is known or sends are
- * held back. Looking again is always allowed and changes nothing that is not due.
+ * That event waits for this member's turn (`takeover-delay.ts`). It is then started, unless it is
+ * already completed or sends are blocked. Running a queue again is always safe.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
@@ -17,16 +18,16 @@ type LaneRunnerHost = Host<
   "completions" | "dispatch" | "journal" | "pulls" | "questions" | "watchers"
 >;
 
-/** Reasons to send instead of an owner that is there, but silent. */
+/** The reasons for taking over from an owner that is connected but unresponsive. */
 const TAKEOVERS: ReadonlySet<Reason> = new Set<Reason>(["takeover_wait", "takeover_hold_cap"]);
 
 export class LaneRunner {
   readonly #host: LaneRunnerHost;
-  /** Lanes whose head is due but held back. */
+  /** Queues whose first send is due but blocked. */
   readonly #blocked = new Set<Lane>();
-  /** Lanes whose head is due when the others have said what they did. */
+  /** Queues that are waiting for the takeover check. */
   readonly #asking = new Set<Lane>();
-  /** Lanes to be looked at when `together` ends. */
+  /** Queues to run when `together` returns. */
   #later: Set<Lane> | undefined;
   readonly #look = (lane: Lane): void => this.run(lane);
 
@@ -34,19 +35,19 @@ export class LaneRunner {
     this.#host = host;
   }
 
-  /** Works that are due, but held back. */
+  /** Yields the sends that are due but blocked. */
   *blocked(): Iterable<Work> {
     for (const { works } of this.#blocked) if (works[0]?.state === "waiting") yield works[0];
   }
 
-  /** Is its head due, but held back? */
+  /** True if the queue's first send is due but blocked. */
   isBlocked(lane: Lane): boolean {
     return this.#blocked.has(lane);
   }
 
   /**
-   * Looks at lanes only after all of `apply`: one message may report several events of an ID, and an event that its last part
-   * shows to be done must not be started in the middle.
+   * Runs queues only after `apply` returns. Otherwise an event could start although a later message
+   * in the same batch completes it.
    */
   together(apply: () => void): void {
     if (this.#later !== undefined) {
@@ -63,21 +64,21 @@ export class LaneRunner {
     for (const lane of lanes) this.run(lane);
   }
 
-  /** Sends are allowed again. */
+  /** Runs the blocked queues once sends are allowed again. */
   runBlocked(): void {
     const lanes = [...this.#blocked];
     this.#blocked.clear();
     for (const lane of lanes) this.run(lane);
   }
 
-  /** The others have said what they did. */
+  /** Runs the queues that were waiting for the takeover check. */
   runAsked(): void {
     const lanes = [...this.#asking];
     this.#asking.clear();
     for (const lane of lanes) this.run(lane);
   }
 
-  /** Sends, waits or settles the head of a lane, as far as it goes now. */
+  /** Starts, schedules or settles the first send of a queue. */
   run(lane: Lane): void {
     if (this.#later !== undefined) {
       this.#later.add(lane);
@@ -119,7 +120,7 @@ export class LaneRunner {
     }
   }
 
-  /** The next look at a lane: when it is due, or somewhat earlier to ask the others. */
+  /** Returns when to run the queue next: at its due time, or earlier for the takeover check. */
   #lookAt({ at, why }: Due): number {
     const { questions, now } = this.#host;
     if (!TAKEOVERS.has(why) || questions.isAnswered(at)) return at;
@@ -129,7 +130,7 @@ export class LaneRunner {
     return at;
   }
 
-  /** An empty lane that another owner holds is remembered until its hold would have been renewed. */
+  /** Keeps an empty queue that another owner holds, until that hold expires. */
   #rest(lane: Lane): void {
     const { timers, delayMs } = this.#host;
     const until = lane.renewedAt + delayMs;
@@ -151,7 +152,10 @@ export class LaneRunner {
     }
   }
 
-  /** May a send be started now? `held` = not until `runBlocked`; `never` = this member is leaving. */
+  /**
+   * Returns whether a send may start. `held` means not until `runBlocked`, and `never` that this
+   * member is leaving.
+   */
   mayClaim(): "yes" | "held" | "never" {
     const { isLeaving, planted, pulls } = this.#host;
     if (isLeaving()) return "never";
@@ -159,8 +163,8 @@ export class LaneRunner {
   }
 
   /**
-   * A member that stood in for an owner learns of the owner's sends only when all is settled. Like a producer, it asks by
-   * offering the event again instead of sending, as long as an acting owner has it.
+   * A former stand-in gets no `done` messages. While an acting owner has the event, it therefore
+   * offers the event again instead of sending it.
    */
   #isLeftToOwners(work: Work): boolean {
     const { timers, delayMs } = this.#host;
@@ -173,7 +177,9 @@ export class LaneRunner {
     return true;
   }
 
-  /** The reason why the event need not be sent, if there is one; `by`: the other owner that sent it. */
+  /**
+   * Returns why the event need not be sent, if there is a reason. `by` is the owner that sent it.
+   */
   #alreadyKnown(
     work: Work,
   ): { readonly reason: Reason; readonly by?: MemberId | undefined } | undefined {
@@ -187,9 +193,9 @@ export class LaneRunner {
       reason: "already_done" as const,
       by: last.by === self ? undefined : last.by,
     };
-    // A member that is alone sends all events in the order of raising. In a cluster, no event follows a newer one.
+    // A standalone member sends every event in the order raised. A cluster skips outdated events.
     if (held.solo && this.#host.rankings.members.length <= 1) {
-      // A message with others may have said it just before the last process ended.
+      // The previous process may have sent it in a grouped notification just before it ended.
       return order === 0 && this.#host.journal.isOfEarlierStart(held) ? told : undefined;
     }
     if (order > 0) return wasToldBefore(held, last.stamp) ? told : undefined;

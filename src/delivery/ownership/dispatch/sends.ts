@@ -1,8 +1,8 @@
 /**
- * The sends this member has begun: started with a ticket, announced to the waiting owners, taken back or cut off.
+ * Tracks the sends that this member has started, each identified by a ticket.
  *
- * A send *waits* until something has gone to its receiver; until then it can be taken back as if it had not begun. The other
- * owners learn at each beat who works on what (HOLD), and at once when they may not expect this member to send.
+ * A send can be withdrawn until its request reaches the receiver. The other owners get a `hold`
+ * message for it with each heartbeat, or immediately if they would not expect this member to send.
  */
 
 import type { Host } from "../components.ts";
@@ -18,9 +18,9 @@ export class Sends {
   readonly #sending = new Map<number, Work>();
   #tickets = 0;
   #hasBeat = false;
-  /** See `hurry`; core time. */
+  /** The end of the period that `hurry` starts, in core time. */
   #hurriedUntil = Number.NEGATIVE_INFINITY;
-  /** Takeovers by rank among the home owners: 1, 2, further ones and stand-ins. */
+  /** Takeover counts for rank 1, rank 2, and all higher ranks including stand-ins. */
   readonly #takeovers: [number, number, number] = [0, 0, 0];
   #primary = 0;
 
@@ -28,7 +28,10 @@ export class Sends {
     this.#host = host;
   }
 
-  /** Sends started as first home owner, as a later one, and those by rank. */
+  /**
+   * Returns the number of sends started as first owner and by takeover, including the counts by
+   * rank.
+   */
   counters(): Readonly<Record<string, number>> {
     const [first, second, further] = this.#takeovers;
     return {
@@ -52,7 +55,7 @@ export class Sends {
     return this.#sending.get(ticket);
   }
 
-  /** Is something of the topic being sent for more than this member? */
+  /** True if a shared event of the topic is being sent. */
   isSending(topic: string): boolean {
     for (const { lane, held } of this.#sending.values()) {
       if (lane.topic === topic && !held.solo) return true;
@@ -60,7 +63,7 @@ export class Sends {
     return false;
   }
 
-  /** Lanes this member is sending for right now. */
+  /** Yields the queues that this member is currently sending for. */
   *holds(): Iterable<LaneId> {
     for (const { lane, held } of this.#sending.values()) if (!held.local) yield lane;
   }
@@ -83,13 +86,13 @@ export class Sends {
     this.saysHolds();
   }
 
-  /** A send is over, however it ended. */
+  /** Stops tracking a send, whatever its outcome. */
   end(work: Work): void {
     this.#sending.delete(work.ticket);
     work.ticket = 0;
   }
 
-  /** Takes a send back that waits; false when something has gone to its receiver. */
+  /** Withdraws a send. Returns false if its request has already started. */
   takeBack(work: Work): boolean {
     if (!this.isWaiting(work)) return false;
     this.#stop(work);
@@ -97,7 +100,7 @@ export class Sends {
     return true;
   }
 
-  /** Ends a send whose outcome does not matter any more, or cannot be waited for. */
+  /** Aborts a send whose outcome no longer matters, or cannot be awaited. */
   cutOff(work: Work, reason: "send_cancelled_leaving" | "send_cancelled_done_elsewhere"): void {
     this.#stop(work);
     this.#host.counts.add(reason);
@@ -110,13 +113,13 @@ export class Sends {
     work.state = "waiting";
   }
 
-  /** Has nothing gone to its receiver yet? */
+  /** True if the send's request has not started yet. */
   isWaiting({ state, ticket }: Work): boolean {
     const { outputs, ports } = this.#host;
     return state !== "sending" || outputs.hasStart(ticket) || ports.waitOf(ticket) !== undefined;
   }
 
-  /** Informs the other owners that this member works on a lane. */
+  /** Sends a `hold` message to the other owners. */
   sayHold(work: Work): void {
     const { counts, outbox, ports } = this.#host;
     const { topic, id, handler } = work.lane;
@@ -128,7 +131,7 @@ export class Sends {
     outbox.tellOwners(work.held, { kind: "hold", topic, id, handler, ...queued } as const);
   }
 
-  /** From now on the other owners learn at each beat what this member works on, or is held back from. */
+  /** Starts the heartbeat, which sends `hold` for all started and blocked sends. */
   saysHolds(): void {
     if (this.#hasBeat) return;
     this.#hasBeat = true;
@@ -139,7 +142,10 @@ export class Sends {
     });
   }
 
-  /** Sends the HOLDs. When very many events wait, those for each are rare: the others see that the handler sends some events. */
+  /**
+   * Sends the `hold` messages. In a long queue they are less frequent, because peers see its
+   * progress.
+   */
   #beat(): void {
     const { dispatch, now } = this.#host;
     let said = 0;
@@ -153,18 +159,24 @@ export class Sends {
     }
   }
 
-  /** Events that came together are not spoken of all at once. */
+  /** Staggers the `hold` messages of events that arrived together. */
   #holdAt(): number {
     const { delayMs, now, random } = this.#host;
     return now() + (HOLD_TRUST_DELAYS - 0.5 - random.float()) * delayMs;
   }
 
-  /** The others have waited longer than this member for the next sends: it says at once when it begins with one. */
+  /**
+   * Announces the next sends immediately, because the other owners have already been waiting for
+   * them.
+   */
   hurry(): void {
     this.#hurriedUntil = this.#host.now() + this.#host.delayMs / HOLDS_PER_DELAY;
   }
 
-  /** Has another owner's attempt failed, or did the first owner go silent with the event? */
+  /**
+   * True if another owner's attempt failed, or the first owner became unresponsive while it had the
+   * event.
+   */
   #mayBeSent({ failed, held, never }: Work): boolean {
     const { now, pulls, rankings, self } = this.#host;
     for (const member of failed) if (!never.has(member)) return true;
@@ -184,14 +196,17 @@ export class Sends {
     this.#takeovers[rank === 1 ? 0 : rank === 2 ? 1 : 2]++;
   }
 
-  /** The others have waited for a sign of life for some time. */
+  /** True if the other owners have already waited a while for this event. */
   #isLate({ held }: Work): boolean {
     const { delayMs } = this.#host;
     const waited = this.#host.now() - held.receivedAt;
     return held.receivedAt < this.#hurriedUntil || waited >= delayMs / HOLDS_PER_DELAY;
   }
 
-  /** The owner that sent the last event of this ID may go on with the next one, unless it learns that it is taken. */
+  /**
+   * True if another owner sent the alert's last event. It may send the next one too, unless it gets
+   * a `hold`.
+   */
   #wasAnothers({ lane }: Work): boolean {
     const last = this.#host.completions.last(lane.topic, lane.id, lane.handler);
     return last !== undefined && last.by !== this.#host.self;

@@ -1,8 +1,8 @@
 /**
  * Decides when it is this member's turn to send an event for a handler.
  *
- * The wait follows from this member's rank among the acting owners and from the last sign of work by another owner; it is
- * computed anew, never stored, so a change of ranks needs nothing but another look.
+ * The delay depends on this member's rank among the acting owners, and on the last activity of
+ * another owner. It is never stored, so it follows rank changes automatically.
  */
 
 import { MEMBERS_MAX } from "#cluster/limits.ts";
@@ -16,18 +16,18 @@ import { SignsOfQueues } from "./peer-progress.ts";
 type TurnsHost = Pick<CoreParts, "absences" | "self" | "delayMs" | "rankings" | "now" | "planted">;
 
 export interface Due {
-  /** Core time. */
+  /** The due time, in core time. */
   readonly at: number;
-  /** The reason that counts when it is claimed then. */
+  /** The counter to increment if the send starts at that time. */
   readonly why: Reason;
 }
 
 export class Turns {
   readonly #host: TurnsHost;
-  /** When other members last asked what was sent; core time. */
+  /** When each member last requested a log sync, in core time. */
   readonly #askedAt = new Map<MemberId, number>();
   readonly signs: SignsOfQueues;
-  /** The total time that this process stood still since `#awaySince`, ms. */
+  /** The total stall time since `#awaySince`, in ms. */
   #awayMs = 0;
   #awaySince = Number.NEGATIVE_INFINITY;
 
@@ -36,15 +36,15 @@ export class Turns {
     this.signs = new SignsOfQueues(host.now);
   }
 
-  /** The member learns what was done here, and acts on that in a moment, also when it was away for long. */
+  /** Records a member's log sync request, which means that it is about to resume sending. */
   asked(member: MemberId): void {
     if (this.#askedAt.size >= MEMBERS_MAX) this.#askedAt.clear();
     this.#askedAt.set(member, this.#host.now());
   }
 
   /**
-   * This process was away: may others have taken its turn meanwhile? Not while its HOLDs were only a little late. On a starved
-   * machine it is away all the time, and asking each time would take what is left of the processor.
+   * True if a stall was long enough for others to take over. Short stalls are ignored, because a
+   * log sync after each one would overload a starved machine.
    */
   mayHaveLost(awayMs: number): boolean {
     const pauseMs = this.#host.delayMs / HOLDS_PER_DELAY;
@@ -59,20 +59,20 @@ export class Turns {
     return true;
   }
 
-  /** The time at which this member may claim it, unless a message changes that. */
+  /** Returns when this member may start the send. A peer message can change that. */
   due(work: Work): Due {
     const due = this.#byRank(work);
     const { notBefore } = work.held;
     return due.at < notBefore ? { at: notBefore, why: due.why } : due;
   }
 
-  /** Acting owners that have not failed yet, in order. */
+  /** Returns the acting owners that have not failed yet, in rank order. */
   candidates(work: Work): readonly MemberId[] {
     const { acting } = this.#host.rankings.of(work.lane.topic);
     return acting.filter((member) => !work.failed.has(member));
   }
 
-  /** Acting owners before this member, without those in `failed`. */
+  /** Returns the number of acting owners ahead of this member, not counting those in `failed`. */
   rank(work: Work, failed: ReadonlySet<MemberId> = work.failed): number {
     let rank = 0;
     for (const member of this.#host.rankings.of(work.lane.topic).acting) {
@@ -82,12 +82,12 @@ export class Turns {
     return rank;
   }
 
-  /** Does this producer act because no owner answered? Not any more when one of them has shown a sign of work since. */
+  /** True if this producer sends because no owner responded, and none has shown activity since. */
   isExcused({ held, lane }: Work): boolean {
     return held.excused && lane.renewedAt <= held.receivedAt;
   }
 
-  /** Is the other member an earlier owner than this one? Members that own nothing come last, by ID. */
+  /** True if the other member ranks ahead of this one. Non-owners come last, sorted by ID. */
   isBefore(other: MemberId, topic: string): boolean {
     const { rankings, self } = this.#host;
     const { acting } = rankings.of(topic);
@@ -112,7 +112,7 @@ export class Turns {
     const why = this.#why(work, ranked, home[0] === self);
     const { holder } = lane;
     const holding = holder !== undefined;
-    // Behind the holder all keep their order.
+    // The current holder goes first, and the other owners keep their order.
     const behind = holding && !this.isBefore(holder, lane.topic) ? ranked + 1 : ranked;
     const rank = holding ? Math.max(1, behind) : ranked;
     if (rank === 0 || this.#host.planted("everybody-first")) return { at: received, why };
@@ -125,7 +125,9 @@ export class Turns {
     return { at: Math.max(own, cap), why: "takeover_hold_cap" };
   }
 
-  /** A member that is gone holds nothing any more: its earlier word must not count when it is back. */
+  /**
+   * Clears the hold of a member that is gone, so that it does not count when the member returns.
+   */
   forgetGone(lane: Lane): void {
     if (lane.holder === undefined || this.#isThere(lane.holder)) return;
     lane.holder = undefined;
@@ -137,10 +139,12 @@ export class Turns {
     return !rankings.isGone(member) || absences.isFinishing(member);
   }
 
-  /** The last sign of work; the silence of a holder begins when it should have said the next HOLD. */
+  /**
+   * Returns the time of the last activity. A holder counts as active until its next `hold` is due.
+   */
   #renewedAt(work: Work): number {
     const { holder, holderQueued, renewedAt } = work.lane;
-    // So a cut shorter than the delay is sat out.
+    // This way, a partition shorter than the delay causes no takeover.
     const pauseMs = this.#host.delayMs / HOLDS_PER_DELAY;
     if (holder === undefined) {
       return Math.max(renewedAt, this.#busyAt(work, this.#othersWith(work)) + pauseMs);
@@ -150,8 +154,8 @@ export class Turns {
   }
 
   /**
-   * When the last of these worked on what waits there for the handler. For some time that counts for all events, so that it
-   * need not speak of each.
+   * Returns when any of these members last made progress on the handler's queue. For a while, that
+   * counts as a `hold` for all of its events.
    */
   #busyAt({ held, lane }: Work, members: readonly MemberId[]): number {
     const { delayMs } = this.#host;
@@ -164,7 +168,10 @@ export class Turns {
     return at;
   }
 
-  /** Owners whose turn it is before this one's, or instead of it, and that have the event or may have it from others. */
+  /**
+   * Returns the owners that may send the event before this member, and that have or may have a
+   * copy.
+   */
   #othersWith(work: Work): readonly MemberId[] {
     const { held, state } = work;
     const candidates = this.candidates(work);
@@ -173,17 +180,20 @@ export class Turns {
     return before.filter((member) => held.copies.get(member) !== "queued");
   }
 
-  /** Members learn a little apart of what makes it their turn: those before this one are left the time for that. */
+  /**
+   * Adds a grace period for higher-ranked owners, because members learn of a change at different
+   * times.
+   */
   #quietUntil({ endedAt }: Lane, rank: number): number {
     const grace = rank * Math.min(GRACE_MS, this.#host.delayMs);
-    // An owner that moved up learns it when the next one does. The next event of an ID is the first owner's again, which can
-    // begin with it only when this one's end is known.
+    // The period starts when the ranking changed, or when this member finished the alert's previous
+    // event.
     return Math.max(this.#host.rankings.changedAt, endedAt) + grace;
   }
 
   /**
-   * An earlier owner that asked just before this one's turn came is left the time to begin; only once, because a member may
-   * ask for ever and never act.
+   * Gives a higher-ranked owner time to start if it has just requested a log sync. This applies
+   * only once, because a member could keep syncing and never send.
    */
   #afterQuestions({ topic }: Lane, due: number): number {
     const { delayMs, rankings, self } = this.#host;
@@ -198,8 +208,9 @@ export class Turns {
   }
 
   /**
-   * HOLDs without progress are believed only for so long; where the receiver wants a pause, there can be none. Other
-   * notifications of the handler count as progress until something of the held event itself has gone to the receiver.
+   * Returns when `hold` messages without progress stop counting. A pause requested by the receiver
+   * extends this. While the event is still queued, the handler's other notifications count as
+   * progress.
    */
   #holdCap(lane: Lane, rank: number): number | undefined {
     const { delayMs } = this.#host;

@@ -1,9 +1,9 @@
 /**
- * Reports to the other members which inline topics run here, and keeps their lists true.
+ * Announces this member's inline topics to the others, and tracks theirs.
  *
- * Each member is the only author of its own list, so a list is a sequence of changes: a peer gets those after the last
- * one it took, or everything when it does not know where it stands (a new start on either side). Every full-sync interval,
- * and on every new connection, a peer says the digest of what it has; a list that differs is sent anew.
+ * Each member is the only writer of its own list, so peers get just the changes since the last one
+ * that they have. After a restart on either side, they get the whole list. Checksums are compared
+ * on each new connection and every full sync interval, and a list that differs is sent again.
  */
 
 import { digestOf } from "#cluster/placement/ranking.ts";
@@ -15,20 +15,20 @@ import type { Runners } from "./inline-topic-members.ts";
 
 /** One page of a list. */
 export interface Announcement {
-  /** Start of the process that announces. */
+  /** Identifies the sender's process run. */
   readonly boot: string;
-  /** The change up to which the receiver must know the list; -1 = forget what is known of it. */
+  /** The last change that the peer must already have. -1 means that this page replaces the list. */
   readonly after: number;
-  /** The change up to which it knows it then. */
+  /** The last change that this page includes. */
   readonly upTo: number;
-  /** Topic and fingerprint; an empty fingerprint withdraws. */
+  /** Pairs of topic and fingerprint. An empty fingerprint withdraws the topic. */
   readonly topics: readonly (readonly [topic: string, fingerprint: string])[];
 }
 
 export interface AnnouncementAnswer {
-  /** False: the receiver does not know the list up to `after`. */
+  /** False if the peer is missing changes up to `after`. */
   readonly taken: boolean;
-  /** The digest of the list as the receiver now has it. */
+  /** The checksum of the peer's copy of the list. */
   readonly digest: string;
 }
 
@@ -39,7 +39,7 @@ export interface AnnouncementHost
   > {
   readonly runners: Runners;
   tell(member: MemberId, announcement: Announcement): void;
-  /** Other members run these topics than before. */
+  /** Called when the set of members that run these topics has changed. */
   changed(topics: ReadonlySet<string>): void;
 }
 
@@ -49,11 +49,11 @@ interface Change {
 }
 
 interface Peer {
-  /** The change up to which it knows our list; `undefined` = nothing is known. */
+  /** The last change that the peer has, or `undefined` if that is unknown. */
   known: number | undefined;
-  /** The page on its way. */
+  /** The page that is in flight. */
   flight: Announcement | undefined;
-  /** The member is to be asked even when there is nothing new. */
+  /** True if the checksums must be compared even though there are no changes. */
   check: boolean;
   waiting: boolean;
 }
@@ -67,18 +67,18 @@ interface Author {
 export class Announcements {
   readonly #host: AnnouncementHost;
   readonly #peers = new Map<MemberId, Peer>();
-  /** The lists of the others, as far as they are known. */
+  /** The lists of the other members. */
   readonly #authors = new Map<MemberId, Author>();
   /** Topic → fingerprint and number of its last change, in order of change. */
   readonly #log = new Map<string, Change>();
-  /** The last changes once more: a member that is nearly up to date gets them without a look through all. */
+  /** The most recent changes, so that a nearly up-to-date peer needs no full scan. */
   #latest: (readonly [topic: string, change: Change])[] = [];
   #changes = 0;
   /** Withdrawals up to this change are forgotten. */
   #floor = 0;
   #withdrawn = 0;
   #digest = 0n;
-  /** Tasks have been started: before, an empty list would only say that the process is new. */
+  /** True once tasks have started. Before that, an empty list would be misleading. */
   #ready = false;
 
   constructor(host: AnnouncementHost) {
@@ -86,14 +86,14 @@ export class Announcements {
     askRegularly(host, (member) => this.linked(member));
   }
 
-  /** The list is complete as far as this start goes: it may go to the others. */
+  /** Starts announcing. Call it once the tasks have started. */
   ready(): void {
     if (this.#ready) return;
     this.#ready = true;
     for (const member of this.#host.others()) this.#tell(member);
   }
 
-  /** A topic runs here with these handlers; empty = not any more. */
+  /** Sets a local topic's fingerprint. An empty fingerprint withdraws the topic. */
   put(topic: string, fingerprint: string): void {
     const before = this.#log.get(topic);
     if ((before?.fingerprint ?? "") === fingerprint) return;
@@ -118,7 +118,7 @@ export class Announcements {
     this.#tell(member);
   }
 
-  /** Only these are members from now on: the others run nothing any more, as far as this one is concerned. */
+  /** Forgets the lists of all members except these. */
   retain(members: readonly MemberId[]): void {
     for (const member of this.#peers.keys()) {
       if (!members.includes(member)) this.#peers.delete(member);
@@ -130,7 +130,7 @@ export class Announcements {
     }
   }
 
-  /** Another member says which topics it runs. */
+  /** Applies a page of another member's list. */
   received(from: MemberId, { boot, after, upTo, topics }: Announcement): AnnouncementAnswer {
     const known = this.#authors.get(from);
     if (after >= 0 && (known?.boot !== boot || known.upTo !== after)) {
@@ -143,7 +143,10 @@ export class Announcements {
     return { taken: true, digest: author.digest.toString(16) };
   }
 
-  /** The answer to a page; `undefined` when there was none, `refused` when the peer does not know the call. */
+  /**
+   * Handles a peer's response. `undefined` means that the call failed, and `refused` that the peer
+   * does not support it.
+   */
   answered(from: MemberId, answer: AnnouncementAnswer | undefined | "refused"): void {
     const peer = this.#peers.get(from);
     const { flight } = peer ?? {};
@@ -155,7 +158,7 @@ export class Announcements {
       return;
     }
     if (!answer.taken) {
-      // One that does not take a full list is asked again later, not at once.
+      // If the peer rejected a full list, retry after a delay to avoid a tight loop.
       if (flight.after < 0) this.#retry(from, peer);
       else {
         peer.known = undefined;
@@ -200,7 +203,7 @@ export class Announcements {
     return { boot, after, upTo, topics };
   }
 
-  /** All changes after this one, and perhaps earlier ones, each topic once. */
+  /** Returns each topic's latest change after `after`. It may include earlier changes too. */
   #since(after: number): Iterable<readonly [topic: string, change: Change]> {
     const first = this.#latest[0]?.[1].change ?? Number.POSITIVE_INFINITY;
     if (after < first - 1) return this.#log;
@@ -234,7 +237,7 @@ export class Announcements {
     this.#floor = this.#changes;
   }
 
-  /** Takes a part of a list, or a new list; returns its digest. */
+  /** Updates or replaces a member's list, and returns its checksum. */
   #apply(from: MemberId, topics: Announcement["topics"], how: "anew" | "more"): bigint {
     const { runners } = this.#host;
     const changed = new Set<string>();

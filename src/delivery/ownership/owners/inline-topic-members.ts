@@ -1,23 +1,22 @@
 /**
- * Remembers which members run which inline topics, and with which handlers.
+ * Tracks which members run each inline topic, and with which handlers.
  *
- * Only members that run a task need the events of the task's own topic. So each member sends the others a list of the inline
- * topics that it runs, with a fingerprint of each set of handlers. Members with the same fingerprint form the topic's *group* and
- * share its events, as owners of a named topic do. A different fingerprint is a different topic. A closed topic stays in its
- * group for a moment and passes everything on, so that a task that is reloaded leaves no gap and sends under way end first.
+ * Members announce a fingerprint of each inline topic's handlers. Those with the same fingerprint
+ * form the topic's *group*, and share its events like the owners of a named topic. A closed topic
+ * stays in its group briefly and passes its events on, so that reloading a task leaves no gap.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
 import { INLINE_TOPICS_MAX } from "../limits.ts";
 
 interface Own {
-  /** The text that the others get. */
+  /** The fingerprint that is announced to the other members. */
   fingerprint: string;
-  /** Handlers are attached; false while what was sent by the former ones ends. */
+  /** True while the handlers are attached, and false while they drain. */
   open: boolean;
-  /** To be run as soon as the former set is withdrawn; empty = nothing. */
+  /** The fingerprint to use once the current one is withdrawn, or an empty string. */
   next: string;
-  /** No event is sent before; core time. */
+  /** No event is sent before this core time. */
   quietUntil: number;
 }
 
@@ -33,14 +32,15 @@ export class Runners {
     this.#self = self;
   }
 
-  /** Topics run here, also those being closed. */
+  /** The number of local topics, including those that are closing. */
   get size(): number {
     return this.#own.size;
   }
 
   /**
-   * Handlers were attached. `started`: the others must learn of it; `again`: they know it already; `later`: a former set must be
-   * withdrawn first; `full`: too many, this topic is not shared.
+   * Registers a topic's handlers. Returns `started` if they must be announced, `again` if they
+   * already are, `later` if the old ones must be withdrawn first, or `full` if the limit is
+   * reached.
    */
   open(
     topic: string,
@@ -64,7 +64,7 @@ export class Runners {
     return "later";
   }
 
-  /** Handlers were detached; true when the others must learn of it in time. */
+  /** Marks a topic as closing. Returns true if it must be withdrawn later. */
   close(topic: string): boolean {
     const known = this.#own.get(topic);
     if (known === undefined) return false;
@@ -73,7 +73,10 @@ export class Runners {
     return true;
   }
 
-  /** The sends under way have ended: the topic leaves its group. Returns the fingerprint it goes on with, or "". */
+  /**
+   * Removes a drained topic from its group. Returns the topic's next fingerprint, or an empty
+   * string.
+   */
   withdraw(topic: string, quietUntil: number): string {
     const known = this.#own.get(topic);
     if (known === undefined || known.open) return known?.fingerprint ?? "";
@@ -87,7 +90,7 @@ export class Runners {
     return this.#own.get(topic)?.open === true;
   }
 
-  /** Known here, open or being closed. */
+  /** True if the topic is open or closing on this member. */
   isOwn(topic: string): boolean {
     return this.#own.has(topic);
   }
@@ -96,7 +99,7 @@ export class Runners {
     return this.#own.get(topic)?.quietUntil ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** Does anybody else run it with the same handlers, and is it open here? */
+  /** True if the topic is open here, and another member runs it with the same handlers. */
   isShared(topic: string): boolean {
     const own = this.#own.get(topic);
     if (own?.open !== true) return false;
@@ -106,7 +109,7 @@ export class Runners {
     return false;
   }
 
-  /** The members that share the topic's events: this one, and those with the same handlers as here. */
+  /** Returns this member and all members that run the topic with the same handlers. */
   groupOf(topic: string): readonly MemberId[] {
     const own = this.#own.get(topic);
     const group = [this.#self];
@@ -122,7 +125,10 @@ export class Runners {
     return own !== undefined && this.#others.get(topic)?.get(member) === own.fingerprint;
   }
 
-  /** Another member said what it runs; true when that is news. An empty fingerprint: not any more. */
+  /**
+   * Records another member's fingerprint, or its withdrawal if empty. Returns true if it has
+   * changed.
+   */
   learn(member: MemberId, topic: string, fingerprint: string): boolean {
     let members = this.#others.get(topic);
     const known = members?.get(member) ?? "";
@@ -147,12 +153,14 @@ export class Runners {
     return this.#counts.get(member) ?? 0;
   }
 
-  /** With which handlers another member runs a topic; "" when it does not. */
+  /**
+   * Returns a member's fingerprint for a topic, or an empty string if it does not run the topic.
+   */
   fingerprintOf(member: MemberId, topic: string): string {
     return this.#others.get(topic)?.get(member) ?? "";
   }
 
-  /** Everything a member was known to run. */
+  /** Returns all topics that a member has announced. */
   ofMember(member: MemberId): readonly (readonly [topic: string, fingerprint: string])[] {
     const out: [string, string][] = [];
     for (const [topic, members] of this.#others) {
@@ -162,7 +170,7 @@ export class Runners {
     return out;
   }
 
-  /** The topics run here, as the others are to know them. */
+  /** Returns the local topics to announce. */
   own(): readonly (readonly [topic: string, fingerprint: string])[] {
     return [...this.#own].map(([topic, { fingerprint }]) => [topic, fingerprint]);
   }

@@ -1,8 +1,9 @@
 /**
- * The inline topics of this member's tasks among those of the others: opened, shared, closed without a gap.
+ * Opens and closes this member's inline topics in coordination with the other members.
  *
- * Opening informs the others, and sends nothing for a moment if one of them runs the topic, too. Closing passes on sends that
- * have not begun, waits for the others, and only then withdraws. A topic that is opened anew in between goes on as before.
+ * Opening a topic announces it, and briefly delays sends if another member runs it too. Closing it
+ * passes on unstarted sends, waits for those in flight, and then withdraws it. A topic that is
+ * reopened in between continues without interruption.
  */
 
 import { digestOf } from "#cluster/placement/ranking.ts";
@@ -15,7 +16,10 @@ type InlineHost = Host<"dispatch" | "events" | "placement" | "runners">;
 export class InlineTopics {
   readonly #host: InlineHost;
   readonly announcements: Announcements;
-  /** Looks at closed topics; the value distinguishes a later look from an earlier one. */
+  /**
+   * The topics that are closing. The value identifies the current timer, so that stale ones are
+   * ignored.
+   */
   readonly #closing = new Map<string, number>();
   #looks = 0;
 
@@ -29,8 +33,8 @@ export class InlineTopics {
   }
 
   /**
-   * Where one of the members that run a task acts for all: does no other run it, is it this one, or another? While this
-   * member cannot know yet, it is another.
+   * Returns who acts on behalf of all members that run a task. It is `other` while that is still
+   * unknown.
    */
   actingFor(topic: string): "alone" | "first" | "other" {
     const { dispatch, rankings, runners, self } = this.#host;
@@ -41,7 +45,7 @@ export class InlineTopics {
     return runners.isShared(topic) ? "first" : "alone";
   }
 
-  /** `handlers` describes the handler set; equal texts are equal sets. */
+  /** `handlers` is a description that is equal for equal sets of handlers. */
   open(topic: string, handlers: string): void {
     const { runners } = this.#host;
     const fingerprint = digestOf(handlers).toString(16);
@@ -77,14 +81,14 @@ export class InlineTopics {
     this.#say(topic, this.#host.runners.withdraw(topic, now() + INLINE_QUIET_MS));
   }
 
-  /** Passes on what was not begun. */
+  /** Passes on the topic's unstarted sends. */
   #handOver(topic: string): void {
     const { dispatch, events, rankings, self } = this.#host;
     if (!rankings.of(topic).acting.some((member) => member !== self)) return;
     dispatch.handOver(events.sharedOf(topic), "finish claimed");
   }
 
-  /** The topic leaves its group: what others have is theirs. */
+  /** Leaves the topic's group, and drops the events that other members have. */
   #letGo(topic: string): void {
     const { dispatch, events } = this.#host;
     for (const held of events.sharedOf(topic)) {

@@ -1,8 +1,9 @@
 /**
- * Finds the members that no longer count as acting owners, with the evidence.
+ * Decides which members no longer count as acting owners, and why.
  *
- * A process that is surely gone (refused connections, said it leaves) is skipped at once; silence counts only after
- * `delay-per-member`, so that a short cut or pause produces no duplicates; and never while a connection works.
+ * A member that refuses connections or is leaving is skipped immediately. An unresponsive member is
+ * skipped only after `delay-per-member`, so that a short partition or pause causes no duplicates,
+ * and never while its connection works.
  */
 
 import type { ClusterView, MemberId, MemberView } from "#cluster/ports.ts";
@@ -14,11 +15,11 @@ export class Absences {
   readonly #delayMs: number;
   readonly #links = new Map<MemberId, LinkState>();
   readonly #deadSince = new Map<MemberId, number>();
-  /** Dead or left by the view. */
+  /** Members that gossip reports as dead or left. */
   readonly #away = new Set<MemberId>();
-  /** Members that were away and whose connection came up since: they are there again, whatever gossip still says. */
+  /** Members that have reconnected. They count as alive, even if gossip has not caught up. */
   readonly #revived = new Set<MemberId>();
-  /** Say that they leave. */
+  /** Members that have announced that they are leaving. */
   readonly #leaving = new Set<MemberId>();
 
   constructor(delayMs: number) {
@@ -34,7 +35,7 @@ export class Absences {
     }
   }
 
-  /** Is there a connection to anybody? */
+  /** True if any other member is connected. */
   get isConnected(): boolean {
     return [...this.#links.values()].includes("up");
   }
@@ -43,12 +44,15 @@ export class Absences {
     return this.#links.get(member);
   }
 
-  /** The member counts as gone, but is still there to end what it has begun. */
+  /** True if the member counts as gone, but is still finishing its sends in flight. */
   isFinishing(member: MemberId): boolean {
     return this.#leaving.has(member) && this.#links.get(member) === "up";
   }
 
-  /** The gone members of a view, with the evidence; `now` is core time. Remembers since when silence lasts. */
+  /**
+   * Returns the members that are gone, with the reason. It also records when each became
+   * unresponsive.
+   */
   of(view: ClusterView, now: number): Map<MemberId, Reason> {
     const gone = new Map<MemberId, Reason>();
     const present = new Set<MemberId>();
@@ -61,14 +65,16 @@ export class Absences {
     for (const map of [this.#deadSince, this.#away, this.#revived, this.#leaving]) {
       for (const id of map.keys()) if (!present.has(id)) map.delete(id);
     }
-    // A connection may come up before the view knows of its member, and is not reported again.
+    // A connection may come up before its member is in the view, and is not reported a second time.
     for (const [id, state] of this.#links) {
       if (state !== "up" && !present.has(id)) this.#links.delete(id);
     }
     return gone;
   }
 
-  /** When a silent death next becomes old enough; `undefined` when none is running. */
+  /**
+   * Returns when the next unresponsive member will count as gone, or `undefined` if there is none.
+   */
   nextAt(now: number): number | undefined {
     let next: number | undefined;
     for (const since of this.#deadSince.values()) {
@@ -91,7 +97,7 @@ export class Absences {
       this.#leaving.add(member.id);
       return "gone_left";
     }
-    // The member asks what was sent and acts on the answer: from then on it counts as there, and gets notices.
+    // A reconnected member resumes sending after its log sync, so it must get peer messages again.
     if (this.#revived.has(member.id)) return undefined;
     if (status === "left") return "gone_left";
     if (this.#links.get(member.id) === "refused") return "gone_refused";
@@ -100,7 +106,7 @@ export class Absences {
     const since = this.#deadSince.get(member.id) ?? now;
     this.#deadSince.set(member.id, since);
     const isUp = this.#links.get(member.id) === "up";
-    // The same sum as in `nextAt`: a difference may round to just below the delay at the very moment it is over.
+    // Use the same sum as `nextAt`, because a subtraction could round to just below the delay.
     return !isUp && now >= since + this.#delayMs ? "gone_dead_silent" : undefined;
   }
 }

@@ -1,9 +1,8 @@
 /**
- * Follows which members are there: the members' table, connections, and who of them counts as gone; says when the acting owners
- * change.
+ * Follows membership and connection changes, and updates the acting owners.
  *
- * Evidence and its waits are kept by `Absences`, owners are computed by `Rankings`; this part feeds both and passes on what
- * follows from a change.
+ * `owner-liveness.ts` decides which members are gone, and `Rankings` computes the owners. This
+ * class feeds both, and informs the other components of changes.
  */
 
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
@@ -19,11 +18,11 @@ export class Topology {
   readonly #host: TopologyHost;
   #view: ClusterView;
   #gone: ReadonlyMap<MemberId, Reason>;
-  /** Members that said that they left, whatever was noticed of them since. */
+  /** Members that have announced that they left, regardless of their later status. */
   readonly #departed = new Set<MemberId>();
   #goneTimerAt = Number.POSITIVE_INFINITY;
 
-  /** Computes the owners; `start` sets the waits. */
+  /** Computes the initial owners. Timers are set by `start`. */
   constructor(host: TopologyHost, view: ClusterView) {
     this.#host = host;
     this.#view = view;
@@ -63,7 +62,7 @@ export class Topology {
     const { absences, acceptance, dispatch, inline, outbox, placement, pulls } = this.#host;
     const before = absences.link(member);
     const wasFinishing = absences.isFinishing(member);
-    // After a start, a pause or a cut this member may not know the handlers that were defined meanwhile.
+    // After a start, a pause or a partition, this member may have missed new handlers.
     if (state === "up" && !absences.isConnected) acceptance.awaitHandlers();
     absences.setLink(member, state);
     if (state !== "up") {
@@ -80,7 +79,7 @@ export class Topology {
     inline.announcements.linked(member);
   }
 
-  /** Looks at who is gone, and has events and waits moved accordingly. */
+  /** Recomputes which members are gone, and rebalances pending events if that has changed. */
   look(): void {
     const { absences, counts, placement, pulls, rankings } = this.#host;
     const gone = absences.of(this.#view, this.#host.now());

@@ -1,6 +1,6 @@
 /**
- * Events that an earlier start left of tasks that do not run: their handlers are in the script, so they wait on disk until the
- * task runs again. Elsewhere an event without a handler is settled.
+ * Keeps the stored pending events of tasks that are not running. Their handlers are in the script,
+ * so the events wait on disk until the task starts again.
  */
 
 import type { PendingRow } from "../ports.ts";
@@ -15,7 +15,7 @@ export class ClosedTopics {
     return rows.filter(({ event }) => !this.#rows.has(event.topic));
   }
 
-  /** Events of a topic, or of one ID of it, in the order in which they came; they are not kept any longer. */
+  /** Removes and returns the events of a topic, or of one of its alerts, oldest first. */
   take(topic: string, id?: string): readonly PendingRow[] {
     const rows = this.#rows.get(topic);
     if (rows === undefined) return [];

@@ -1,10 +1,10 @@
 /**
- * The completion table: per (topic, event ID, handler) the newest event that the handler has sent, and the member that sent it.
+ * The completion table: for each topic, alert and handler, the newest finished event and the member
+ * that finished it.
  *
- * Because nothing older than the newest completed event is ever sent, that one stamp answers both questions: was
- * this done, and is it superseded. Merging takes the newer stamp, so tables converge in any order. Each change has a
- * sequence number, so that a peer that remembers the last one it saw asks only for what came later; an XOR digest shows
- * that tables are equal without listing them.
+ * Older events are never sent, so one stamp shows whether an event is done or superseded. The newer
+ * stamp wins a merge, so tables converge in any order. Changes have sequence numbers for
+ * incremental syncs, and an XOR checksum detects equal tables.
  */
 
 import type { LogEntry } from "#alert/ports.ts";
@@ -20,7 +20,7 @@ export interface Completion {
   readonly entry?: LogEntry | undefined;
 }
 
-/** All completions of one event ID of a topic: the row that is stored. */
+/** All completions of one alert, stored as one row. */
 export interface CompletionRow {
   readonly topic: string;
   readonly id: string;
@@ -38,13 +38,16 @@ interface Row {
 export class Completions {
   readonly #takesOlder: boolean;
   readonly #rows = new Map<string, Row>();
-  /** Rows in order of change; a row that changed later appears again, and the earlier mention is void. */
+  /**
+   * Rows in order of change. A row that changes again is appended, and its earlier entry is
+   * skipped.
+   */
   #log: { readonly row: Row; readonly sequence: number }[] = [];
   #sequence = 0;
   #digest = 0n;
   #evictFrom = 0;
 
-  /** `takesOlder` is a fault for tests to find. */
+  /** `takesOlder` injects a bug for the simulator's tests. */
   constructor(takesOlder = false) {
     this.#takesOlder = takesOlder;
   }
@@ -65,11 +68,11 @@ export class Completions {
     return this.#rows.get(rowKey(topic, id))?.handlers.get(handler);
   }
 
-  /** True when the entry is news. For equal stamps the smaller member ID wins, so tables converge. */
+  /** Returns true if the entry is newer. For equal stamps, the smaller member ID wins. */
   merge(entry: CompletionEntry): boolean {
     const known = this.last(entry.topic, entry.id, entry.handler);
     if (known !== undefined && compareStamps(entry.stamp, known.stamp) === 0) {
-      // A released member passes a completion on without its log entry.
+      // Older releases forward a completion without its log entry.
       const by = entry.by < known.by ? entry.by : known.by;
       const logEntry = known.entry ?? entry.entry;
       if (by === known.by && logEntry === known.entry) return false;
@@ -82,7 +85,7 @@ export class Completions {
     return true;
   }
 
-  /** Takes the entry, whatever is known: a member that is alone sends in the order of raising, and times may run backwards. */
+  /** Stores the entry unconditionally. On a standalone member, timestamps may run backwards. */
   replace(entry: CompletionEntry): void {
     const key = rowKey(entry.topic, entry.id);
     let row = this.#rows.get(key);
@@ -116,7 +119,10 @@ export class Completions {
     return ids;
   }
 
-  /** While there are too many rows: the longest unchanged one, removed; `undefined` when within bounds. */
+  /**
+   * Removes and returns the least recently changed row, or `undefined` if the table is within its
+   * limit.
+   */
   evict(): CompletionRow | undefined {
     if (this.#rows.size <= COMPLETION_IDS_MAX) return undefined;
     for (;;) {
@@ -132,8 +138,8 @@ export class Completions {
   }
 
   /**
-   * Entries changed after `since` and, if `before` is not 0, before it; newest first, at most `max` rows. `next` is
-   * where to go on, 0 when that was all.
+   * Returns up to `max` rows changed between `since` and `before`, newest first. A `before` of 0
+   * means no upper bound. `next` is the cursor, or 0 on the last page.
    */
   page(options: {
     readonly since: number;

@@ -1,12 +1,12 @@
 /**
- * Collects what must reach the disk, and knows which published events are safe.
+ * Batches the writes of pending events and completions, and tracks which published events are safe.
  *
- * Writes are collected between flushes; an event that is settled before its row was written needs no row at all. An event is
- * *safe* when its row is on disk, another owner holds it, or it is settled. `settled()` waits per generation: closing one and
- * asking whether all events up to it are safe.
+ * An event is *safe* once it is on disk, at another owner, or settled. An event that is settled
+ * before the next flush is never written. `settled()` closes a generation of events, and waits
+ * until all events up to it are safe.
  *
- * Writes that the disk refuses are kept here until `retry`: a row that is missing would cost an alert after a crash, and one
- * that is not removed would send it again.
+ * Failed writes are kept for `retry`. After a crash, a missing row would lose an alert, and a row
+ * that was not deleted would repeat one.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -16,20 +16,23 @@ import type { PendingAlert } from "../ports.ts";
 import type { CompletionRow } from "./completions.ts";
 import type { Held } from "./pending-event.ts";
 
-/** A row of the store to be put or removed. */
+/** A row to write or delete. */
 export type StoredWrite =
   | ({ readonly kind: "put-pending"; readonly key: string } & PendingAlert)
   | { readonly kind: "remove-pending"; readonly key: string }
   | { readonly kind: "put-completions"; readonly row: CompletionRow }
   | { readonly kind: "remove-completions"; readonly topic: string; readonly id: string };
 
-/** The result of a commit. `refused`: none of its rows is on disk. `in doubt`: they may be on disk or not. */
+/**
+ * The result of a commit. `refused` means that no row was written, and `in doubt` that it is
+ * unknown.
+ */
 export type WriteEnd = "stored" | "refused" | "in doubt";
 
 interface Commit {
-  /** By row; without those that later ones have made needless. */
+  /** The writes by row key, without those that later writes have replaced. */
   readonly writes: Map<string, StoredWrite>;
-  /** The events whose rows this write puts, by row. */
+  /** The events that this commit stores, by row key. */
   readonly events: ReadonlyMap<string, Held>;
 }
 
@@ -38,23 +41,25 @@ export class Journal {
   readonly #levelBefore: (event: AlertEvent) => Level;
   #rows = 0;
   #writes = new Map<string, StoredWrite>();
-  /** Some of `#writes` must not wait. Removals of events' rows may, until `releaseRemovals`. */
+  /** True if `#writes` must be committed now. Deletions alone can wait for `releaseRemovals`. */
   #isUrgent = false;
-  /** A change of level is among `#writes`. Its row belongs in one commit with its state. */
+  /**
+   * True if `#writes` has a level change, which must be committed together with its topic state.
+   */
   #hasChange = false;
-  /** Completions that other members know, too; kept back to be written together. */
+  /** Replicated completions, which are buffered to be written together. */
   readonly #shared = new Map<string, StoredWrite>();
   /** Events whose rows are among `#writes`, by row. */
   #unwritten = new Map<string, Held>();
-  /** Written but not yet durable, by commit number. */
+  /** The commits in progress, by number. */
   readonly #committing = new Map<number, Commit>();
-  /** The number of these commits that put rows of events. */
+  /** The number of commits in progress that store events. */
   #eventCommits = 0;
-  /** Writes that the disk did not take, by row, and the events among them. */
+  /** The failed writes by row key, and the events among them. */
   readonly #refused = new Map<string, StoredWrite>();
   readonly #refusedEvents = new Map<string, Held>();
   #generation = 1;
-  /** Unsafe events per generation. */
+  /** The number of unsafe events in each generation. */
   readonly #unsafe = new Map<number, number>();
 
   /** `levelBefore`: see `CorePorts`. */
@@ -63,7 +68,7 @@ export class Journal {
     this.#levelBefore = levelBefore;
   }
 
-  /** A published event that `settled()` has to wait for. */
+  /** Registers a published event that `settled()` has to wait for. */
   expect(held: Held): void {
     held.unsafe = this.#generation;
     this.#unsafe.set(this.#generation, (this.#unsafe.get(this.#generation) ?? 0) + 1);
@@ -83,13 +88,13 @@ export class Journal {
     return this.#generation++;
   }
 
-  /** Are all events of this generation and the earlier ones safe? */
+  /** True if all events up to this generation are safe. */
   isSafe(generation: number): boolean {
     for (const open of this.#unsafe.keys()) if (open <= generation) return false;
     return true;
   }
 
-  /** Gives a held event its row on disk, under a key that no other start of a member uses. */
+  /** Stores a pending event, under a key that is unique across restarts. */
   putPending(held: Held): void {
     if (held.row !== "") return;
     const { event, local } = held;
@@ -98,7 +103,8 @@ export class Journal {
     const key = `${this.#boot} ${++this.#rows}`;
     held.row = key;
     const kind = "put-pending";
-    // After a crash no others are asked: a silence may have kept the event from them that is over by then.
+    // Store the remaining handlers, so that a restart does not route the event to others whose
+    // silence has ended.
     const left = held.works.map((work) => work.handler);
     const isForAll = left.length === 0;
     this.#write(
@@ -108,12 +114,15 @@ export class Journal {
     this.#unwritten.set(key, held);
   }
 
-  /** Was the event found on disk? */
+  /** True if the event was loaded from disk. */
   isOfEarlierStart({ row }: Held): boolean {
     return row !== "" && !row.startsWith(`${this.#boot} `);
   }
 
-  /** Some handlers of the event are finished: after a crash they must not send it again. */
+  /**
+   * Updates the event's remaining handlers, so that finished ones do not send it again after a
+   * crash.
+   */
   updatePending(held: Held): void {
     if (held.row === "") return;
     const { event, local, row: key } = held;
@@ -141,12 +150,15 @@ export class Journal {
     return false;
   }
 
-  /** Removes a row that an earlier start wrote. */
+  /** Deletes a row that a previous process wrote. */
   removeRow(key: string): void {
     this.#write(key, { kind: "remove-pending", key });
   }
 
-  /** Shared completions are written only after `releaseShared`, unless the same ones are to be written anyway. */
+  /**
+   * Shared completions are buffered until `releaseShared`, unless their row is being written
+   * anyway.
+   */
   putCompletions(row: CompletionRow, isShared: boolean): void {
     const key = completionsKey(row.topic, row.id);
     const write = { kind: "put-completions", row } as const;
@@ -164,36 +176,36 @@ export class Journal {
     this.#write(key, { kind: "remove-completions", topic, id });
   }
 
-  /** The number of rows that are kept back, to be written together. */
+  /** The number of buffered shared completions. */
   get shared(): number {
     return this.#shared.size;
   }
 
-  /** Completions that were kept back are written now. */
+  /** Includes the buffered completions in the next commit. */
   releaseShared(): void {
     for (const [key, write] of this.#shared) this.#write(key, write);
     this.#shared.clear();
   }
 
   /**
-   * Is it worth collecting more? While events are being written, others are settled that need no row then. What only removes
-   * rows takes its time, and holds up no event.
+   * True if writes should wait for the commit in progress. Many events are settled during that
+   * time, and then need no row.
    */
   get isCollecting(): boolean {
     return this.#eventCommits > 0 && !this.#hasChange && this.#writes.size < ROWS_COLLECTED_MAX;
   }
 
-  /** Are only removals of events' rows collected, which wait for more? */
+  /** True if the only buffered writes are deletions that can wait. */
   get holdsRemovals(): boolean {
     return !this.#isUrgent && this.#writes.size > 0;
   }
 
-  /** Makes the collected removals due. */
+  /** Includes the buffered deletions in the next commit. */
   releaseRemovals(): void {
     this.#isUrgent = true;
   }
 
-  /** The collected writes, to be committed together under this number; `undefined` when there are none. */
+  /** Starts a commit with this number and returns its writes, or `undefined` if there are none. */
   take(number: number): readonly StoredWrite[] | undefined {
     this.#isUrgent = false;
     this.#hasChange = false;
@@ -206,15 +218,14 @@ export class Journal {
     return writes;
   }
 
-  /** Events whose rows a commit puts. */
+  /** Returns the events that a commit stores. */
   eventsOf(number: number): readonly Held[] {
     const events = this.#committing.get(number)?.events;
     return events === undefined || events.size === 0 ? [] : [...events.values()];
   }
 
   /**
-   * The commit ended. Returns the first generation with an event that it should have made safe; `undefined` when there is
-   * none.
+   * Records the end of a commit. If it failed, returns the first generation that it left unsafe.
    */
   written(number: number, end: WriteEnd): number | undefined {
     const commit = this.#committing.get(number);
@@ -234,12 +245,12 @@ export class Journal {
     return undefined;
   }
 
-  /** Is there anything that the disk did not take? */
+  /** True if any failed write is waiting for a retry. */
   get hasRefused(): boolean {
     return this.#refused.size > 0;
   }
 
-  /** Writes that were refused are tried again. */
+  /** Queues the failed writes again. */
   retry(): void {
     this.#isUrgent = true;
     for (const [key, write] of this.#refused) this.#writes.set(key, write);
@@ -254,7 +265,10 @@ export class Journal {
     this.#writes.set(key, write);
   }
 
-  /** `later`: what was written after it and has not ended. */
+  /**
+   * Keeps a failed commit's writes for a retry. `later` has the newer commits that are still in
+   * progress.
+   */
   #keepRefused(
     { events, writes }: Commit,
     end: WriteEnd,
@@ -265,7 +279,7 @@ export class Journal {
       const [next] = newer;
       if (next === undefined) this.#refused.set(key, write);
       else if (newer.length === 1 && next.get(key)?.kind === "remove-pending") {
-        // A row that never came to disk need not be removed.
+        // A row that never reached the disk need not be deleted.
         const isAbsent = end === "refused" && events.get(key)?.isStored === false;
         if (isAbsent && !this.#isCommitting(key)) next.delete(key);
       }
@@ -280,11 +294,11 @@ export class Journal {
   }
 }
 
-/** Orders keys of events' rows as the events were taken in. */
+/** Sorts row keys in the order in which their events were accepted. */
 export function compareRows(a: string, b: string): number {
   const [bootA = "", numberA] = a.split(" ");
   const [bootB = "", numberB] = b.split(" ");
-  // Starts are numbered, too, in hexadecimal digits.
+  // Boot numbers are hexadecimal without padding, so compare their lengths first.
   const byBoot = bootA.length - bootB.length || (bootA < bootB ? -1 : bootA > bootB ? 1 : 0);
   return byBoot || Number(numberA) - Number(numberB);
 }

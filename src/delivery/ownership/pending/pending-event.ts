@@ -1,9 +1,9 @@
 /**
- * An event as a member keeps it until it is settled, and the lanes that give its sends their order.
+ * Pending events and their send queues.
  *
- * A *held* event is known here and not yet settled. As *owner* this member has accepted it and has one *work* per handler; as
- * *watcher* it is the producer and only keeps a copy for the owners. A *lane* is the line of works of one (topic, event ID,
- * handler); only its head may be sent.
+ * An event is *pending* until it is settled. An *owner* has one pending send for each of its
+ * handlers. A *watcher* is a producer that only keeps a copy for the owners. A *send queue* orders
+ * the pending sends of one topic, alert and handler, and only its first send can start.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -18,46 +18,52 @@ export interface Held {
   readonly key: string;
   readonly event: AlertEvent;
   readonly stamp: Stamp;
-  /** Only this member may send it: local topics, and what was published while there was no other member. */
+  /**
+   * True if only this member may send the event, because its topic is local or there was no other
+   * member.
+   */
   readonly solo: boolean;
-  /** A local topic: no completions, no notices. */
+  /** True for a local topic, which has no completions or peer messages. */
   readonly local: boolean;
-  /** The event is of a task's own topic, shared with the members that run the same task. */
+  /** True for an inline topic, which is shared by the members that run its task. */
   readonly inline: boolean;
-  /** Raised here (also): this member answers for its arrival at the owners. */
+  /** True if this member raised the event, and must make sure that it reaches the owners. */
   producer: boolean;
   role: "owner" | "watcher";
-  /** No owner acknowledged in time, so this producer acts. */
+  /** True if no owner acknowledged the event in time, so this producer sends it. */
   excused: boolean;
-  /** When this member took it in, as owner or watcher; core time. */
+  /** When this member received the event, in core time. */
   receivedAt: number;
-  /** No send is started before; core time. */
+  /** No send starts before this core time. */
   notBefore: number;
-  /** Members that sent it to us and want to know when it is settled; see `addSource`. */
+  /** The members that sent us the event and expect a `settled` message. See `addSource`. */
   sources: readonly MemberId[];
   readonly copies: Copies;
-  /** One per handler not finished with; changed by `Lanes` alone. */
+  /** One send for each unfinished handler. Only the send queues modify this. */
   works: readonly Work[];
-  /** Handlers that have sent it; see `addTold`. */
+  /** The handlers that have sent the event. */
   done: readonly string[];
-  /** Handlers that could not send it and are owed it. */
+  /** The handlers for which the event was deferred. */
   owed: readonly string[];
-  /** Taken up from disk: the handlers an earlier start had not finished with; `undefined` = all. */
+  /** For an event loaded from disk: the handlers that had not finished. `undefined` means all. */
   only: readonly string[] | undefined;
-  /** As a producer: what it said of the ID before; `first` = nothing. */
+  /** This producer's previous event for the alert, or `first` if there was none. */
   before: Stamp | "first" | undefined;
-  /** The first acting owner when this member accepted it. */
+  /** The first acting owner at the time when this member accepted the event. */
   firstOwner: MemberId | undefined;
-  /** Kept until it is clear which producer is believed. */
+  /** Set while the event is delayed because its producers disagree. */
   kept: Said | undefined;
   settled: boolean;
-  /** Key of its row on disk, there or on its way; empty when it has none. */
+  /** The key of the event's row on disk, or an empty string if it has none. */
   row: string;
-  /** The row may have reached the disk. */
+  /** True if the row may have reached the disk. */
   isStored: boolean;
-  /** Generation of `settled()` it belongs to; 0 once safe, or when nobody waits for it. */
+  /**
+   * The event's generation in `settled()`. It is 0 once the event is safe, or if nobody waits for
+   * it.
+   */
   unsafe: number;
-  /** Change counter of owners at the time it was sent. */
+  /** The ownership epoch at the time when the event was forwarded. */
   epoch: number;
 }
 
@@ -66,49 +72,54 @@ export interface Work {
   readonly lane: Lane;
   readonly handler: string;
   state: "waiting" | "sending" | "passed";
-  /** Members that could not send the event for this handler. The set is made anew with each change. */
+  /**
+   * The members that could not send the event for this handler. The set is replaced, never mutated.
+   */
   failed: ReadonlySet<MemberId>;
   /**
-   * Owners that cannot notify at all: the receiver refused them for good, they have no such handler, or they leave. The set is
-   * made anew with each change.
+   * The owners that cannot send it at all, because they were rejected, lack the handler, or are
+   * leaving.
    */
   never: ReadonlySet<MemberId>;
-  /** An owner has tried to send it. Otherwise `failed` only says that it has to wait. */
+  /**
+   * True if an owner has tried to send the event. Otherwise `failed` only means that it is
+   * deferred.
+   */
   isAttempted: boolean;
   passedAt: number;
   ticket: number;
-  /** While it is one of very many that wait for their receivers: the time of its next HOLD to the others; core time. */
+  /** In a long queue: when the next `hold` for this send is due, in core time. */
   holdAt: number;
 }
 
 export interface Lane extends LaneId {
   readonly key: string;
   readonly works: Work[];
-  /** The other owner that said it is working on this lane. */
+  /** The other owner that has announced a `hold` for this queue. */
   holder: MemberId | undefined;
-  /** Last sign of work by another owner; core time. */
+  /** The time of another owner's last activity, in core time. */
   renewedAt: number;
   /** When a send of this member last ended; core time. */
   endedAt: number;
-  /** First HOLD without progress since. */
+  /** The time of the first `hold` since the last progress. */
   heldSince: number | undefined;
-  /** The holder has not begun to send: what waits before it may take long. */
+  /** True if the holder's request has not started yet, so that it may take a long time. */
   holderQueued: boolean;
   timer: HeapTimer | undefined;
-  /** The receiver has asked the holder for a pause: nobody tries before this core time. */
+  /** The end of the pause that the receiver has requested from the holder, in core time. */
   pausedUntil: number;
 }
 
-/** The facts about a held event that follow from its topic and from the member that raised it. */
+/** The properties of a pending event that depend on its topic and producer. */
 export type HoldHow = Pick<Held, "solo" | "local" | "inline" | "producer">;
 
-/** Shared by all events for which it is empty: of a storm's events most stay without all of these. */
+/** Shared empty values, which avoid allocations for most events. */
 const NO_SOURCES: readonly MemberId[] = [];
 const NO_WORKS: readonly Work[] = [];
 const NONE_TOLD: readonly string[] = [];
 export const NOBODY: ReadonlySet<MemberId> = new Set();
 
-/** Every field is named, so that the runtime lays the object out in one piece. */
+/** Initializes every field, so that all pending events have the same object shape. */
 export function newHeld(options: HoldHow & Pick<Held, "key" | "event" | "receivedAt">): Held {
   const { key, event, solo, local, inline, producer, receivedAt } = options;
   return {
@@ -153,7 +164,7 @@ export function addTold(held: Held, ...handlers: readonly string[]): void {
   if (handlers.length > 0) held.done = held.done.concat(handlers);
 }
 
-/** Lanes by key; empty ones are removed. */
+/** All send queues by key. Empty queues are removed. */
 export class Lanes {
   readonly #lanes = new Map<string, Lane>();
 
@@ -170,8 +181,8 @@ export class Lanes {
   }
 
   /**
-   * Puts a new work into its place: by stamp, or at the end when only this member sends (then the order of
-   * publishing counts, as data times may run backwards). The work being sent keeps the head.
+   * Inserts a send in stamp order, but never ahead of one in flight. Solo events are appended,
+   * because their timestamps may run backwards.
    */
   add(held: Held, handler: string): Work {
     const lane = this.open({ topic: held.event.topic, id: held.event.id, handler });
@@ -198,14 +209,14 @@ export class Lanes {
   remove(work: Work): void {
     const { lane, held } = work;
     const at = lane.works.indexOf(work);
-    // Thousands may wait behind the head: `splice` would move them all, `shift` does not.
+    // The queue may have thousands of entries, and `shift` is much faster than `splice`.
     if (at === 0) lane.works.shift();
     else if (at > 0) lane.works.splice(at, 1);
     const left = held.works.filter((one) => one !== work);
     held.works = left.length === 0 ? NO_WORKS : left;
   }
 
-  /** Lets an empty lane go, with its timer. A lane held by another owner is remembered while that lasts. */
+  /** Removes an empty queue and its timer, unless another owner still holds it. */
   prune(lane: Lane): void {
     if (lane.works.length > 0) return;
     if (lane.timer !== undefined) lane.timer.live = false;
@@ -213,7 +224,7 @@ export class Lanes {
     if (this.#lanes.get(lane.key) === lane) this.#lanes.delete(lane.key);
   }
 
-  /** The lane, made if it does not exist. */
+  /** Returns the queue, creating it if necessary. */
   open(id: LaneId): Lane {
     const key = laneKey(id);
     let lane = this.#lanes.get(key);

@@ -1,8 +1,8 @@
 /**
- * The events that this member holds: from the moment they are known here until they are settled.
+ * The table of this member's pending events.
  *
- * Settling is the one place where an event is let go: its row on disk, its key for late copies, and word to those that
- * sent it and keep a copy only to see it settled.
+ * Every event leaves through `settle`, which deletes its row, remembers its key to detect
+ * duplicates, and informs the members that keep a copy.
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
@@ -35,7 +35,7 @@ export class HeldEvents {
     return this.#held.has(key);
   }
 
-  /** Not to be used while events may be settled; see `snapshot`. */
+  /** Use `snapshot` instead if events may be settled during the iteration. */
   all(): IterableIterator<Held> {
     return this.#held.values();
   }
@@ -44,12 +44,12 @@ export class HeldEvents {
     return [...this.#held.values()];
   }
 
-  /** Events of a topic that others share. */
+  /** Returns the topic's events that are shared with other members. */
   sharedOf(topic: string): readonly Held[] {
     return this.snapshot().filter((held) => held.event.topic === topic && !held.solo);
   }
 
-  /** Events kept for a topic, and sends of it under way. */
+  /** Returns the number of the topic's pending events and sends in flight. */
   duties(topic: string): { readonly pending: number; readonly sending: number } {
     let pending = 0;
     let sending = 0;
@@ -61,7 +61,7 @@ export class HeldEvents {
     return { pending, sending };
   }
 
-  /** Takes an event in; the oldest one goes when there are too many. */
+  /** Adds an event. If the table is full, the oldest event is dropped. */
   hold(key: string, event: AlertEvent, how: HoldHow): Held {
     const held = newHeld({ key, event, receivedAt: this.#host.now(), ...how });
     if (how.inline) held.notBefore = this.#host.runners.quietUntil(event.topic);
@@ -70,13 +70,13 @@ export class HeldEvents {
     return held;
   }
 
-  /** Gives an event up; what is being sent of it ends by itself. */
+  /** Drops an event. Its sends in flight still finish. */
   drop(held: Held, reason: Reason): void {
     if (held.role === "watcher") this.settle(held, reason);
     else this.#host.dispatch.drop(held, reason);
   }
 
-  /** Drops an event that was kept because of its producer, and informs the other owners: no handler sends it. */
+  /** Drops a disputed event and informs the other owners, so that no handler sends it. */
   dropKept(held: Held, reason: Reason): void {
     const { event, stamp } = held;
     const { topic, id } = event;
@@ -86,7 +86,7 @@ export class HeldEvents {
     this.settle(held, reason);
   }
 
-  /** The topic was deleted: all of it is forgotten, but for events stamped after `before`. */
+  /** Drops the events of a deleted topic, except those stamped after `before`. */
   forgetTopic(topic: string, before?: number): void {
     this.#host.kept.forgetTopic(topic);
     this.#host.persistence.forgetTopic(topic);
@@ -98,12 +98,12 @@ export class HeldEvents {
     }
   }
 
-  /** `reason`: `undefined` when it was counted already. */
+  /** Pass `undefined` as the reason if it has already been counted. */
   settle(held: Held, reason: Reason | undefined): void {
     const { counts, journal, kept } = this.#host;
     if (reason !== undefined) counts.add(reason);
     const { owedTo } = held.event;
-    // The owners keep an owed event that they cannot send, so this member need not.
+    // The owners keep a deferred event themselves, so a watcher need not.
     if (owedTo !== undefined && held.role === "watcher") {
       this.#host.ports.ended(held.event, owedTo, "handed over");
     }
@@ -114,11 +114,13 @@ export class HeldEvents {
     journal.removePending(held);
     if (!isHistory(held, reason)) held.copies.forgetQueued();
     if (held.solo) this.#rememberOwn(held);
-    // The next owner may be lost with the event: members that still keep it must not take it for settled.
+    // A handed-off event is not marked as settled, because its new owner could still lose it.
     else if (reason !== "handed_over") this.#rememberShared(held, reason);
   }
 
-  /** Another member that begins to run the task may raise the same a moment later. */
+  /**
+   * Remembers the key, because a member that has just started the task may raise the same event.
+   */
   #rememberOwn(held: Held): void {
     const { recent, runners } = this.#host;
     const isMine = held.local && runners.isOwn(held.event.topic);
@@ -136,7 +138,7 @@ export class HeldEvents {
     } else recent.remember(held.key, held.done);
     const { home, acting } = rankings.of(event.topic);
     for (const member of held.sources) {
-      // A member that leaves takes no part, wherever its home is, and waits for word like any producer.
+      // A leaving member no longer acts as an owner, and waits for `settled` like any producer.
       const isOwner = acting.includes(member) || home.includes(member);
       if (isOwner && !rankings.isGone(member)) continue;
       outbox.tellSettled(member, event, held.done);
@@ -152,7 +154,9 @@ export class HeldEvents {
   }
 }
 
-/** Did it take its course, so that the other owners must know of it too: of the state of its ID, and whether it changed? */
+/**
+ * True if the event was processed normally, so that the other owners need it for the alert's state.
+ */
 function isHistory({ done }: Held, reason: Reason | undefined): boolean {
   return done.length > 0 || reason === "no_handler" || reason === "settled_by_owner";
 }

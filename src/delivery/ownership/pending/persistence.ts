@@ -1,9 +1,10 @@
 /**
- * Decides which events and completions go to disk; `journal.ts` writes their rows.
+ * Decides which events and completions are written to disk. `journal.ts` does the writing.
  *
- * An event is written when it has to wait: at once by the owner that is to send it and cannot begin, or when no other live owner
- * holds it; by every owner when it is not sent after a moment. So events that wait survive the end of all members together, and
- * events that are sent at once cost no disk. Completions are always written; those that other members know, too, once per beat.
+ * An event is written immediately if the sending owner has to queue it, or if no other live owner
+ * has it. Every owner writes it if it is still unsent after a second. Waiting events thus survive a
+ * crash of all members, and promptly sent events cost no write. Completions are always written, and
+ * replicated ones are batched per heartbeat.
  */
 
 import { DISK_RETRY_MS } from "#alert/limits.ts";
@@ -19,10 +20,10 @@ type PersistenceHost = Host<"completions" | "dispatch" | "events" | "journal">;
 
 export class Persistence {
   readonly #host: PersistenceHost;
-  /** Events without a row, the oldest first; looked at by a timer. */
+  /** The events that have no row yet, oldest first. A timer checks them. */
   #watched: Held[] = [];
   #timer: HeapTimer | undefined;
-  /** Events that this member became an owner of and that `storeWaiting` has not seen. */
+  /** The newly accepted events that `storeWaiting` has not checked yet. */
   #taken: Held[] = [];
   #removalTimer: HeapTimer | undefined;
   #releasing = false;
@@ -32,7 +33,7 @@ export class Persistence {
     this.#host = host;
   }
 
-  /** Writes an event that no other owner will hold. */
+  /** Writes an event if no other owner will have it. */
   storeIfAlone(held: Held): void {
     if (held.settled || held.row !== "") return;
     const { rankings, self } = this.#host;
@@ -41,12 +42,15 @@ export class Persistence {
     this.#store(held);
   }
 
-  /** This member owns an event from now on. */
+  /** Called when this member becomes an owner of the event. */
   taken(held: Held): void {
     this.#taken.push(held);
   }
 
-  /** To be called when all sends were handed to their handlers: what did not begin by then waits. */
+  /**
+   * Writes the new events whose request has not started. Call it after the sends were handed to
+   * their handlers.
+   */
   storeWaiting(): void {
     if (this.#taken.length === 0) return;
     const taken = this.#taken;
@@ -58,14 +62,14 @@ export class Persistence {
     }
   }
 
-  /** Writes an event if nobody acknowledges it, or if it is not sent, in time. */
+  /** Writes the event later, unless it is acknowledged and sent in time. */
   watch(held: Held): void {
     if (held.settled || held.row !== "") return;
     this.#watched.push(held);
     this.#arm(this.#dueAt(held));
   }
 
-  /** A newer completion entered the table; `isShared`: other members know it, too. */
+  /** Stores a new completion. `isShared` means that other members have it too. */
   learned(entry: CompletionEntry, isShared: boolean): void {
     const { completions, counts, journal } = this.#host;
     const row = completions.row(entry.topic, entry.id);
@@ -78,8 +82,8 @@ export class Persistence {
   }
 
   /**
-   * Do the collected writes wait for more? Starts the timer of removals that do: a storm settles its events one by one, and many
-   * removals cost little more than one.
+   * True if the buffered writes should wait for more. Deletions are batched by a timer, because a
+   * storm settles its events one by one.
    */
   collects(): boolean {
     const { journal, now, timers } = this.#host;
@@ -91,13 +95,15 @@ export class Persistence {
     return true;
   }
 
-  /** A commit ended; returns the first generation that it should have made safe and did not. */
+  /**
+   * Records the end of a commit. If it failed, returns the first generation that it left unsafe.
+   */
   written(number: number, end: WriteEnd): number | undefined {
     const { counts, journal, now, timers } = this.#host;
     if (end !== "stored") counts.add("persist_failed");
     const events = end === "stored" ? journal.eventsOf(number) : [];
     const unsafe = journal.written(number, end);
-    // The events are owed to their handlers: nothing is left to do with them here.
+    // These events are deferred and now on disk, so they can be settled.
     for (const held of events) {
       const isDone = held.role === "owner" && held.works.length === 0 && !held.settled;
       if (isDone) this.#host.events.settle(held, undefined);
@@ -112,7 +118,7 @@ export class Persistence {
     return unsafe;
   }
 
-  /** Many rows of one beat cost little more than one; a beat is when this member wakes up anyway. */
+  /** Writes the buffered completions on the next heartbeat, when the process wakes up anyway. */
   #releaseInStep(): void {
     const { journal, now, timers } = this.#host;
     if (journal.shared >= SHARED_ROWS_MAX) journal.releaseShared();
@@ -127,7 +133,7 @@ export class Persistence {
   forgetTopic(topic: string): void {
     const { completions, journal } = this.#host;
     for (const id of completions.forget(topic)) journal.removeCompletions(topic, id);
-    // A kill after the answer to the deletion must not bring the events back.
+    // Delete the rows now, so that a crash after the topic's deletion cannot restore its events.
     journal.releaseRemovals();
   }
 
@@ -136,7 +142,9 @@ export class Persistence {
     this.#host.journal.putPending(held);
   }
 
-  /** Is it this member's turn to send the event for a handler, and has nothing gone to the receiver yet? */
+  /**
+   * True if it is this member's turn for one of the event's sends, but the request has not started.
+   */
   #hasToWait({ works }: Held): boolean {
     return works.some((work) => this.#isWaiting(work));
   }
@@ -146,7 +154,7 @@ export class Persistence {
     return work.state === "sending" ? sends.isWaiting(work) : turns.rank(work) === 0;
   }
 
-  /** Nearly all are sent by then: one look in step with the beats serves them, not a timer each. */
+  /** Aligns the check with the heartbeat, so that events do not need a timer each. */
   #dueAt({ receivedAt, unsafe }: Held): number {
     return unsafe === 0 ? nextBeat(receivedAt + TOLD_WITHIN_MS) : receivedAt + SAFE_WAIT_MS;
   }
@@ -166,7 +174,7 @@ export class Persistence {
       if (held.settled || held.row !== "") return false;
       const due = this.#dueAt(held);
       if (due <= now) {
-        // A member that only passed the event on has done so.
+        // A watcher needs no row once an owner has the event.
         if (held.unsafe !== 0 || held.role === "owner") this.#store(held);
         return false;
       }

@@ -1,6 +1,6 @@
 /**
- * Moves held events when their owners change: to new owners, to this member when it became one, to disk when nobody else
- * is left.
+ * Redistributes pending events when their owners change. They are forwarded to new owners, accepted
+ * here, or written to disk if no other owner is left.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
@@ -16,7 +16,7 @@ export class Placement {
     this.#host = host;
   }
 
-  /** The acting owners of all topics may be others. */
+  /** Called when the acting owners of any topic may have changed. */
   ownersChanged(): void {
     const { dispatch, events, rankings } = this.#host;
     rankings.ownersChanged(this.#host.now());
@@ -24,7 +24,7 @@ export class Placement {
     dispatch.runAll();
   }
 
-  /** The members that share these inline topics have changed: events and waits move accordingly. */
+  /** Called when the members that share these inline topics have changed. */
   groupsChanged(topics: ReadonlySet<string>): void {
     const { dispatch, events, rankings } = this.#host;
     for (const topic of topics) rankings.forget(topic);
@@ -38,7 +38,7 @@ export class Placement {
     if (any) dispatch.runAll();
   }
 
-  /** The connection is back; it may be a new start of that member, which knows nothing. */
+  /** Resends events after a reconnect, because the member may have restarted and lost them. */
   resendTo(member: MemberId): void {
     const { events, outbox } = this.#host;
     for (const held of events.all()) {
@@ -55,7 +55,7 @@ export class Placement {
     if (isActing && held.role === "watcher" && !this.#host.isLeaving()) {
       acceptance.takeOver(held);
     }
-    // New owners get the event from its producer. Only owners know which handlers have sent it already.
+    // New owners get the event from its producer, but only owners know which handlers have sent it.
     for (const handler of held.role === "owner" ? held.done : []) outbox.tellDone(held, handler);
     persistence.storeIfAlone(held);
   }

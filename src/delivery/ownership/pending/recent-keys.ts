@@ -1,9 +1,9 @@
 /**
- * Keys of events settled lately, so that a late copy is recognised, and its sender learns what was done.
+ * Remembers the keys of recently settled events, to detect and answer late duplicates.
  *
- * The completion table cannot answer that: it knows only the newest event of an ID, and nothing of events without
- * handlers. Events that were dropped because another producer had said the same are marked: raised by yet another one,
- * they may be news.
+ * The completion table is not enough, because it has only the newest event of each alert, and
+ * nothing for events without handlers. Events dropped by the producer arbiter are marked, because
+ * they may be a real change when a different producer raises them.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -11,7 +11,7 @@ import type { MemberId } from "#cluster/ports.ts";
 import { RECENT_KEYS_MAX } from "../limits.ts";
 import type { Before } from "../protocol/peer-messages.ts";
 
-/** Sent by no handler, because another producer had said the same before. */
+/** Marks an event that was dropped as a duplicate of another producer's event. */
 const DROPPED: readonly string[] = [];
 const NONE: readonly string[] = [];
 
@@ -20,7 +20,7 @@ export class RecentKeys {
   /** Key → handlers that have sent the event. */
   readonly #keys = new Map<string, readonly string[]>();
 
-  /** `isOverruled`: is what was dropped for another producer's sake news when this one raises it? */
+  /** `isOverruled` returns true if a dropped event is a real change for the given producer. */
   constructor(isOverruled: (event: AlertEvent, producer: MemberId, before: Before) => boolean) {
     this.#isOverruled = isOverruled;
   }
@@ -29,12 +29,15 @@ export class RecentKeys {
     return this.#keys.has(key);
   }
 
-  /** The handlers that have sent it. */
+  /** Returns the handlers that have sent the event. */
   toldOf(key: string): readonly string[] {
     return this.#keys.get(key) ?? NONE;
   }
 
-  /** Was the event settled lately? An event that was dropped for one producer's sake may be news when another one raises it. */
+  /**
+   * True if the event was settled recently, unless it was dropped and is a real change for this
+   * producer.
+   */
   isSettled(key: string, event: AlertEvent, producer: MemberId, before: Before): boolean {
     const told = this.#keys.get(key);
     if (told !== DROPPED || !this.#isOverruled(event, producer, before)) return told !== undefined;
@@ -48,7 +51,7 @@ export class RecentKeys {
 
   remember(key: string, told: readonly string[]): void {
     if (this.#keys.size >= RECENT_KEYS_MAX) {
-      // Half at once: deleting first keys one by one grows slow with the size of the map.
+      // Evict half at once, because deleting a large map's first keys one by one is slow.
       let drop = RECENT_KEYS_MAX / 2;
       for (const old of this.#keys.keys()) {
         if (drop-- <= 0) break;

@@ -1,16 +1,19 @@
 /**
- * Remembers the members that have a copy of an event, as far as this one knows.
+ * The members that are known to have a copy of an event, in insertion order.
  *
- * There are many events and mostly one or two copies of each, so nothing is allocated while there is none, and a short
- * list is searched; a map takes over where every member of a large cluster is an owner. Entries keep their order.
+ * Most events have one or two copies, so the set is a lazily allocated array. It switches to a map
+ * when there are many owners.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
 
-/** On its way there or to be sent soon, acknowledged, it came from there, or it was raised there, too. */
+/**
+ * `queued`: not yet acknowledged. `acked`: acknowledged. `came`: that member forwarded the event to
+ * us. `said`: that member raised it too.
+ */
 export type CopyState = "queued" | "acked" | "came" | "said";
 
-/** Entries that are searched one by one. */
+/** Maximum entries in the array, before switching to a map. */
 const FEW = 8;
 const NONE: readonly [MemberId, CopyState][] = [];
 
@@ -49,19 +52,19 @@ export class Copies {
     else this.#few.splice(this.#few.indexOf(known), 1);
   }
 
-  /** Members that have no copy by now get none. */
+  /** Removes the members whose copy is still queued. */
   forgetQueued(): void {
     for (const member of this.members()) if (this.get(member) === "queued") this.delete(member);
   }
 
-  /** Everybody who has one, or will. */
+  /** Returns all members that have a copy or are about to get one. */
   members(): readonly MemberId[] {
     const out: MemberId[] = [];
     for (const [member] of this.#entries()) out.push(member);
     return out;
   }
 
-  /** Members to which this one sent the event, whether or not they own the topic by now. */
+  /** Returns the members that we sent the event to, even if they no longer own the topic. */
   receivers(): readonly MemberId[] {
     const out: MemberId[] = [];
     for (const [member, state] of this.#entries()) {
@@ -70,24 +73,24 @@ export class Copies {
     return out;
   }
 
-  /** Does another member have one? */
+  /** True if another member has a copy. */
   isElsewhere(): boolean {
     for (const [, state] of this.#entries()) if (state !== "queued") return true;
     return false;
   }
 
-  /** Has one of these members one? */
+  /** True if any of these members has a copy. */
   isWith(members: readonly MemberId[]): boolean {
     return members.some((member) => (this.get(member) ?? "queued") !== "queued");
   }
 
-  /** In the order in which they became known. */
+  /** In insertion order. */
   #entries(): Iterable<readonly [MemberId, CopyState]> {
     return this.#many ?? this.#few ?? NONE;
   }
 
   #find(member: MemberId): [MemberId, CopyState] | undefined {
-    // Not `find`: it would make a closure per look.
+    // A loop instead of `find`, to avoid allocating a closure on this hot path.
     for (const copy of this.#few ?? NONE) if (copy[0] === member) return copy;
     return undefined;
   }

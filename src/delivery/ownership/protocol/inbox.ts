@@ -1,7 +1,7 @@
 /**
- * Takes into account what other members say about events: done, on hold, passed on, settled.
+ * Applies the `done`, `hold`, `pass` and `settled` messages of other members.
  *
- * Every notice may come twice, in any order, and before the event it speaks of.
+ * Any message can arrive twice, out of order, or before its event.
  */
 
 import { eventKey } from "#alert/event.ts";
@@ -29,7 +29,7 @@ export class NoticeInbox {
     this.#host = host;
   }
 
-  /** Another member's batch; notices come first. */
+  /** Applies a peer's batch, messages first and then events. */
   received(from: MemberId, { before, events, notices }: Batch): void {
     const { dispatch, intake } = this.#host;
     dispatch.runner.together(() => {
@@ -41,8 +41,8 @@ export class NoticeInbox {
   }
 
   /**
-   * Does the sender of a batch wait for its acknowledgement? An event is safe with the first one: that of the foremost owner
-   * but the sender. Notices are only repeated without.
+   * True if the sender needs a prompt acknowledgement. Only the highest-ranked other owner must
+   * give one, because a single copy makes an event safe.
    */
   isAwaited(from: MemberId, { before, events }: Batch): boolean {
     const { rankings, self } = this.#host;
@@ -83,14 +83,14 @@ export class NoticeInbox {
     const { dispatch, events } = this.#host;
     const { topic, id, stamp } = notice;
     const held = events.get(keyOf(topic, id, stamp));
-    // The others do not know a member that stands in for an owner which only this member missed for a moment. Known news is not
-    // passed on: two such members would send it to each other for ever.
+    // Forward completions to stand-ins that only this member knows of. Only new ones are forwarded,
+    // to prevent loops.
     const isOpen = held?.works.some(({ handler }) => handler === notice.handler) === true;
     if (isOpen && !held.solo) this.#forward(held, from, notice);
     dispatch.done(notice, "notice");
   }
 
-  /** The notice carries the event: this member may have missed it. */
+  /** A `pass` message includes the event, in case this member has missed it. */
   #passed(from: MemberId, notice: PassNotice): void {
     const { acceptance, dispatch, events, intake } = this.#host;
     const key = eventKey(notice.event);
@@ -106,13 +106,13 @@ export class NoticeInbox {
   }
 
   /**
-   * This owner has settled the event without sending it, mostly because it owes the handler a newer one. The others must know
-   * that: they would wait for it with each event of the ID, and never find that all owners have failed.
+   * Responds to a `pass` for an event that was settled here without being sent. Otherwise the other
+   * owners would wait for this member, and never conclude that all have failed.
    */
   #declined(key: string, notice: PassNotice): void {
     const { outbox, rankings, recent, self } = this.#host;
     const { acting } = rankings.of(notice.event.topic);
-    // A member that leaves passes events on without trying them, and names no `never`.
+    // A `pass` without `never` comes from a leaving member, which has not tried to send.
     if (notice.never === undefined || notice.failed.includes(self)) return;
     if (!acting.includes(self) || !recent.has(key)) return;
     const told = recent.toldOf(key);
@@ -122,7 +122,7 @@ export class NoticeInbox {
     for (const member of acting) if (member !== self) outbox.tell(member, answer);
   }
 
-  /** Another producer is believed, and no handler sends the event. */
+  /** Drops an event that the first owner has rejected as another producer's duplicate. */
   #dropped({ topic, id, stamp }: SettledNotice): void {
     const { events, ports, recent } = this.#host;
     const key = keyOf(topic, id, stamp);
@@ -130,7 +130,7 @@ export class NoticeInbox {
     const { ms, ns, level } = stamp;
     ports.overruled(topic, id, { time: { ms, ns }, level });
     if (held === undefined) {
-      // Its copy may still be on its way here.
+      // Remember the key, because the event itself may still be in transit.
       if (!recent.has(key)) recent.rememberDropped(key);
       return;
     }
@@ -150,7 +150,7 @@ export class NoticeInbox {
     }
     const { acting } = rankings.of(topic);
     const isFormer = !acting.includes(self) && acting.includes(from);
-    // An event that the owner could not send, the member that stood in for it need not send either.
+    // A former stand-in need not send an event that the owner has settled.
     if (held.role === "owner" && isFormer) dispatch.drop(held, "settled_by_owner");
     if (held.role === "watcher" && !this.#host.planted("keeps-copies")) {
       addTold(held, ...done);
@@ -158,7 +158,7 @@ export class NoticeInbox {
     }
   }
 
-  /** Passes a notice on if the owners changed since the event was sent: the member that settled it may not inform all of them. */
+  /** Forwards a message if the owners have changed, because its sender may not know all of them. */
   #forward(held: Held, from: MemberId, notice: Notice): void {
     const { counts, outbox, rankings } = this.#host;
     if (held.epoch === rankings.epoch) return;

@@ -9,7 +9,9 @@ import { positionAt, stampOf } from "../stamp.ts";
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;
 
-/** `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?]`. The key has the worst level. */
+/**
+ * `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?]`. The key has the worst level.
+ */
 export function encodeLogEntry({ decided, sent }: LogEntry): unknown {
   const first = encodeStamp(stampOf(decided));
   if (sent === undefined) return [first];
@@ -36,8 +38,8 @@ export function readLogEntry(input: unknown): LogEntry {
 }
 
 /**
- * The entries of a list of notices or completions, in a list of their own: released members reject
- * a longer notice, but ignore an unknown key. `undefined` when no item has an entry.
+ * Encodes the log entries of messages or completions as a parallel array, because older releases
+ * reject longer messages but ignore unknown keys. Returns `undefined` if no item has an entry.
  */
 export function encodeLogEntries(items: readonly object[]): unknown[] | undefined {
   const entryOf = (item: { entry?: LogEntry | undefined }): unknown =>

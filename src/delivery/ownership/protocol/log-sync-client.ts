@@ -1,9 +1,8 @@
 /**
- * Asks other members what they sent, and holds sends back until they said so.
+ * Fetches completions from other members, and blocks sends until they have responded.
  *
- * Each peer has a cursor, the last change of its table that is known here, so a pull after a short cut carries little. A
- * pull is a run of pages; a failed one is repeated while sends wait for it. Every full-sync interval one member is
- * asked without holding anything back.
+ * There is a cursor for each peer, so a sync after a short partition is small. A failed sync is
+ * retried while it blocks sends. Every full sync interval, one member is synced without blocking.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
@@ -17,20 +16,20 @@ export interface PullHost
     CoreParts,
     "delayMs" | "fullSyncMs" | "random" | "timers" | "counts" | "now" | "others" | "isLinked"
   > {
-  /** Gone, or not in the table. */
+  /** True if the member is gone or unknown. */
   isAway(member: MemberId): boolean;
-  /** Had a connection, and has none. */
+  /** True if the member was connected before, but is not now. */
   isLost(member: MemberId): boolean;
-  /** Digest of the completion table. */
+  /** Returns the checksum of the completion table. */
   digest(): string;
-  /** Does the answering member know the same members and redundancy as this one? */
+  /** True if the responding member has the same member list and redundancy. */
   sameOwners(answer: PullAnswer): boolean;
   ask(member: MemberId, request: PullRequest): void;
-  /** Takes what a page says into account. */
+  /** Applies one page of completions. */
   learn(from: MemberId, answer: PullAnswer): void;
-  /** Sends may start again. */
+  /** Called when sends are allowed again. */
   opened(): void;
-  /** The member has said all, or cannot. */
+  /** Called when the sync with a member has finished or failed. */
   answered(from: MemberId): void;
 }
 
@@ -40,12 +39,14 @@ interface Cursor {
 }
 
 interface Run {
-  /** The process that answered the first page; another one on a later page spoils the cursor. */
+  /**
+   * The peer's process run on the first page. If it changes on a later page, the cursor is invalid.
+   */
   readonly boot: string | undefined;
   readonly pages: number;
   readonly upTo: number | undefined;
   readonly request: PullRequest;
-  /** Change of the table in which it began. */
+  /** The membership version at the start of the sync. */
   readonly table: number;
 }
 
@@ -55,25 +56,30 @@ export class Pulls {
   readonly #cursors = new Map<MemberId, Cursor>();
   readonly #runs = new Map<MemberId, Run>();
   readonly #syncedAt = new Map<MemberId, number>();
-  /** End of the gate for which a timer runs. */
+  /** The gate deadline that the timer is set for. */
   #armedFor: number | undefined;
-  /** Changes of the table so far. */
+  /** The membership version, incremented on each change. */
   #table = 0;
-  /** Until then members whose connection was lost are waited for too; core time. */
+  /** Until this core time, disconnected members are waited for too. */
   #patientUntil = Number.NEGATIVE_INFINITY;
-  /** Until then what is remembered of members that went is old news: they may be back; core time. */
+  /**
+   * Until this core time, members stored as gone are waited for, because they may have returned.
+   */
   #startedUntil = Number.NEGATIVE_INFINITY;
 
   constructor(host: PullHost) {
     this.#host = host;
   }
 
-  /** Are sends held back? */
+  /** True while sends are blocked. */
   get isShut(): boolean {
     return this.#gate.isShut;
   }
 
-  /** The time since the last complete answer of each other member, ms; members without one are left out. */
+  /**
+   * Returns the time since the last complete sync with each member, in ms. Members never synced are
+   * omitted.
+   */
   ages(): ReadonlyMap<MemberId, number> {
     const ages = new Map<MemberId, number>();
     for (const member of this.#host.others()) {
@@ -83,7 +89,10 @@ export class Pulls {
     return ages;
   }
 
-  /** After a start: until one has answered and the others had a moment, or nobody is there to answer. */
+  /**
+   * Blocks sends after a start, until shortly after the first response, or until no member is
+   * reachable.
+   */
   started(): void {
     const wait = Math.min(SETTLE_WAIT_MAX_MS, this.#host.delayMs);
     const until = this.#host.now() + wait;
@@ -92,7 +101,7 @@ export class Pulls {
     askRegularly(this.#host, (member) => this.ask(member));
   }
 
-  /** A connection came up; `again`: there was one before, so something may have been missed. */
+  /** Called when a member connects. `again` means a reconnect, so messages may have been missed. */
   linked(member: MemberId, again: boolean): void {
     if (again) {
       const until = this.#host.now() + this.#waitMs();
@@ -108,19 +117,19 @@ export class Pulls {
   }
 
   /**
-   * Owners change: everybody is asked until it answers by the same table. Then it begins nothing any more that is this
-   * member's now, and said what it did and does.
+   * Syncs with every member until it responds with the same member list. After that, it starts no
+   * send that now belongs to this member.
    */
   tableChanged(): void {
     const until = this.#host.now() + SETTLE_WAIT_MAX_MS;
     this.#shut({ until, expect: this.#present(), extend: true });
-    // The answers so far left out the topics that this member did not own.
+    // Earlier responses omitted the topics that this member did not own then.
     this.#table++;
     this.#cursors.clear();
     this.#askAll();
   }
 
-  /** The answer to an ask; `undefined` when it failed. */
+  /** Handles a response. `undefined` means that the call failed. */
   answered(from: MemberId, answer: PullAnswer | undefined): void {
     const run = this.#runs.get(from);
     if (run === undefined) return;
@@ -165,7 +174,7 @@ export class Pulls {
     this.openIfAllowed();
   }
 
-  /** Also called when members go: nobody waits for the answer of one that is gone. */
+  /** Unblocks sends if no response is outstanding. Also called when a member is gone. */
   openIfAllowed(): void {
     const isPatient = this.#host.now() < this.#patientUntil;
     const isAway = (member: MemberId): boolean =>
@@ -177,7 +186,9 @@ export class Pulls {
     return this.#host.others().filter((member) => !this.#isAway(member));
   }
 
-  /** After a start only what was seen since counts: who had left before may have come back meanwhile. */
+  /**
+   * Right after a start, the stored status is not trusted, because the member may have returned.
+   */
   #isAway(member: MemberId): boolean {
     if (this.#host.now() >= this.#startedUntil) return this.#host.isAway(member);
     return !this.#host.others().includes(member);
@@ -215,7 +226,7 @@ export class Pulls {
     }
   }
 
-  /** Asks a member what it has sent since it was asked last, and what it is sending. */
+  /** Requests a member's new completions and its sends in flight. */
   ask(member: MemberId): void {
     if (this.#runs.has(member) || !this.#host.others().includes(member)) return;
     const { boot, upTo } = this.#cursors.get(member) ?? { boot: "", upTo: 0 };
@@ -230,7 +241,7 @@ export class Pulls {
   }
 }
 
-/** Every full-sync interval ± 10 % one of the connected members is asked. */
+/** Syncs with one connected member every full sync interval, with 10 % jitter. */
 export function askRegularly(
   host: Pick<PullHost, "timers" | "random" | "fullSyncMs" | "now" | "others" | "isLinked">,
   ask: (member: MemberId) => void,

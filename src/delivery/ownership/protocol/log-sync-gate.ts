@@ -1,32 +1,31 @@
 /**
- * Holds sends back until others have said what they did meanwhile.
+ * Blocks sends until a log sync has finished or timed out.
  *
- * After a start, a stall, a reconnect or a change of the table this member may not know that its events were taken over. This
- * member asks the others that it is connected to for their completions; until they answered, for a bounded time, it starts no
- * send.
+ * After a start, a stall, a reconnect or a membership change, other members may have taken over
+ * this member's events.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
 
 export class PullGate {
   #until: number | undefined;
-  /** Time left for the others once the first one has answered; `undefined` when that changes nothing. */
+  /** How long to wait for the others after the first response. `undefined` keeps the deadline. */
   #afterFirstMs: number | undefined;
-  /** Members that must answer, as long as they are not gone. */
+  /** The members that must respond, unless they are gone. */
   readonly #expected = new Set<MemberId>();
 
   get isShut(): boolean {
     return this.#until !== undefined;
   }
 
-  /** When it opens at the latest; core time. */
+  /** The deadline at which the gate opens, in core time. */
   get until(): number | undefined {
     return this.#until;
   }
 
   /**
-   * Shuts it until these members have answered. One that is shut keeps its end, so that a flapping link cannot hold
-   * sends for ever; only a *new* reason (start, stall, change of the table) extends it.
+   * Closes the gate until these members have responded. Only a start, a stall or a membership
+   * change extends the deadline, so that a flapping connection cannot block sends forever.
    */
   shut(options: {
     readonly until: number;
@@ -45,13 +44,13 @@ export class PullGate {
     this.#expected.delete(member);
   }
 
-  /** Somebody is there. */
+  /** Records that a member has responded, which may shorten the deadline. */
   heard(now: number): void {
     if (this.#until === undefined || this.#afterFirstMs === undefined) return;
     this.#until = Math.min(this.#until, now + this.#afterFirstMs);
   }
 
-  /** Opens the gate when nobody is left to answer; true when it changed. */
+  /** Opens the gate if no response is outstanding. Returns true if it was closed before. */
   tryOpen(isGone: (member: MemberId) => boolean): boolean {
     if (this.#until === undefined) return false;
     for (const member of this.#expected) if (!isGone(member)) return false;

@@ -1,6 +1,6 @@
 /**
- * Answers another member that asks what was done: completions of the topics that the asker owns, and the sends that are under
- * way here. The asking side is `log-sync-client.ts`.
+ * Serves log syncs: the completions of the topics that the caller owns, and the sends in flight
+ * here. The caller's side is `log-sync-client.ts`.
  */
 
 import { digestOf } from "#cluster/placement/ranking.ts";
@@ -14,14 +14,17 @@ type PullAnswersHost = Host<"completions" | "dispatch">;
 export class PullAnswers {
   readonly #host: PullAnswersHost;
 
-  /** Notifications that owners of other topics have sent lately: two owners that cannot reach each other ask this member. */
+  /**
+   * Recent completions of topics that this member does not own. It relays them between owners that
+   * cannot reach each other.
+   */
   #witnessed: { readonly entry: CompletionEntry; readonly at: number }[] = [];
 
   constructor(host: PullAnswersHost) {
     this.#host = host;
   }
 
-  /** An owner of a topic that is not this member's has sent something. */
+  /** Records a completion of a topic that this member does not own. */
   witnessed(entry: CompletionEntry): void {
     if (this.#witnessed.length >= 2 * PAGE_MAX) this.#witnessed.splice(0, PAGE_MAX);
     this.#witnessed.push({ entry, at: this.#host.now() });
@@ -54,7 +57,7 @@ export class PullAnswers {
     return entries.filter(({ topic }) => rankings.of(topic).acting.includes(owner));
   }
 
-  /** Lanes whose events are being sent here, or wait for their receiver. */
+  /** Returns the queues with a send that is started or queued here. */
   #holds(): readonly LaneId[] {
     if (this.#host.planted("no-hold")) return [];
     const holds: LaneId[] = [];
@@ -67,23 +70,24 @@ export class PullAnswers {
     return holds;
   }
 
-  /** Was an answer given by a member that ranks as this one does? */
+  /** True if the responding member computes the same ranking as this one. */
   isSameTable({ boot }: PullAnswer): boolean {
     return boot.endsWith(`.${this.#tableDigest}`);
   }
 
   /**
-   * The start and the table that "since" belongs to. Answers name only topics that the asker owns, so after a change of owners
-   * it must get everything again, however old.
+   * Identifies the process run and member list that a cursor is valid for. Responses have only the
+   * caller's topics, so it needs a full sync when the owners change.
    */
   get #token(): string {
     return `${this.#host.boot}.${this.#tableDigest}`;
   }
 
-  /** Equal on members that rank alike. */
+  /** A checksum that is equal on members with the same ranking. */
   get #tableDigest(): string {
     const { members, places, redundancy } = this.#host.rankings;
-    // Members of releases without zones answer by the same digest as long as places change nothing.
+    // Omit failure domains unless they affect the ranking, so that older releases get the same
+    // checksum.
     const more = places === "" ? [] : [places];
     return digestOf(String(redundancy), ...[...members].sort(), ...more).toString(16);
   }

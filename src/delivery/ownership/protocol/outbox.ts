@@ -1,8 +1,8 @@
 /**
- * Sends the other members what they need: events go to the acting owners, notices to all that may hold a copy.
+ * Sends events to the acting owners, and peer messages to all members that may have a copy.
  *
- * One queue per member repeats batches until they are acknowledged. The queue of a member that is gone is dropped, because that
- * member has forgotten what it acknowledged, and gets all of it anew when it is back.
+ * Each peer has a queue that retries batches until they are acknowledged. The queue is dropped when
+ * the peer is gone, and its events are sent again when it returns.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -19,39 +19,39 @@ type OutboxHost = Host<"absences" | "completions" | "events" | "journal">;
 export class Outbox {
   readonly #host: OutboxHost;
   readonly #peers = new Map<MemberId, PeerQueue>();
-  /** When a connection was lost last; core time. */
+  /** When each member last disconnected, in core time. */
   readonly #lostAt = new Map<MemberId, number>();
 
   constructor(host: OutboxHost) {
     this.#host = host;
   }
 
-  /** Events and notices waiting for all other members together. */
+  /** The total number of queued events and messages. */
   get size(): number {
     let waiting = 0;
     for (const queue of this.#peers.values()) waiting += queue.size;
     return waiting;
   }
 
-  /** Is nothing waiting or unacknowledged? */
+  /** True if nothing is queued or unacknowledged. */
   get isIdle(): boolean {
     for (const queue of this.#peers.values()) if (!queue.isIdle) return false;
     return true;
   }
 
-  // ── what is said ──────────────────────────────────────────────────────────────────────────────────────────────────
+  // Queueing.
 
-  /** Sends an event to the acting owners that have no copy yet, as far as is known. */
+  /** Sends an event to the acting owners that are not known to have a copy. */
   sendToOwners(held: Held): void {
     for (const member of this.#plan(held)) this.#queue(member, held);
   }
 
-  /** The same, but `sendPlanned` sends what is still planned by then. */
+  /** Like `sendToOwners`, but only marks the recipients. `sendPlanned` sends the event later. */
   planForOwners(held: Held): void {
     this.#plan(held);
   }
 
-  /** To the acting owners that the event was planned for, and that nothing made needless since. */
+  /** Sends the event to the marked owners that still need it. */
   sendPlanned(held: Held): void {
     for (const member of this.#host.rankings.of(held.event.topic).acting) {
       if (held.copies.get(member) === "queued") this.#queue(member, held);
@@ -59,8 +59,8 @@ export class Outbox {
   }
 
   /**
-   * Sends a notice, but not to a member that is gone, or is none. A member that is leaving gets it, because it would pass on
-   * what it does not know to be done.
+   * Sends a message, unless the member is gone or unknown. A leaving member gets it, so that it
+   * does not hand off finished events.
    */
   tell(member: MemberId, notice: Notice): void {
     const { absences, counts, rankings } = this.#host;
@@ -68,26 +68,31 @@ export class Outbox {
     if (!this.#peer(member).addNotice(notice)) counts.add("notices_dropped_full");
   }
 
-  /** Sends a notice to all members that may hold a copy as owner. */
+  /** Sends a message to all members that may have the event as an owner. */
   tellOwners(held: Held, notice: Notice): void {
     const { rankings, self } = this.#host;
     const { home, acting } = rankings.of(held.event.topic);
-    // Every member with a copy may have come to wait with it, or still do, unnoticed: owners change, and pass it on.
+    // Include former owners, because any member with a copy may be waiting to send it.
     const former = notice.kind === "hold" ? held.copies.members() : held.copies.receivers();
     const told = new Set([...acting, ...home, ...former]);
-    // Completions must not go with the owners that know them: who would come first then knows them, too.
+    // Also inform the next first owner, so that completions survive the loss of the current owners.
     if (notice.kind === "done" && !this.#host.planted("forgets-heirs"))
       for (const member of rankings.successorsOf(held.event.topic, self)) told.add(member);
     told.delete(self);
     for (const member of told) this.tell(member, notice);
   }
 
-  /** Reports to the other owners that a handler has sent the event, or a newer one with this `stamp`. */
+  /**
+   * Reports to the other owners that a handler has sent the event, or a newer one with this
+   * `stamp`.
+   */
   tellDone(held: Held, handler: string, stamp = held.stamp): void {
     this.tellOwners(held, this.#doneNotice(held.event, handler, stamp));
   }
 
-  /** Informs a member that keeps a copy: these handlers have sent the event, and the copy may be forgotten. */
+  /**
+   * Informs a member that keeps a copy that the event is settled, and which handlers have sent it.
+   */
   tellSettled(member: MemberId, event: AlertEvent, done: readonly string[]): void {
     const { topic, id } = event;
     // Without its log entry, an event that was left out would count as sent.
@@ -99,8 +104,8 @@ export class Outbox {
   }
 
   /**
-   * A member that became an owner by the last change gets the event as well, but does not know what was done before. The first
-   * owner reports that, until syncs have surely reached everybody.
+   * Sends completions to owners that were added by the last change and may not have synced yet.
+   * Only the first owner does this.
    */
   tellStandIns(event: AlertEvent, done: readonly string[]): void {
     const { fullSyncMs, rankings, self } = this.#host;
@@ -111,9 +116,9 @@ export class Outbox {
     }
   }
 
-  // ── how it travels ────────────────────────────────────────────────────────────────────────────────────────────────
+  // Transport.
 
-  /** Batches that may go now; `next` gives each its number. */
+  /** Returns the batches that can be sent now. `next` returns their sequence numbers. */
   takeBatches(next: () => number): Output[] {
     const now = this.#host.now();
     const batches: Output[] = [];
@@ -129,7 +134,7 @@ export class Outbox {
     return batches;
   }
 
-  /** From now on no notice is kept back to travel with others. */
+  /** Stops delaying messages for batching. */
   release(): void {
     for (const queue of this.#peers.values()) queue.release();
   }
@@ -142,7 +147,7 @@ export class Outbox {
     }
   }
 
-  /** `refused`: the peer understood the call and will never take this batch. */
+  /** `refused` means that the peer rejected the batch permanently. */
   undelivered(to: MemberId, number: number, why: "failed" | "refused"): void {
     const { counts, planted, rankings } = this.#host;
     const queue = this.#peers.get(to);
@@ -153,12 +158,12 @@ export class Outbox {
     else this.#armWake(queue);
   }
 
-  /** The connection is there: what waited for a retry goes now. */
+  /** Retries immediately, because the member has reconnected. */
   hurry(member: MemberId): void {
     this.#peers.get(member)?.hurry();
   }
 
-  /** The connection is gone: what the member acknowledged it may forget by a new start. */
+  /** Records a disconnect. The member may restart and lose what it has acknowledged. */
   disconnected(member: MemberId): void {
     this.#lostAt.set(member, this.#host.now());
     for (const held of this.#host.events.all()) {
@@ -166,14 +171,14 @@ export class Outbox {
     }
   }
 
-  /** When the connection to one of these was lost last, core time. */
+  /** Returns when any of these members last disconnected, in core time. */
   lostAt(members: readonly MemberId[]): number {
     let at = Number.NEGATIVE_INFINITY;
     for (const member of members) at = Math.max(at, this.#lostAt.get(member) ?? at);
     return at;
   }
 
-  /** A member is gone: what was queued for it would wait in vain, and it has forgotten what it acknowledged. */
+  /** Drops the queue of a member that is gone, and forgets what it has acknowledged. */
   forget(member: MemberId): void {
     const queue = this.#peers.get(member);
     if (queue !== undefined) this.#drop(member, queue);
@@ -183,7 +188,7 @@ export class Outbox {
     }
   }
 
-  /** Only these are members from now on. */
+  /** Drops the queues of all members except these. */
   retain(members: readonly MemberId[]): void {
     for (const table of [this.#peers, this.#lostAt]) {
       for (const id of table.keys()) if (!members.includes(id)) table.delete(id);
@@ -211,7 +216,7 @@ export class Outbox {
     if (at !== undefined) this.#host.timers.set(at, () => {});
   }
 
-  /** Marks those that are to get a copy, and returns them. */
+  /** Marks and returns the owners that need a copy. */
   #plan({ copies, event }: Held): readonly MemberId[] {
     const { rankings, self } = this.#host;
     const { acting } = rankings.of(event.topic);

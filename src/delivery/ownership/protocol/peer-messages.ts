@@ -1,10 +1,11 @@
 /**
- * Notices of owners and producers about events, and the batch that carries them.
+ * The messages that owners and producers exchange about events. They are idempotent, and can be
+ * applied in any order.
  *
- * `done`: a handler has sent the event, so no other owner sends it. `hold`: the sender works on this ID's events for this
- * handler, so the others wait longer. `pass`: the sender could not (or may not) send the event for these handlers, so the next in
- * rank tries at once; the notice carries the event for an owner that missed it. `settled`: goes to a producer that is no owner:
- * all is done, and it forgets its copy. Every notice may be applied twice and in any order.
+ * - `done`: a handler has sent the event, so no other owner sends it.
+ * - `hold`: the sender is working on this send queue, so the others keep waiting.
+ * - `pass`: the sender cannot send the event, so the next owner tries immediately.
+ * - `settled`: the event is finished, so a producer that is not an owner can drop its copy.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -12,14 +13,14 @@ import type { LogEntry, ReceiverRate } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Stamp } from "../stamp.ts";
 
-/** One event ID of a topic towards one handler: the unit of order. */
+/** Identifies a send queue: the events of one alert for one handler. */
 export interface LaneId {
   readonly topic: string;
   readonly id: string;
   readonly handler: string;
 }
 
-/** The newest event that a handler has sent, per ID: an entry of the completion table. */
+/** An entry of the completion table: the newest event of an alert that a handler has finished. */
 export interface CompletionEntry extends LaneId {
   readonly stamp: Stamp;
   readonly by: MemberId;
@@ -33,20 +34,20 @@ export interface DoneNotice extends CompletionEntry {
 
 export interface HoldNotice extends LaneId {
   readonly kind: "hold";
-  /** Nothing has gone to the receiver yet: other sends of the handler, or a pull, come first. */
+  /** True if the request has not started, because it waits for other sends or a log sync. */
   readonly queued?: true;
-  /** The pace that the receiver has asked for; left out by members of an earlier release. */
+  /** The receiver's rate limit. Older releases omit it. */
   readonly pace?: ReceiverRate;
 }
 
 export interface PassNotice {
   readonly kind: "pass";
   readonly event: AlertEvent;
-  /** Handlers given up; `null` means whichever the receiver finds. */
+  /** The handlers that are passed on. `null` means all handlers of the event. */
   readonly handlers: readonly string[] | null;
-  /** Members that tried and failed, or cannot at all. */
+  /** The members that have failed, or cannot send at all. */
   readonly failed: readonly MemberId[];
-  /** Members of `failed` that cannot notify at all; absent = all of them. */
+  /** The members in `failed` that cannot send at all. Absent means all of them. */
   readonly never?: readonly MemberId[];
 }
 
@@ -57,26 +58,29 @@ export interface SettledNotice {
   readonly stamp: Stamp;
   /** Handlers that have sent the event. */
   readonly done: readonly string[];
-  /** No handler sends the event: another producer is believed. */
+  /** True if the event was dropped as a duplicate of another producer's event. */
   readonly dropped?: true;
 }
 
 export type Notice = DoneNotice | HoldNotice | PassNotice | SettledNotice;
 
-/** Notices are applied before events. */
+/** Messages are applied before events. */
 export interface Batch {
   readonly notices: readonly Notice[];
   readonly events: readonly AlertEvent[];
   /**
-   * For each event what the sender itself raised of that ID before, `first` when nothing; `undefined` when it only passes
-   * the event on. Absent: nothing is known of that.
+   * For each event, the sender's previous event of that alert, or `first` if there was none. It is
+   * `undefined` for an event that the sender only forwards.
    */
   readonly before?: readonly Before[];
 }
 
 export type Before = Stamp | "first" | undefined;
 
-/** Do both carry the very same things? One by one, not by content: what goes to several members is shared by its makers. */
+/**
+ * True if both batches have the same items. Comparing by identity is enough, because peers' queues
+ * share the objects.
+ */
 export function isSameBatch(a: Batch, b: Batch): boolean {
   return (
     areSame(a.notices, b.notices) &&
@@ -91,23 +95,23 @@ function areSame(a: readonly unknown[], b: readonly unknown[]): boolean {
 
 /** Asks for completions changed after `since`, newest first. */
 export interface PullRequest {
-  /** Boot of the answering member that `since` belongs to; another boot means "everything". */
+  /** The peer's process run that `since` belongs to. If it differs, the peer returns everything. */
   readonly boot: string;
   readonly since: number;
-  /** Continue below this sequence number; 0 = from the newest. */
+  /** Pagination cursor: return entries below this sequence number. 0 starts from the newest. */
   readonly before: number;
-  /** Digest of the asker's table: equal tables are answered with no entries. */
+  /** The checksum of the caller's table. If the tables are equal, the response has no entries. */
   readonly digest: string;
 }
 
 export interface PullAnswer {
   readonly boot: string;
-  /** Sequence number up to which the asker now knows all, once the last page has come. */
+  /** The caller's next `since`, once it has read the last page. */
   readonly upTo: number;
   readonly entries: readonly CompletionEntry[];
-  /** Go on with this as `before`; 0 = that was all. */
+  /** The `before` for the next page, or 0 on the last page. */
   readonly next: number;
-  /** Lanes for which the answering member is sending right now. */
+  /** The queues that the responding member is currently sending for. */
   readonly holds: readonly LaneId[];
 }
 

@@ -1,9 +1,9 @@
 /**
- * The queue for one other member: notices first, then events, in batches that are repeated until acknowledged.
+ * The outgoing queue for one peer. It sends messages before events, in batches that are retried
+ * until acknowledged.
  *
- * A batch goes out at once when the line is free and collects while others are under way, so a quiet line adds no delay and a
- * burst travels in few, large batches. Notices that come fast travel together: each frame wakes the peer up. A failed batch
- * returns to the front of the queue.
+ * An idle queue sends immediately, and items accumulate while batches are in flight. That gives low
+ * latency when idle and large batches under load. A failed batch returns to the front of the queue.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -24,28 +24,28 @@ import type { Held } from "../pending/pending-event.ts";
 import { type Batch, type HoldNotice, laneKey, type Notice } from "./peer-messages.ts";
 
 interface Flight {
-  /** Without HOLDs. */
+  /** All messages except `hold`. */
   readonly notices: readonly Notice[];
-  /** HOLDs by lane, without those whose send has ended since. */
+  /** The `hold` messages by send queue, without those whose send has ended since. */
   readonly holds: Map<string, HoldNotice> | undefined;
   readonly events: readonly Held[];
 }
 
 export class PeerQueue {
   #notices: Notice[] = [];
-  /** HOLDs by lane: only the latest of a lane is worth sending. */
+  /** The `hold` messages by send queue. Only the latest one of each queue is sent. */
   readonly #holds = new Map<string, HoldNotice>();
   #events: Held[] = [];
   readonly #flights = new Map<number, Flight>();
   #retryAt = 0;
   #retryMs = RESEND_MIN_MS;
-  /** When notices left last. */
+  /** When messages were last sent. */
   #toldAt = Number.NEGATIVE_INFINITY;
   #wakeAt: number | undefined;
-  /** This many items more travel alone. */
+  /** The number of items that are still to be sent in batches of one. */
   #singly = 0;
 
-  /** Is nothing waiting or unacknowledged? */
+  /** True if nothing is queued or unacknowledged. */
   get isIdle(): boolean {
     return this.#flights.size === 0 && !this.#hasWork();
   }
@@ -54,7 +54,7 @@ export class PeerQueue {
     return this.#notices.length + this.#events.length;
   }
 
-  /** False when the queue was full and its oldest notice had to go. */
+  /** Returns false if the queue was full and its oldest message was dropped. */
   addNotice(notice: Notice): boolean {
     if (notice.kind === "hold") {
       this.#holds.set(laneKey(notice), notice);
@@ -71,7 +71,7 @@ export class PeerQueue {
     return false;
   }
 
-  /** Queues an event. When the queue is full, drops the settled ones and returns their number; the peer lacks their states. */
+  /** Queues an event. If the queue is full, drops the settled events and returns their number. */
   addEvent(held: Held): number {
     const count = this.#events.push(held);
     if (count <= PEER_EVENTS_MAX) return 0;
@@ -79,7 +79,10 @@ export class PeerQueue {
     return count - this.#events.length;
   }
 
-  /** When what waits for its time may go; `undefined` when nothing does, or when that was the answer before. */
+  /**
+   * Returns when the next batch can be sent. Returns `undefined` if nothing waits, or if the time
+   * has not changed.
+   */
   wakeAt(now: number): number | undefined {
     const at = Math.max(this.#retryAt, this.#toldAt + NOTICES_PAUSE_MS);
     if (!this.#hasWork() || at <= now || at === this.#wakeAt) return undefined;
@@ -87,21 +90,24 @@ export class PeerQueue {
     return at;
   }
 
-  /** The connection is there: what waited for a retry goes now. */
+  /** Retries immediately, because the peer has reconnected. */
   hurry(): void {
     this.#retryAt = 0;
     this.#retryMs = RESEND_MIN_MS;
   }
 
-  /** From now on no notice waits for others to travel with. */
+  /** Stops delaying messages for batching. */
   release(): void {
     this.#toldAt = Number.NEGATIVE_INFINITY;
   }
 
-  /** The next batch to send under this number, or `undefined` when there is none or it must wait. */
+  /**
+   * The next batch to send under this number, or `undefined` when there is none or it must wait.
+   */
   take(to: MemberId, number: number, now: number): Batch | undefined {
     if (!this.#hasWork() || now < this.#retryAt) return undefined;
-    // A notice is not kept waiting behind events: the peer may take over for want of it.
+    // Messages have a higher in-flight limit than events, because a late message can cause a
+    // takeover.
     const isFull = this.#flights.size >= BATCHES_IN_FLIGHT_MAX;
     if (isFull && this.#flights.size >= NOTICE_BATCHES_IN_FLIGHT_MAX) return undefined;
     const isAlone = isFull || this.#events.length === 0;
@@ -120,7 +126,7 @@ export class PeerQueue {
     return { notices, events: events.map((held) => held.event), before };
   }
 
-  /** Acknowledged; returns the events that arrived. */
+  /** Handles an acknowledgement, and returns the batch's events. */
   delivered(number: number): readonly Held[] {
     const flight = this.#flights.get(number);
     this.#flights.delete(number);
@@ -129,8 +135,8 @@ export class PeerQueue {
   }
 
   /**
-   * Failed or unanswered: what it carried goes again later. Refused: it goes again in batches of one, and the one that is
-   * refused is dropped, so that a single bad item cannot block the line.
+   * Requeues a failed batch. A rejected batch is resent one item at a time, and only the rejected
+   * item is dropped, so that it cannot block the queue.
    */
   undelivered(
     number: number,
@@ -146,19 +152,19 @@ export class PeerQueue {
       this.#singly = size;
     }
     this.#notices = [...flight.notices, ...this.#notices];
-    // The next beat is a third of the delay away: with two of them lost, the others would wait no longer.
+    // Requeue the `hold` messages too, because losing two in a row would cause a takeover.
     for (const [lane, hold] of flight.holds ?? []) {
       if (!this.#holds.has(lane)) this.#holds.set(lane, hold);
     }
     this.#events = [...flight.events, ...this.#events];
-    // Batches that fail together are one failure.
+    // Concurrent failures count as one.
     if (now < this.#retryAt) return "again";
     this.#retryAt = now + this.#retryMs;
     this.#retryMs = Math.min(RESEND_MAX_MS, this.#retryMs * 2);
     return "again";
   }
 
-  /** Empties the queue; returns how many notices were lost by it. Batches under way are forgotten. */
+  /** Empties the queue, including batches in flight. Returns the number of dropped messages. */
   clear(): number {
     const lost = this.#notices.length;
     this.#notices = [];
@@ -183,13 +189,13 @@ export class PeerQueue {
     return taken;
   }
 
-  /** A send has ended: what said that it lasts must not be said again. */
+  /** Removes the `hold` of a finished send, so that it is not retried. */
   #endHold(lane: string): void {
     this.#holds.delete(lane);
     for (const { holds } of this.#flights.values()) holds?.delete(lane);
   }
 
-  /** Events that were given up meanwhile, or that came from the peer itself, need not travel. */
+  /** Skips events that were dropped in the meantime, or that came from this peer. */
   #takeEvents(to: MemberId, max: number): Held[] {
     const taken: Held[] = [];
     let bytes = 0;
@@ -206,7 +212,7 @@ export class PeerQueue {
   }
 }
 
-/** A guess of the encoded size, good enough to keep batches far below the frame limit. */
+/** Estimates the encoded size, to keep batches well below the frame limit. */
 function roughBytes(event: AlertEvent): number {
   let cells = 0;
   for (const row of event.series ?? []) {

@@ -1,8 +1,8 @@
 /**
- * Asks the other members what they have sent before this member takes over from an earlier owner that is silent.
+ * Syncs with the other members before this member takes over from an unresponsive owner.
  *
- * That owner may be well and cut off from this member alone: members that reach both know what it has sent. One round of
- * questions serves all events that are due soon, and holds back nothing but takeovers.
+ * That owner may only be cut off from this member, and the others then know what it has sent. One
+ * round serves all events that are due soon, and blocks only takeovers.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
@@ -12,7 +12,7 @@ import { GRACE_MS } from "../limits.ts";
 type QuestionsHost = Host<"dispatch" | "pulls">;
 
 interface Round {
-  /** Core time. */
+  /** The start of the round, in core time. */
   readonly begunAt: number;
   readonly waitsFor: Set<MemberId>;
 }
@@ -20,27 +20,24 @@ interface Round {
 export class Questions {
   readonly #host: QuestionsHost;
   #round: Round | undefined;
-  /** When the last round that has ended began; core time. */
+  /** The start of the last completed round, in core time. */
   #askedAt = Number.NEGATIVE_INFINITY;
 
   constructor(host: QuestionsHost) {
     this.#host = host;
   }
 
-  /**
-   * The others are asked so long before an event is due, and left so long to answer, ms. A round that is under way then began
-   * late enough for this event, too.
-   */
+  /** How long before a takeover a round starts, in ms. It is also the round's timeout. */
   get aheadMs(): number {
     return Math.min(GRACE_MS, this.#host.delayMs / 4);
   }
 
-  /** Have the others said what they did with an event that is due then? They had it for half of the delay at least. */
+  /** True if a round has completed that is recent enough for a takeover at `dueAt`. */
   isAnswered(dueAt: number): boolean {
     return this.#askedAt >= dueAt - this.#host.delayMs / 2;
   }
 
-  /** Begins a round, unless one is under way. */
+  /** Starts a round, unless one is in progress. */
   ask(): void {
     if (this.#round !== undefined) return;
     const { counts, now, others, isLinked, pulls, timers } = this.#host;
@@ -53,7 +50,7 @@ export class Questions {
     if (asked.length === 0) this.#end(round);
   }
 
-  /** The member has said what it did, or cannot be asked. */
+  /** Records that the member has responded or is unreachable. */
   answered(member: MemberId): void {
     const round = this.#round;
     if (round?.waitsFor.delete(member) === true && round.waitsFor.size === 0) this.#end(round);
