@@ -126,7 +126,8 @@ export class Dispatcher {
       this.#enqueue(send);
       return;
     }
-    void formers.resolve(record, handler, send.event, turn.time).then(() => {
+    const alert = send.event.owedTo === undefined ? send.event : originalOf(send.event);
+    void formers.resolve(record, handler, alert, turn.time).then(() => {
       if (this.#sends.has(ticket)) this.#enqueue(send);
     });
   }

@@ -25,10 +25,10 @@ function historyOf({ handler, levels, disturbances, members = 1 }: Case): readon
     seed: 1,
     members,
     handlers: [
-      { id: SCRIPT, task, match: "", isInline: true },
+      { id: SCRIPT, task: handler?.task ?? task, match: "", isInline: true },
       { id: "h", task, match: "", ...handler },
     ],
-    series: [{ task, host: "a", levels }],
+    series: [{ task: handler?.task ?? task, host: "a", levels }],
     disturbances,
     isWriteRetried: true,
     calmMs: 30_000,
@@ -98,5 +98,18 @@ test("one of three members moves an alert to the new receiver of a script", () =
     { receiver: `${SCRIPT}/0`, level: CRITICAL },
     { receiver: `${SCRIPT}/0`, level: OK },
     { receiver: `${SCRIPT}/1`, level: CRITICAL },
+  ]);
+});
+
+test("the new receiver of a handler with keep: all gets a firing alert once", () => {
+  const history = historyOf({
+    handler: { keep: "all" },
+    levels: [CRITICAL],
+    disturbances: [{ kind: "move", handler: "h", atMs: 3_100, forMs: 0 }],
+  });
+  expect(history).toMatchObject([
+    { receiver: "h/0", level: CRITICAL },
+    { receiver: "h/0", level: OK },
+    { receiver: "h/1", level: CRITICAL },
   ]);
 });
