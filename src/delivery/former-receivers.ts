@@ -3,7 +3,7 @@
  * only afterwards, because both may keep the same incident.
  */
 
-import { type AlertEvent, eventOf, stateOf } from "#alert/event.ts";
+import { type AlertEvent, BEFORE_ALL, eventOf, stateOf } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
 import {
@@ -133,7 +133,15 @@ export class FormerReceivers {
     for (const record of log.records.values()) {
       const { sent } = record;
       if (sent === undefined || log.formers?.has(sent.receiver) === true) continue;
-      record.sent = { ...sent, receiver: previous.receiverKey };
+      const { groupLevel: _, ...ungrouped } = sent;
+      const state = this.#context.topics.event(log.topic, record.id);
+      const isMoved = state && !former.isReachedBy([handler], eventOf(log.topic, state));
+      // The new receiver has had no message whose level could need a correction.
+      record.sent = { ...(isMoved ? ungrouped : sent), receiver: previous.receiverKey };
+      if (!isMoved) continue;
+      // A restart forgets the former receiver. The doubt then makes the alert due for the new one.
+      if (sent.level !== OK && state.level !== OK) record.isUnsure = true;
+      this.#context.records.save(record, "soon");
     }
     log.formers = (log.formers ?? new Map()).set(previous.receiverKey, former);
   }
@@ -153,6 +161,7 @@ export class FormerReceivers {
     record.accept({ ...sent, key, level, worst: level, receiver: handler.receiverKey });
     if (handler.escalation === undefined && !isCovered) {
       if (alert.level === OK) record.finish(alert);
+      else if (record.pending !== "no") record.decided = { time: BEFORE_ALL, level: OK };
       else if (handler.match(alert, OK).kind === "matches") record.reopen(alert, clock.now().ms);
     }
     records.save(record, "soon");

@@ -113,3 +113,28 @@ test("the new receiver of a handler with keep: all gets a firing alert once", ()
     { receiver: "h/1", level: CRITICAL },
   ]);
 });
+
+test("a new receiver gets a silenced alert although the server restarts during the silence", () => {
+  const history = historyOf({
+    handler: {},
+    levels: [CRITICAL],
+    disturbances: [
+      { kind: "silence", task, atMs: 1_000, forMs: 10_000 },
+      { kind: "move", handler: "h", atMs: 2_000, forMs: 0 },
+      { kind: "kill", member: 0, atMs: 4_000, forMs: 300 },
+    ],
+  });
+  expect(history).toMatchObject([
+    { receiver: "h/0", level: CRITICAL },
+    { receiver: "h/1", level: CRITICAL },
+  ]);
+});
+
+test("the new receiver of a group gets nothing about an alert that resolves before it is sent", () => {
+  const history = historyOf({
+    handler: { group: { by: "topic", wait: "3s", interval: "3s" } },
+    levels: [CRITICAL, CRITICAL, CRITICAL, CRITICAL, CRITICAL, OK],
+    disturbances: [{ kind: "move", handler: "h", atMs: 4_100, forMs: 0 }],
+  });
+  expect(history).toMatchObject([{ receiver: "h/0", level: CRITICAL }]);
+});
