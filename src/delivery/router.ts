@@ -275,6 +275,6 @@ function matchAgainst(record: LogRecord, handler: ActiveHandler, event: AlertEve
   if (event.level === OK && record.reassigned === "sent") return MATCHES;
   const verdict = handler.match(event, record.latest.level);
   const replaces = record.pending === "deferred" || (record.pending === "queued" && handler.groups);
-  if (verdict.kind !== "differs" || !replaces) return verdict;
+  if (verdict.kind !== "differs" || !replaces || handler.keepsAll) return verdict;
   return handler.match(event, record.levelBefore(event.level));
 }

@@ -138,3 +138,15 @@ test("the new receiver of a group gets nothing about an alert that resolves befo
   });
   expect(history).toMatchObject([{ receiver: "h/0", level: CRITICAL }]);
 });
+
+test("keep: all queues only changes for changed(), also while the receiver is down", () => {
+  const history = historyOf({
+    handler: { task: "each", keep: "all", match: "changed() == TRUE" },
+    levels: [CRITICAL],
+    disturbances: [
+      { kind: "receiver", handler: "h", fault: "down", atMs: 0, forMs: 6_000 },
+      { kind: "kill", member: 0, atMs: 2_500, forMs: 300 },
+    ],
+  });
+  expect(history).toMatchObject([{ level: CRITICAL, tick: 0 }]);
+});

@@ -86,6 +86,9 @@ function* duplicates(history: History): Iterable<string> {
   for (const [before, one] of pairs(history)) {
     if (before.level !== one.level || isInDoubt(history, before, one)) continue;
     if (before.tick === undefined || one.tick === undefined) continue;
+    // Queued events are matched when they are raised, so a kill between those times counts too.
+    const raisedMs = [before.tick * TICK_MS, one.tick * TICK_MS] as const;
+    if (handler.keep === "all" && history.had(["kill"], ...raisedMs)) continue;
     // The only way to correct the level of a group is to send one of its alerts again.
     if (one.group !== undefined && one.group.level !== lastGroupLevel(history, one)) continue;
     if (handler.repeatMs !== undefined && one.level !== OK) continue;
