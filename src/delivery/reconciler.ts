@@ -93,6 +93,10 @@ export class Reconciler {
     return this.#runSlice();
   }
 
+  waitsForTick(record: LogRecord): boolean {
+    return this.#wakeUps.waitsFor(record, "tick");
+  }
+
   mayRetry(record: LogRecord): boolean {
     return this.retries.mayTry(record);
   }
@@ -147,6 +151,8 @@ export class Reconciler {
     if (end === "failed") record.doubtEvent(event);
     // The completion may be older than the event's arrival on this member.
     if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);
+    // An event of the same level is finished without a write, but it must not stay deferred.
+    if (record.deferredAtMs === 0 && records.deferred.has(record)) records.save(record, "soon");
     const isOrdered = record.log.handler?.keepsAll === true && event.isReminder !== true;
     if (end === "handed over" || (end === "done" && by !== undefined))
       this.#leftToOthers(record, event, end);

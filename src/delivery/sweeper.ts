@@ -129,7 +129,8 @@ export class Sweeper {
         yield;
         if (record === undefined || record.isRemoved) continue;
         result.records++;
-        if (reconciler.check(record)) result.repaired++;
+        const isAboutToWake = reconciler.waitsForTick(record);
+        if (reconciler.check(record) && !isAboutToWake) result.repaired++;
         this.#prune(record);
       }
       this.#expire(log);

@@ -54,6 +54,10 @@ export class WakeUps {
     watch.records.add(record);
   }
 
+  waitsFor(record: LogRecord, input: Input): boolean {
+    return this.#watches[input].records.has(record);
+  }
+
   forget(record: LogRecord): void {
     for (const { records } of this.#all) records.delete(record);
   }

@@ -22,3 +22,10 @@ test.each(seeds(sized(8, 300)))("one member keeps every promise with seed %i", (
 test.each(seeds(sized(2, 60)))("three members keep every promise with seed %i", (seed) => {
   expect(wrongHistories(seed, 3)).toEqual([]);
 });
+
+test.each([
+  ["an event that is left out stops counting as waiting", 65, 1],
+  ["the sweep does not count what waits for the next tick", 29, 3],
+])("%s", (_, seed, members) => {
+  expect(wrongHistories(seed, members).filter((text) => text.startsWith("at rest"))).toEqual([]);
+});
