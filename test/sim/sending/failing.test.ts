@@ -6,6 +6,8 @@ import { sized } from "#test/support/full.ts";
 import { Town } from "../world/town.ts";
 
 const SEEDS = sized(1, 50);
+/** Three owners time out one after the other, and the next attempt follows a second later. */
+const ALL_FAILED_AFTER_SECONDS = 91;
 
 function formed(seed: number, mood: "refuses" | "hangs" | "rejects"): Town {
   const town = new Town(seed, { redundancy: 0 });
@@ -59,11 +61,9 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     expect(arrived).toEqual(raised.slice(-1));
   });
 
-  test("an alert that flaps while an owner still tries sends at most its changes since all had failed, in order", () => {
-    // Three owners have failed after 90 seconds.
+  test("an alert that flaps while an owner still tries is sent as it is, or with every change since all had failed", () => {
     const { raised, arrived } = flap(seed, 140, 0);
-    expect(arrived.length).toBeLessThanOrEqual(140 - 89);
-    expect(arrived).toEqual(raised.slice(-arrived.length));
+    expect([raised.slice(-1), raised.slice(ALL_FAILED_AFTER_SECONDS)]).toContainEqual(arrived);
   });
 });
 
