@@ -330,7 +330,10 @@ export class Dispatcher {
       const accepted = { key: lastKey, time, level, worst, atMs, receiver: handler.receiverKey };
       record.accept(groupLevel === undefined ? accepted : { ...accepted, groupLevel });
     }
-    if (event.isReminder !== true) record.finish(position);
+    if (event.isReminder !== true) {
+      record.finish(position);
+      updater.reconsider(record);
+    }
     if (event.takenBy === undefined) updater.planRefresh(record, original, "self");
     // A repeated level is not worth a write, unless a timer depends on it.
     const isChange = record.sentLevel !== sent?.level || record.decided.level !== decided.level;

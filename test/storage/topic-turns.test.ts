@@ -137,10 +137,10 @@ describe("states that other members know, too", () => {
     ]);
   });
 
-  test("are passed to the store at the end, and when there are many", () => {
+  test("are passed to the store at the end, in commits of a limited size", () => {
     const { store, topics } = opened();
     for (let i = 0; i <= TOPIC_STATES_PER_COMMIT; i++) topics.put("t", state(`${i}`, 1), true);
-    expect(store.lengths).toEqual([TOPIC_STATES_PER_COMMIT]);
+    expect(store.lengths).toEqual([]);
     topics.close();
     expect(store.lengths).toEqual([TOPIC_STATES_PER_COMMIT, 1]);
     expect(stored(topics).length).toBe(TOPIC_STATES_PER_COMMIT + 1);

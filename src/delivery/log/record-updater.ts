@@ -202,11 +202,26 @@ export class RecordUpdater {
   learn(record: LogRecord, completion: Completion, isLive: boolean): void {
     const { event, sent } = record;
     this.#context.records.merge(record, completion, isLive ? "live" : "pulled");
-    if (record.sent === sent || record.sentLevel === OK) return;
+    if (record.sent === sent) return;
+    if (isLive && completion.entry === undefined) this.reconsider(record);
+    if (record.sentLevel === OK) return;
     const state = this.#context.topics.event(record.topic, record.id);
     const known = [event, record.refresh?.event, state && eventOf(record.topic, state)];
     const held = known.find((one) => one?.level === record.sentLevel);
     if (held !== undefined) this.planRefresh(record, held, "peer");
+  }
+
+  /** Call after a notification. A later decision did not know of it, so it is made again. */
+  reconsider(record: LogRecord): void {
+    const { decided, id, log, pending, sent, topic } = record;
+    if (pending !== "no" || sent === undefined || sent.level === decided.level) return;
+    const state = this.#context.topics.event(topic, id);
+    if (log.handler === undefined || log.handler.escalation !== undefined) return;
+    if (state?.level !== decided.level || !isLater(decided.time, sent.time)) return;
+    const event = eventOf(topic, state);
+    if (isSilentRecovery(event) || log.handler.match(event, sent.level).kind !== "matches") return;
+    record.reopen(event, this.#context.clock.now().ms);
+    this.#context.records.save(record, "soon");
   }
 
   /** The receiver has the event. If it expires alerts, it needs the event again in time. */

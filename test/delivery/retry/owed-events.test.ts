@@ -142,6 +142,20 @@ describe("when a silence ends", () => {
     },
   );
 
+  test("an older event that another member brings afterwards is followed by the recovery", async () => {
+    const { ownership, service, raise, pass, told } = begin();
+    service.silences.put(silence);
+    await raise(CRITICAL, OK);
+    await pass(HOUR_MS + RECONCILE_TICK_MS);
+    expect(told()).toEqual([]);
+    const older = event({ level: CRITICAL, time: { ms: 1_001_500, ns: 0 } });
+    expect(service.accept(older, "data time")).toEqual(["h1"]);
+    ownership.takeUp(older, "h1");
+    await pass(0);
+    await pass(0);
+    expect(told()).toEqual([CRITICAL, OK]);
+  });
+
   test("it is told after a restart, too", async () => {
     const first = begin();
     first.service.silences.put(silence);

@@ -145,7 +145,10 @@ export class Persistence {
   /**
    * True if it is this member's turn for one of the event's sends, but the request has not started.
    */
-  #hasToWait({ works }: Held): boolean {
+  #hasToWait({ event, works }: Held): boolean {
+    // If all members die, the first one back must not skip a change of level that was waiting.
+    const isBehind = works.some((work) => work.lane.works[0] !== work);
+    if (isBehind && this.#host.ports.levelBefore(event) !== event.level) return true;
     return works.some((work) => this.#isWaiting(work));
   }
 
