@@ -357,7 +357,9 @@ export class Reconciler {
     const { handler, formers } = record.log;
     const isPlain = handler?.escalation === undefined && handler?.groups === undefined;
     const isIdle = record.pending === "no" && !record.isUnsure && !record.refresh && !formers;
-    const isQuiet = record.ackBy === undefined && record.reassigned !== "due";
+    const isCurrent =
+      this.#context.topics.event(record.topic, record.id)?.level === record.decided.level;
+    const isQuiet = isCurrent && record.ackBy === undefined && record.reassigned !== "due";
     if (!isPlain || !isIdle || !isQuiet || record.knownProgress !== undefined) this.wake(record);
   }
 

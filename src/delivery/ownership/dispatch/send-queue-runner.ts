@@ -15,7 +15,7 @@ import { compareStamps } from "../stamp.ts";
 import type { Due } from "./takeover-delay.ts";
 
 type LaneRunnerHost = Host<
-  "completions" | "dispatch" | "journal" | "pulls" | "questions" | "watchers"
+  "completions" | "dispatch" | "journal" | "pulls" | "questions" | "runners" | "watchers"
 >;
 
 /** The reasons for taking over from an owner that is connected but unresponsive. */
@@ -140,9 +140,15 @@ export class LaneRunner {
     } else lane.timer = timers.setFor(lane, until, this.#look);
   }
 
+  /** After a start, other members may turn out to run the same task and to have sent the event. */
+  #mayClaimLocal({ lane }: Work): "yes" | "held" {
+    const isUnknown = this.#host.isInline(lane.topic) && this.mayClaim() === "held";
+    return isUnknown ? "held" : "yes";
+  }
+
   #claimIfAllowed(work: Work, why: Reason): void {
     const { counts, dispatch } = this.#host;
-    const may = work.held.local ? "yes" : this.mayClaim();
+    const may = work.held.local ? this.#mayClaimLocal(work) : this.mayClaim();
     if (may === "yes" && this.#isLeftToOwners(work)) return;
     if (may === "yes") dispatch.sends.begin(work, why);
     else if (may === "held") {
@@ -186,7 +192,9 @@ export class LaneRunner {
     const { held } = work;
     const { self } = this.#host;
     const { topic, id, handler } = work.lane;
-    const last = held.local ? undefined : this.#host.completions.last(topic, id, handler);
+    // A local event was raised before this member knew that others run the same task.
+    const isPrivate = held.local && !this.#host.runners.isShared(topic);
+    const last = isPrivate ? undefined : this.#host.completions.last(topic, id, handler);
     if (last === undefined) return undefined;
     const order = compareStamps(held.stamp, last.stamp);
     const told = {
