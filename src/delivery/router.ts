@@ -6,6 +6,7 @@
  */
 
 import { type AlertEvent, wordlessFields } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { MatchVerdict } from "#alert/match.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
@@ -109,14 +110,25 @@ export class HandlerRouter {
       if (isKnownNews) this.#observe(known, handler, event, false);
       return this.#rejected(handler, event, verdict);
     }
+    // A member that lags behind raises events that are out of date, and groups send only states.
+    if (known === undefined && handler.groups !== undefined && this.#isOutdated(event))
+      return false;
     const record = known ?? records.openRecord(handler.log, event.id, previousLevel);
     const isNews = known === undefined ? this.#deps.updater.isNews(record, event) : isKnownNews;
     // An earlier process has sent it, and was killed before it removed the pending event.
     if (!isNews && levels.mayBeSent(event) && record.hasSent(event.level, event.time)) return false;
+    // Under its new name, the handler has no completion that would stop an older event.
+    const sentAt = handler.log.movedFrom && record.sent?.time;
+    if (!isNews && sentAt !== undefined && !isLater(event.time, sentAt)) return false;
     if (isNews) this.#observe(record, handler, event, true);
     if (!this.#isFree(record, handler, event, { isNews, previousLevel })) return false;
     if (handler.external && isNews) this.#queue(record, handler, event);
     return true;
+  }
+
+  #isOutdated(event: AlertEvent): boolean {
+    const state = this.#context.topics.event(event.topic, event.id);
+    return state !== undefined && state.level !== event.level && isLater(state.time, event.time);
   }
 
   /** Does nothing keep the event from being sent now? Otherwise it is deferred. */

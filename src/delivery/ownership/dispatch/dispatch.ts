@@ -31,6 +31,7 @@ type DispatchHost = Host<
   | "persistence"
   | "pulls"
   | "questions"
+  | "runners"
   | "watchers"
 >;
 
