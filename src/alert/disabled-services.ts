@@ -5,7 +5,7 @@
 
 import type { HandlerKind, HandlerServices } from "./handler.ts";
 
-export class SwitchedOff {
+export class DisabledServices {
   readonly #services: Pick<HandlerServices, "section">;
   /**
    * Task → inline topic → configuration sections. Contains only topics that needed a disabled

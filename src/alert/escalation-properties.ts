@@ -22,13 +22,13 @@ const PROPERTIES: readonly PropertySpec[] = [
 ];
 
 /** Adds the escalation properties to a handler property. */
-export function withSteps(property: PropertySpec): PropertySpec {
+export function withEscalation(property: PropertySpec): PropertySpec {
   const { name, opens = { goType: `*pipeline.${name}Handler`, properties: [] } } = property;
   return { ...property, opens: { ...opens, properties: [...opens.properties, ...PROPERTIES] } };
 }
 
 /** Splits a call into its escalation properties and the rest, which the handler kind parses. */
-export function splitSteps(call: PropertyCall): {
+export function splitEscalation(call: PropertyCall): {
   readonly rest: PropertyCall;
   readonly steps: Pick<HandlerSpec, "after" | "repeat">;
 } {

@@ -168,16 +168,16 @@ export function firingSince({ incident, time }: EventState): Time {
 
 /** The event that a late event repeats. */
 export function originalOf({ owedTo: _, resend, ...event }: AlertEvent): AlertEvent {
-  return { ...event, time: resend?.time ?? toldTimeOf(event) };
+  return { ...event, time: resend?.time ?? dataTimeOf(event) };
 }
 
 /** Like `stateOf`, but a late event gets its original time. */
 export function stateShownBy(event: AlertEvent): EventState {
-  return stateOf(event.owedTo === undefined ? event : { ...event, time: toldTimeOf(event) });
+  return stateOf(event.owedTo === undefined ? event : { ...event, time: dataTimeOf(event) });
 }
 
 /** Returns the original data timestamp, which is the time shown to users. */
-export function toldTimeOf({ time, toldTime = time }: Pick<EventState, "time" | "toldTime">): Time {
+export function dataTimeOf({ time, toldTime = time }: Pick<EventState, "time" | "toldTime">): Time {
   return toldTime;
 }
 
@@ -196,7 +196,7 @@ const unbig = (value: unknown): unknown =>
     : value;
 
 /** The fields that are NaN or infinite, as strings. They are null in the encoded `fields`. */
-type WordlessFields = Readonly<Record<string, string>>;
+type NonFiniteFields = Readonly<Record<string, string>>;
 
 export function encodeEvent(event: AlertEvent): EncodedEvent {
   const { time, toldTime, duration, fields, series } = event;
@@ -207,8 +207,8 @@ export function encodeEvent(event: AlertEvent): EncodedEvent {
   // Non-finite numbers are rare, so the fields are copied only if they contain one.
   if (!fitJson(fields)) {
     encoded["fields"] = bigMembers(fields);
-    const wordless = wordlessFields(fields);
-    if (wordless !== undefined) encoded["wordless"] = wordless;
+    const nonFinite = nonFiniteFields(fields);
+    if (nonFinite !== undefined) encoded["wordless"] = nonFinite;
   }
   if (series !== null && !everyCell(series, isSmall)) encoded["series"] = series.map(bigCells);
   return encoded;
@@ -226,9 +226,9 @@ function fitJson(fields: Readonly<Record<string, FieldValue>>): boolean {
 }
 
 /** Returns the NaN and infinite fields as strings, or `undefined` if there are none. */
-export function wordlessFields(
+export function nonFiniteFields(
   fields: Readonly<Record<string, FieldValue>>,
-): WordlessFields | undefined {
+): NonFiniteFields | undefined {
   let found: Record<string, string> | undefined;
   for (const name in fields) {
     const value = fields[name];
@@ -268,11 +268,14 @@ export function decodeEvent(input: EncodedEvent): AlertEvent {
   };
 }
 
-function decodeFields(fields: object, wordless: WordlessFields | undefined): AlertEvent["fields"] {
+function decodeFields(
+  fields: object,
+  nonFinite: NonFiniteFields | undefined,
+): AlertEvent["fields"] {
   const decoded = Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, unbig(value) as FieldValue]),
   );
-  for (const [name, value] of Object.entries(wordless ?? {})) {
+  for (const [name, value] of Object.entries(nonFinite ?? {})) {
     if (Object.hasOwn(decoded, name)) decoded[name] = Number(value);
   }
   return decoded;

@@ -13,11 +13,11 @@ import { serviceForAlias } from "#lib/service-aliases.ts";
 import { TickError } from "#tick/diagnostic.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import { type EscalationPolicy, readEscalation } from "./escalation-policy.ts";
-import { splitSteps, withRecoveries, withSteps } from "./escalation-properties.ts";
+import { splitEscalation, withEscalation, withRecoveries } from "./escalation-properties.ts";
 import { type GroupPolicy, readGroup } from "./group-policy.ts";
 import type { HandlerKind, HandlerServices, HandlerSpec } from "./handler.ts";
 import { templateFlaws, templateProblem } from "./handler-templates.ts";
-import { compileEventMatch, type EventMatch, type IsTaken, MATCHES_ALL } from "./match.ts";
+import { compileEventMatch, type EventMatch, type IsAcknowledged, MATCHES_ALL } from "./match.ts";
 import { decodeOptions } from "./options.ts";
 
 /** A handler that passed every check. */
@@ -46,7 +46,7 @@ export interface HandlerKindsOptions {
   readonly disabled?: ReadonlySet<string>;
   /** The clock for `now()` in match expressions. If absent, `now()` is not available. */
   readonly clock?: Clock;
-  readonly isTaken?: IsTaken;
+  readonly isTaken?: IsAcknowledged;
 }
 
 /** Reports URLs without a scheme, such as `example.com/hook`, which is a common mistake. */
@@ -81,8 +81,8 @@ export class HandlerKinds {
       const { tick } = kind;
       if (tick === undefined) return [];
       const flaws = (call: PropertyCall) =>
-        this.#flawsOfCall(kind, tick.optionsOf(splitSteps(call).rest));
-      return [{ ...(kind.external ? withSteps(tick.property) : tick.property), flaws }];
+        this.#flawsOfCall(kind, tick.optionsOf(splitEscalation(call).rest));
+      return [{ ...(kind.external ? withEscalation(tick.property) : tick.property), flaws }];
     });
   }
 
@@ -137,7 +137,7 @@ export class HandlerKinds {
   inline(call: PropertyCall): CheckedHandler {
     const kind = this.#byProperty.get(call.name);
     if (kind?.tick === undefined) throw new Error(`no alert handler property ${call.name}`);
-    const { rest, steps } = splitSteps(call);
+    const { rest, steps } = splitEscalation(call);
     const handler = this.inlineOf(kind, kind.tick.optionsOf(rest));
     const sending = checkEscalation(kind, steps);
     if (!sending.ok) throw new Error(sending.error);

@@ -10,7 +10,7 @@ import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { OnCall } from "#oncall/oncall-handlers.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import type { AnswerableAlert } from "./acks/ack-url.ts";
+import type { AckTarget } from "./acks/ack-url.ts";
 import type { AlertEvent } from "./event.ts";
 import type { HandlerTemplates } from "./handler-templates.ts";
 import type { Level } from "./level.ts";
@@ -113,7 +113,7 @@ export interface HandlerServices {
    * Returns an acknowledgement link. `handler` is the sending handler's ID, and `person` the
    * recipient if there is exactly one.
    */
-  ackUrl?(alert: AnswerableAlert, handler: string, person?: string): string;
+  ackUrl?(alert: AckTarget, handler: string, person?: string): string;
   /** Returns why the alert is orphaned, or an empty string. */
   stuck?(event: AlertEvent): string;
   /** True if `-blacklist-cidrs` forbids requests to this IP address. */
@@ -130,7 +130,7 @@ export interface Gathered {
    * Runs the callback and removes the events. During shutdown it does neither, so that the next
    * process aggregates them.
    */
-  tell(events: readonly AlertEvent[], tell: () => void): void;
+  flush(events: readonly AlertEvent[], flush: () => void): void;
 }
 
 /** The connection test behind `/service-tests/<service>`. */
@@ -186,7 +186,7 @@ export interface HandlerKind<Options = unknown> {
    * The service tracks incidents, so acknowledgements are forwarded to it. See
    * `AlertEvent.takenBy`.
    */
-  readonly hearsOfAcks?: true;
+  readonly forwardsAcks?: true;
   /** Notifications show `AlertEvent.ackUrl` as a button, so the default message omits the link. */
   readonly hasAckButton?: true;
   /** The kind writes a log, which must not contain acknowledgement links. */

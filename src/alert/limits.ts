@@ -25,7 +25,7 @@ export const DELIVERY_LIMITS: DeliveryLimits = {
 };
 
 /** Tuning parameters of `delivery/queue/rate-limiter.ts`. */
-export const PACE_LIMITS = {
+export const RATE_LIMITS = {
   /**
    * The initial concurrency for a new receiver. A fast receiver reaches the maximum after four
    * round trips.
@@ -66,10 +66,10 @@ export const PACE_LIMITS = {
 };
 
 /** One in this many requests goes to the oldest notification, regardless of its level. */
-export const TURNS_OLDEST = 4;
+export const OLDEST_FIRST_EVERY = 4;
 
 /** Idle receiver queues are removed each time the number of queues has grown by this much. */
-export const LINES_SWEEP_AT = 256;
+export const QUEUES_SWEEP_AT = 256;
 
 /**
  * A handler's first failure is logged immediately. Further failures are summarized at this
@@ -84,12 +84,12 @@ export const FAILURES_LOG_MS = 60_000;
 export const OWN_FAILURE_MS = 120_000;
 
 /** How often a closed inline topic is checked for unsent events. */
-export const LEAVING_LOOK_MS = 100;
+export const DRAIN_CHECK_MS = 100;
 
 /**
  * After this many consecutive failures, a handler's queued notifications fail without an attempt.
  */
-export const TROUBLE_FAILURES = 10;
+export const CONSECUTIVE_FAILURES = 10;
 
 /** Maximum series of kind-specific counters. Further series are not counted. */
 export const KIND_COUNTS_MAX = 1_000;
@@ -110,7 +110,7 @@ export const GROUP_GATHER_MS = 100;
  * Maximum deleted topics, and alerts per topic, that are tracked to be sent again if their task is
  * redefined.
  */
-export const LEFT_ALERTS_MAX = 1_000;
+export const DELETED_TASK_ALERTS_MAX = 1_000;
 
 /** Maximum topic deletions remembered for discarding older events. The oldest is evicted first. */
 export const DELETED_TOPICS_MAX = 10_000;
@@ -123,7 +123,7 @@ export const EARLY_EVENTS_MAX = 10_000;
  * interval and batch size of the cleanup.
  */
 export const RECOVERED_KEPT_MS = 24 * 60 * 60 * 1000;
-export const RECOVERED_LOOK_MS = 5 * 60 * 1000;
+export const RECOVERED_SWEEP_MS = 5 * 60 * 1000;
 export const RECOVERED_AT_ONCE = 1_000;
 
 /** An alert that fires again this soon after its recovery continues the same incident. */
@@ -173,14 +173,14 @@ export const ROTA_LENGTH_MAX = 256 * 1024;
 
 /** Maximum people per rota, and contact methods and time-off periods per person. */
 export const ROTA_PEOPLE_MAX = 100;
-export const WAYS_MAX = 20;
-export const AWAY_MAX = 100;
+export const CONTACT_METHODS_MAX = 20;
+export const TIME_OFF_MAX = 100;
 
 /** Maximum characters in a person's name. */
 export const PERSON_NAME_MAX = 100;
 
 /** The maximum `after` of a contact method. */
-export const WAY_AFTER_MAX_MS = 24 * 60 * 60 * 1000;
+export const CONTACT_AFTER_MAX_MS = 24 * 60 * 60 * 1000;
 
 /** How long past shifts are kept for reports, and the maximum revisions per rota or person. */
 export const ONCALL_PAST_KEPT_MS = 366 * 24 * 60 * 60 * 1000;
@@ -198,11 +198,11 @@ export const ROTAS_AT_ONCE = 4;
 /**
  * How often due shift reminders are checked, and how often they are planned again without a change.
  */
-export const NOTICES_LOOK_MS = 10_000;
-export const NOTICES_PLAN_MS = 10 * 60 * 1000;
+export const SHIFT_REMINDERS_TICK_MS = 10_000;
+export const SHIFT_REMINDERS_PLAN_MS = 10 * 60 * 1000;
 
 /** People are notified of a swap only if it was changed within this time. */
-export const SWAP_NOTICE_MS = 60 * 60 * 1000;
+export const SWAP_NOTIFICATION_MS = 60 * 60 * 1000;
 
 /** How often on-call records older than `ONCALL_PAST_KEPT_MS` are deleted. */
 export const ONCALL_SWEEP_MS = 6 * 60 * 60 * 1000;
@@ -243,19 +243,19 @@ export const SILENCES_SWEEP_MS = 10 * 60 * 1000;
 export const SILENCE_MATCHERS_MAX = 64;
 
 /** Maximum recurring silences. */
-export const SILENCE_PLANS_MAX = 500;
+export const RECURRING_SILENCES_MAX = 500;
 
 /** Maximum characters in the JSON of a recurring silence. */
-export const SILENCE_PLAN_LENGTH_MAX = 64 * 1024;
+export const RECURRING_SILENCE_LENGTH_MAX = 64 * 1024;
 
 /**
  * Each occurrence of a recurring silence is created this long in advance, so that members of older
  * releases get it in time.
  */
-export const SILENCE_PLANS_AHEAD_MS = 24 * 60 * 60 * 1000;
+export const RECURRING_SILENCES_AHEAD_MS = 24 * 60 * 60 * 1000;
 
 /** How often recurring silences create their next occurrences. */
-export const SILENCE_PLANS_LOOK_MS = 10 * 60 * 1000;
+export const RECURRING_SILENCES_TICK_MS = 10 * 60 * 1000;
 
 /** Maximum characters in a silence's matcher, author or comment. */
 export const SILENCE_TEXT_MAX = 1_000;
@@ -352,9 +352,9 @@ export const HISTORY_NAMES_MAX = 100;
  * An alert that moves to another topic waits for its recovery in the old one. This is the polling
  * interval.
  */
-export const MOVED_LOOK_MS = 20;
+export const MIGRATION_CHECK_MS = 20;
 /** The maximum time that a moved alert waits for that recovery. */
-export const MOVED_WAIT_MAX_MS = 2_000;
+export const MIGRATION_WAIT_MAX_MS = 2_000;
 
 /** If a former receiver accepts no recovery for this long, the new receiver is notified anyway. */
 export const FORMER_RECEIVER_WAIT_MS = 3_000;

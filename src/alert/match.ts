@@ -38,7 +38,7 @@ export function matchProblem(expression: string, clock: Clock): string | undefin
 }
 
 /** Like `matchProblem`, but also warns about likely mistakes. */
-export function matchAdvice(expression: string, clock: Clock): string | undefined {
+export function matchHint(expression: string, clock: Clock): string | undefined {
   if (expression === "") return undefined;
   const match = compileMatch(expression, servicesOf(clock));
   const problem = match.staticError();
@@ -56,7 +56,7 @@ export function matchesFields(expression: string): boolean {
 }
 
 /** Returns true if the event's alert is acknowledged. */
-export type IsTaken = (event: Pick<AlertEvent, "topic" | "id">) => boolean;
+export type IsAcknowledged = (event: Pick<AlertEvent, "topic" | "id">) => boolean;
 
 /** Lets every event pass. */
 export const MATCHES_ALL: EventMatch = () => MATCHES;
@@ -68,7 +68,7 @@ export const MATCHES_ALL: EventMatch = () => MATCHES;
 export function compileEventMatch(
   expression: string,
   clock?: Clock,
-  isTaken: IsTaken = () => false,
+  isTaken: IsAcknowledged = () => false,
 ): EventMatch {
   if (expression === "") return MATCHES_ALL;
   const match = compileMatch(expression, servicesOf(clock));

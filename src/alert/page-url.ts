@@ -6,28 +6,24 @@
  */
 
 /** Returns the URL of an alert's page, or an empty string if there is no public URL. */
-export function alertAddress(publicUrl: string, topic: string, id: string): string {
-  return addressOf(publicUrl, "event", { topic, id });
+export function alertPageUrl(publicUrl: string, topic: string, id: string): string {
+  return pageUrl(publicUrl, "event", { topic, id });
 }
 
 /** Returns the URL of a topic's alert list, or an empty string if there is no public URL. */
-export function topicAddress(publicUrl: string, topic: string): string {
+export function topicPageUrl(publicUrl: string, topic: string): string {
   const value = /[\s"]/.test(topic) ? `"${topic.replaceAll('"', "")}"` : topic;
-  return addressOf(publicUrl, "alerts", { q: `topic=${value}` });
+  return pageUrl(publicUrl, "alerts", { q: `topic=${value}` });
 }
 
 /** Returns the URL of the on-call page, or an empty string if there is no public URL. */
-export function oncallAddress(publicUrl: string): string {
+export function oncallPageUrl(publicUrl: string): string {
   return publicUrl === "" ? "" : `${publicUrl.replace(/\/*$/, "/")}#oncall`;
 }
 
-function addressOf(
-  publicUrl: string,
-  page: string,
-  query: Readonly<Record<string, string>>,
-): string {
+function pageUrl(publicUrl: string, page: string, query: Readonly<Record<string, string>>): string {
   if (publicUrl === "") return "";
   // Chat services would interpret `_` and `*` as markup.
-  const words = String(new URLSearchParams(query)).replaceAll("_", "%5F").replaceAll("*", "%2A");
-  return `${publicUrl.replace(/\/*$/, "/")}#${page}?${words}`;
+  const search = String(new URLSearchParams(query)).replaceAll("_", "%5F").replaceAll("*", "%2A");
+  return `${publicUrl.replace(/\/*$/, "/")}#${page}?${search}`;
 }

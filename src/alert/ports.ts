@@ -12,7 +12,7 @@ import type { Wait } from "#delivery/reports/waits.ts";
 import type { Time } from "#lib/time.ts";
 import type { AlertEvent, EventState } from "./event.ts";
 import type { HandlerSpec } from "./handler.ts";
-import type { AlertStory } from "./history/timeline.ts";
+import type { AlertTimeline } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
 
 import type { Silence, SilenceDraft } from "./silences/silence.ts";
@@ -216,7 +216,7 @@ export interface EventSink {
    * Passes on the rate limit that another owner has learned, so that it still applies after a
    * takeover.
    */
-  heardPace(topic: string, handlerId: string, pace: ReceiverRate): void;
+  adoptRate(topic: string, handlerId: string, pace: ReceiverRate): void;
   /**
    * Called on every owner when a handler's notification has ended. `by`: the other member that sent
    * it.
@@ -332,7 +332,7 @@ export interface TopicReads {
    * Fetches the timelines of a topic's alerts from an owner, by event ID. Returns `undefined` if
    * this member is an owner, or no owner responds.
    */
-  stories(topic: string, id?: string): Promise<ReadonlyMap<string, AlertStory> | undefined>;
+  stories(topic: string, id?: string): Promise<ReadonlyMap<string, AlertTimeline> | undefined>;
   /** Returns every member that may own the topic, in rank order. */
   owners(topic: string): Promise<readonly OwnerReport[]>;
   /**
@@ -411,7 +411,7 @@ export interface HandlerHealth {
 }
 
 /** A handler whose receiver is failing, or whose events have been queued for too long. */
-export interface HandlerTrouble {
+export interface HandlerIssue {
   readonly topic: string;
   readonly id: string;
   /** See `ActiveHandler.reason`. */
@@ -441,7 +441,7 @@ export interface DeliveryReports {
    * Returns a summary of the trace with the pending escalation steps, or `undefined` if there is no
    * trace.
    */
-  story(topic: string, id: string): AlertStory | undefined;
+  story(topic: string, id: string): AlertTimeline | undefined;
   /** All attached handlers, inline ones too, or those of one topic. */
   handlerReports(topic?: string): readonly HandlerReport[];
   /** The reasons why events of a handler wait, with the number of events for each. */
@@ -453,7 +453,7 @@ export interface DeliveryReports {
   /**
    * Returns the handlers that are failing, or have an event that has waited longer than `waitedMs`.
    */
-  handlerTroubles(waitedMs: number): Iterable<HandlerTrouble>;
+  handlerIssues(waitedMs: number): Iterable<HandlerIssue>;
   /**
    * Returns the disabled configuration sections that a task or handler needs. `task` is the prefix
    * of the task's inline topics.

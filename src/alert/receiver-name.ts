@@ -7,9 +7,9 @@ const OF_PERSON = /^([^:]+):([^:]+)(?::(\d+))?$/;
 
 /** Returns a name such as `anna` or `anna (contact method 2)`. Other handlers keep their ID. */
 export function receiverName(handler: string): string {
-  const [, , who, way] = OF_PERSON.exec(handler) ?? [];
+  const [, , who, method] = OF_PERSON.exec(handler) ?? [];
   if (who === undefined) return handler;
-  return way === undefined ? who : `${who} (contact method ${way})`;
+  return method === undefined ? who : `${who} (contact method ${method})`;
 }
 
 /** Returns the distinct names, with each person listed once. */

@@ -5,27 +5,27 @@
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
-import { RECOVERED_AT_ONCE, RECOVERED_KEPT_MS, RECOVERED_LOOK_MS } from "./limits.ts";
+import { RECOVERED_AT_ONCE, RECOVERED_KEPT_MS, RECOVERED_SWEEP_MS } from "./limits.ts";
 import type { OtherTopics } from "./ports.ts";
 import type { TopicTable } from "./topic-table.ts";
 
-export interface RecoveredEventsParts extends OtherTopics {
+export interface RecoveredEventsDeps extends OtherTopics {
   readonly clock: Clock;
   readonly topics: Pick<TopicTable, "forgetRecovered">;
 }
 
 export class RecoveredEvents {
-  readonly #parts: RecoveredEventsParts;
+  readonly #deps: RecoveredEventsDeps;
   /** The samples of `knownUntil` from the last day. */
   readonly #known: { readonly at: number; readonly until: number }[] = [];
   #cancel: Cancel | undefined;
 
-  constructor(parts: RecoveredEventsParts) {
-    this.#parts = parts;
+  constructor(deps: RecoveredEventsDeps) {
+    this.#deps = deps;
   }
 
   open(): void {
-    this.#cancel ??= every(this.#parts.clock, RECOVERED_LOOK_MS, () => this.#look());
+    this.#cancel ??= every(this.#deps.clock, RECOVERED_SWEEP_MS, () => this.#sweep());
   }
 
   close(): void {
@@ -33,8 +33,8 @@ export class RecoveredEvents {
     this.#cancel = undefined;
   }
 
-  #look(): void {
-    const { clock, topics, knownUntil, isShared } = this.#parts;
+  #sweep(): void {
+    const { clock, topics, knownUntil, isShared } = this.#deps;
     const now = clock.monoMs();
     const dayAgo = now - RECOVERED_KEPT_MS;
     this.#known.push({ at: now, until: knownUntil() });

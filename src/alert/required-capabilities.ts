@@ -10,19 +10,19 @@ import { parseExpression } from "#tick/syntax/parser.ts";
 import type { HandlerSpec } from "./handler.ts";
 import { matchesFields } from "./match.ts";
 
-export function handlerWords(spec: HandlerSpec): readonly string[] {
+export function handlerCapabilities(spec: HandlerSpec): readonly string[] {
   const { id: _, topic: __, kind, match, options, ...keys } = spec;
   return [
     `handler ${kind}`,
     ...Object.keys(options ?? {}).map((option) => `handler ${kind} ${option}`),
     ...Object.keys(keys).map((key) => `handler-key ${key}`),
-    ...matchWords(match),
-    ...templateWords(JSON.stringify(options ?? {})),
+    ...matchCapabilities(match),
+    ...templateCapabilities(JSON.stringify(options ?? {})),
   ];
 }
 
 /** Returns the capabilities needed by the functions that an expression calls. */
-export function functionWords(expression: Expression): readonly string[] {
+export function functionCapabilities(expression: Expression): readonly string[] {
   return callsOf(expression).flatMap(({ name, args }) => {
     const isZoned = ZONED.has(name) && args.length > 1;
     return [`function ${name}`, ...(isZoned ? ["hours in a named time zone"] : [])];
@@ -33,17 +33,17 @@ export function functionWords(expression: Expression): readonly string[] {
  * Returns the capabilities that a template needs. Without them, a member would send the default
  * text.
  */
-export function templateWords(text: string): readonly string[] {
+export function templateCapabilities(text: string): readonly string[] {
   return [
     ...(text.includes(".AckURL") ? ["template AckURL"] : []),
     ...(text.includes("{{") && /[\w)]\.In\b/.test(text) ? ["template Time.In"] : []),
   ];
 }
 
-function matchWords(match: string): readonly string[] {
+function matchCapabilities(match: string): readonly string[] {
   if (match === "") return [];
   try {
-    const functions = functionWords(parseExpression(match));
+    const functions = functionCapabilities(parseExpression(match));
     return matchesFields(match) ? [...functions, "match on fields"] : functions;
   } catch {
     // Validation reports the syntax error.

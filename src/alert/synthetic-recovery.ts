@@ -28,7 +28,7 @@ export function recoveryOf(topic: string, state: EventState, { at, why }: Ending
     level: OK,
     recoverable: noRecoveries !== true,
     time,
-    message: retold(state, OK),
+    message: messageWithLevel(state, OK),
     details: why,
     duration: add(state.duration, timeDifference(time.ms, time.ns, last.ms, last.ns)),
     series: [{ name, tags, columns, values: [[formatTime(time.ms, time.ns)]] }],
@@ -50,7 +50,10 @@ export function isSilentRecovery(event: AlertEvent): boolean {
 }
 
 /** Returns an earlier message with its level replaced. */
-export function retold(before: Pick<EventState, "message" | "level">, level: Level): string {
+export function messageWithLevel(
+  before: Pick<EventState, "message" | "level">,
+  level: Level,
+): string {
   const [then, now] = [levelName(before.level), levelName(level)];
   return before.message.includes(then)
     ? before.message.replace(then, () => now)

@@ -38,10 +38,10 @@ interface Topic {
 /**
  * True for an inline topic such as `main:cpu:alert2`, which holds the handlers of one alert node.
  */
-export const isOwnTopic = (topic: string): boolean => /^main:[^:]+:[^:]+\d$/.test(topic);
+export const isInlineTopicId = (topic: string): boolean => /^main:[^:]+:[^:]+\d$/.test(topic);
 
 /** The topic for health alerts. */
-export const TROUBLE_TOPIC = "kapacitor";
+export const HEALTH_TOPIC = "kapacitor";
 
 export class TopicTable {
   readonly #store: TopicStore;

@@ -5,7 +5,7 @@
  * last, so that it never responds from a half-started daemon.
  */
 
-import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { clusterSettings } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
@@ -92,7 +92,7 @@ export async function wire(
         isAside: cluster.aside.isSo,
         contested: subscribing.subscriptions.contested,
         behind: inputs?.behind?.() ?? [],
-        receivers: alerting.alerts.reports.receivers(TROUBLE_TOPIC),
+        receivers: alerting.alerts.reports.receivers(HEALTH_TOPIC),
         ways: cluster.oncall.people().flatMap((person) => person.ways),
       }),
     changeSettings: (change) => changeOwnSettings(base.overrides, change),

@@ -29,7 +29,7 @@ import { type DeliveryCounters, HandlerQueue, type HandlerQueueDeps } from "./ha
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { Notification } from "./notification.ts";
-import { type Addresses, outgoingEvent, withAddress, withReason } from "./outgoing-event.ts";
+import { type Addresses, outgoingEvent, withLink, withReason } from "./outgoing-event.ts";
 import type { WaitReason } from "./reports/waits.ts";
 import { TemplateStatus } from "./template-status.ts";
 
@@ -194,7 +194,7 @@ export class ActiveHandler {
   /** True if acknowledgements are forwarded to the service. They are not forwarded for groups. */
   get forwardsAcks(): boolean {
     const { groups, kind } = this.#running ?? {};
-    return kind?.hearsOfAcks === true && groups === undefined;
+    return kind?.forwardsAcks === true && groups === undefined;
   }
 
   /** A notification without a record is never grouped. */
@@ -239,21 +239,21 @@ export class ActiveHandler {
   *waits(): Iterable<{ readonly reason: WaitReason; readonly nextMs?: number | undefined }> {
     const { groups, queue } = this.#running ?? {};
     const { pausedMs } = this.pace();
-    const reason = queue?.line.isPaced === true ? "pace" : "turn";
+    const reason = queue?.receiverQueue.isThrottled === true ? "pace" : "turn";
     for (const _ of queue?.waiting() ?? []) yield { reason, nextMs: pausedMs };
     for (const nextMs of groups?.dues() ?? []) yield { reason: "group", nextMs };
   }
 
   /** Returns the receiver's current rate limit. */
   pace(): ReceiverRate {
-    const line = this.#running?.queue.line;
-    if (line?.isPaced !== true) return { pausedMs: 0, gapMs: 0 };
-    return { pausedMs: line.pausedMs(), gapMs: line.gapMs };
+    const queue = this.#running?.queue.receiverQueue;
+    if (queue?.isThrottled !== true) return { pausedMs: 0, gapMs: 0 };
+    return { pausedMs: queue.pausedMs(), gapMs: queue.gapMs };
   }
 
   /** Adopts the rate limit that another owner has learned. */
-  heardPace(pace: ReceiverRate): void {
-    this.#running?.queue.line.heard(pace);
+  adoptRate(pace: ReceiverRate): void {
+    this.#running?.queue.receiverQueue.adoptRate(pace);
   }
 
   /** The number of deferred notifications that the queue has room for. */
@@ -280,7 +280,7 @@ export class ActiveHandler {
       stopped: { ...this.stopped },
       broken: this.#broken,
       health: this.#condition(counters),
-      gapMs: queue?.line.gapMs ?? 0,
+      gapMs: queue?.receiverQueue.gapMs ?? 0,
       ...(groups === undefined ? {} : { groups: groups.open() }),
     };
   }
@@ -329,7 +329,7 @@ export class ActiveHandler {
     if (queue === undefined) return "broken";
     if (this.#failure() !== "") return "failing";
     if (fit !== undefined && fit.problem !== "") return "broken";
-    if (waiting > 0 && queue.line.isPaced) return "slow";
+    if (waiting > 0 && queue.receiverQueue.isThrottled) return "slow";
     return sent > 0 ? "ok" : "unused";
   }
 
@@ -366,10 +366,10 @@ function withOutgoingEvents(
       const commit = committed();
       if (commit !== undefined) await commit;
       const outcome = await fit.track((misfit) => {
-        const known = withAddress(outgoingEvent(delivery.event, addresses), hasAckButton);
+        const known = withLink(outgoingEvent(delivery.event, addresses), hasAckButton);
         const event = withReason(known, addresses);
-        const told = { ...delivery, event, misfit };
-        return handler.send(told, signal);
+        const outgoing = { ...delivery, event, misfit };
+        return handler.send(outgoing, signal);
       });
       return withoutTokens(outcome);
     },

@@ -6,7 +6,7 @@
  */
 
 import { type Acknowledgement, Acknowledgements } from "#alert/acks/acknowledgement.ts";
-import { SwitchedOff } from "#alert/disabled-services.ts";
+import { DisabledServices } from "#alert/disabled-services.ts";
 import { type AlertEvent, type EventState, stateOf, stateShownBy } from "#alert/event.ts";
 import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
 import { HandlerKinds } from "#alert/handler-kinds.ts";
@@ -31,7 +31,7 @@ import type {
 import { RecoveredEvents } from "#alert/recovered-events.ts";
 import { Silences } from "#alert/silences/silence.ts";
 
-import { isOwnTopic, TopicTable } from "#alert/topic-table.ts";
+import { isInlineTopicId, TopicTable } from "#alert/topic-table.ts";
 import { Trace, type TracedEvent } from "#alert/trace.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
@@ -42,7 +42,7 @@ import type { Store } from "#storage/store.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import { createComponents, type DeliveryComponents } from "./components.ts";
 import { type DeliveryContext, type Inhibition, NO_INHIBITION } from "./context.ts";
-import { LeftAlerts } from "./deleted-task-alerts.ts";
+import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 import { EventProcessor } from "./event-processor.ts";
 import { inhibited } from "./explain.ts";
 import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
@@ -92,7 +92,7 @@ export class AlertService implements EventSink, TopicStates {
   readonly #topics: TopicTable;
   readonly #silences = new Silences();
   readonly #trace: Trace;
-  readonly #switchedOff: SwitchedOff;
+  readonly #switchedOff: DisabledServices;
   readonly #levels: PreviousLevels;
   readonly #counts = new KindCounts();
   readonly #context: DeliveryContext;
@@ -100,7 +100,7 @@ export class AlertService implements EventSink, TopicStates {
   readonly #registry: HandlerRegistry;
   readonly #records: NotificationLog;
   readonly #maintenance: LogMaintenance;
-  readonly #left = new LeftAlerts();
+  readonly #left = new DeletedTaskAlerts();
   readonly #gathered: AggregateBuffer;
   readonly #acks: Acknowledgements;
   readonly #processor: EventProcessor;
@@ -133,7 +133,7 @@ export class AlertService implements EventSink, TopicStates {
         return state === undefined ? "" : this.#stuck(topic, state);
       },
     };
-    this.#switchedOff = new SwitchedOff(this.#services);
+    this.#switchedOff = new DisabledServices(this.#services);
     this.#topics = new TopicTable(options.store, log, () => clock.monoMs());
     this.#recovered = new RecoveredEvents({
       clock,
@@ -222,7 +222,7 @@ export class AlertService implements EventSink, TopicStates {
       services: this.#services,
       registry: this.#registry,
       switchedOff: this.#switchedOff,
-      toldElsewhere: new GlobalHandlerDedup(this.#registry, clock),
+      globalDedup: new GlobalHandlerDedup(this.#registry, clock),
       ownership: () => this.#ownership,
       ensureTopic: (topic) => this.#topics.ensure(topic),
       transfer: (handler, waiting) => dispatcher.transfer(handler, waiting),
@@ -397,7 +397,7 @@ export class AlertService implements EventSink, TopicStates {
     }
     handler?.sentElsewhere(event);
     dispatcher.sentElsewhere(event, handlerId);
-    this.#options.history?.toldBy(event, handlerId, by);
+    this.#options.history?.recordSentBy(event, handlerId, by);
   }
 
   learned(...[key, completion, isLive]: Parameters<EventSink["learned"]>): void {
@@ -430,8 +430,8 @@ export class AlertService implements EventSink, TopicStates {
     return this.#parts.dispatcher.waitOf(ticket);
   }
 
-  heardPace(topic: string, handlerId: string, pace: ReceiverRate): void {
-    this.#registry.find(topic, handlerId)?.heardPace(pace);
+  adoptRate(topic: string, handlerId: string, pace: ReceiverRate): void {
+    this.#registry.find(topic, handlerId)?.adoptRate(pace);
   }
 
   cancel(ticket: number): void {
@@ -466,7 +466,7 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   isClosed(topic: string): boolean {
-    return isOwnTopic(topic) && this.#registry.of(topic).length === 0;
+    return isInlineTopicId(topic) && this.#registry.of(topic).length === 0;
   }
 
   /** Takes over what another member knows of an ID, if that is newer. */
@@ -495,7 +495,7 @@ export class AlertService implements EventSink, TopicStates {
    * handlers stay attached. Handlers of a task that was stopped first notify of what it raised.
    */
   async delete(topic: string, deletion?: TopicDeletion): Promise<void> {
-    const known = isOwnTopic(topic) ? (this.#topics.events(topic, OK) ?? []) : [];
+    const known = isInlineTopicId(topic) ? (this.#topics.events(topic, OK) ?? []) : [];
     this.#left.deleted(topic, known, (other, id) => this.#topics.event(other, id)?.level);
     this.#options.history?.forgetTopic(topic);
     const deleted = this.#topics.delete(topic, deletion);

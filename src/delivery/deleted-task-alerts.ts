@@ -6,9 +6,9 @@
 
 import type { EventState } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
-import { LEFT_ALERTS_MAX } from "#alert/limits.ts";
+import { DELETED_TASK_ALERTS_MAX } from "#alert/limits.ts";
 
-export class LeftAlerts {
+export class DeletedTaskAlerts {
   /** Event IDs by inline topic. */
   readonly #ids = new Map<string, Set<string>>();
 
@@ -28,8 +28,8 @@ export class LeftAlerts {
     // Keep the IDs from an earlier deletion, in case the task has had no data since.
     const ids = new Set([...left.map(({ id }) => id), ...(this.#ids.get(topic) ?? [])]);
     this.#ids.delete(topic);
-    this.#ids.set(topic, new Set([...ids].slice(0, LEFT_ALERTS_MAX)));
-    if (this.#ids.size <= LEFT_ALERTS_MAX) return;
+    this.#ids.set(topic, new Set([...ids].slice(0, DELETED_TASK_ALERTS_MAX)));
+    if (this.#ids.size <= DELETED_TASK_ALERTS_MAX) return;
     const [oldest = ""] = this.#ids.keys();
     this.#ids.delete(oldest);
   }

@@ -6,7 +6,7 @@
  * without progress. A pause that the receiver requests extends this, up to a limit.
  */
 
-import { LEAVING_LOOK_MS } from "#alert/limits.ts";
+import { DRAIN_CHECK_MS } from "#alert/limits.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 
@@ -35,8 +35,8 @@ export class DrainingHandlers {
   readonly #deps: DrainingHandlersDeps;
   readonly #topics = new Map<string, Draining>();
 
-  constructor(host: DrainingHandlersDeps) {
-    this.#deps = host;
+  constructor(deps: DrainingHandlersDeps) {
+    this.#deps = deps;
   }
 
   find(topic: string, id: string): ActiveHandler | undefined {
@@ -94,6 +94,6 @@ export class DrainingHandlers {
       draining.since = now;
     }
     if (pending === 0 || now - draining.since >= drainMs) this.end(topic);
-    else draining.cancelCheck = clock.after(LEAVING_LOOK_MS, () => this.#check(topic, draining));
+    else draining.cancelCheck = clock.after(DRAIN_CHECK_MS, () => this.#check(topic, draining));
   }
 }

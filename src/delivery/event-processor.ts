@@ -95,7 +95,7 @@ export class EventProcessor {
   #begin(event: AlertEvent, previousLevel: Level): void {
     if (event.isReminder === true) return;
     this.#context.trace.begin(event, previousLevel);
-    this.#deps.history?.took(event, previousLevel);
+    this.#deps.history?.recordEvent(event, previousLevel);
     // An event of an inline topic is counted in the topic that its script names.
     if (event.shownIn === undefined) this.#deps.raised?.(event, previousLevel);
   }

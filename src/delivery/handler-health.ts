@@ -85,18 +85,18 @@ export class HandlerHealth {
 
   close(): void {
     this.#cancelLine?.();
-    this.#say();
+    this.#logFailures();
   }
 
   #armLine(): void {
     this.#cancelLine = this.#clock.after(FAILURES_LOG_MS, () => {
       this.#cancelLine = undefined;
-      if (this.#say()) this.#armLine();
+      if (this.#logFailures()) this.#armLine();
     });
   }
 
   /** Logs a summary of the failures. Returns false if there were none since the last one. */
-  #say(): boolean {
+  #logFailures(): boolean {
     if (this.#failures === 0) return false;
     const failures = this.#failures;
     this.#log.error("failed to deliver events", { failures, err: this.#lastError });

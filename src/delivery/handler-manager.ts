@@ -5,7 +5,7 @@
  * handlers are added to each alert node (`alert/global-handlers.ts`).
  */
 
-import { type SwitchedOff, sectionOf } from "#alert/disabled-services.ts";
+import { type DisabledServices, sectionOf } from "#alert/disabled-services.ts";
 
 import { globalHandlers } from "#alert/global-handlers.ts";
 import type { HandlerServices, HandlerSpec } from "#alert/handler.ts";
@@ -32,8 +32,8 @@ export interface HandlerManagerDeps {
   readonly services: HandlerServices;
   readonly registry: HandlerRegistry;
   readonly lifecycle: HandlerLifecycle;
-  readonly switchedOff: SwitchedOff;
-  readonly toldElsewhere: GlobalHandlerDedup;
+  readonly switchedOff: DisabledServices;
+  readonly globalDedup: GlobalHandlerDedup;
   ownership(): Pick<Ownership, "openInline" | "closeInline"> | undefined;
   /** A topic exists once it has a handler. */
   ensureTopic(topic: string): void;
@@ -152,13 +152,13 @@ export class HandlerManager implements HandlerTable {
    * `Error` for invalid options.
    */
   openInline(topic: string, calls: readonly PropertyCall[], named: string): void {
-    const { registry, kinds, services, lifecycle, switchedOff, toldElsewhere } = this.#deps;
+    const { registry, kinds, services, lifecycle, switchedOff, globalDedup } = this.#deps;
     const checked = calls.map((call) => kinds.inline(call));
     const globals = globalHandlers(kinds, services, calls);
     for (const kind of globals.kinds) {
       const handler = kinds.inlineOf(kind, {});
       const id = inlineId(kind.kind, checked.length);
-      const match = globals.isOnce ? toldElsewhere.unless(topic, named, id) : handler.match;
+      const match = globals.isOnce ? globalDedup.unless(topic, named, id) : handler.match;
       checked.push({ ...handler, match });
     }
     this.#checkHere(topic, checked);

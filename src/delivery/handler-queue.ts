@@ -10,7 +10,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { Handler } from "#alert/handler.ts";
 import type { Level } from "#alert/level.ts";
-import { type DeliveryLimits, TROUBLE_FAILURES } from "#alert/limits.ts";
+import { CONSECUTIVE_FAILURES, type DeliveryLimits } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
@@ -47,14 +47,14 @@ export interface HandlerQueueDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly limits: DeliveryLimits;
-  readonly lines: ReceiverQueues;
+  readonly receiverQueues: ReceiverQueues;
 }
 
 interface Job {
   readonly notification: Notification;
   readonly cameAt: number;
   /** The entry in the receiver queue. Only the first job of each alert has one. */
-  place: { readonly line: ReceiverQueue; readonly turn: QueueEntry } | undefined;
+  position: { readonly receiverQueue: ReceiverQueue; readonly entry: QueueEntry } | undefined;
   /** Set while the request is in flight. */
   attempt: Attempt | undefined;
   isCancelled: boolean;
@@ -66,7 +66,7 @@ export class HandlerQueue {
   readonly #deps: HandlerQueueDeps;
   readonly health: HandlerHealth;
   /** The private queue of a handler without a receiver key. */
-  #ownLine: ReceiverQueue | undefined;
+  #ownQueue: ReceiverQueue | undefined;
   /** All jobs, oldest first. */
   readonly #jobs = new Map<Notification, Job>();
   /** Jobs by alert ID. The first of each list is in flight or in the receiver queue. */
@@ -84,9 +84,9 @@ export class HandlerQueue {
     lastError: "",
   };
 
-  constructor(parts: HandlerQueueDeps) {
-    this.#deps = parts;
-    this.health = new HandlerHealth(parts.clock, parts.log);
+  constructor(deps: HandlerQueueDeps) {
+    this.#deps = deps;
+    this.health = new HandlerHealth(deps.clock, deps.log);
   }
 
   /** The age of the oldest notification that has not ended, ms; 0 when there is none. */
@@ -110,7 +110,7 @@ export class HandlerQueue {
     const job: Job = {
       notification,
       cameAt: this.#deps.clock.monoMs(),
-      place: undefined,
+      position: undefined,
       attempt: undefined,
       isCancelled: false,
     };
@@ -142,12 +142,12 @@ export class HandlerQueue {
   }
 
   /** The receiver queue for the current configuration. */
-  get line(): ReceiverQueue {
-    const { handler, limits, lines } = this.#deps;
+  get receiverQueue(): ReceiverQueue {
+    const { handler, limits, receiverQueues } = this.#deps;
     const name = handler.receiver?.() ?? "";
-    if (name !== "") return lines.of(name);
-    this.#ownLine ??= lines.own(limits.inFlightMax);
-    return this.#ownLine;
+    if (name !== "") return receiverQueues.of(name);
+    this.#ownQueue ??= receiverQueues.own(limits.inFlightMax);
+    return this.#ownQueue;
   }
 
   /** Cancels a notification without calling its `ended`. */
@@ -206,20 +206,23 @@ export class HandlerQueue {
    * queued can only move to a higher level.
    */
   #enter(job: Job, level: Level, number?: number): void {
-    const { place } = job;
-    if (place !== undefined && place.turn.level >= level) return;
-    if (place !== undefined) place.turn.isOver = true;
-    const { line } = this;
-    job.place = { line, turn: line.enter(level, () => this.#start(job), number) };
-    line.run();
+    const { position } = job;
+    if (position !== undefined && position.entry.level >= level) return;
+    if (position !== undefined) position.entry.isOver = true;
+    const { receiverQueue } = this;
+    job.position = {
+      receiverQueue,
+      entry: receiverQueue.enter(level, () => this.#start(job), number),
+    };
+    receiverQueue.run();
   }
 
   /** Called when the job reaches the front of the receiver queue. */
   #start(job: Job): void {
-    const { notification, place } = job;
-    job.place = undefined;
-    const { line } = this;
-    if (place?.line !== line) {
+    const { notification, position } = job;
+    job.position = undefined;
+    const { receiverQueue } = this;
+    if (position?.receiverQueue !== receiverQueue) {
       // The receiver has changed since the job was queued.
       this.#enter(job, notification.level);
       return;
@@ -231,13 +234,13 @@ export class HandlerQueue {
     }
     const { clock, handler, limits } = this.#deps;
     notification.begun?.(delivery);
-    const begunAt = line.begin();
+    const begunAt = receiverQueue.begin();
     job.attempt = new Attempt(clock, limits.attemptTimeoutMs, (outcome) => {
       job.attempt = undefined;
-      line.end(begunAt, outcome);
+      receiverQueue.end(begunAt, outcome);
       if (job.isCancelled) this.#leave(job);
-      else this.#answered(job, outcome, { ...place, event: delivery.event });
-      line.run();
+      else this.#answered(job, outcome, { ...position, event: delivery.event });
+      receiverQueue.run();
     });
     job.attempt.begin(handler, delivery);
   }
@@ -245,7 +248,7 @@ export class HandlerQueue {
   #answered(
     job: Job,
     outcome: Outcome,
-    { event, turn }: { readonly event: AlertEvent; readonly turn: QueueEntry },
+    { event, entry }: { readonly event: AlertEvent; readonly entry: QueueEntry },
   ): void {
     if (outcome.kind === "sent") {
       this.#failures = 0;
@@ -268,14 +271,14 @@ export class HandlerQueue {
       this.#counters.slowed++;
       if (kind === "slower") this.health.slowed(error, this.#jobs.size);
       else this.health.failed(event, error);
-      this.#enter(job, turn.level, turn.number);
+      this.#enter(job, entry.level, entry.number);
       return;
     }
     this.#failures = kind === "rejected" ? 0 : this.#failures + 1;
     this.#counters[kind === "rejected" ? "failed" : "retried"]++;
     this.health.failed(event, error);
     this.#end(job, outcome, "failed");
-    if (this.#failures < TROUBLE_FAILURES) return;
+    if (this.#failures < CONSECUTIVE_FAILURES) return;
     for (const waiting of this.waiting().toReversed()) this.#end(waiting, outcome, "failed");
   }
 
@@ -287,7 +290,7 @@ export class HandlerQueue {
     if (outcome.kind === "rejected" || outcome.kind === "failed") return false;
     if (outcome.kind === "retry" && (outcome.afterMs ?? 0) <= 0) return false;
     const { clock, limits } = this.#deps;
-    return Math.min(clock.monoMs() - cameAt, this.line.refusingMs()) < limits.ageMaxMs;
+    return Math.min(clock.monoMs() - cameAt, this.receiverQueue.refusingMs()) < limits.ageMaxMs;
   }
 
   #end(job: Job, outcome: Outcome, why: EndReason): void {
@@ -299,8 +302,8 @@ export class HandlerQueue {
 
   /** Removes a job, and queues the next job of the same alert. */
   #leave(job: Job): void {
-    if (job.place !== undefined) job.place.turn.isOver = true;
-    job.place = undefined;
+    if (job.position !== undefined) job.position.entry.isOver = true;
+    job.position = undefined;
     const { id } = job.notification;
     const jobs = this.#ids.get(id) ?? [];
     const at = jobs.indexOf(job);

@@ -48,18 +48,18 @@ export class HandlerRegistry {
   readonly #deps: HandlerRegistryDeps;
   readonly #handlers = new Map<string, readonly ActiveHandler[]>();
   readonly #draining: DrainingHandlers;
-  readonly #lines: ReceiverQueues;
+  readonly #receiverQueues: ReceiverQueues;
   readonly #closing = new Set<Promise<void>>();
 
-  constructor(host: HandlerRegistryDeps) {
-    this.#deps = host;
-    const { clock, limits } = host;
-    this.#lines = new ReceiverQueues(clock, limits.inFlightMax);
+  constructor(deps: HandlerRegistryDeps) {
+    this.#deps = deps;
+    const { clock, limits } = deps;
+    this.#receiverQueues = new ReceiverQueues(clock, limits.inFlightMax);
     this.#draining = new DrainingHandlers({
       clock,
       drainMs: limits.drainMs,
       ageMaxMs: limits.ageMaxMs,
-      pending: (topic) => host.pending(topic),
+      pending: (topic) => deps.pending(topic),
       retire: (handler) => this.#retire(handler),
     });
   }
@@ -184,7 +184,7 @@ export class HandlerRegistry {
       clock,
       limits,
       log: this.log(handler),
-      lines: this.#lines,
+      receiverQueues: this.#receiverQueues,
       records,
       committed: () => this.#deps.records.store.committed(),
       wake: (record) => this.#deps.wake(record),

@@ -1,33 +1,33 @@
 /** Prepares an event for a receiver by restoring its data timestamp and adding links. */
 
-import { type AnswerableAlert, withAckAddress } from "#alert/acks/ack-url.ts";
+import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import { levelName, OK } from "#alert/level.ts";
-import { alertAddress } from "#alert/page-url.ts";
+import { alertPageUrl } from "#alert/page-url.ts";
 
 /** Provides the links in a notification. */
 export interface Addresses {
   /** The public URL of the web UI. Empty if it is not configured. */
   readonly publicUrl: string;
   /** Returns the acknowledgement link, or an empty string if links are not available. */
-  ackUrl(alert: AnswerableAlert): string;
+  ackUrl(alert: AckTarget): string;
   /** Returns why the alert is orphaned, or an empty string. */
   stuck(event: AlertEvent): string;
 }
 
 /** Returns the event with its original data timestamp and, if there is a public URL, its links. */
 export function outgoingEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresses): AlertEvent {
-  const told = event.toldTime === undefined ? event : { ...event, time: event.toldTime };
-  if (publicUrl === "" || told.url !== undefined) return told;
+  const outgoing = event.toldTime === undefined ? event : { ...event, time: event.toldTime };
+  if (publicUrl === "" || outgoing.url !== undefined) return outgoing;
   // Link to the named topic, because that is where the alert is listed and acknowledged.
   const { topic, shownIn = topic, id } = event;
   const answer = event.level === OK ? "" : ackUrl({ ...event, topic: shownIn });
   return {
-    ...told,
-    url: alertAddress(publicUrl, shownIn, id),
+    ...outgoing,
+    url: alertPageUrl(publicUrl, shownIn, id),
     ...(answer === "" ? {} : { ackUrl: answer }),
-    message: withAckAddress(event.message, answer),
-    details: withAckAddress(event.details, answer),
+    message: withAckUrl(event.message, answer),
+    details: withAckUrl(event.details, answer),
   };
 }
 
@@ -35,7 +35,7 @@ export function outgoingEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresse
  * Appends a link to a default message. Custom messages use `{{ .URL }}` and `{{ .AckURL }}`
  * instead. `hasButton` means that the receiver shows `ackUrl` separately.
  */
-export function withAddress(event: AlertEvent, hasButton = false): AlertEvent {
+export function withLink(event: AlertEvent, hasButton = false): AlertEvent {
   const { message, parts, url = "", ackUrl = url } = event;
   if (url === "" && ackUrl === "") return event;
   if (hasButton && event.ackUrl !== undefined) return event;

@@ -5,7 +5,7 @@
  * record, and the reconciler takes over.
  */
 
-import { type AlertEvent, wordlessFields } from "#alert/event.ts";
+import { type AlertEvent, nonFiniteFields } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { MatchVerdict } from "#alert/match.ts";
@@ -268,7 +268,7 @@ export class HandlerRouter {
   }
 
   #traceNonFinite(event: AlertEvent): void {
-    const fields = wordlessFields(event.fields);
+    const fields = nonFiniteFields(event.fields);
     if (fields === undefined) return;
     const values = Object.entries(fields).map(
       ([name, value]) => `${JSON.stringify(name)} is ${value}`,

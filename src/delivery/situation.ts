@@ -5,7 +5,7 @@ import { type AlertEvent, eventOf, firingSince, originalOf } from "#alert/event.
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
-import { retold } from "#alert/synthetic-recovery.ts";
+import { messageWithLevel } from "#alert/synthetic-recovery.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { SendReason, Situation } from "./due.ts";
@@ -190,7 +190,13 @@ export class RecordSituation implements Situation {
     if (state?.level === level) return eventOf(topic, state);
     // The level came with another member's completion.
     const known = state ?? { id, level, time, tags, message: id, details: "", duration: 0 };
-    return eventOf(topic, { ...known, level, time, toldTime: time, message: retold(known, level) });
+    return eventOf(topic, {
+      ...known,
+      level,
+      time,
+      toldTime: time,
+      message: messageWithLevel(known, level),
+    });
   }
 }
 

@@ -12,7 +12,7 @@ import {
   STATELESS_RECORD_KEPT_MS,
   SWEEP_INTERVAL_MS,
 } from "#alert/limits.ts";
-import { isOwnTopic } from "#alert/topic-table.ts";
+import { isInlineTopicId } from "#alert/topic-table.ts";
 import { type Cancel, every } from "#lib/clock.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryContext } from "./context.ts";
@@ -196,7 +196,7 @@ export class Sweeper {
       return;
     }
     // The handlers of a stopped task come back with it.
-    if (isOwnTopic(log.topic) && registry.of(log.topic).length === 0) {
+    if (isInlineTopicId(log.topic) && registry.of(log.topic).length === 0) {
       if (log.previous === undefined && log.records.size === 0) records.removeLog(log);
       return;
     }

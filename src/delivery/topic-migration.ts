@@ -6,7 +6,7 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { MOVED_LOOK_MS, MOVED_WAIT_MAX_MS } from "#alert/limits.ts";
+import { MIGRATION_CHECK_MS, MIGRATION_WAIT_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 
 type Scope = "cluster" | "local";
@@ -24,8 +24,8 @@ export class TopicMigration {
   readonly #waiting = new Map<string, (readonly [AlertEvent, Scope])[]>();
   #waiters: (() => void)[] = [];
 
-  constructor(parts: TopicMigrationDeps) {
-    this.#deps = parts;
+  constructor(deps: TopicMigrationDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -40,7 +40,7 @@ export class TopicMigration {
     if (known !== undefined) known.push([event, scope]);
     else {
       this.#waiting.set(key, [[event, scope]]);
-      this.#look(key, behind, this.#deps.clock.monoMs() + MOVED_WAIT_MAX_MS);
+      this.#check(key, behind, this.#deps.clock.monoMs() + MIGRATION_WAIT_MAX_MS);
     }
     return true;
   }
@@ -51,11 +51,11 @@ export class TopicMigration {
     return new Promise((resolve) => void this.#waiters.push(resolve));
   }
 
-  #look(key: string, behind: readonly string[], until: number): void {
+  #check(key: string, behind: readonly string[], until: number): void {
     const { clock, pending, publish } = this.#deps;
-    clock.after(MOVED_LOOK_MS, () => {
-      const isTold = behind.every((topic) => pending(topic) === 0);
-      if (!isTold && clock.monoMs() < until) return this.#look(key, behind, until);
+    clock.after(MIGRATION_CHECK_MS, () => {
+      const isSent = behind.every((topic) => pending(topic) === 0);
+      if (!isSent && clock.monoMs() < until) return this.#check(key, behind, until);
       const events = this.#waiting.get(key) ?? [];
       this.#waiting.delete(key);
       for (const [event, scope] of events) publish(event, scope);

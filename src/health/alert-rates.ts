@@ -2,7 +2,7 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 
 const SLOT_MS = 5 * 60_000;
@@ -21,7 +21,7 @@ export class AlertRates {
 
   record({ topic, taskName, level }: AlertEvent, previousLevel: Level): void {
     if (level === OK || level === previousLevel || taskName === "") return;
-    if (topic === TROUBLE_TOPIC) return;
+    if (topic === HEALTH_TOPIC) return;
     this.#advance();
     let counts = this.#counts.get(taskName);
     if (counts === undefined) {

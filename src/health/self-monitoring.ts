@@ -9,7 +9,7 @@
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { INFO, type Level, levelName, OK, WARNING } from "#alert/level.ts";
 import type { DeliveryReports } from "#alert/ports.ts";
-import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
 import { Debouncer } from "./debounce.ts";
@@ -27,7 +27,7 @@ export interface SelfMonitoringSettings {
 
 /** The part of the alert core that is watched and used. */
 export interface WatchedAlerts {
-  readonly reports: Pick<DeliveryReports, "handlerTroubles">;
+  readonly reports: Pick<DeliveryReports, "handlerIssues">;
   events(topic: string, minLevel: Level): readonly EventState[] | undefined;
   event(topic: string, id: string): EventState | undefined;
   publish(event: AlertEvent, scope: "cluster"): void;
@@ -63,7 +63,7 @@ export class SelfMonitoring implements HealthSource {
   }
 
   raised(): readonly FiringIssue[] {
-    const events = this.#deps.alerts.events(TROUBLE_TOPIC, INFO) ?? [];
+    const events = this.#deps.alerts.events(HEALTH_TOPIC, INFO) ?? [];
     return events
       .filter(({ id, tags }) => ISSUE_KINDS.includes(tags?.["kind"] ?? "") && id.includes(":"))
       .map(({ id, level, tags }) => ({ id, level, member: tags?.["member"] }));
@@ -71,7 +71,7 @@ export class SelfMonitoring implements HealthSource {
 
   raise({ id, level, issue }: HealthChange): void {
     const { alerts, clock } = this.#deps;
-    const before = alerts.event(TROUBLE_TOPIC, id);
+    const before = alerts.event(HEALTH_TOPIC, id);
     const time = clock.now();
     const message = issue?.message ?? `Over: ${before?.message ?? id}`;
     const kind = issue?.kind ?? before?.tags?.["kind"] ?? "";
@@ -82,7 +82,7 @@ export class SelfMonitoring implements HealthSource {
         : timeToNanos(time.ms, time.ns) - timeToNanos(before.time.ms, before.time.ns);
     alerts.publish(
       {
-        topic: TROUBLE_TOPIC,
+        topic: HEALTH_TOPIC,
         id,
         time,
         level,
@@ -105,7 +105,7 @@ export class SelfMonitoring implements HealthSource {
 
   *#handlers(): Generator<HealthIssue> {
     const { alerts, settings } = this.#deps;
-    for (const { topic, id, reason, waitedMs } of alerts.reports.handlerTroubles(settings.lateMs)) {
+    for (const { topic, id, reason, waitedMs } of alerts.reports.handlerIssues(settings.lateMs)) {
       const why =
         reason === ""
           ? `has had a notification pending for ${Math.floor(waitedMs / 60_000)} minutes`

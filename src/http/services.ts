@@ -13,7 +13,7 @@ import type {
   TopicReads,
   Topics,
 } from "#alert/ports.ts";
-import type { PlanService } from "#alert/silences/recurring-silence-service.ts";
+import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
 import type { Permission } from "#auth/permissions.ts";
 import type { UserService } from "#auth/user-service.ts";
@@ -196,7 +196,7 @@ export interface HttpServices {
   /** Lint warnings for a task on this member. */
   readonly advice: (task: StoredTask) => Promise<readonly string[]>;
   readonly silences: SilenceDefinitions;
-  readonly plans: Pick<PlanService, "list" | "save" | "delete" | "check">;
+  readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
   readonly acks: AckDefinitions;
   /** Finds and resolves firing alerts. */
   readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end">;

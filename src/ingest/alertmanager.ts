@@ -6,7 +6,7 @@
  * down, so its alerts stay firing.
  */
 
-import { type AlertEvent, type EventState, toldTimeOf } from "#alert/event.ts";
+import { type AlertEvent, dataTimeOf, type EventState } from "#alert/event.ts";
 import { INFO, levelName, OK } from "#alert/level.ts";
 import type { TopicReads } from "#alert/ports.ts";
 import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
@@ -171,7 +171,7 @@ export class ReceivedAlerts {
     const last = await reads.event(RULES_TOPIC, alert.id);
     if (last === undefined) return publish(eventOf(alert, alert.starts), "cluster");
     // Ignore a resend of a resolved alert. It can look active if this member's clock is behind.
-    const endedMs = toldTimeOf(last).ms;
+    const endedMs = dataTimeOf(last).ms;
     if (last.level !== OK || alert.ends.ms <= endedMs) return;
     const { starts } = alert;
     if (starts.ms <= endedMs && !this.#isRepeated(alert.id)) return;

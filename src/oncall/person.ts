@@ -1,6 +1,11 @@
 /** Parses and validates the definition of a person who can be on call. */
 
-import { AWAY_MAX, PERSON_NAME_MAX, WAY_AFTER_MAX_MS, WAYS_MAX } from "#alert/limits.ts";
+import {
+  CONTACT_AFTER_MAX_MS,
+  CONTACT_METHODS_MAX,
+  PERSON_NAME_MAX,
+  TIME_OFF_MAX,
+} from "#alert/limits.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import {
   quoteValue,
@@ -81,7 +86,7 @@ function readName(given: unknown): string {
 
 function readContactMethods(given: unknown): readonly ContactMethodDefinition[] {
   const right = "write ways: [{kind: ntfy, after: 3m, options: {topic: anna}}]";
-  return readList("ways", given, { max: WAYS_MAX, right }).map((one, i) => {
+  return readList("ways", given, { max: CONTACT_METHODS_MAX, right }).map((one, i) => {
     const place = `ways[${i}]`;
     const { kind, after, options } = readMap(one, ["kind", "after", "options"], { place, right });
     if (typeof kind !== "string" || kind === "") {
@@ -102,14 +107,14 @@ function readContactMethods(given: unknown): readonly ContactMethodDefinition[] 
 function readAfter(key: string, given: unknown): string {
   const duration = typeof given === "string" ? parseInfluxDuration(given) : undefined;
   const ms = duration === undefined ? Number.NaN : Number(duration) / 1e6;
-  if (typeof given === "string" && ms >= 0 && ms <= WAY_AFTER_MAX_MS) return given;
+  if (typeof given === "string" && ms >= 0 && ms <= CONTACT_AFTER_MAX_MS) return given;
   const why = Number.isNaN(ms) ? "is not a duration" : "is not between 0s and 1d";
   throw new ValidationError(`${key}: ${quoteValue(given)} ${why}; write after: 3m`);
 }
 
 function readTimeOff(given: unknown): readonly string[] {
   const right = "write away: [2027-04-02/2027-04-09], both days included";
-  return readList("away", given, { max: AWAY_MAX, right }).map((one, i) => {
+  return readList("away", given, { max: TIME_OFF_MAX, right }).map((one, i) => {
     const text = typeof one === "string" ? one.trim() : quoteValue(one);
     readDays(text, i);
     return text;

@@ -3,7 +3,7 @@
  * `src/cluster/capabilities/capabilities.ts`.
  */
 
-import { functionWords, templateWords } from "#alert/required-capabilities.ts";
+import { functionCapabilities, templateCapabilities } from "#alert/required-capabilities.ts";
 import type { PropertyCall, ScriptResult, TickValue } from "#tick/environment.ts";
 
 /** The escalation properties that every inline handler accepts, named as in handler files. */
@@ -15,9 +15,9 @@ export function capabilitiesOfScript({ nodes }: Pick<ScriptResult, "nodes">): re
     for (const value of values) {
       if (value.kind === "list") addFunctions(value.value);
       if (value.kind === "string")
-        for (const capability of templateWords(value.value)) capabilities.add(capability);
+        for (const capability of templateCapabilities(value.value)) capabilities.add(capability);
       if (value.kind !== "lambda") continue;
-      for (const capability of functionWords(value.value)) capabilities.add(capability);
+      for (const capability of functionCapabilities(value.value)) capabilities.add(capability);
     }
   };
   const addCalls = (of: string, calls: readonly PropertyCall[]): void => {

@@ -1,8 +1,8 @@
 /** The address of an answer page stands in what is sent, and nowhere else. */
 
 import { expect, test } from "bun:test";
-import { ackPlace, withAckAddress } from "#alert/acks/ack-url.ts";
-import { alertAddress } from "#alert/page-url.ts";
+import { ackPlaceholder, withAckUrl } from "#alert/acks/ack-url.ts";
+import { alertPageUrl } from "#alert/page-url.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 import { parseHtmlTemplate, parseTextTemplate } from "#template/template.ts";
 import { GoStruct } from "#template/values.ts";
@@ -15,18 +15,21 @@ test.each([
   ["cpu", "host=a,dc=eu"],
   ["a b_c*", "50 % & more? <b>\"é'+\n"],
 ])("its place is found for topic %j and ID %j, whatever a template makes of it", (topic, id) => {
-  const page = alertAddress(PUBLIC, topic, id);
-  const seen = new GoStruct("x", { AckURL: ackPlace(page), M: { url: ackPlace(page) } });
+  const page = alertPageUrl(PUBLIC, topic, id);
+  const seen = new GoStruct("x", {
+    AckURL: ackPlaceholder(page),
+    M: { url: ackPlaceholder(page) },
+  });
   const text = parseTextTemplate("take {{ .AckURL }}.", { name: "message" }).render(seen);
-  expect(withAckAddress(text, ADDRESS)).toBe(`take ${ADDRESS}.`);
-  expect(withAckAddress(text, "")).toBe(`take ${page}.`);
+  expect(withAckUrl(text, ADDRESS)).toBe(`take ${ADDRESS}.`);
+  expect(withAckUrl(text, "")).toBe(`take ${page}.`);
   const options = { name: "details", functions: JSON_FUNCTIONS };
   for (const source of [
     `<a href="{{ .AckURL }}">it</a>`,
     "<p>{{ .AckURL }}</p>",
     "{{ json .M }}",
   ]) {
-    const html = withAckAddress(parseHtmlTemplate(source, options).render(seen), ADDRESS);
+    const html = withAckUrl(parseHtmlTemplate(source, options).render(seen), ADDRESS);
     expect(html).toContain(ADDRESS);
     expect(html).not.toContain("ack=1");
   }

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { RECOVERED_AT_ONCE, RECOVERED_KEPT_MS, RECOVERED_LOOK_MS } from "#alert/limits.ts";
+import { RECOVERED_AT_ONCE, RECOVERED_KEPT_MS, RECOVERED_SWEEP_MS } from "#alert/limits.ts";
 import { bench, event, MemoryTopicStore } from "./support.ts";
 
 const HOUR_MS = 60 * 60 * 1000;
@@ -24,8 +24,8 @@ function begin(store = new MemoryTopicStore(), knownUntil?: () => number) {
       service.publish(event({ id, level, time: clock.now() }), "cluster");
     },
     pass(ms: number): void {
-      for (let left = ms; left > 0; left -= RECOVERED_LOOK_MS) {
-        clock.advance(Math.min(left, RECOVERED_LOOK_MS));
+      for (let left = ms; left > 0; left -= RECOVERED_SWEEP_MS) {
+        clock.advance(Math.min(left, RECOVERED_SWEEP_MS));
       }
     },
   };
@@ -39,9 +39,9 @@ test("a recovered event is there for a day, in memory and on disk, and others st
   raise("again");
   raise("late");
   raise("late", OK);
-  pass(RECOVERED_KEPT_MS - HOUR_MS - RECOVERED_LOOK_MS);
+  pass(RECOVERED_KEPT_MS - HOUR_MS - RECOVERED_SWEEP_MS);
   expect(known()).toEqual(["over", "again", "on", "late"]);
-  pass(2 * RECOVERED_LOOK_MS);
+  pass(2 * RECOVERED_SWEEP_MS);
   expect([known(), stored()]).toEqual([
     ["again", "on", "late"],
     ["again", "on", "late"],
@@ -58,7 +58,7 @@ test("after a start the day begins anew", () => {
   const { known, pass } = begin(store);
   pass(RECOVERED_KEPT_MS - HOUR_MS);
   expect(known()).toEqual(["over"]);
-  pass(HOUR_MS + 2 * RECOVERED_LOOK_MS);
+  pass(HOUR_MS + 2 * RECOVERED_SWEEP_MS);
   expect([known(), [...(store.states.get("t")?.keys() ?? [])]]).toEqual([[], []]);
 });
 
@@ -69,9 +69,9 @@ test("in a cluster the day begins when every member knows of the recovery", () =
   pass(3 * RECOVERED_KEPT_MS);
   until = clock.monoMs();
   raise("later", OK);
-  pass(RECOVERED_KEPT_MS - RECOVERED_LOOK_MS);
+  pass(RECOVERED_KEPT_MS - RECOVERED_SWEEP_MS);
   expect(known()).toEqual(["over", "later"]);
-  pass(3 * RECOVERED_LOOK_MS);
+  pass(3 * RECOVERED_SWEEP_MS);
   expect(known()).toEqual(["later"]);
   pass(3 * RECOVERED_KEPT_MS);
   expect(known()).toEqual(["later"]);
@@ -80,8 +80,8 @@ test("in a cluster the day begins when every member knows of the recovery", () =
 test("more than can be forgotten in one go are forgotten one after the other", () => {
   const { known, pass, raise } = begin();
   for (let i = 0; i < RECOVERED_AT_ONCE + 5; i++) raise(`e${i}`, OK);
-  pass(RECOVERED_KEPT_MS + RECOVERED_LOOK_MS);
+  pass(RECOVERED_KEPT_MS + RECOVERED_SWEEP_MS);
   expect(known().length).toBe(5);
-  pass(RECOVERED_LOOK_MS);
+  pass(RECOVERED_SWEEP_MS);
   expect(known()).toEqual([]);
 });

@@ -10,7 +10,12 @@ import { optionsSchema, textOption } from "#alert/options.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { Completion, Ownership, SendResult, TopicStore } from "#alert/ports.ts";
 import { AlertService } from "#delivery/alert-service.ts";
-import { alertSteps, gatheredEvents, owedEvents, reminders } from "#delivery/ownership/tables.ts";
+import {
+  alertSteps,
+  deferredEvents,
+  gatheredEvents,
+  reminders,
+} from "#delivery/ownership/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type Log, type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -94,7 +99,7 @@ export class MemoryTopicStore implements TopicStore {
 export class MemoryDatabase extends MemoryStore {
   /** The stored events: deferred, escalating, refreshed or gathered. */
   get rows() {
-    const tables = [owedEvents, alertSteps, reminders, gatheredEvents];
+    const tables = [deferredEvents, alertSteps, reminders, gatheredEvents];
     return new Map(
       tables.flatMap((table) =>
         this.table(table)

@@ -1,7 +1,7 @@
 /** Services that handlers need and that are switched off. */
 
 import { expect, test } from "bun:test";
-import { SwitchedOff } from "#alert/disabled-services.ts";
+import { DisabledServices } from "#alert/disabled-services.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 
 const kinds = (...names: readonly string[]) =>
@@ -14,7 +14,7 @@ const SECTIONS: Readonly<Record<string, unknown>> = {
   kafka: [],
 };
 
-const switchedOff = () => new SwitchedOff({ section: (name) => SECTIONS[name] });
+const switchedOff = () => new DisabledServices({ section: (name) => SECTIONS[name] });
 
 test("a section is off when none of its elements is enabled", () => {
   expect(switchedOff().of(kinds("slack", "smtp", "kafka", "log", "exec", "post"))).toEqual([

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Delivery, Handler } from "#alert/handler.ts";
 import { CRITICAL, INFO, type Level } from "#alert/level.ts";
-import { DELIVERY_LIMITS, type DeliveryLimits, TROUBLE_FAILURES } from "#alert/limits.ts";
+import { CONSECUTIVE_FAILURES, DELIVERY_LIMITS, type DeliveryLimits } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { HandlerQueue } from "#delivery/handler-queue.ts";
 import { type Notification, notificationOf } from "#delivery/notification.ts";
@@ -46,7 +46,7 @@ class Bench {
       clock: this.clock,
       log: silentLog,
       limits: { ...DELIVERY_LIMITS, ...limits },
-      lines: new ReceiverQueues(this.clock, DELIVERY_LIMITS.inFlightMax),
+      receiverQueues: new ReceiverQueues(this.clock, DELIVERY_LIMITS.inFlightMax),
     });
   }
 
@@ -122,12 +122,12 @@ describe("what fails", () => {
   });
 
   test("fails what waits with it when the receiver answers nothing", async () => {
-    const b = new Bench({ inFlightMax: TROUBLE_FAILURES - 1 });
+    const b = new Bench({ inFlightMax: CONSECUTIVE_FAILURES - 1 });
     const ids = Array.from({ length: 100 }, (_, i) => `id-${i}`);
     for (const id of ids) b.tell(id);
-    for (let i = 0; i < TROUBLE_FAILURES; i++) await b.end(i, RETRY);
+    for (let i = 0; i < CONSECUTIVE_FAILURES; i++) await b.end(i, RETRY);
     expect(b.ends.length).toBeGreaterThan(80);
-    expect(b.started.length).toBeLessThan(2 * TROUBLE_FAILURES);
+    expect(b.started.length).toBeLessThan(2 * CONSECUTIVE_FAILURES);
     // It is tried with what comes next.
     const before = b.started.length;
     for (let i = 0; i < before; i++) await b.end(i, RETRY);

@@ -1,7 +1,7 @@
 /** The way from a message to the page of its alert. */
 
 import { expect, test } from "bun:test";
-import { alertAddress, topicAddress } from "#alert/page-url.ts";
+import { alertPageUrl, topicPageUrl } from "#alert/page-url.ts";
 import { parseRoute } from "../../src/ui/components/route.ts";
 import { bench, event, FakeKind, quiet, spec } from "../alert/support.ts";
 
@@ -47,7 +47,7 @@ test.each([
 ])(
   "the pages find topic %j and ID %j at their address, which no chat takes for markup",
   (topic, id) => {
-    const address = alertAddress(PUBLIC, topic, id);
+    const address = alertPageUrl(PUBLIC, topic, id);
     expect(address).toMatch(/^[\w:/.#?&=%+-]+$/);
     expect(address.split("#")[1]).not.toMatch(/[_*]/);
     const { page, query } = parseRoute(new URL(address).hash);
@@ -56,6 +56,6 @@ test.each([
 );
 
 test("a topic's alerts are found by a filter", () => {
-  const { page, query } = parseRoute(new URL(topicAddress(PUBLIC, "my disks")).hash);
+  const { page, query } = parseRoute(new URL(topicPageUrl(PUBLIC, "my disks")).hash);
   expect([page, query.get("q")]).toEqual(["alerts", 'topic="my disks"']);
 });

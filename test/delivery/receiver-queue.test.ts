@@ -78,7 +78,7 @@ class World {
     return new HandlerQueue({
       handler: { send, receiver: () => receiver },
       clock: this.clock,
-      lines: this.lines,
+      receiverQueues: this.lines,
       log: logTo((entry) => this.logged.push(entry)),
       limits: DELIVERY_LIMITS,
     });
@@ -241,7 +241,7 @@ describe("the line", () => {
 test("who takes over from another member goes on at the pace that it had found", async () => {
   const world = new World();
   const queue = world.handler("slack", perWindow(1, 1_000));
-  queue.line.heard({ pausedMs: 5_000, gapMs: 1_050 });
+  queue.receiverQueue.adoptRate({ pausedMs: 5_000, gapMs: 1_050 });
   for (let i = 0; i < 30; i++) world.push(queue, `id${i}`);
   await world.run(4_900);
   expect([world.told.length, world.refused]).toEqual([0, 0]);

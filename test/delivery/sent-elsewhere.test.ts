@@ -18,7 +18,7 @@ async function refused() {
     move: () => {
       isOwner = false;
     },
-    reasons: () => [...service.reports.handlerTroubles(1_000)].map(({ reason }) => reason),
+    reasons: () => [...service.reports.handlerIssues(1_000)].map(({ reason }) => reason),
   };
 }
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { MOVED_LOOK_MS, MOVED_WAIT_MAX_MS } from "#alert/limits.ts";
+import { MIGRATION_CHECK_MS, MIGRATION_WAIT_MAX_MS } from "#alert/limits.ts";
 import { TopicMigration } from "#delivery/topic-migration.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { event } from "../alert/support.ts";
@@ -24,11 +24,11 @@ test("what follows of its ID waits with it, and other alerts do not", async () =
   expect(moved.takes(event({ id: "a", level: CRITICAL }), "cluster", ["old"])).toBe(true);
   expect(moved.takes(event({ id: "a", level: OK }), "cluster")).toBe(true);
   expect(moved.takes(event({ id: "b", level: CRITICAL }), "cluster")).toBe(false);
-  clock.advance(MOVED_LOOK_MS);
+  clock.advance(MIGRATION_CHECK_MS);
   expect(published).toEqual([]);
   const settled = moved.settled();
   pending.clear();
-  clock.advance(MOVED_LOOK_MS);
+  clock.advance(MIGRATION_CHECK_MS);
   expect(published).toEqual(["a 3", "a 0"]);
   await settled;
   expect(moved.takes(event({ id: "a" }), "cluster")).toBe(false);
@@ -37,6 +37,6 @@ test("what follows of its ID waits with it, and other alerts do not", async () =
 test("a receiver that does not answer holds it up for a moment only", () => {
   const { clock, moved, published } = site();
   moved.takes(event({ id: "a", level: CRITICAL }), "cluster", ["old"]);
-  clock.advance(MOVED_WAIT_MAX_MS + MOVED_LOOK_MS);
+  clock.advance(MIGRATION_WAIT_MAX_MS + MIGRATION_CHECK_MS);
   expect(published).toEqual(["a 3"]);
 });

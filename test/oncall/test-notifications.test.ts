@@ -26,7 +26,7 @@ test("each contact method of each person is tested once, with its error", async 
       },
     }),
   });
-  const { service, clock } = bench([kindOf("chat", {}), kindOf("pager", { hearsOfAcks: true })], {
+  const { service, clock } = bench([kindOf("chat", {}), kindOf("pager", { forwardsAcks: true })], {
     publicUrl: "https://kapacitor.example",
     ackUrl: () => "https://kapacitor.example/ack/token",
   });

@@ -8,7 +8,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { formatHostPort } from "#cluster/messages/ip.ts";
-import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
+import type { InjectedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { AlertPlan, RaisedEvent } from "./faults/alert-plan.ts";
 import { AlertProgram } from "./faults/alert-program.ts";
@@ -22,7 +22,7 @@ import { Endpoints } from "./world/endpoints.ts";
 import { rpcPort } from "./world/rpc-wires.ts";
 import type { SimMember, World } from "./world/sim-member.ts";
 
-export type { PlantedAlertBug };
+export type { InjectedAlertBug as PlantedAlertBug };
 
 /** Data time of the beginning, ms. */
 const DATA_TIME = 1_700_000_000_000;
@@ -93,7 +93,7 @@ export class AlertRun {
         fullSyncMs,
         inFlightMax,
         waitingMax,
-        planted: this.#frame.planted as ReadonlySet<PlantedAlertBug>,
+        planted: this.#frame.planted as ReadonlySet<InjectedAlertBug>,
       },
       endpoints: this.#endpoints,
       witness: this.#checker,

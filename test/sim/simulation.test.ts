@@ -10,7 +10,7 @@
 
 import { describe, expect, test } from "bun:test";
 import type { InjectedBug } from "#cluster/swim/core.ts";
-import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
+import type { InjectedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { sized } from "#test/support/full.ts";
 import { runBatch } from "./batch.ts";
 import { FIXED_SEEDS } from "./fixed-seeds.ts";
@@ -162,7 +162,7 @@ describe("planted bugs are found", () => {
   ];
   // `silence-is-gone` needs one cut between the detection of silence and the delay, `forgets-heirs` two members that die one after
   // the other; their stories have it.
-  const alerts: readonly (readonly [PlantedAlertBug, number])[] = [
+  const alerts: readonly (readonly [InjectedAlertBug, number])[] = [
     ["no-pull-gate", 8],
     ["no-order", 12],
     ["ignores-done", 1],

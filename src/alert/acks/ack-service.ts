@@ -23,7 +23,7 @@ import {
   type AckEnd,
   type Acknowledgement,
   type Acknowledgements,
-  ackTextProblem,
+  ackTextError,
   isInForce,
   isOfIncident,
 } from "./acknowledgement.ts";
@@ -67,17 +67,17 @@ export interface AckDefinitions {
   last(alert: AlertName): Acknowledgement | undefined;
   take(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
   /** Unacknowledges the alert. Succeeds if the alert is already unacknowledged. */
-  giveBack(alert: AlertName): Promise<AckEdit>;
+  unacknowledge(alert: AlertName): Promise<AckEdit>;
   /**
    * Reassigns the alert by notifying a handler. The current assignee, or else the caller, keeps the
    * alert until another person acknowledges it.
    */
-  hand(alert: AlertName, handler: string, draft: AckDraft): Promise<AckEdit>;
+  reassign(alert: AlertName, handler: string, draft: AckDraft): Promise<AckEdit>;
   /** Appends a line to the comment without changing the assignee. */
   note(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
 }
 
-export interface AckParts {
+export interface AckServiceDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly acks: Acknowledgements;
@@ -97,12 +97,12 @@ export interface AckParts {
 }
 
 export class AckService implements AckDefinitions {
-  readonly #parts: AckParts;
+  readonly #deps: AckServiceDeps;
   #cancelSweep: Cancel = () => {};
 
-  constructor(parts: AckParts) {
-    this.#parts = parts;
-    const { acks, table } = parts;
+  constructor(deps: AckServiceDeps) {
+    this.#deps = deps;
+    const { acks, table } = deps;
     for (const ack of table.list()) acks.put(ack);
     table.onChange((changes) => this.#changed(changes));
     acks.onEnded((ack) => this.#ended(ack));
@@ -110,7 +110,7 @@ export class AckService implements AckDefinitions {
 
   /** Starts the periodic cleanup. */
   open(): void {
-    this.#cancelSweep = every(this.#parts.clock, ACKS_SWEEP_MS, () => void this.#sweep());
+    this.#cancelSweep = every(this.#deps.clock, ACKS_SWEEP_MS, () => void this.#sweep());
   }
 
   close(): void {
@@ -118,7 +118,7 @@ export class AckService implements AckDefinitions {
   }
 
   list(): readonly Acknowledgement[] {
-    const { acks } = this.#parts;
+    const { acks } = this.#deps;
     return acks
       .all()
       .filter(({ topic, id }) => acks.of(topic, id) !== undefined)
@@ -126,40 +126,40 @@ export class AckService implements AckDefinitions {
   }
 
   of({ topic, id }: AlertName, state?: EventState): Acknowledgement | undefined {
-    const { acks, clock } = this.#parts;
+    const { acks, clock } = this.#deps;
     if (state === undefined) return acks.of(topic, id);
     const last = acks.last(topic, id);
     return last !== undefined && isInForce(last, state, clock.now()) ? last : undefined;
   }
 
   last({ topic, id }: AlertName): Acknowledgement | undefined {
-    return this.#parts.acks.last(topic, id);
+    return this.#deps.acks.last(topic, id);
   }
 
   async take(alert: AlertName, draft: AckDraft): Promise<AckEdit> {
-    const state = await this.#parts.stateOf(alert);
+    const state = await this.#deps.stateOf(alert);
     if (state === undefined || state.level === OK) return notOpen(alert);
-    return this.#save(this.#taken(alert, state, draft));
+    return this.#save(this.#acknowledged(alert, state, draft));
   }
 
-  async giveBack(alert: AlertName): Promise<AckEdit> {
-    const state = await this.#parts.stateOf(alert);
+  async unacknowledge(alert: AlertName): Promise<AckEdit> {
+    const state = await this.#deps.stateOf(alert);
     const ack = this.of(alert, state);
     if (ack === undefined) return notOpen(alert, "nobody has the alert");
     return this.#save({ ...ack, ended: "given back" });
   }
 
-  async hand(alert: AlertName, handler: string, draft: AckDraft): Promise<AckEdit> {
-    const known = this.#parts.handlers(alert.topic);
+  async reassign(alert: AlertName, handler: string, draft: AckDraft): Promise<AckEdit> {
+    const known = this.#deps.handlers(alert.topic);
     if (!known.includes(handler)) {
       const names = known.length === 0 ? "it has none" : `it has ${known.join(", ")}`;
       const error = `topic ${JSON.stringify(alert.topic)} has no handler ${JSON.stringify(handler)}; ${names}`;
       return { kind: "refused", reason: "invalid", error };
     }
-    const state = await this.#parts.stateOf(alert);
+    const state = await this.#deps.stateOf(alert);
     if (state === undefined || state.level === OK) return notOpen(alert);
-    const ack = this.of(alert, state) ?? this.#taken(alert, state, draft);
-    return this.#save({ ...ack, asked: { handler, at: this.#parts.clock.now() } });
+    const ack = this.of(alert, state) ?? this.#acknowledged(alert, state, draft);
+    return this.#save({ ...ack, asked: { handler, at: this.#deps.clock.now() } });
   }
 
   async note(alert: AlertName, { who, comment }: AckDraft): Promise<AckEdit> {
@@ -168,13 +168,13 @@ export class AckService implements AckDefinitions {
       const error = "a note needs a comment and the name of who wrote it";
       return { kind: "refused", reason: "invalid", error };
     }
-    const ack = this.of(alert, await this.#parts.stateOf(alert));
+    const ack = this.of(alert, await this.#deps.stateOf(alert));
     if (ack === undefined) return notOpen(alert, "nobody has the alert");
     const line = who === ack.who ? comment : `${who}: ${comment}`;
     return this.#save({ ...ack, comment: ack.comment === "" ? line : `${ack.comment}\n${line}` });
   }
 
-  #taken(
+  #acknowledged(
     { topic, id }: AlertName,
     state: EventState,
     { call, ...draft }: AckDraft,
@@ -189,18 +189,18 @@ export class AckService implements AckDefinitions {
       seen: time,
       level,
       ...draft,
-      at: this.#parts.clock.now(),
+      at: this.#deps.clock.now(),
       ...(calls.length === 0 ? {} : { calls }),
     };
   }
 
   async #save(ack: Acknowledgement): Promise<AckEdit> {
-    const problem = ackTextProblem(ack);
+    const problem = ackTextError(ack);
     if (problem !== undefined) return { kind: "refused", reason: "invalid", error: problem };
     try {
-      const saved = await this.#parts.table.put(ack);
+      const saved = await this.#deps.table.put(ack);
       const missing = await saved.everywhere();
-      const unreached = this.#parts
+      const unreached = this.#deps
         .owners(ack.topic)
         .filter(({ apiAddress, isThere }) => !isThere || missing.includes(apiAddress))
         .map(({ apiAddress }) => apiAddress);
@@ -212,7 +212,7 @@ export class AckService implements AckDefinitions {
   }
 
   #changed(changes: readonly SharedChange<Acknowledgement>[]): void {
-    const { acks, ask, held, taken } = this.#parts;
+    const { acks, ask, held, taken } = this.#deps;
     for (const { before, now } of changes) {
       if (now === undefined) {
         if (before !== undefined) acks.remove(before.topic, before.id);
@@ -231,7 +231,7 @@ export class AckService implements AckDefinitions {
    * Replicates the end of an acknowledgement in the background. Every owner writes the same change.
    */
   #ended(ack: Acknowledgement): void {
-    const { log, table } = this.#parts;
+    const { log, table } = this.#deps;
     const known = table.get(idOf(ack));
     if (known === undefined || known.at.ms !== ack.at.ms || known.ended !== undefined) return;
     table.put(ack).catch((error: unknown) => {
@@ -241,7 +241,7 @@ export class AckService implements AckDefinitions {
 
   /** Deletes the acknowledgements of alerts that were resolved more than a day ago. */
   async #sweep(): Promise<void> {
-    const { clock, log, stateOf, table } = this.#parts;
+    const { clock, log, stateOf, table } = this.#deps;
     const before = clock.now().ms - ACK_KEPT_MS;
     for (const ack of table.list().filter(({ at }) => at.ms < before)) {
       const state = await stateOf(ack);

@@ -18,12 +18,12 @@ export interface AckClaim extends Pick<AlertEvent, "topic" | "id" | "time"> {
 }
 
 /** The target of an acknowledgement link: one alert, or a group of alerts with common tags. */
-export interface AnswerableAlert extends Pick<AlertEvent, "topic" | "id" | "time"> {
+export interface AckTarget extends Pick<AlertEvent, "topic" | "id" | "time"> {
   readonly shared?: AlertEvent["tags"];
 }
 
 export function claimOf(
-  { topic, id, time, shared }: AnswerableAlert,
+  { topic, id, time, shared }: AckTarget,
   handler: string,
   person = "",
 ): AckClaim {
@@ -34,20 +34,20 @@ export function claimOf(
 /**
  * Returns the placeholder that `.AckURL` renders as. `page` is the alert's URL, and may be empty.
  */
-export function ackPlace(page: string): string {
+export function ackPlaceholder(page: string): string {
   return page === "" ? "" : `${page}&ack=1`;
 }
 
 /** Matches `&`, including its HTML and JSON escapes. */
 const AND = "(?:&(?:amp;|#38;)?|\\\\u0026)";
 const VALUE = "(?:[\\w.%+-]|&#43;)*";
-const PLACE = new RegExp(
+const PLACEHOLDER = new RegExp(
   `(https?://[^\\s"'<>#]*/#event\\?topic=${VALUE}${AND}id=${VALUE})${AND}ack=1`,
   "g",
 );
 
 /** Replaces the placeholder with the link. If `address` is empty, the alert's URL remains. */
-export function withAckAddress(text: string, address: string): string {
+export function withAckUrl(text: string, address: string): string {
   if (!text.includes("ack=1")) return text;
-  return text.replace(PLACE, (_, page: string) => (address === "" ? page : address));
+  return text.replace(PLACEHOLDER, (_, page: string) => (address === "" ? page : address));
 }

@@ -34,12 +34,12 @@ export interface Acknowledgement {
   /** The phone calls that have acknowledged this alert, so that a repeated request is ignored. */
   readonly calls?: readonly string[];
   /** A reassignment that nobody has acknowledged yet. */
-  readonly asked?: Asked;
+  readonly asked?: Reassignment;
   /** Why the acknowledgement ended. Absent while it is active. */
   readonly ended?: AckEnd;
 }
 
-export interface Asked {
+export interface Reassignment {
   /** The ID of the handler that the alert was reassigned to. */
   readonly handler: string;
   readonly at: Time;
@@ -65,7 +65,7 @@ function isOver({ until }: Acknowledgement, now: Time): boolean {
 }
 
 /** Validates an acknowledgement's name and comment. Returns an error message or `undefined`. */
-export function ackTextProblem({
+export function ackTextError({
   who,
   comment,
 }: Pick<Acknowledgement, "who" | "comment">): string | undefined {
@@ -74,7 +74,7 @@ export function ackTextProblem({
   return isLong ? `name and comment have at most ${ACK_TEXT_MAX} characters` : undefined;
 }
 
-export interface AcksHost {
+export interface AcksDeps {
   now(): Time;
   /** Returns this member's state of an alert. */
   stateOf(topic: string, id: string): EventState | undefined;
@@ -82,7 +82,7 @@ export interface AcksHost {
 
 /** The last acknowledgement of each event ID. */
 export class Acknowledgements {
-  readonly #host: AcksHost;
+  readonly #deps: AcksDeps;
   readonly #listeners: ((ack: Acknowledgement) => void)[] = [];
   /** Indexed by topic and event ID, because every event needs a lookup. */
   readonly #topics = new Map<string, Map<string, Acknowledgement>>();
@@ -90,8 +90,8 @@ export class Acknowledgements {
   /** Incremented whenever an acknowledgement is added, changed or removed. */
   version = 0;
 
-  constructor(host: AcksHost) {
-    this.#host = host;
+  constructor(deps: AcksDeps) {
+    this.#deps = deps;
   }
 
   /** Stores the acknowledgement, replacing any earlier one. */
@@ -116,7 +116,7 @@ export class Acknowledgements {
   /** Returns the active acknowledgement, or `undefined` if the alert is unacknowledged. */
   of(topic: string, id: string): Acknowledgement | undefined {
     if (this.#topics.size === 0) return undefined;
-    const { now, stateOf } = this.#host;
+    const { now, stateOf } = this.#deps;
     const state = stateOf(topic, id);
     // An alert in an inline topic is acknowledged in the named topic of its script.
     const { shownIn = topic } = state ?? {};

@@ -17,21 +17,21 @@ import {
 } from "../limits.ts";
 import { compileEventMatch, type EventMatch } from "../match.ts";
 import {
-  comparePlaces,
+  comparePositions,
   decodeEntry,
   type EndOf,
+  type HistoryAssignee,
   type HistoryEntry,
   type HistoryEvent,
-  type HistoryHolder,
-  type HistoryPlace,
+  type HistoryPosition,
   historyKey,
-  joinHolders,
+  mergeAssignees,
 } from "./entry.ts";
 import { HistoryLog, type ReadablePart } from "./history-log.ts";
 import type { HistoryPage, HistoryQuery, HistoryReads, HistoryStore } from "./ports.ts";
 import { HistoryRecorder } from "./recorder.ts";
 
-export interface AlertHistoryParts {
+export interface AlertHistoryDeps {
   readonly store: HistoryStore;
   readonly clock: Clock;
   readonly log: Log;
@@ -54,13 +54,13 @@ export class AlertHistory implements HistoryReads {
   readonly recorder: HistoryRecorder;
 
   /** Throws `StorageError`. */
-  constructor(parts: AlertHistoryParts) {
-    this.#clock = parts.clock;
-    this.#retentionMs = parts.retentionMs;
-    this.#log = new HistoryLog(parts);
+  constructor(deps: AlertHistoryDeps) {
+    this.#clock = deps.clock;
+    this.#retentionMs = deps.retentionMs;
+    this.#log = new HistoryLog(deps);
     this.recorder = new HistoryRecorder({
-      clock: parts.clock,
-      self: () => parts.self(),
+      clock: deps.clock,
+      self: () => deps.self(),
       add: (entry) => this.#log.add(entry),
     });
   }
@@ -147,7 +147,7 @@ class Found {
   readonly #oldestMs: number;
   readonly #events = new Map<string, HistoryEvent>();
   readonly #ends = new Map<string, EndOf[]>();
-  readonly #holders = new Map<string, HistoryHolder[]>();
+  readonly #holders = new Map<string, HistoryAssignee[]>();
 
   constructor(query: HistoryQuery, clock: Clock, retentionMs: number) {
     this.#query = query;
@@ -197,9 +197,9 @@ class Found {
       .map(([key, event]) => {
         const holders = this.#holders.get(key);
         const whole = { ...event, ends: this.#endsOf(key) };
-        return holders === undefined ? whole : { ...whole, holders: joinHolders(holders) };
+        return holders === undefined ? whole : { ...whole, holders: mergeAssignees(holders) };
       })
-      .sort(comparePlaces);
+      .sort(comparePositions);
   }
 
   #isNear(line: string): boolean {
@@ -210,7 +210,7 @@ class Found {
     const { sinceMs, untilMs, after } = this.#query;
     const { time, atMs } = event;
     if (time.ms < sinceMs || time.ms >= untilMs || atMs < this.#oldestMs) return;
-    if (after !== undefined && comparePlaces(event, after) <= 0) return;
+    if (after !== undefined && comparePositions(event, after) <= 0) return;
     if (!this.#matches(event)) return;
     const key = historyKey(event);
     const known = this.#events.get(key);
@@ -288,6 +288,6 @@ function isMatch(expression: EventMatch, event: HistoryEvent): boolean {
 }
 
 /** Returns the cursor for the next page, or `undefined` on the last page. */
-export function placeAfter({ events, isWhole }: HistoryPage): HistoryPlace | undefined {
+export function nextCursor({ events, isWhole }: HistoryPage): HistoryPosition | undefined {
   return isWhole ? undefined : events.at(-1);
 }

@@ -41,11 +41,11 @@ export interface HistoryEvent
   /** The outcomes, oldest first. */
   readonly ends: readonly HistoryEnd[];
   /** The people who acknowledged the alert at this level, in order. Absent if nobody did. */
-  readonly holders?: readonly HistoryHolder[];
+  readonly holders?: readonly HistoryAssignee[];
 }
 
 /** A person who acknowledged an alert. */
-export interface HistoryHolder {
+export interface HistoryAssignee {
   readonly who: string;
   /** The latest comment. */
   readonly comment: string;
@@ -72,12 +72,12 @@ export interface EndOf extends HistoryEnd, OfEvent {
   /** The inline topic of the handler, when `topic` is the one that its script names. */
   readonly inlineTopic?: string;
 }
-export interface HolderOf extends HistoryHolder, OfEvent {}
+export interface AssigneeOf extends HistoryAssignee, OfEvent {}
 
 export type HistoryEntry =
   | { readonly kind: "event"; readonly event: HistoryEvent }
   | { readonly kind: "end"; readonly end: EndOf }
-  | { readonly kind: "holder"; readonly holder: HolderOf };
+  | { readonly kind: "holder"; readonly holder: AssigneeOf };
 
 /** The event that an entry is about. */
 export function eventOf(entry: HistoryEntry): OfEvent {
@@ -92,7 +92,7 @@ const HOLDER = "h";
 /** Encodes an entry as a line without a newline. Long texts are truncated. */
 export function encodeEntry(entry: HistoryEntry): string {
   if (entry.kind === "end") return encodeEnd(entry.end);
-  if (entry.kind === "holder") return encodeHolder(entry.holder);
+  if (entry.kind === "holder") return encodeAssignee(entry.holder);
   const { event } = entry;
   const { topic, id, time, toldTime, atMs, level, previousLevel, duration, name, taskName } = event;
   const tags = JSON.stringify(event.tags).length > HISTORY_TAGS_MAX ? {} : event.tags;
@@ -122,12 +122,19 @@ function encodeEnd(end: EndOf): string {
   return JSON.stringify([END, ...headOf(end), stage, handler, verdict, cut(reason), by, ...inline]);
 }
 
-function encodeHolder(holder: HolderOf): string {
+function encodeAssignee(holder: AssigneeOf): string {
   return JSON.stringify([HOLDER, ...headOf(holder), holder.who, cut(holder.comment)]);
 }
 
 /** Returns the common leading elements of outcome and acknowledgement lines. */
-function headOf({ topic, id, level, time, toldTime, atMs }: EndOf | HolderOf): readonly unknown[] {
+function headOf({
+  topic,
+  id,
+  level,
+  time,
+  toldTime,
+  atMs,
+}: EndOf | AssigneeOf): readonly unknown[] {
   return [topic, id, nanosOf(time), nanosOf(toldTime), atMs, level];
 }
 
@@ -242,8 +249,8 @@ function notOurs(): Error {
 }
 
 /** Merges the acknowledgements of each person, keeping the first time and the last comment. */
-export function joinHolders(all: readonly HistoryHolder[]): readonly HistoryHolder[] {
-  const joined = new Map<string, HistoryHolder>();
+export function mergeAssignees(all: readonly HistoryAssignee[]): readonly HistoryAssignee[] {
+  const joined = new Map<string, HistoryAssignee>();
   for (const { who, comment, atMs } of all.toSorted((a, b) => a.atMs - b.atMs)) {
     joined.set(who, { who, comment, atMs: joined.get(who)?.atMs ?? atMs });
   }
@@ -257,10 +264,10 @@ export function historyKey(of: Pick<EndOf, "topic" | "id" | "level" | "toldTime"
 }
 
 /** A position in the history, which is valid on all members. */
-export type HistoryPlace = Pick<HistoryEvent, "time" | "topic" | "id" | "level">;
+export type HistoryPosition = Pick<HistoryEvent, "time" | "topic" | "id" | "level">;
 
 /** Sorts newest first. */
-export function comparePlaces(a: HistoryPlace, b: HistoryPlace): number {
+export function comparePositions(a: HistoryPosition, b: HistoryPosition): number {
   return (
     compareTime(b.time.ms, b.time.ns, a.time.ms, a.time.ns) ||
     compareBytes(a.topic, b.topic) ||

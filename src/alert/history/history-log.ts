@@ -20,7 +20,7 @@ import {
 import { encodeEntry, eventOf, type HistoryEntry } from "./entry.ts";
 import type { HistoryHead, HistoryPart, HistoryStore } from "./ports.ts";
 
-export interface HistoryLogParts {
+export interface HistoryLogDeps {
   readonly store: HistoryStore;
   readonly clock: Clock;
   readonly log: Log;
@@ -42,7 +42,7 @@ interface Growing {
 }
 
 /** A full part, and the small parts that it replaces. */
-interface Whole {
+interface FullPart {
   readonly part: HistoryPart;
   readonly small: readonly number[];
 }
@@ -59,7 +59,7 @@ export interface ReadablePart {
 }
 
 export class HistoryLog {
-  readonly #parts: HistoryLogParts;
+  readonly #deps: HistoryLogDeps;
   /** By ID, the oldest first. */
   readonly #heads = new Map<number, HistoryHead>();
   #length = 0;
@@ -67,7 +67,7 @@ export class HistoryLog {
   #growing = nothing();
   #waiting: HistoryEntry[] = [];
   /** Full parts that are not written yet. */
-  #whole: readonly Whole[] = [];
+  #fullParts: readonly FullPart[] = [];
   #cancel: Cancel | undefined;
   #cancelSweep: Cancel = () => {};
   #writing: Promise<void> = Promise.resolve();
@@ -78,9 +78,9 @@ export class HistoryLog {
   #failures = 0;
 
   /** Reads the heads from disk. Throws `StorageError`. */
-  constructor(parts: HistoryLogParts) {
-    this.#parts = parts;
-    for (const head of parts.store.heads()) {
+  constructor(deps: HistoryLogDeps) {
+    this.#deps = deps;
+    for (const head of deps.store.heads()) {
       this.#heads.set(head.id, head);
       this.#length += head.length;
       this.#nextId = Math.max(this.#nextId, head.id + 1);
@@ -88,7 +88,7 @@ export class HistoryLog {
   }
 
   open(): void {
-    this.#cancelSweep = every(this.#parts.clock, HISTORY_SWEEP_MS, () => this.#sweep());
+    this.#cancelSweep = every(this.#deps.clock, HISTORY_SWEEP_MS, () => this.#sweep());
     this.#sweep();
   }
 
@@ -104,13 +104,13 @@ export class HistoryLog {
 
   /** Buffers an entry without waiting for the disk. */
   add(entry: HistoryEntry): void {
-    if (this.#parts.retentionMs === 0) return;
+    if (this.#deps.retentionMs === 0) return;
     if (this.#waiting.length >= HISTORY_WAITING_MAX) {
       this.#lost++;
       return;
     }
     this.#waiting.push(entry);
-    this.#cancel ??= this.#parts.clock.after(HISTORY_DELAY_MS, () => this.#step());
+    this.#cancel ??= this.#deps.clock.after(HISTORY_DELAY_MS, () => this.#step());
   }
 
   /** Returns all parts, including buffered entries. `pause` yields to the event loop. */
@@ -131,8 +131,8 @@ export class HistoryLog {
 
   #lines(id: number): readonly string[] {
     if (this.#isClosed) return [];
-    const whole = this.#whole.find(({ part }) => part.head.id === id);
-    const text = whole?.part.text ?? this.#parts.store.read(id) ?? "";
+    const whole = this.#fullParts.find(({ part }) => part.head.id === id);
+    const text = whole?.part.text ?? this.#deps.store.read(id) ?? "";
     return text === "" ? [] : text.split("\n");
   }
 
@@ -153,7 +153,7 @@ export class HistoryLog {
     this.#encode();
     this.#write();
     if (this.#waiting.length === 0) return;
-    this.#cancel = this.#parts.clock.after(0, () => this.#step());
+    this.#cancel = this.#deps.clock.after(0, () => this.#step());
   }
 
   /** Encodes the next batch of buffered entries. */
@@ -175,14 +175,14 @@ export class HistoryLog {
   #complete(): void {
     const { lines, small } = this.#growing;
     const head = this.#headOf(this.#growing, this.#nextId++);
-    this.#whole = [...this.#whole, { part: { head, text: lines.join("\n") }, small }];
+    this.#fullParts = [...this.#fullParts, { part: { head, text: lines.join("\n") }, small }];
     this.#heads.set(head.id, head);
     this.#length += head.length;
     this.#growing = nothing();
   }
 
   #write(): void {
-    const whole = this.#whole;
+    const whole = this.#fullParts;
     const parts: HistoryPart[] = whole.map(({ part }) => part);
     const gone = [...this.#takeSurplus(), ...whole.flatMap(({ small }) => small)];
     const growing = this.#growing;
@@ -196,8 +196,8 @@ export class HistoryLog {
       growing.small.push(head.id);
     }
     if (parts.length === 0 && gone.length === 0) return;
-    this.#whole = [];
-    const { store, log } = this.#parts;
+    this.#fullParts = [];
+    const { store, log } = this.#deps;
     this.#flying += news.length + whole.length;
     const landed = (): void => {
       this.#flying -= news.length + whole.length;
@@ -205,7 +205,7 @@ export class HistoryLog {
     this.#writing = store.write(parts, gone).then(landed, (error: unknown) => {
       landed();
       // Retry with the next write, but limit the backlog so that a full disk cannot exhaust memory.
-      this.#whole = [...whole, ...this.#whole].slice(-WHOLE_KEPT);
+      this.#fullParts = [...whole, ...this.#fullParts].slice(-UNWRITTEN_PARTS_KEPT);
       growing.written = Math.min(growing.written, written);
       if (this.#failures++ === 0) {
         log.error("the history of alerts is not written", { err: errorMessage(error) });
@@ -217,7 +217,7 @@ export class HistoryLog {
   #takeSurplus(): readonly number[] {
     const gone: number[] = [];
     for (const { id, length } of this.#heads.values()) {
-      if (this.#length <= this.#parts.lengthMax) break;
+      if (this.#length <= this.#deps.lengthMax) break;
       this.#forget(id, length);
       gone.push(id);
     }
@@ -225,7 +225,7 @@ export class HistoryLog {
   }
 
   #sweep(): void {
-    const { clock, retentionMs, store, log } = this.#parts;
+    const { clock, retentionMs, store, log } = this.#deps;
     const oldest = clock.now().ms - retentionMs;
     const gone = [...this.#heads.values()].filter(({ writtenMs }) => writtenMs < oldest);
     if (gone.length === 0) return;
@@ -240,16 +240,16 @@ export class HistoryLog {
   #forget(id: number, length: number): void {
     this.#heads.delete(id);
     this.#length -= length;
-    this.#whole = this.#whole.filter(({ part }) => part.head.id !== id);
+    this.#fullParts = this.#fullParts.filter(({ part }) => part.head.id !== id);
   }
 
   #headOf({ length, fromMs, toMs }: Growing, id: number): HistoryHead {
-    return { id, length, fromMs, toMs, writtenMs: this.#parts.clock.now().ms };
+    return { id, length, fromMs, toMs, writtenMs: this.#deps.clock.now().ms };
   }
 }
 
 /** Maximum full parts kept in memory while the disk rejects writes. */
-const WHOLE_KEPT = 16;
+const UNWRITTEN_PARTS_KEPT = 16;
 
 function nothing(): Growing {
   return {

@@ -10,21 +10,21 @@ import { type Decided, RecordEdits } from "../silences/record-edits.ts";
 import { checkMark, type MarkChange, type MarkDraft, Marks } from "./mark.ts";
 import type { MarkDefinitions, MarkEdit } from "./ports.ts";
 
-export interface MarkParts {
+export interface MarkServiceDeps {
   readonly store: RecordStore<MarkChange>;
   readonly random: Random;
   readonly log: Log;
 }
 
 export class MarkService implements MarkDefinitions {
-  readonly #parts: MarkParts;
+  readonly #deps: MarkServiceDeps;
   readonly #marks = new Marks();
   readonly #edits = new RecordEdits<MarkEdit, MarkChange>();
 
   /** Reads the marks from disk. Throws `StorageError`. */
-  constructor(parts: MarkParts) {
-    this.#parts = parts;
-    for (const change of parts.store.load()) this.#marks.put(change);
+  constructor(deps: MarkServiceDeps) {
+    this.#deps = deps;
+    for (const change of deps.store.load()) this.#marks.put(change);
   }
 
   /** Resolves when all pending edits are on disk. */
@@ -40,7 +40,7 @@ export class MarkService implements MarkDefinitions {
     return this.#edits.edit(async () => {
       const wrong = checkMark(draft);
       if (wrong !== undefined) return refused("invalid", wrong);
-      const mark = { id: uuid4(this.#parts.random), ...draft };
+      const mark = { id: uuid4(this.#deps.random), ...draft };
       const change = { mark, isRemoved: false };
       if (!this.#marks.wants(change)) {
         return refused("invalid", `there are already ${MARKS_MAX} later marks`);
@@ -88,7 +88,7 @@ export class MarkService implements MarkDefinitions {
   }
 
   async #write(change: MarkChange): Promise<void> {
-    const { store, log } = this.#parts;
+    const { store, log } = this.#deps;
     await store.put(change);
     const gone = this.#marks.put(change);
     if (gone.length === 0) return;

@@ -1,7 +1,7 @@
 /** The interfaces between the alert history, its storage and the API. */
 
 import type { Level } from "../level.ts";
-import type { HistoryEvent, HistoryPlace } from "./entry.ts";
+import type { HistoryEvent, HistoryPosition } from "./entry.ts";
 import type { Mark, MarkDraft } from "./mark.ts";
 
 /**
@@ -59,7 +59,7 @@ export interface HistoryQuery {
   /** Exclusive. */
   readonly untilMs: number;
   /** Pagination cursor: only events after this position are returned. */
-  readonly after?: HistoryPlace;
+  readonly after?: HistoryPosition;
   readonly limit: number;
 }
 

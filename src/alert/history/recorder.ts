@@ -20,7 +20,7 @@ import { HISTORY_RECOVERED_MAX } from "../limits.ts";
 import type { TracedEvent, TraceStep } from "../trace.ts";
 import { fieldsOf, type HistoryEntry, outcomeOf } from "./entry.ts";
 
-export interface RecorderParts {
+export interface RecorderDeps {
   readonly clock: Clock;
   /** Returns this member's ID. */
   self(): string;
@@ -43,48 +43,48 @@ class Ends {
   readonly #texts: string[] = [];
 
   get(handler: string): string | undefined {
-    const at = this.#placeOf(handler);
+    const at = this.#indexOf(handler);
     return at < 0 ? undefined : this.#texts[at + 1];
   }
 
-  set(handler: string, said: string): void {
-    const at = this.#placeOf(handler);
-    if (at < 0) this.#texts.push(handler, said);
-    else this.#texts[at + 1] = said;
+  set(handler: string, outcomeKey: string): void {
+    const at = this.#indexOf(handler);
+    if (at < 0) this.#texts.push(handler, outcomeKey);
+    else this.#texts[at + 1] = outcomeKey;
   }
 
-  #placeOf(handler: string): number {
+  #indexOf(handler: string): number {
     for (let i = 0; i < this.#texts.length; i += 2) if (this.#texts[i] === handler) return i;
     return -1;
   }
 }
 
 export class HistoryRecorder {
-  readonly #parts: RecorderParts;
+  readonly #deps: RecorderDeps;
   /** By topic and event ID. */
   readonly #changes = new Map<string, Map<string, Change>>();
   #recovered = 0;
   #sweepAt = HISTORY_RECOVERED_MAX;
 
-  constructor(parts: RecorderParts) {
-    this.#parts = parts;
+  constructor(deps: RecorderDeps) {
+    this.#deps = deps;
   }
 
   /**
    * Records an event that a topic has accepted. Late events are skipped, because their original is
    * already recorded.
    */
-  took(event: AlertEvent, previousLevel: Level): void {
+  recordEvent(event: AlertEvent, previousLevel: Level): void {
     const { topic, id, level, time, toldTime = time } = event;
     if (event.owedTo !== undefined) return;
     if (level === previousLevel) {
       // Record the first repeat after a restart, so that its outcomes have an event to attach to.
       if (level === OK || this.#find(topic, id)?.level === level) return;
     }
-    const atMs = this.#parts.clock.now().ms;
+    const atMs = this.#deps.clock.now().ms;
     this.#remember(topic, id, { level, time, toldTime, atMs, ends: new Ends() });
     const { message, tags, name, taskName, duration } = event;
-    this.#parts.add({
+    this.#deps.add({
       kind: "event",
       event: {
         topic,
@@ -113,28 +113,28 @@ export class HistoryRecorder {
     const isElsewhere = step.stage === "own" && step.verdict === "stopped";
     if (outcome === undefined || step.handler === "" || isElsewhere) return;
     // Every owner stops an event in the same way, so no member is named.
-    this.#end(event, step, step.verdict === "stopped" ? "" : this.#parts.self());
+    this.#end(event, step, step.verdict === "stopped" ? "" : this.#deps.self());
   }
 
   /** Another member has sent the handler's notification. */
-  toldBy(event: TracedEvent, handler: string, by: string): void {
-    const at = this.#parts.clock.now();
+  recordSentBy(event: TracedEvent, handler: string, by: string): void {
+    const at = this.#deps.clock.now();
     this.#end(event, { stage: "send", handler, verdict: "sent", reason: "sent", at }, by);
   }
 
   /** Records an inhibited evaluation once, although it repeats with each point. */
   inhibited(event: TracedEvent, reason: string): void {
     const { topic, id, level } = event;
-    const atMs = this.#parts.clock.now().ms;
+    const atMs = this.#deps.clock.now().ms;
     const change = this.#find(topic, id);
-    const said = `inhibited ${level}`;
-    if (change?.ends.get("") === said) return;
+    const outcomeKey = `inhibited ${level}`;
+    if (change?.ends.get("") === outcomeKey) return;
     const { time, toldTime = time } = event;
     const known = change ?? { level: OK, time, toldTime, atMs, ends: new Ends() };
     if (change === undefined) this.#remember(topic, id, known);
-    known.ends.set("", said);
+    known.ends.set("", outcomeKey);
     const of = { topic, id, level, time, toldTime, atMs };
-    this.#parts.add({
+    this.#deps.add({
       kind: "event",
       event: {
         ...of,
@@ -150,20 +150,20 @@ export class HistoryRecorder {
       },
     });
     const end = { stage: "inhibit", handler: "", verdict: "stopped", reason } as const;
-    this.#parts.add({
+    this.#deps.add({
       kind: "end",
       end: { ...of, ...end, by: "" },
     });
   }
 
   /** Records a new acknowledgement or comment. */
-  held({ topic, id, who, comment, at }: Acknowledgement): void {
+  recordAck({ topic, id, who, comment, at }: Acknowledgement): void {
     const change = this.#find(topic, id);
     // Members that do not own the topic have no level change to attach it to.
     if (change === undefined || change.level === OK) return;
     const { level, time, toldTime } = change;
     const of = { topic, id, level, time, toldTime };
-    this.#parts.add({ kind: "holder", holder: { ...of, who, comment, atMs: Math.round(at.ms) } });
+    this.#deps.add({ kind: "holder", holder: { ...of, who, comment, atMs: Math.round(at.ms) } });
   }
 
   forgetTopic(topic: string): void {
@@ -180,13 +180,13 @@ export class HistoryRecorder {
     const atMs = at.ms;
     const change =
       known?.level === level ? known : { level, time, toldTime, atMs, ends: new Ends() };
-    const said = verdict === "sent" ? "sent" : `${verdict} ${reason}`;
+    const outcomeKey = verdict === "sent" ? "sent" : `${verdict} ${reason}`;
     const before = change.ends.get(handler);
     // A repeat that the handler skips does not replace the outcome "sent".
-    if (before === said || (before === "sent" && outcomeOf(step) === "unwanted")) return;
-    change.ends.set(handler, said);
+    if (before === outcomeKey || (before === "sent" && outcomeOf(step) === "unwanted")) return;
+    change.ends.set(handler, outcomeKey);
     if (known === undefined) this.#remember(topic, id, change);
-    this.#parts.add({
+    this.#deps.add({
       kind: "end",
       end: {
         topic: shownIn,
@@ -221,7 +221,7 @@ export class HistoryRecorder {
 
   /** Forgets resolved alerts, unless their recovery may still be waiting to be sent. */
   #sweep(): void {
-    const oldest = this.#parts.clock.now().ms - RECOVERED_KEPT_MS;
+    const oldest = this.#deps.clock.now().ms - RECOVERED_KEPT_MS;
     this.#recovered = 0;
     for (const [topic, ids] of this.#changes) {
       for (const [id, { level, atMs }] of ids) {

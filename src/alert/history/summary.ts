@@ -61,7 +61,7 @@ interface Track {
 
 type Sum = { -readonly [Key in keyof Noise]: Noise[Key] };
 
-export class HistorySummer {
+export class HistorySummarizer {
   readonly #options: SummaryOptions;
   readonly #tracks = new Map<string, Track & Pick<Noise, "topic" | "id">>();
   readonly #events = new Map<string, Sum>();

@@ -6,12 +6,12 @@ import type { TraceEvaluation, TraceStep } from "../trace.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "../trace-reasons.ts";
 import { type HistoryOutcome, outcomeOf } from "./entry.ts";
 
-export type StoryOutcome = HistoryOutcome | "waiting" | "elsewhere";
+export type TimelineOutcome = HistoryOutcome | "waiting" | "elsewhere";
 
 export interface HandlerEnd {
   /** Empty if the outcome applies to all handlers. */
   readonly handler: string;
-  readonly outcome: StoryOutcome;
+  readonly outcome: TimelineOutcome;
   readonly reason: string;
   readonly at: Time;
 }
@@ -22,7 +22,7 @@ export interface PlannedStep {
   readonly at: Time;
 }
 
-export interface AlertStory {
+export interface AlertTimeline {
   readonly changes: readonly { readonly time: Time; readonly level: Level }[];
   readonly handlers: readonly HandlerEnd[];
   /** The pending escalation steps, earliest first. Absent if there are none. */
@@ -32,7 +32,7 @@ export interface AlertStory {
 }
 
 /** Returns `undefined` if there are no evaluations. */
-export function storyOf(evaluations: readonly TraceEvaluation[]): AlertStory | undefined {
+export function timelineOf(evaluations: readonly TraceEvaluation[]): AlertTimeline | undefined {
   const last = evaluations.at(-1);
   if (last === undefined) return undefined;
   const began = evaluations.findLastIndex(({ level }) => level === OK) + 1;
@@ -61,23 +61,23 @@ function isSame(a: TraceEvaluation, b: TraceEvaluation | undefined): boolean {
  */
 function endsOf(evaluations: readonly TraceEvaluation[]): readonly HandlerEnd[] {
   const ends = new Map<string, HandlerEnd>();
-  const toldLevels = new Map<string, Level>();
+  const sentLevels = new Map<string, Level>();
   for (const { level, steps } of evaluations) {
     for (const step of steps) {
       const { handler, reason, at } = step;
       if (handler === "" && step.stage !== "inhibit") continue;
       const outcome = endOf(step);
-      const isKnown = outcome === "waiting" && toldLevels.get(handler) === level;
+      const isKnown = outcome === "waiting" && sentLevels.get(handler) === level;
       const isRepeat = isKnown || outcome === "unwanted" || outcome === "overtaken";
       if (isRepeat && ends.get(handler)?.outcome === "told") continue;
       ends.set(handler, { handler, outcome, reason, at });
-      if (outcome === "told") toldLevels.set(handler, level);
+      if (outcome === "told") sentLevels.set(handler, level);
     }
   }
   return [...ends.values()];
 }
 
-function endOf(step: TraceStep): StoryOutcome {
+function endOf(step: TraceStep): TimelineOutcome {
   if (step.stage === "own" && step.reason === SENT_ELSEWHERE) return "told";
   if (step.stage === "own" && step.reason.startsWith(ANOTHER_OWNER)) return "elsewhere";
   return outcomeOf(step) ?? "waiting";

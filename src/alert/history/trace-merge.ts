@@ -48,11 +48,11 @@ function joined(stored: TraceEvaluation, remembered: TraceEvaluation): TraceEval
   const startMs = remembered.steps[0]?.at.ms ?? Number.POSITIVE_INFINITY;
   const more = stored.steps.filter(({ at, by }) => at.ms < startMs || by !== undefined);
   // After a restart, the trace also has other members' steps, loaded from the history.
-  const known = new Set(more.filter(({ by }) => by !== undefined).map(wordsOf));
-  const others = remembered.steps.filter((step) => !known.has(wordsOf(step)));
+  const known = new Set(more.filter(({ by }) => by !== undefined).map(textOf));
+  const others = remembered.steps.filter((step) => !known.has(textOf(step)));
   const steps = [...more, ...others].sort((a, b) => a.at.ms - b.at.ms);
   return { ...remembered, previousLevel: stored.previousLevel, steps };
 }
 
-const wordsOf = ({ stage, handler, verdict, reason, by }: TraceStep): string =>
+const textOf = ({ stage, handler, verdict, reason, by }: TraceStep): string =>
   JSON.stringify([stage, handler, verdict, reason, by]);

@@ -14,12 +14,12 @@ import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import type { Clock } from "#lib/clock.ts";
 import {
-  comparePlaces,
+  comparePositions,
+  type HistoryAssignee,
   type HistoryEnd,
   type HistoryEvent,
-  type HistoryHolder,
   historyKey,
-  joinHolders,
+  mergeAssignees,
 } from "../history/entry.ts";
 import type { HistoryPage, HistoryQuery, HistoryReads } from "../history/ports.ts";
 import { encodeHistoryRequest, encodeHistoryResponse, readHistory } from "./calls/read-history.ts";
@@ -75,9 +75,9 @@ export class ClusterHistory implements HistoryReads {
     const events = [...merged.values()].map(({ event, ends, holders }) => ({
       ...event,
       ends: [...ends.values()].sort((a, b) => a.atMs - b.atMs),
-      ...(holders.length === 0 ? {} : { holders: joinHolders(holders) }),
+      ...(holders.length === 0 ? {} : { holders: mergeAssignees(holders) }),
     }));
-    events.sort(comparePlaces);
+    events.sort(comparePositions);
     const isWhole =
       events.length <= query.limit && [own, ...differing.map((one) => one.page)].every(isComplete);
     return { events: events.slice(0, query.limit), isWhole };
@@ -115,7 +115,7 @@ function toLocalClock({ events, isWhole }: HistoryPage, ahead: number): HistoryP
 interface Merged {
   readonly event: HistoryEvent;
   readonly ends: Map<string, HistoryEnd>;
-  readonly holders: HistoryHolder[];
+  readonly holders: HistoryAssignee[];
 }
 
 function isComplete(page: HistoryPage | undefined): boolean {

@@ -19,11 +19,15 @@ import { normalizeHours, parseWeeklyHours, upgradeStoredHours } from "#lib/input
 import { readZone } from "#lib/input/zone.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
-import { SILENCE_MATCHERS_MAX, SILENCE_PLAN_LENGTH_MAX, SILENCE_PLANS_MAX } from "../limits.ts";
+import {
+  RECURRING_SILENCE_LENGTH_MAX,
+  RECURRING_SILENCES_MAX,
+  SILENCE_MATCHERS_MAX,
+} from "../limits.ts";
 import { checkSilence, type Silence, type SilenceMatcher } from "./silence.ts";
 
 /** The content of a file such as `silence-plans/backups.yaml`. */
-export interface SilencePlan {
+export interface RecurringSilence {
   readonly id: string;
   readonly matchers: readonly SilenceMatcher[];
   /** The IANA time zone for `hours`. */
@@ -40,7 +44,7 @@ const EXAMPLE =
   "write {id: backups, matchers: [{name: topic, value: disk}], zone: Europe/Berlin, hours: sun 02:00-04:00}";
 const ONE = "write [{name: topic, value: disk}]";
 
-export function readPlan(given: unknown): Read<SilencePlan> {
+export function readRecurringSilence(given: unknown): Read<RecurringSilence> {
   return validating(() => {
     const { id, matchers, zone, hours, author, comment } = readMap(given, KEYS, {
       place: "",
@@ -73,13 +77,13 @@ function readMatcher(given: unknown, place: string): SilenceMatcher {
   return { name, value, isRegex: isRegex === true, isEqual: isEqual !== false };
 }
 
-export const silencePlans = sharedRecord<SilencePlan>({
+export const silencePlans = sharedRecord<RecurringSilence>({
   name: "silence-plan",
   idOf: ({ id }) => id,
-  countMax: SILENCE_PLANS_MAX,
-  lengthMax: SILENCE_PLAN_LENGTH_MAX,
+  countMax: RECURRING_SILENCES_MAX,
+  lengthMax: RECURRING_SILENCE_LENGTH_MAX,
   decode({ id, matchers, zone, hours, author, comment }) {
-    const read = readPlan({
+    const read = readRecurringSilence({
       id,
       matchers,
       zone,
@@ -93,7 +97,11 @@ export const silencePlans = sharedRecord<SilencePlan>({
 });
 
 /** Returns the occurrences that overlap the range from `fromMs` to `untilMs`. */
-export function silencesOf(plan: SilencePlan, fromMs: number, untilMs: number): readonly Silence[] {
+export function silencesOf(
+  plan: RecurringSilence,
+  fromMs: number,
+  untilMs: number,
+): readonly Silence[] {
   const { zone, matchers, author, comment } = plan;
   const found: Silence[] = [];
   const [first, last] = [localTime(zone, fromMs).day - 2, localTime(zone, untilMs).day];
@@ -134,6 +142,6 @@ function hashOf(text: string, start: number): string {
  * Returns the ID of the recurring silence that created this silence, or `undefined` for a manual
  * one.
  */
-export function planOf(silence: string): string | undefined {
+export function recurringSilenceOf(silence: string): string | undefined {
   return /^plan-(.+)-[0-9a-f]{16}$/s.exec(silence)?.[1];
 }

@@ -25,7 +25,7 @@ import {
   silenceStatus,
 } from "./silence.ts";
 
-export interface SilenceParts {
+export interface SilenceServiceDeps {
   /** The in-memory table that delivery reads. */
   readonly silences: Silences;
   readonly store: RecordStore<SilenceChange>;
@@ -46,25 +46,25 @@ const FULL = {
 };
 
 export class SilenceService implements SilenceDefinitions {
-  readonly #parts: SilenceParts;
+  readonly #deps: SilenceServiceDeps;
   readonly #edits = new RecordEdits<SilenceEdit, SilenceChange>();
-  readonly #clockSteps: ClockJumpDetector;
+  readonly #clockJumps: ClockJumpDetector;
   #cancelSweep: Cancel = () => {};
   #cancelClock: Cancel = () => {};
 
   /** Reads the silences from disk: they are in force at once. Throws `StorageError`. */
-  constructor(parts: SilenceParts) {
-    this.#parts = parts;
-    this.#clockSteps = new ClockJumpDetector(parts.clock);
-    for (const change of parts.store.load()) parts.silences.put(change);
+  constructor(deps: SilenceServiceDeps) {
+    this.#deps = deps;
+    this.#clockJumps = new ClockJumpDetector(deps.clock);
+    for (const change of deps.store.load()) deps.silences.put(change);
   }
 
   /** Starts the periodic cleanup. */
   open(): void {
     const sweep = (): void => void this.#edits.run(() => this.#sweep()).catch(() => {});
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     this.#cancelSweep = every(clock, SILENCES_SWEEP_MS, sweep);
-    this.#clockSteps.backMs();
+    this.#clockJumps.backMs();
     this.#cancelClock = everyAligned(clock, SILENCES_CLOCK_MS, () => this.#followClock());
     sweep();
   }
@@ -77,16 +77,16 @@ export class SilenceService implements SilenceDefinitions {
   }
 
   list(): readonly Silence[] {
-    return this.#parts.silences.list();
+    return this.#deps.silences.list();
   }
 
   get(id: string): Silence | undefined {
-    return this.#parts.silences.get(id);
+    return this.#deps.silences.get(id);
   }
 
   create(draft: SilenceDraft): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
-      const { silences, clock, random, log } = this.#parts;
+      const { silences, clock, random, log } = this.#deps;
       const now = clock.now();
       const wrong = checkSilence(draft, now);
       if (wrong !== undefined) {
@@ -106,7 +106,7 @@ export class SilenceService implements SilenceDefinitions {
    */
   plan(silence: Silence): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
-      const { silences, clock, store, log } = this.#parts;
+      const { silences, clock, store, log } = this.#deps;
       const known = silences.get(silence.id);
       if (known !== undefined) return { edit: { kind: "done", silence: known } };
       if (silences.current(clock.now()) >= SILENCES_MAX) return FULL;
@@ -120,7 +120,7 @@ export class SilenceService implements SilenceDefinitions {
 
   expire(id: string): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
-      const { silences, clock, log } = this.#parts;
+      const { silences, clock, log } = this.#deps;
       const old = silences.get(id);
       if (old === undefined) {
         const error = `unknown silence: ${JSON.stringify(id)}`;
@@ -150,7 +150,7 @@ export class SilenceService implements SilenceDefinitions {
    */
   apply(change: SilenceChange): Promise<boolean> {
     return this.#edits.run(async () => {
-      const { silences, clock, store } = this.#parts;
+      const { silences, clock, store } = this.#deps;
       if (!silences.wants(change, clock.now())) return false;
       await store.put(change);
       silences.put(change);
@@ -160,7 +160,7 @@ export class SilenceService implements SilenceDefinitions {
 
   /** Returns all silences with their versions, except those that are about to be deleted. */
   changes(): readonly SilenceChange[] {
-    return this.#parts.silences.changes(this.#parts.clock.now());
+    return this.#deps.silences.changes(this.#deps.clock.now());
   }
 
   /**
@@ -171,7 +171,7 @@ export class SilenceService implements SilenceDefinitions {
   }
 
   async #write(silence: Silence): Promise<SilenceChange> {
-    const { silences, store, self } = this.#parts;
+    const { silences, store, self } = this.#deps;
     const change = { silence, version: { counter: silences.counter + 1, member: self() } };
     await store.put(change);
     silences.put(change);
@@ -183,9 +183,9 @@ export class SilenceService implements SilenceDefinitions {
    * active again.
    */
   #followClock(): void {
-    const backMs = this.#clockSteps.backMs();
+    const backMs = this.#clockJumps.backMs();
     if (backMs === 0) return;
-    const { silences, store, log } = this.#parts;
+    const { silences, store, log } = this.#deps;
     const run = async (): Promise<void> => {
       for (const { silence, version } of silences.all()) {
         const ours = { silence: inOurTime(silence, backMs), version };
@@ -200,7 +200,7 @@ export class SilenceService implements SilenceDefinitions {
   }
 
   async #sweep(): Promise<void> {
-    const { silences, clock, store, log } = this.#parts;
+    const { silences, clock, store, log } = this.#deps;
     const gone = silences.forget(clock.now());
     if (gone.length === 0) return;
     try {

@@ -161,7 +161,7 @@ export class Silences {
   #near: readonly Entry[] = [];
   #validFromMs = 0;
   #validToMs = Number.POSITIVE_INFINITY;
-  #looks = 0;
+  #rebuilds = 0;
   #isSetAside = false;
 
   /**
@@ -241,15 +241,15 @@ export class Silences {
 
   /** Returns a counter that changes whenever a silence starts, ends or is edited. */
   changesUntil(now: Time): number {
-    if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#look(now.ms);
-    return this.#looks;
+    if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#rebuildCache(now.ms);
+    return this.#rebuilds;
   }
 
   /** The ID of a silence in force that covers the event, or `SET_ASIDE`, or `undefined`. */
   covering(event: AlertEvent, now: Time): string | undefined {
     // Events from a partitioned source are still sent, because no other member has them.
     if (this.#isSetAside && event.isDivided !== true) return SET_ASIDE;
-    if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#look(now.ms);
+    if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#rebuildCache(now.ms);
     for (const { silence, tests } of this.#near) {
       if (silenceStatus(silence, now) !== "active") continue;
       if (tests?.every((test) => test(event)) === true) return silence.id;
@@ -258,8 +258,8 @@ export class Silences {
   }
 
   /** Rebuilds the cache of active silences, and computes how long it stays valid. */
-  #look(nowMs: number): void {
-    this.#looks++;
+  #rebuildCache(nowMs: number): void {
+    this.#rebuilds++;
     const near: Entry[] = [];
     let validTo = Number.POSITIVE_INFINITY;
     for (const entry of this.#byId.values()) {

@@ -9,9 +9,12 @@ import type { MarkChange } from "#alert/history/mark.ts";
 import { ClusterHistory } from "#alert/replication/cluster-history.ts";
 import { MARKS, SILENCES } from "#alert/replication/record-codecs.ts";
 import { silencePlans } from "#alert/silences/recurring-silence.ts";
-import { type PlanParts, PlanService } from "#alert/silences/recurring-silence-service.ts";
+import {
+  type RecurringSilenceDeps,
+  RecurringSilenceService,
+} from "#alert/silences/recurring-silence-service.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
-import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { type AckLinks, ackKeys } from "#auth/ack-links.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import type { Cluster } from "#cluster/cluster.ts";
@@ -23,7 +26,7 @@ import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import type { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
-import { RaisedOrder } from "#delivery/ownership/dedup/event-sequencer.ts";
+import { EventSequencer } from "#delivery/ownership/dedup/event-sequencer.ts";
 import { EventStamps } from "#delivery/ownership/event-stamps.ts";
 import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
@@ -61,7 +64,7 @@ export interface ClusterDeps {
   readonly membership: Cluster;
   readonly alerts: AlertService;
   readonly ackLinks: AckLinks;
-  readonly silences: RecordTable<SilenceChange> & PlanParts["silences"];
+  readonly silences: RecordTable<SilenceChange> & RecurringSilenceDeps["silences"];
   readonly marks: RecordTable<MarkChange>;
   readonly history: Pick<AlertHistory, "read" | "recorder">;
 }
@@ -79,7 +82,7 @@ export interface ClusterParts extends Omit<ClusterDeps, "silences" | "marks" | "
   readonly oncall: OncallService;
   readonly shiftNotifications: ShiftNotificationService;
   readonly silences: RecordReplication<SilenceChange>;
-  readonly plans: PlanService;
+  readonly plans: RecurringSilenceService;
   readonly marks: RecordReplication<MarkChange>;
   readonly history: ClusterHistory;
   readonly dutyTimes: LastRunTimes;
@@ -132,7 +135,7 @@ export function makeParts(
     handlers: (topic) => alerts.reports.handlerReports(topic).map(({ id }) => id),
     ask: ({ topic, id }, handler) => alerts.ask(topic, id, handler),
     taken: (ack) => alerts.taken(ack),
-    held: (ack) => own.recorder.held(ack),
+    held: (ack) => own.recorder.recordAck(ack),
   });
   closers.push(() => acks.close());
   const oncall = new OncallService({
@@ -157,7 +160,7 @@ export function makeParts(
   });
   closers.push(() => shiftNotifications.close());
   const silences = new RecordReplication(parts, silenceTable, SILENCES);
-  const plans = new PlanService({
+  const plans = new RecurringSilenceService({
     ...services,
     plans: shared.of(silencePlans),
     silences: silenceTable,
@@ -168,7 +171,7 @@ export function makeParts(
   const dutyTimes = new LastRunTimes(parts);
   const health = new HealthReporter({
     ...parts,
-    ranking: () => ownership.owners(TROUBLE_TOPIC).ranking,
+    ranking: () => ownership.owners(HEALTH_TOPIC).ranking,
   });
   replication.onSynced((member) => {
     ownership.handlersKnown();
@@ -265,7 +268,7 @@ function makeOwnership(parts: Stamped, settings: ClusterSettings): OwnershipServ
       log: log.with({ service: "alert" }),
       receiver: alerts,
       peersKeepLog: () => isKnownToAll(membership, "notification log"),
-      order: new RaisedOrder({
+      order: new EventSequencer({
         leavesRoom: () => isKnownToAll(membership, "room after late notifications"),
         stateOf: ({ topic, id }) => alerts.event(topic, id),
         now: () => clock.now(),

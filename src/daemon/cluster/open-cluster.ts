@@ -11,7 +11,10 @@ import type { AlertHistory } from "#alert/history/alert-history.ts";
 import type { MarkChange } from "#alert/history/mark.ts";
 import type { HistoryReads } from "#alert/history/ports.ts";
 import type { HandlerDefinitions, Ownership, TopicReads, Topics } from "#alert/ports.ts";
-import type { PlanParts, PlanService } from "#alert/silences/recurring-silence-service.ts";
+import type {
+  RecurringSilenceDeps,
+  RecurringSilenceService,
+} from "#alert/silences/recurring-silence-service.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
 import { Cluster } from "#cluster/cluster.ts";
@@ -26,7 +29,7 @@ import { type KeyReport, mergeReports } from "#cluster/swim/packets/key-ring.ts"
 import type { ClusterSettings, LiveClusterSettings } from "#config/cluster-settings.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import { LOG_KINDS } from "#delivery/log/log-rows.ts";
-import { SetAside, setAsideKind } from "#delivery/ownership/suspension.ts";
+import { Suspension, setAsideKind } from "#delivery/ownership/suspension.ts";
 import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
 import { exposureWarnings, rpcAddressProblem } from "#health/doctor/cluster-exposure.ts";
@@ -76,7 +79,7 @@ export interface OpenClusterOptions {
   readonly store: Store;
   readonly alerts: AlertService;
   readonly ackLinks: AckLinks;
-  readonly silences: RecordTable<SilenceChange> & PlanParts["silences"];
+  readonly silences: RecordTable<SilenceChange> & RecurringSilenceDeps["silences"];
   readonly marks: RecordTable<MarkChange>;
   readonly history: Pick<AlertHistory, "read" | "recorder">;
   /** The API is behind TLS. */
@@ -119,7 +122,7 @@ export interface OpenCluster {
    * Whether this member is suspended, which stops its notifications after it was removed from the
    * cluster.
    */
-  readonly aside: SetAside;
+  readonly aside: Suspension;
   readonly ownership: Ownership;
   readonly handlers: HandlerDefinitions;
   readonly topics: Topics;
@@ -141,7 +144,7 @@ export interface OpenCluster {
   readonly acks: AckDefinitions;
   readonly oncall: OncallService;
   /** Recurring silences. */
-  readonly plans: PlanService;
+  readonly plans: RecurringSilenceService;
   /** Forwards configuration overrides to the other members. */
   readonly settingsChanges: SettingsChanges;
   /** The work that one of the members that run a task does for all. */
@@ -175,7 +178,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
   const closers = new Closers();
   try {
     const joinTokens = makeJoinTokens(options);
-    const aside = new SetAside({ store, log, clock: run.clock });
+    const aside = new Suspension({ store, log, clock: run.clock });
     const membership = await loadMembership(options, log, { joinTokens, aside }, () => parts);
     followSuspension(aside, membership, alerts);
     const problem = addressProblem(settings, membership);
@@ -229,7 +232,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
  * Stops the alerts of a member that was removed from its cluster, until it is in a cluster again or
  * an operator resumes it.
  */
-function followSuspension(aside: SetAside, membership: Cluster, alerts: AlertService): void {
+function followSuspension(aside: Suspension, membership: Cluster, alerts: AlertService): void {
   alerts.setAside(aside.isSo, "removed");
   aside.onChange((isSo, why) => alerts.setAside(isSo, why));
   const check = (): void => {

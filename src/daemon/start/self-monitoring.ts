@@ -147,9 +147,8 @@ function openHeartbeat(
     directory: dirname(config.storage.boltdb),
     pointsAgeMs: () => clock.monoMs() - (inputs.lastPointMs ?? startMs),
     lateAlerts: () =>
-      [...alerting.alerts.reports.handlerTroubles(lateMs)].filter(
-        ({ waitedMs }) => waitedMs > lateMs,
-      ).length,
+      [...alerting.alerts.reports.handlerIssues(lateMs)].filter(({ waitedMs }) => waitedMs > lateMs)
+        .length,
   });
   heartbeat.open();
   closers.push(() => heartbeat.close());

@@ -10,7 +10,7 @@ import type { Delivery } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
 import { GROUP_GATHER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import { topicAddress } from "#alert/page-url.ts";
+import { topicPageUrl } from "#alert/page-url.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { HandlerQueue } from "../handler-queue.ts";
@@ -251,7 +251,7 @@ export class Grouper {
         topic,
         id: group.id,
         name: group.name,
-        url: topicAddress(addresses.publicUrl, topic),
+        url: topicPageUrl(addresses.publicUrl, topic),
         parts,
         others: group.othersThan(due.flatMap(([{ record }]) => record ?? [])),
         answerUrl: (time) => addresses.ackUrl({ topic, id: "", time, shared }),

@@ -13,7 +13,7 @@ import type { DeferredEvent, Sent } from "#alert/ports.ts";
 import { wireCount, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
 import { encodeLogEntry, readLogEntry } from "../ownership/protocol/log-entry.ts";
-import { alertSteps, owedEvents, reminders } from "../ownership/tables.ts";
+import { alertSteps, deferredEvents, reminders } from "../ownership/tables.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { LogRecord, positionOf } from "./record.ts";
 
@@ -52,7 +52,7 @@ export const LOG_KINDS = [notificationLog, notificationHandlers] as const;
 /** The index of a table is its bit in `LogRecord.rows`. */
 const TABLES = [
   notificationLog,
-  owedEvents,
+  deferredEvents,
   alertSteps,
   reminders,
 ] as readonly TableCodec<unknown>[];
@@ -157,7 +157,7 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
   const readers = [
     [reminders, readRefresh],
     [alertSteps, readEscalation],
-    [owedEvents, readDeferred],
+    [deferredEvents, readDeferred],
   ] as const;
   for (const [table, read] of readers) {
     for (const [, row] of store.table(table).entries()) {

@@ -10,31 +10,31 @@ import type { Random } from "#lib/random.ts";
 import { TimerHeap } from "#lib/timer-heap.ts";
 import { ReasonCounts } from "./counters.ts";
 import { Acceptance } from "./dedup/acceptance.ts";
-import { Intake } from "./dedup/deduplicator.ts";
-import { KeptEvents } from "./dedup/disputed-events.ts";
-import { FirstWord } from "./dedup/forward-suppression.ts";
-import { Watchers } from "./dedup/producer-copies.ts";
+import { Deduplicator } from "./dedup/deduplicator.ts";
+import { DisputedEvents } from "./dedup/disputed-events.ts";
+import { ForwardSuppression } from "./dedup/forward-suppression.ts";
+import { ProducerCopies } from "./dedup/producer-copies.ts";
 import { Dispatch } from "./dispatch/dispatch.ts";
-import { Departure } from "./handoff.ts";
-import type { PlantedAlertBug } from "./injected-bugs.ts";
+import { Handoff } from "./handoff.ts";
+import type { InjectedAlertBug } from "./injected-bugs.ts";
 import { Outputs } from "./outputs.ts";
-import { Runners } from "./owners/inline-topic-members.ts";
-import { InlineTopics } from "./owners/inline-topic-sharing.ts";
-import { Absences } from "./owners/owner-liveness.ts";
+import { InlineTopicMembers } from "./owners/inline-topic-members.ts";
+import { InlineTopicSharing } from "./owners/inline-topic-sharing.ts";
+import { OwnerLiveness } from "./owners/owner-liveness.ts";
 import { Topology } from "./owners/topology.ts";
 import { Completions } from "./pending/completions.ts";
 import { Journal } from "./pending/journal.ts";
-import { HeldEvents } from "./pending/pending-events.ts";
+import { PendingEvents } from "./pending/pending-events.ts";
 import { Persistence } from "./pending/persistence.ts";
-import { Placement } from "./pending/rebalancer.ts";
+import { Rebalancer } from "./pending/rebalancer.ts";
 import { RecentKeys } from "./pending/recent-keys.ts";
 import type { CoreOptions, CorePorts } from "./ports.ts";
-import { NoticeInbox } from "./protocol/inbox.ts";
-import { type PullHost, Pulls } from "./protocol/log-sync-client.ts";
-import { PullAnswers } from "./protocol/log-sync-server.ts";
+import { Inbox } from "./protocol/inbox.ts";
+import { LogSyncClient, type LogSyncClientDeps } from "./protocol/log-sync-client.ts";
+import { LogSyncServer } from "./protocol/log-sync-server.ts";
 import { Outbox } from "./protocol/outbox.ts";
 import type { CompletionEntry } from "./protocol/peer-messages.ts";
-import { Questions } from "./protocol/takeover-check.ts";
+import { TakeoverCheck } from "./protocol/takeover-check.ts";
 
 /** The initial state when the process starts. */
 export interface CoreStart {
@@ -58,7 +58,7 @@ type Shared =
   | "now"
   | "others"
   | "outputs"
-  | "planted"
+  | "hasBug"
   | "ports"
   | "random"
   | "rankings"
@@ -66,9 +66,9 @@ type Shared =
   | "timers";
 
 /** A component's dependencies: the named components and the shared values. */
-export type Host<Part extends keyof CoreParts> = Pick<CoreParts, Shared | Part>;
+export type Deps<Part extends keyof CoreComponents> = Pick<CoreComponents, Shared | Part>;
 
-export class CoreParts {
+export class CoreComponents {
   readonly self: MemberId;
   /** Identifies this run of the process. */
   readonly boot: string;
@@ -84,49 +84,49 @@ export class CoreParts {
   /** True if there is no other member. */
   readonly isAlone = (): boolean => this.topology.isAlone;
   /** True if this member is leaving. */
-  readonly isLeaving = (): boolean => this.departure.isLeaving;
+  readonly isLeaving = (): boolean => this.handoff.isLeaving;
   /** Returns the other members of the cluster. */
   readonly others = (): readonly MemberId[] =>
     this.rankings.members.filter((member) => member !== this.self);
-  readonly isLinked = (member: MemberId): boolean => this.absences.link(member) === "up";
+  readonly isLinked = (member: MemberId): boolean => this.liveness.link(member) === "up";
   /** True for an inline topic, which is shared only by the members that run its task. */
   readonly isInline: (topic: string) => boolean;
-  readonly planted: (bug: PlantedAlertBug) => boolean;
+  readonly hasBug: (bug: InjectedAlertBug) => boolean;
 
   // State.
   readonly rankings: Rankings;
-  readonly absences: Absences;
-  readonly runners: Runners;
+  readonly liveness: OwnerLiveness;
+  readonly inlineMembers: InlineTopicMembers;
   readonly completions: Completions;
   readonly journal: Journal;
-  readonly recent = new RecentKeys((...raised) => this.kept.isOverruled(...raised));
+  readonly recent = new RecentKeys((...raised) => this.disputes.isOverruled(...raised));
 
   // Processing of events and peer messages.
-  readonly kept: KeptEvents;
+  readonly disputes: DisputedEvents;
   readonly outbox: Outbox;
   readonly persistence: Persistence;
-  readonly events: HeldEvents;
+  readonly events: PendingEvents;
   readonly dispatch: Dispatch;
   readonly acceptance: Acceptance;
-  readonly watchers: Watchers;
-  readonly firstWord: FirstWord;
-  readonly intake: Intake;
-  readonly inbox: NoticeInbox;
+  readonly producerCopies: ProducerCopies;
+  readonly forwardSuppression: ForwardSuppression;
+  readonly deduplicator: Deduplicator;
+  readonly inbox: Inbox;
 
   // Membership and task changes.
-  readonly inline: InlineTopics;
-  readonly placement: Placement;
-  readonly pullAnswers: PullAnswers;
-  readonly pulls: Pulls;
-  readonly questions: Questions;
-  readonly departure: Departure;
+  readonly inline: InlineTopicSharing;
+  readonly rebalancer: Rebalancer;
+  readonly logSyncServer: LogSyncServer;
+  readonly logSync: LogSyncClient;
+  readonly takeoverCheck: TakeoverCheck;
+  readonly handoff: Handoff;
   readonly topology: Topology;
 
   /** `now` returns the core time. */
   constructor(
     ports: CorePorts,
     random: Random,
-    { boot, delayMs, fullSyncMs, isInline, planted }: CoreOptions,
+    { boot, delayMs, fullSyncMs, isInline, injectedBugs }: CoreOptions,
     { completions, now, view }: Omit<CoreStart, "now"> & { now(): number },
   ) {
     this.self = view.localId;
@@ -137,56 +137,57 @@ export class CoreParts {
     this.random = random;
     this.now = now;
     this.isInline = (topic) => isInline?.(topic) === true;
-    this.planted = (bug) => planted?.has(bug) === true;
+    this.hasBug = (bug) => injectedBugs?.has(bug) === true;
 
-    this.runners = new Runners(this.self);
+    this.inlineMembers = new InlineTopicMembers(this.self);
     this.rankings = new Rankings(
-      (topic) => (this.isInline(topic) ? this.runners.groupOf(topic) : undefined),
-      this.planted("ignores-places"),
+      (topic) => (this.isInline(topic) ? this.inlineMembers.groupOf(topic) : undefined),
+      this.hasBug("ignores-places"),
     );
-    this.absences = new Absences(this.planted("silence-is-gone") ? 0 : delayMs);
-    this.completions = new Completions(this.planted("older-completion-wins"));
+    this.liveness = new OwnerLiveness(this.hasBug("silence-is-gone") ? 0 : delayMs);
+    this.completions = new Completions(this.hasBug("older-completion-wins"));
     for (const entry of completions) this.completions.merge(entry);
     this.journal = new Journal(boot, (event) => ports.levelBefore(event));
 
-    this.kept = new KeptEvents(this);
+    this.disputes = new DisputedEvents(this);
     this.outbox = new Outbox(this);
     this.persistence = new Persistence(this);
-    this.events = new HeldEvents(this);
+    this.events = new PendingEvents(this);
     this.dispatch = new Dispatch(this);
     this.acceptance = new Acceptance(this);
-    this.watchers = new Watchers(this);
-    this.firstWord = new FirstWord(this);
-    this.intake = new Intake(this);
-    this.inbox = new NoticeInbox(this);
+    this.producerCopies = new ProducerCopies(this);
+    this.forwardSuppression = new ForwardSuppression(this);
+    this.deduplicator = new Deduplicator(this);
+    this.inbox = new Inbox(this);
 
-    this.inline = new InlineTopics(this);
-    this.placement = new Placement(this);
-    this.pullAnswers = new PullAnswers(this);
-    this.questions = new Questions(this);
-    this.pulls = new Pulls(this.#pullHost());
-    this.departure = new Departure(this);
+    this.inline = new InlineTopicSharing(this);
+    this.rebalancer = new Rebalancer(this);
+    this.logSyncServer = new LogSyncServer(this);
+    this.takeoverCheck = new TakeoverCheck(this);
+    this.logSync = new LogSyncClient(this.#logSyncDeps());
+    this.handoff = new Handoff(this);
     this.topology = new Topology(this, view);
-    this.pulls.started();
+    this.logSync.started();
     this.topology.start();
   }
 
-  #pullHost(): PullHost {
-    const { absences, completions, dispatch, outputs, pullAnswers, questions, rankings } = this;
+  #logSyncDeps(): LogSyncClientDeps {
+    const { liveness, completions, dispatch, outputs, logSyncServer, takeoverCheck, rankings } =
+      this;
     return {
       ...this,
       isAway: (member) => rankings.isAway(member),
-      isLost: (member) => !["up", undefined].includes(absences.link(member)),
+      isLost: (member) => !["up", undefined].includes(liveness.link(member)),
       digest: () => completions.digest,
-      sameOwners: (answer) => pullAnswers.isSameTable(answer),
+      sameOwners: (answer) => logSyncServer.isSameTable(answer),
       ask: (from, request) => outputs.push({ kind: "pull", from, request }),
       learn: (from, { entries, holds }) =>
         dispatch.runner.together(() => {
           for (const entry of entries) dispatch.done(entry, "pull");
-          for (const lane of holds) dispatch.hold(lane, from, "queued");
+          for (const queue of holds) dispatch.hold(queue, from, "queued");
         }),
       opened: () => dispatch.runner.runBlocked(),
-      answered: (from) => questions.answered(from),
+      answered: (from) => takeoverCheck.answered(from),
     };
   }
 }

@@ -10,13 +10,13 @@
  */
 
 import type { Random } from "#lib/random.ts";
-import { CoreParts, type CoreStart } from "./components.ts";
+import { CoreComponents, type CoreStart } from "./components.ts";
 import { SENDS_AHEAD_MAX } from "./limits.ts";
 import type { Output } from "./outputs.ts";
 import type { CoreOptions, CorePorts } from "./ports.ts";
 
 export class OwnershipCore {
-  readonly parts: CoreParts;
+  readonly parts: CoreComponents;
   #now: number;
   /** The sequence number of the last batch or write. */
   #number = 0;
@@ -24,11 +24,11 @@ export class OwnershipCore {
 
   constructor(ports: CorePorts, random: Random, options: CoreOptions, start: CoreStart) {
     this.#now = start.now;
-    this.parts = new CoreParts(ports, random, options, { ...start, now: () => this.#now });
+    this.parts = new CoreComponents(ports, random, options, { ...start, now: () => this.#now });
   }
 
   /** Sets the time for the inputs that follow. */
-  at(now: number): CoreParts {
+  at(now: number): CoreComponents {
     this.#now = now;
     return this.parts;
   }
@@ -37,7 +37,7 @@ export class OwnershipCore {
    * Returns the pending outputs. Call it once after a series of inputs, so that they are batched.
    */
   flush(): readonly Output[] {
-    const { departure, outbox, outputs } = this.parts;
+    const { handoff, outbox, outputs } = this.parts;
     // The first few sends go before peer messages, for low latency. More would delay the peers too
     // long.
     outputs.putBehindSends(
@@ -45,7 +45,7 @@ export class OwnershipCore {
       SENDS_AHEAD_MAX,
     );
     this.#putWrites();
-    departure.endIfHandedOver();
+    handoff.endIfHandedOver();
     return outputs.take();
   }
 
@@ -77,19 +77,19 @@ export class OwnershipCore {
   }
 
   counters(): Readonly<Record<string, number>> {
-    const { completions, counts, dispatch, events, kept, outbox, runners } = this.parts;
-    const { lanes, sends } = dispatch;
+    const { completions, counts, dispatch, events, disputes, outbox, inlineMembers } = this.parts;
+    const { queues, sends } = dispatch;
     return {
       "notification-dropped": counts.get("notice_late"),
       ...sends.counters(),
       events_held: events.size,
       outbox_size: outbox.size,
-      lanes: lanes.size,
+      lanes: queues.size,
       sends_in_flight: sends.size,
       completion_ids: completions.size,
       events_deduplicated: counts.get("duplicate_pending") + counts.get("duplicate_settled"),
-      events_kept_for_lead: kept.size,
-      inline_topics: runners.size,
+      events_kept_for_lead: disputes.size,
+      inline_topics: inlineMembers.size,
       superseded: 0,
       heartbeats_sent: 0,
       ...counts.all(),

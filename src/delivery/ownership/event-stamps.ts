@@ -73,10 +73,10 @@ export class EventStamps {
   taken(batch: Batch, from: string): Batch {
     const clamp = (event: AlertEvent): AlertEvent => this.#clampEvent(event, from);
     const events = mapIfChanged(batch.events, clamp);
-    const notices = mapIfChanged(batch.notices, (notice) => {
-      if (notice.kind !== "pass") return notice;
-      const event = clamp(notice.event);
-      return event === notice.event ? notice : { ...notice, event };
+    const notices = mapIfChanged(batch.notices, (message) => {
+      if (message.kind !== "pass") return message;
+      const event = clamp(message.event);
+      return event === message.event ? message : { ...message, event };
     });
     const isSame = events === batch.events && notices === batch.notices;
     return isSame ? batch : { ...batch, events, notices };

@@ -7,16 +7,22 @@
  */
 
 import type { HeapTimer } from "#lib/timer-heap.ts";
-import type { Host } from "./components.ts";
+import type { Deps } from "./components.ts";
 import { LEAVE_MAX_MS, REMOVAL_MAX_MS } from "./limits.ts";
-import type { Held } from "./pending/pending-event.ts";
+import type { PendingEvent } from "./pending/pending-event.ts";
 
-type DepartureHost = Host<
-  "dispatch" | "events" | "firstWord" | "journal" | "outbox" | "topology" | "watchers"
+type HandoffDeps = Deps<
+  | "dispatch"
+  | "events"
+  | "forwardSuppression"
+  | "journal"
+  | "outbox"
+  | "topology"
+  | "producerCopies"
 >;
 
-export class Departure {
-  readonly #host: DepartureHost;
+export class Handoff {
+  readonly #deps: HandoffDeps;
   #leaving = false;
   /** True if the process keeps running after it leaves the cluster. */
   #resumable = false;
@@ -24,8 +30,8 @@ export class Departure {
   /** The timeouts of the current handoff. */
   readonly #timers: HeapTimer[] = [];
 
-  constructor(host: DepartureHost) {
-    this.#host = host;
+  constructor(deps: HandoffDeps) {
+    this.#deps = deps;
   }
 
   get isLeaving(): boolean {
@@ -38,16 +44,16 @@ export class Departure {
   }
 
   leave(why: "leaving" | "removed"): void {
-    const { dispatch, events, timers } = this.#host;
+    const { dispatch, events, timers } = this.#deps;
     if (this.#leaving) return;
     this.#leaving = true;
-    const now = this.#host.now();
+    const now = this.#deps.now();
     if (why === "removed") {
       this.#resumable = true;
       this.#timers.push(timers.set(now + REMOVAL_MAX_MS, () => this.resume(false)));
     }
-    this.#host.firstWord.release();
-    this.#host.topology.look();
+    this.#deps.forwardSuppression.release();
+    this.#deps.topology.refresh();
     dispatch.handOver(events.snapshot(), "finish claimed");
     this.#timers.push(timers.set(now + LEAVE_MAX_MS, () => this.#cutOff()));
   }
@@ -55,7 +61,7 @@ export class Departure {
   /** Completes the handoff if nothing is left. Call it after all outputs have been flushed. */
   endIfHandedOver(): void {
     if (!this.#leaving || this.#left) return;
-    const { dispatch, outbox } = this.#host;
+    const { dispatch, outbox } = this.#deps;
     if (dispatch.sends.size === 0 && outbox.isIdle) this.#end();
   }
 
@@ -65,49 +71,49 @@ export class Departure {
    */
   resume(alone: boolean): void {
     if (!this.#resumable) return;
-    const { dispatch, events, self, watchers } = this.#host;
+    const { dispatch, events, self, producerCopies } = this.#deps;
     this.#resumable = false;
     for (const timer of this.#timers.splice(0)) timer.live = false;
     this.#leaving = false;
     this.#left = false;
-    for (const held of events.snapshot()) {
+    for (const pending of events.snapshot()) {
       // Producers are waiting for this event to be settled, so an owner must get it.
-      if (held.solo) continue;
-      if (alone ? this.#isOfOthers(held) : this.#isWithOwners(held)) {
-        events.drop(held, "handed_over");
-      } else if (held.role === "watcher") watchers.watch(held);
+      if (pending.solo) continue;
+      if (alone ? this.#isOfOthers(pending) : this.#isWithOwners(pending)) {
+        events.drop(pending, "handed_over");
+      } else if (pending.role === "watcher") producerCopies.watch(pending);
     }
     dispatch.cameBack(self);
-    this.#host.topology.look();
+    this.#deps.topology.refresh();
   }
 
-  #isWithOwners({ copies, event }: Held): boolean {
-    return copies.isWith(this.#host.rankings.of(event.topic).acting);
+  #isWithOwners({ copies, event }: PendingEvent): boolean {
+    return copies.isWith(this.#deps.rankings.of(event.topic).acting);
   }
 
   /**
    * True for an event that a peer raised and sent here before it learned of the removal. It needs
    * no handoff, because its producer passes it to the new owners, unless that producer is gone.
    */
-  #isOfOthers(held: Held): boolean {
-    if (held.producer) return this.#isWithOwners(held);
-    return held.copies.isElsewhere() || held.sources.length > 0;
+  #isOfOthers(pending: PendingEvent): boolean {
+    if (pending.producer) return this.#isWithOwners(pending);
+    return pending.copies.isElsewhere() || pending.sources.length > 0;
   }
 
   /** Aborts the sends that are still in flight. */
   #cutOff(): void {
     if (this.#left) return;
-    const { dispatch, events, journal } = this.#host;
+    const { dispatch, events, journal } = this.#deps;
     dispatch.handOver(events.snapshot(), "cut claimed off");
     dispatch.cancelAll();
-    for (const held of events.all()) {
-      if (!held.copies.isElsewhere()) journal.putPending(held);
+    for (const pending of events.all()) {
+      if (!pending.copies.isElsewhere()) journal.putPending(pending);
     }
     this.#end();
   }
 
   #end(): void {
     this.#left = true;
-    this.#host.outputs.push({ kind: "left" });
+    this.#deps.outputs.push({ kind: "left" });
   }
 }

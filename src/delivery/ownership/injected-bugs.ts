@@ -2,7 +2,7 @@
  * Bugs that tests inject to prove that the simulator detects them. Production code injects none.
  */
 
-export type PlantedAlertBug =
+export type InjectedAlertBug =
   /** Sends are not blocked after a stall, a start or a reconnect. */
   | "no-pull-gate"
   /** Events are sent although a newer one of their ID was sent already. */

@@ -4,7 +4,7 @@
  * Maximum pending events per member. Beyond that, the oldest is dropped and counted. It also limits
  * the messages queued for one peer.
  */
-export const HELD_MAX = 200_000;
+export const PENDING_EVENTS_MAX = 200_000;
 /** Maximum keys of settled events that are kept to detect late duplicates. */
 export const RECENT_KEYS_MAX = 65_536;
 /** Maximum alerts in the completion table. The least recently changed is evicted. */
@@ -13,20 +13,20 @@ export const COMPLETION_IDS_MAX = 200_000;
 export const CACHED_MAX = 20_000;
 
 /** Maximum events queued for one peer. Beyond that, settled events are dropped and counted. */
-export const PEER_EVENTS_MAX = 2 * HELD_MAX;
+export const PEER_EVENTS_MAX = 2 * PENDING_EVENTS_MAX;
 /** Maximum sends that are started before messages to peers go out. */
 export const SENDS_AHEAD_MAX = 8;
 /**
  * How long a producer waits for the first owner to forward an event before forwarding it itself.
  */
-export const FIRST_WORD_WAIT_MS = 50;
+export const FORWARD_WAIT_MS = 50;
 /**
  * Maximum events delayed by forward suppression or by a producer dispute. Further ones are not
  * delayed.
  */
-export const KEPT_BACK_MAX = 10_000;
+export const DELAYED_EVENTS_MAX = 10_000;
 /** After a miss, the first owner must forward this many consecutive events to be trusted again. */
-export const WORDS_AFTER_MISS = 16;
+export const FORWARDS_AFTER_MISS = 16;
 /** Maximum items, events and estimated bytes in one message, well below the frame limit. */
 export const PAGE_MAX = 2000;
 export const BATCH_EVENTS_MAX = 500;
@@ -34,9 +34,9 @@ export const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 /** Maximum unacknowledged batches per peer. */
 export const BATCHES_IN_FLIGHT_MAX = 4;
 /** The same limit for batches that contain no events. */
-export const NOTICE_BATCHES_IN_FLIGHT_MAX = 16;
+export const MESSAGE_BATCHES_IN_FLIGHT_MAX = 16;
 /** The minimum time between batches without events, so that peer messages are sent together. */
-export const NOTICES_PAUSE_MS = 5;
+export const MESSAGE_BATCH_DELAY_MS = 5;
 /**
  * The backoff range for a failed batch. The first retry falls within the next owner's grace period.
  */
@@ -44,9 +44,9 @@ export const RESEND_MIN_MS = 30;
 export const RESEND_MAX_MS = 2000;
 
 /** Maximum pages in one log sync. The rest follows in the next sync. */
-export const PULL_PAGES_MAX = 100;
+export const LOG_SYNC_PAGES_MAX = 100;
 /** The retry delay for a failed log sync that is blocking sends. */
-export const PULL_RETRY_MS = 100;
+export const LOG_SYNC_RETRY_MS = 100;
 /**
  * The grace period for all members to learn of a change, capped at `delay-per-member`. It applies
  * to log syncs, takeovers and closed inline topics.
@@ -72,7 +72,7 @@ export const HOLD_TRUST_DELAYS = 3;
  */
 export const SAFE_WAIT_MS = 250;
 /** Every owner writes an event to disk if it is not sent within this time. */
-export const TOLD_WITHIN_MS = 1000;
+export const SENT_WITHIN_MS = 1000;
 /**
  * Maximum rows collected while another commit is in progress. A larger commit would delay writes of
  * points.
@@ -128,7 +128,7 @@ export const INLINE_MEET_MS = GRACE_MS + 2 * INLINE_QUIET_MS;
  * How often a closed inline topic checks whether its sends have ended. They get up to
  * `LEAVE_MAX_MS`.
  */
-export const INLINE_DRAIN_LOOK_MS = 200;
+export const INLINE_DRAIN_CHECK_MS = 200;
 
 /**
  * Maximum alerts whose last raised event is remembered, at about 300 bytes each. A late point of an
@@ -141,7 +141,7 @@ export const RAISED_IDS_MAX = 50_000;
 export const RAISED_AT_ONCE_MAX = 1_000;
 
 /** For this long after a start, an outdated event is assumed to come from a redelivered point. */
-export const DOUBTFUL_FOR_MS = 15_000;
+export const REDELIVERY_WINDOW_MS = 15_000;
 
 /** The gap between a reordered event and its predecessor, which leaves room for late events. */
 export const LATE_ROOM_MS = 1;
@@ -157,7 +157,7 @@ export const LEAD_IDS_MAX = 100_000;
  * A disputed event is delayed by this fraction of `delay-per-member`. The rest of the time lets the
  * next owner learn the decision, even after packet loss.
  */
-export const KEPT_SHARE = 0.8;
+export const DISPUTE_DELAY_SHARE = 0.8;
 /** The lead's next repeat is awaited for this multiple of its usual repeat interval. */
 export const REPEAT_PATIENCE = 1.5;
 

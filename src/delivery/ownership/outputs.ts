@@ -8,7 +8,7 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Announcement } from "./owners/announcements.ts";
 import type { StoredWrite } from "./pending/journal.ts";
-import type { Batch, PullRequest } from "./protocol/peer-messages.ts";
+import type { Batch, LogSyncRequest } from "./protocol/peer-messages.ts";
 
 /** An action for `OwnershipService` to perform. */
 export type Output =
@@ -26,7 +26,7 @@ export type Output =
       readonly mayBeSent: boolean;
     }
   | { readonly kind: "write"; readonly number: number; readonly writes: readonly StoredWrite[] }
-  | { readonly kind: "pull"; readonly from: MemberId; readonly request: PullRequest }
+  | { readonly kind: "pull"; readonly from: MemberId; readonly request: LogSyncRequest }
   | { readonly kind: "announce"; readonly to: MemberId; readonly announcement: Announcement }
   /** The handoff is complete, and the process may exit. */
   | { readonly kind: "left" };

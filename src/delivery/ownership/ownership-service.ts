@@ -24,11 +24,11 @@ import type { Time } from "#lib/time.ts";
 import { put, remove, StorageError, type Store, type Write } from "#storage/store.ts";
 import { announceInline } from "./calls/announce-inline.ts";
 import { deliverAlerts, encodeBatch } from "./calls/deliver-alerts.ts";
-import { encodePullAnswer, pullCompletions } from "./calls/pull-completions.ts";
-import type { CoreParts } from "./components.ts";
+import { encodeLogSyncResponse, pullCompletions } from "./calls/pull-completions.ts";
+import type { CoreComponents } from "./components.ts";
 import { OwnershipCore } from "./core.ts";
-import type { RaisedOrder } from "./dedup/event-sequencer.ts";
-import { DoubtfulEvents } from "./dedup/out-of-order-events.ts";
+import type { EventSequencer } from "./dedup/event-sequencer.ts";
+import { OutOfOrderEvents } from "./dedup/out-of-order-events.ts";
 import type { EventStamps } from "./event-stamps.ts";
 import {
   batchTimeoutMs,
@@ -53,7 +53,7 @@ export interface OwnershipMembership {
   onChange(listener: (view: ClusterView) => void): void;
 }
 
-export interface OwnershipParts {
+export interface OwnershipDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -64,7 +64,7 @@ export interface OwnershipParts {
   /** Timestamps local events and clamps the timestamps of peers. If absent, neither happens. */
   readonly stamps?: Pick<EventStamps, "stamped" | "taken">;
   /** Reorders events from late points. If absent, events keep their timestamps. */
-  readonly order?: RaisedOrder;
+  readonly order?: EventSequencer;
   /** True for the inline topic of a task that is not running. Defaults to false. */
   readonly isClosed?: (topic: string) => boolean;
   /** See `Ownership`. Defaults to true. */
@@ -93,14 +93,14 @@ interface SettledWaiter {
 const LEAVE_MARGIN_MS = 500;
 
 export class OwnershipService implements Ownership {
-  readonly #parts: OwnershipParts;
+  readonly #deps: OwnershipDeps;
   readonly #options: OwnershipOptions;
   readonly #core: OwnershipCore;
   /** Callbacks that wait for the handoff to complete. */
   #leavers: (() => void)[] = [];
   #waiters: SettledWaiter[] = [];
   /** Inputs that arrived while the core was running. */
-  #later: ((parts: CoreParts) => void)[] = [];
+  #later: ((parts: CoreComponents) => void)[] = [];
   #running = false;
   #flushSet = false;
   #beatAt: number;
@@ -110,7 +110,7 @@ export class OwnershipService implements Ownership {
   /** Pending events loaded from disk, until `recover` resumes them. */
   #unsettled: readonly PendingRow[];
   readonly #closedTopics = new ClosedTopics();
-  readonly #doubtful: DoubtfulEvents | undefined;
+  readonly #outOfOrder: OutOfOrderEvents | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #cancelTimer: Cancel = () => {};
   #cancelBeat: Cancel = () => {};
@@ -118,10 +118,10 @@ export class OwnershipService implements Ownership {
   #closed = false;
 
   /** Loads the stored state. Events may be published once it returns. Throws `StorageError`. */
-  constructor(parts: OwnershipParts, options: OwnershipOptions) {
-    this.#parts = parts;
+  constructor(deps: OwnershipDeps, options: OwnershipOptions) {
+    this.#deps = deps;
     this.#options = options;
-    const { clock, membership, random, receiver, store, settledByOwners } = parts;
+    const { clock, membership, random, receiver, store, settledByOwners } = deps;
     this.#beatAt = clock.monoMs();
     this.#core = new OwnershipCore(
       {
@@ -132,7 +132,7 @@ export class OwnershipService implements Ownership {
         levelBefore: (event) => receiver.levelBefore(event),
         waitOf: (ticket) => receiver.waitOf(ticket),
         cancel: (ticket) => receiver.cancel(ticket),
-        heardPace: (...pace) => receiver.heardPace(...pace),
+        adoptRate: (...pace) => receiver.adoptRate(...pace),
         ended: (...end) => receiver.ended(...end),
         learned: (...completion) => receiver.learned(...completion),
         settledByOwners: (...settled) => settledByOwners?.(...settled),
@@ -141,10 +141,10 @@ export class OwnershipService implements Ownership {
       { ...options, boot: options.boot.toString(16) },
       { view: membership.view(), now: this.#beatAt, completions: storedCompletions(store) },
     );
-    const { log, order } = parts;
-    this.#doubtful =
+    const { log, order } = deps;
+    this.#outOfOrder =
       order &&
-      new DoubtfulEvents({
+      new OutOfOrderEvents({
         log,
         order,
         after: (ms, run) => void this.#core.parts.timers.set(this.#now() + ms, run),
@@ -158,14 +158,16 @@ export class OwnershipService implements Ownership {
    * Registers the RPC handlers and membership listeners. Call it before RPC accepts connections.
    */
   open(): void {
-    const { clock, membership, rpc } = this.#parts;
+    const { clock, membership, rpc } = this.#deps;
     serve(rpc, deliverAlerts, (from, batch) => {
-      const taken = this.#parts.stamps?.taken(batch, from) ?? batch;
+      const taken = this.#deps.stamps?.taken(batch, from) ?? batch;
       this.#input(({ inbox }) => inbox.received(from, taken));
       return this.#core.parts.inbox.isAwaited(from, taken) ? null : DELAYED_ACK;
     });
     serve(rpc, pullCompletions, (from, request) =>
-      encodePullAnswer(this.#answer(({ pullAnswers }) => pullAnswers.answer(from, request))),
+      encodeLogSyncResponse(
+        this.#answer(({ logSyncServer }) => logSyncServer.respond(from, request)),
+      ),
     );
     serve(rpc, announceInline, (from, announcement) =>
       this.#answer(({ inline }) => inline.announcements.received(from, announcement)),
@@ -187,19 +189,19 @@ export class OwnershipService implements Ownership {
    */
   recover(): void {
     this.#input(({ inline }) => inline.announcements.ready());
-    const { isClosed = () => false } = this.#parts;
+    const { isClosed = () => false } = this.#deps;
     const rows = this.#closedTopics.keep(this.#unsettled, isClosed);
     this.#unsettled = [];
     if (rows.length > 0) {
-      this.#parts.log.info("unsettled alerts of the last run are taken up", { count: rows.length });
+      this.#deps.log.info("unsettled alerts of the last run are taken up", { count: rows.length });
       this.#recover(rows);
     }
-    this.#parts.receiver.recovered();
+    this.#deps.receiver.recovered();
   }
 
   #recover(rows: readonly PendingRow[]): void {
-    this.#input(({ intake }) => {
-      for (const row of rows) intake.recover(row);
+    this.#input(({ deduplicator }) => {
+      for (const row of rows) deduplicator.recover(row);
     });
   }
 
@@ -213,27 +215,27 @@ export class OwnershipService implements Ownership {
 
   publish(event: AlertEvent, scope: "cluster" | "local"): void {
     this.#discard(this.#closedTopics.take(event.topic, event.id));
-    this.#input(({ intake, isAlone }) => {
-      const { order, stamps } = this.#parts;
+    this.#input(({ deduplicator, isAlone }) => {
+      const { order, stamps } = this.#deps;
       // Order the event only now, when all earlier events have reached their topics.
       const how = isAlone() && event.isDivided !== true ? "placedAlone" : "placed";
-      if (how === "placed") this.#doubtful?.raised(event, scope);
+      if (how === "placed") this.#outOfOrder?.raised(event, scope);
       const placed = order?.[how](event) ?? event;
       const isStamped = scope === "cluster" && stamps !== undefined;
-      intake.publish(isStamped ? stamps.stamped(placed) : placed, scope);
+      deduplicator.publish(isStamped ? stamps.stamped(placed) : placed, scope);
     });
   }
 
   repeated(event: AlertEvent): AlertEvent {
-    return this.#parts.order?.placed(event) ?? event;
+    return this.#deps.order?.placed(event) ?? event;
   }
 
   sendDeferred(event: AlertEvent, handlerId: string): void {
-    this.#input(({ intake }) => intake.sendDeferred(event, handlerId));
+    this.#input(({ deduplicator }) => deduplicator.sendDeferred(event, handlerId));
   }
 
   resend(event: AlertEvent, handlerId: string, since: Time): void {
-    this.#input(({ intake }) => intake.resend(event, handlerId, since));
+    this.#input(({ deduplicator }) => deduplicator.resend(event, handlerId, since));
   }
 
   lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Completion | undefined {
@@ -246,8 +248,8 @@ export class OwnershipService implements Ownership {
   }
 
   isSending({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
-    const { works = [] } = this.#core.parts.dispatch.lanes.get({ topic, id, handler }) ?? {};
-    return works.length > 0;
+    const { sends = [] } = this.#core.parts.dispatch.queues.get({ topic, id, handler }) ?? {};
+    return sends.length > 0;
   }
 
   openInline(topic: string, handlers: string): void {
@@ -278,9 +280,9 @@ export class OwnershipService implements Ownership {
 
   async isFirst(topic: string): Promise<boolean> {
     if (this.#core.parts.isAlone()) return true;
-    await new Promise<void>((resolve) => void this.#parts.clock.after(INLINE_MEET_MS, resolve));
-    const { localId, members } = this.#parts.membership.view();
-    const group = this.#core.parts.runners.groupOf(topic);
+    await new Promise<void>((resolve) => void this.#deps.clock.after(INLINE_MEET_MS, resolve));
+    const { localId, members } = this.#deps.membership.view();
+    const group = this.#core.parts.inlineMembers.groupOf(topic);
     // Members of older releases cannot perform this action.
     const able = members.filter(
       (member) =>
@@ -294,19 +296,19 @@ export class OwnershipService implements Ownership {
   }
 
   isOwner(topic: string): boolean {
-    const { localId } = this.#parts.membership.view();
+    const { localId } = this.#deps.membership.view();
     return this.owners(topic).acting.includes(localId);
   }
 
   isHomeOwner(topic: string): boolean {
-    const { localId } = this.#parts.membership.view();
+    const { localId } = this.#deps.membership.view();
     const { acting, home } = this.owners(topic);
     const there = acting.filter((member) => home.includes(member));
     return (there.length === 0 ? acting : there).includes(localId);
   }
 
   isShared(topic: string): boolean {
-    const { localId } = this.#parts.membership.view();
+    const { localId } = this.#deps.membership.view();
     return this.owners(topic).acting.some((member) => member !== localId);
   }
 
@@ -316,9 +318,9 @@ export class OwnershipService implements Ownership {
   }
 
   isReady(topic: string): boolean {
-    const { dispatch, isAlone, runners } = this.#core.parts;
+    const { dispatch, isAlone, inlineMembers } = this.#core.parts;
     if (isAlone()) return true;
-    const metAt = runners.quietUntil(topic) - INLINE_QUIET_MS + INLINE_MEET_MS;
+    const metAt = inlineMembers.quietUntil(topic) - INLINE_QUIET_MS + INLINE_MEET_MS;
     return dispatch.runner.mayClaim() === "yes" && this.#now() >= metAt;
   }
 
@@ -331,7 +333,7 @@ export class OwnershipService implements Ownership {
   }
 
   peersKeepLog(): boolean {
-    return this.#parts.peersKeepLog?.() ?? true;
+    return this.#deps.peersKeepLog?.() ?? true;
   }
 
   sendFinished(ticket: number, result: SendResult): void {
@@ -367,7 +369,7 @@ export class OwnershipService implements Ownership {
    * omitted.
    */
   syncAges(): ReadonlyMap<MemberId, number> {
-    return this.#core.parts.pulls.ages();
+    return this.#core.parts.logSync.ages();
   }
 
   /** Returns the number of the topic's pending events and sends in flight. */
@@ -381,13 +383,13 @@ export class OwnershipService implements Ownership {
    */
   async handOver(why: "leaving" | "removed"): Promise<void> {
     if (this.#closed) return;
-    this.#input(({ departure }) => departure.leave(why));
+    this.#input(({ handoff }) => handoff.leave(why));
     // By now, all sends that others can take over have been withdrawn.
-    this.#parts.receiver.leaving(why);
-    if (this.#core.parts.departure.hasLeft) return;
+    this.#deps.receiver.leaving(why);
+    if (this.#core.parts.handoff.hasLeft) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#leavers.push(resolve);
-    const cancel = this.#parts.clock.after(LEAVE_MAX_MS + LEAVE_MARGIN_MS, resolve);
+    const cancel = this.#deps.clock.after(LEAVE_MAX_MS + LEAVE_MARGIN_MS, resolve);
     await promise;
     cancel();
   }
@@ -413,7 +415,7 @@ export class OwnershipService implements Ownership {
    * Applies an input, or queues it if the core is running. Accepting an event can publish another
    * one.
    */
-  #input(run: (parts: CoreParts) => void): void {
+  #input(run: (parts: CoreComponents) => void): void {
     if (this.#closed) return;
     this.#later.push(run);
     if (this.#running) return;
@@ -436,22 +438,22 @@ export class OwnershipService implements Ownership {
 
   /** Returns the core time: monotonic ms, excluding process stalls. */
   #now(): number {
-    return this.#parts.clock.monoMs() - this.#stalledMs;
+    return this.#deps.clock.monoMs() - this.#stalledMs;
   }
 
   #beat(): void {
     this.#checkStall();
-    this.#beatAt = this.#parts.clock.monoMs();
+    this.#beatAt = this.#deps.clock.monoMs();
   }
 
   /** Detects a stall from a late heartbeat, and reports it to the core before any other input. */
   #checkStall(): void {
-    const mono = this.#parts.clock.monoMs();
+    const mono = this.#deps.clock.monoMs();
     const late = mono - this.#beatAt - SHARED_TICK_MS;
-    if (late <= STALL_MIN_MS || this.#options.planted?.has("no-stall") === true) return;
+    if (late <= STALL_MIN_MS || this.#options.injectedBugs?.has("no-stall") === true) return;
     this.#beatAt = mono;
     this.#stalledMs += late;
-    this.#parts.log.warn("the process did not run for a while", { duration_ms: Math.round(late) });
+    this.#deps.log.warn("the process did not run for a while", { duration_ms: Math.round(late) });
     this.#core.at(this.#now()).dispatch.wokeUp(late);
   }
 
@@ -462,7 +464,7 @@ export class OwnershipService implements Ownership {
     this.#lastSent = undefined;
     if (this.#epochSeen !== this.epoch) {
       this.#epochSeen = this.epoch;
-      this.#parts.receiver.ownersChanged();
+      this.#deps.receiver.ownersChanged();
     }
     this.#wakeWaiters();
     this.#armTimer();
@@ -475,7 +477,7 @@ export class OwnershipService implements Ownership {
     this.#cancelTimer();
     this.#timerAt = at;
     if (at === Number.POSITIVE_INFINITY) return;
-    this.#cancelTimer = this.#parts.clock.after(Math.max(0, at - this.#now()), () => {
+    this.#cancelTimer = this.#deps.clock.after(Math.max(0, at - this.#now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY;
       // Stall arithmetic can round down, so never tick before the requested time.
       this.#input(({ timers }) => {
@@ -488,7 +490,7 @@ export class OwnershipService implements Ownership {
   }
 
   #perform(output: Output): void {
-    const { receiver } = this.#parts;
+    const { receiver } = this.#deps;
     switch (output.kind) {
       case "batch":
         this.#sendBatch(output);
@@ -500,7 +502,7 @@ export class OwnershipService implements Ownership {
         this.#write(output.number, output.writes);
         return;
       case "pull":
-        this.#pull(output);
+        this.#syncLog(output);
         return;
       case "announce":
         this.#announce(output);
@@ -513,7 +515,7 @@ export class OwnershipService implements Ownership {
 
   #sendBatch({ to, number, batch }: Extract<Output, { kind: "batch" }>): void {
     const timeoutMs = batchTimeoutMs(this.#options.delayMs);
-    callPeer(this.#parts.rpc, deliverAlerts, to, {
+    callPeer(this.#deps.rpc, deliverAlerts, to, {
       payload: this.#payloadOf(batch),
       timeoutMs,
     }).then(
@@ -535,17 +537,17 @@ export class OwnershipService implements Ownership {
     return payload;
   }
 
-  #pull({ from, request }: Extract<Output, { kind: "pull" }>): void {
+  #syncLog({ from, request }: Extract<Output, { kind: "pull" }>): void {
     const how = { payload: request, timeoutMs: CALL_TIMEOUT_MS };
-    callPeer(this.#parts.rpc, pullCompletions, from, how).then(
-      (answer) => this.#input(({ pulls }) => pulls.answered(from, answer)),
-      () => this.#input(({ pulls }) => pulls.answered(from, undefined)),
+    callPeer(this.#deps.rpc, pullCompletions, from, how).then(
+      (answer) => this.#input(({ logSync }) => logSync.answered(from, answer)),
+      () => this.#input(({ logSync }) => logSync.answered(from, undefined)),
     );
   }
 
   #announce({ to, announcement }: Extract<Output, { kind: "announce" }>): void {
     const how = { payload: announcement, timeoutMs: CALL_TIMEOUT_MS };
-    callPeer(this.#parts.rpc, announceInline, to, how).then(
+    callPeer(this.#deps.rpc, announceInline, to, how).then(
       (answer) => this.#input(({ inline }) => inline.announcements.answered(to, answer)),
       (error) => {
         const answer = isRefusal(error) ? "refused" : undefined;
@@ -558,7 +560,7 @@ export class OwnershipService implements Ownership {
    * Applies an input and returns its result, even during shutdown. It is never called from within
    * the core.
    */
-  #answer<T>(run: (parts: CoreParts) => T): T {
+  #answer<T>(run: (parts: CoreComponents) => T): T {
     const answers: T[] = [];
     this.#input((parts) => answers.push(run(parts)));
     const [answer = run(this.#core.at(this.#now()))] = answers;
@@ -566,14 +568,14 @@ export class OwnershipService implements Ownership {
   }
 
   #logRefusal(member: MemberId, error: unknown): void {
-    this.#parts.log.warn("a member refused alerts", { member, err: errorMessage(error) });
+    this.#deps.log.warn("a member refused alerts", { member, err: errorMessage(error) });
   }
 
   #write(number: number, writes: readonly StoredWrite[]): void {
-    this.#parts.store.commit(writes.map(toWrite)).then(
+    this.#deps.store.commit(writes.map(toWrite)).then(
       () => this.#input(({ persistence }) => persistence.written(number, "stored")),
       (error: unknown) => {
-        this.#parts.log.error("alerts are not on disk yet", { err: errorMessage(error) });
+        this.#deps.log.error("alerts are not on disk yet", { err: errorMessage(error) });
         const isInDoubt = error instanceof StorageError && error.mayHaveHappened;
         this.#input(({ persistence }) => {
           const unsafe = persistence.written(number, isInDoubt ? "in doubt" : "refused");

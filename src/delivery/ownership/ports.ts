@@ -9,7 +9,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventSink } from "#alert/ports.ts";
-import type { PlantedAlertBug } from "./injected-bugs.ts";
+import type { InjectedAlertBug } from "./injected-bugs.ts";
 
 /** Synchronous callbacks into the alert service. They must not call back into the state machine. */
 export interface CorePorts
@@ -18,7 +18,7 @@ export interface CorePorts
     | "accept"
     | "cancel"
     | "ended"
-    | "heardPace"
+    | "adoptRate"
     | "learned"
     | "levelBefore"
     | "overruled"
@@ -40,7 +40,7 @@ export interface CoreOptions {
   /** True for an inline topic that is shared between members. If absent, none is shared. */
   readonly isInline?: (topic: string) => boolean;
   /** Injected bugs, passed only by tests. */
-  readonly planted?: ReadonlySet<PlantedAlertBug>;
+  readonly injectedBugs?: ReadonlySet<InjectedAlertBug>;
 }
 
 /** The stored form of a pending event. */

@@ -21,21 +21,21 @@ const ROW = "state";
 
 type Listener = (isSo: boolean, why: "joined" | "asked" | "removed") => void;
 
-export interface SetAsideParts {
+export interface SuspensionDeps {
   readonly store: Store;
   readonly clock: Clock;
   readonly log: Log;
 }
 
-export class SetAside {
-  readonly #parts: SetAsideParts;
+export class Suspension {
+  readonly #deps: SuspensionDeps;
   readonly #listeners: Listener[] = [];
   #isSo: boolean;
 
-  constructor(parts: SetAsideParts) {
-    this.#parts = parts;
-    this.#isSo = parts.store.table(setAsideKind).has(ROW);
-    if (this.#isSo) parts.log.warn(RUNS_ON);
+  constructor(deps: SuspensionDeps) {
+    this.#deps = deps;
+    this.#isSo = deps.store.table(setAsideKind).has(ROW);
+    if (this.#isSo) deps.log.warn(RUNS_ON);
   }
 
   get isSo(): boolean {
@@ -49,9 +49,9 @@ export class SetAside {
   /** Suspends this member after its removal from the cluster. */
   begin(): void {
     if (this.#isSo) return;
-    const { store, clock, log } = this.#parts;
+    const { store, clock, log } = this.#deps;
     log.warn(RUNS_ON);
-    this.#tell(true, "removed");
+    this.#apply(true, "removed");
     store
       .commit([put(setAsideKind, ROW, { sinceMs: clock.now().ms })])
       .catch((error: unknown) => log.error("removal not saved", { err: errorMessage(error) }));
@@ -60,7 +60,7 @@ export class SetAside {
   /** Ends the suspension because this member has joined a cluster. */
   joined(): void {
     this.#end("joined").catch((error: unknown) => {
-      this.#parts.log.error("joining not saved", { err: errorMessage(error) });
+      this.#deps.log.error("joining not saved", { err: errorMessage(error) });
     });
   }
 
@@ -71,12 +71,12 @@ export class SetAside {
 
   async #end(why: "joined" | "asked"): Promise<void> {
     if (!this.#isSo) return;
-    this.#parts.log.info("this member sends alerts again");
-    this.#tell(false, why);
-    await this.#parts.store.commit([remove(setAsideKind, ROW)]);
+    this.#deps.log.info("this member sends alerts again");
+    this.#apply(false, why);
+    await this.#deps.store.commit([remove(setAsideKind, ROW)]);
   }
 
-  #tell(isSo: boolean, why: "joined" | "asked" | "removed"): void {
+  #apply(isSo: boolean, why: "joined" | "asked" | "removed"): void {
     this.#isSo = isSo;
     for (const listener of this.#listeners) listener(isSo, why);
   }

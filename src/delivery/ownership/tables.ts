@@ -81,7 +81,7 @@ export const alertCompletions: TableCodec<CompletionRow> = {
  * Deferred notifications, keyed by topic, handler and event ID. With `keep: all`, the key also has
  * the time and level.
  */
-export const owedEvents = ofHandlers("owed_events");
+export const deferredEvents = ofHandlers("owed_events");
 
 /** Alerts that must be refreshed at their receiver, keyed by topic, handler and event ID. */
 export const reminders = ofHandlers("reminders");
@@ -139,7 +139,7 @@ export const OWNERSHIP_KINDS = [
   pendingAlerts,
   alertCompletions,
   hybridClock,
-  owedEvents,
+  deferredEvents,
   reminders,
   gatheredEvents,
   alertSteps,

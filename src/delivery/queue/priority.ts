@@ -6,7 +6,7 @@
  */
 
 import type { Level } from "#alert/level.ts";
-import { TURNS_OLDEST } from "#alert/limits.ts";
+import { OLDEST_FIRST_EVERY } from "#alert/limits.ts";
 
 /** The next notification of one alert at one handler. */
 export interface QueueEntry {
@@ -21,14 +21,14 @@ export interface QueueEntry {
 /** Consumed entries are removed in batches of this size, because removing each one is O(n). */
 const COMPACT_AT = 1024;
 
-class Row {
+class LevelQueue {
   #turns: QueueEntry[] = [];
   #head = 0;
 
   first(): QueueEntry | undefined {
     while (this.#head < this.#turns.length) {
-      const turn = this.#turns[this.#head] as QueueEntry;
-      if (!turn.isOver) return turn;
+      const entry = this.#turns[this.#head] as QueueEntry;
+      if (!entry.isOver) return entry;
       this.#head++;
       if (this.#head < COMPACT_AT && this.#head < this.#turns.length) continue;
       this.#turns = this.#turns.slice(this.#head);
@@ -37,30 +37,35 @@ class Row {
     return undefined;
   }
 
-  add(turn: QueueEntry): void {
-    this.#turns.push(turn);
+  add(entry: QueueEntry): void {
+    this.#turns.push(entry);
   }
 
   /** Reinserts an entry in arrival order. The search is short, because it was just at the front. */
-  putBack(turn: QueueEntry): void {
+  putBack(entry: QueueEntry): void {
     let at = this.#head;
-    while ((this.#turns[at]?.number ?? Number.POSITIVE_INFINITY) < turn.number) at++;
-    this.#turns.splice(at, 0, turn);
+    while ((this.#turns[at]?.number ?? Number.POSITIVE_INFINITY) < entry.number) at++;
+    this.#turns.splice(at, 0, entry);
   }
 }
 
 export class PriorityQueue {
   /** One FIFO queue per level. */
-  readonly #rows: readonly [Row, Row, Row, Row] = [new Row(), new Row(), new Row(), new Row()];
+  readonly #rows: readonly [LevelQueue, LevelQueue, LevelQueue, LevelQueue] = [
+    new LevelQueue(),
+    new LevelQueue(),
+    new LevelQueue(),
+    new LevelQueue(),
+  ];
   #number = 0;
   #taken = 0;
 
   /** Pass an entry's earlier `number` to requeue it without losing its position. */
   enter(level: Level, start: () => void, number?: number): QueueEntry {
-    const turn: QueueEntry = { level, number: number ?? ++this.#number, start, isOver: false };
-    if (number === undefined) this.#rows[level].add(turn);
-    else this.#rows[level].putBack(turn);
-    return turn;
+    const entry: QueueEntry = { level, number: number ?? ++this.#number, start, isOver: false };
+    if (number === undefined) this.#rows[level].add(entry);
+    else this.#rows[level].putBack(entry);
+    return entry;
   }
 
   get isEmpty(): boolean {
@@ -70,11 +75,11 @@ export class PriorityQueue {
 
   take(): QueueEntry | undefined {
     let next: QueueEntry | undefined;
-    const takesOldest = (this.#taken + 1) % TURNS_OLDEST === 0;
+    const takesOldest = (this.#taken + 1) % OLDEST_FIRST_EVERY === 0;
     for (let level = this.#rows.length - 1; level >= 0; level--) {
-      const turn = this.#rows[level]?.first();
-      if (turn === undefined) continue;
-      if (next === undefined || turn.number < next.number) next = turn;
+      const entry = this.#rows[level]?.first();
+      if (entry === undefined) continue;
+      if (next === undefined || entry.number < next.number) next = entry;
       if (!takesOldest) break;
     }
     if (next === undefined) return undefined;

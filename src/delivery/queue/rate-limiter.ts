@@ -10,7 +10,7 @@
  * therefore costs only a few throttled requests, and a raised limit is still detected.
  */
 
-import { PACE_LIMITS as limits } from "#alert/limits.ts";
+import { RATE_LIMITS as limits } from "#alert/limits.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
 
 /**
@@ -34,7 +34,7 @@ export class RateLimiter {
   /** The gap to restore if the current trial is throttled. */
   #provenGapMs: number | undefined;
   /** The consecutive successes needed before the next trial, and the number so far. */
-  #patience = limits.patienceMin;
+  #successesNeeded = limits.patienceMin;
   #row = 0;
   /** The factor by which the next trial shortens the gap. It approaches 1 while trials fail. */
   #trial = limits.faster;
@@ -48,7 +48,7 @@ export class RateLimiter {
   /** The start of the current measurement, and the number of requests accepted since. */
   #stretchAt = Number.NEGATIVE_INFINITY;
   #taken = 0;
-  #tookAt = Number.NEGATIVE_INFINITY;
+  #acceptedAt = Number.NEGATIVE_INFINITY;
 
   constructor(windowMax: number, windowFirst = limits.windowFirst) {
     this.#windowMax = windowMax;
@@ -56,7 +56,7 @@ export class RateLimiter {
   }
 
   /** True if the receiver has throttled recently. */
-  get isPaced(): boolean {
+  get isThrottled(): boolean {
     return this.#gapMs > 0 || this.#isSlowed;
   }
 
@@ -66,8 +66,8 @@ export class RateLimiter {
   }
 
   /** When the receiver last accepted a request. */
-  get tookAt(): number {
-    return this.#tookAt;
+  get acceptedAt(): number {
+    return this.#acceptedAt;
   }
 
   get gapMs(): number {
@@ -98,7 +98,7 @@ export class RateLimiter {
   }
 
   /** Adopts another member's rate limit, unless this member has recent data of its own. */
-  heard(now: number, { gapMs, pausedMs }: ReceiverRate): void {
+  adoptRate(now: number, { gapMs, pausedMs }: ReceiverRate): void {
     if (now - this.#lastStartAt <= limits.rememberedMs) return;
     this.#gapMs = Math.min(gapMs, limits.gapMaxMs);
     this.#pausedUntil = now + Math.min(pausedMs, limits.askedMaxMs);
@@ -116,25 +116,25 @@ export class RateLimiter {
   }
 
   /** Records an accepted request. */
-  took(now: number): void {
+  recordSuccess(now: number): void {
     this.#answered(now);
     this.#taken++;
-    this.#tookAt = now;
+    this.#acceptedAt = now;
     if (this.#gapMs === 0 || this.#isSlowed) return;
     if (this.#isGuess) this.#shorten(0.5);
-    else if (++this.#row >= this.#patience) this.#tryFaster();
+    else if (++this.#row >= this.#successesNeeded) this.#tryFaster();
   }
 
   /**
    * Records a failure, which does not affect the rate. `afterMs` is the receiver's `Retry-After`.
    */
-  failed(now: number, afterMs = 0): void {
+  recordFailure(now: number, afterMs = 0): void {
     this.#answered(now);
     if (afterMs > 0) this.#pause(now, afterMs);
   }
 
   /** Records a throttled request. `afterMs` is the receiver's `Retry-After`. */
-  refused(begunAt: number, now: number, afterMs: number | undefined): void {
+  recordThrottled(begunAt: number, now: number, afterMs: number | undefined): void {
     this.#inFlight--;
     const ownMs = Math.min(Math.max(limits.pauseMs, 2 * this.#gapMs), limits.pauseMaxMs);
     this.#pause(now, Math.max(0, afterMs ?? ownMs));
@@ -164,7 +164,7 @@ export class RateLimiter {
   #tryFaster(): void {
     // The last trial succeeded.
     if (this.#provenGapMs !== undefined) {
-      this.#patience = this.#leastPatience();
+      this.#successesNeeded = this.#minSuccesses();
       this.#trial = Math.max(this.#trial ** 2, limits.fastest);
     }
     this.#row = 0;
@@ -178,7 +178,7 @@ export class RateLimiter {
   }
 
   /** Requires fewer successes before a trial when the gap is long. */
-  #leastPatience(): number {
+  #minSuccesses(): number {
     return Math.min(limits.patienceMin, Math.ceil(limits.patienceMs / this.#gapMs));
   }
 
@@ -187,13 +187,13 @@ export class RateLimiter {
     const spentMs = this.#pausedUntil - this.#stretchAt;
     if (this.#provenGapMs !== undefined) {
       this.#gapMs = this.#provenGapMs;
-      this.#patience = Math.min(2 * this.#patience, limits.patienceMax);
+      this.#successesNeeded = Math.min(2 * this.#successesNeeded, limits.patienceMax);
       this.#trial = Math.sqrt(this.#trial);
     } else if (this.#taken > 0) {
       const takenMs = (spentMs / this.#taken) * limits.margin;
       this.#gapMs = Math.min(Math.max(this.#gapMs, takenMs), limits.gapMaxMs);
       this.#isGuess = false;
-      this.#patience = this.#leastPatience();
+      this.#successesNeeded = this.#minSuccesses();
     } else {
       // The receiver accepted nothing, perhaps because other senders use up its quota.
       const leastMs = Math.min(Math.max(this.#pausedMs, limits.gapAnewMs), limits.pauseMs);

@@ -6,7 +6,7 @@
  */
 
 import type { Level } from "#alert/level.ts";
-import { LINES_SWEEP_AT } from "#alert/limits.ts";
+import { QUEUES_SWEEP_AT } from "#alert/limits.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -15,44 +15,45 @@ import { RateLimiter } from "./rate-limiter.ts";
 
 export class ReceiverQueue {
   readonly #clock: Clock;
-  readonly #newPace: () => RateLimiter;
-  #pace: RateLimiter;
+  readonly #newLimiter: () => RateLimiter;
+  #limiter: RateLimiter;
   readonly #order = new PriorityQueue();
   #wakeAt = Number.POSITIVE_INFINITY;
   #cancelWake: Cancel = () => {};
 
-  constructor(clock: Clock, newPace: () => RateLimiter) {
+  constructor(clock: Clock, newLimiter: () => RateLimiter) {
     this.#clock = clock;
-    this.#newPace = newPace;
-    this.#pace = newPace();
+    this.#newLimiter = newLimiter;
+    this.#limiter = newLimiter();
   }
 
   /** Queues an entry, which a later `run` starts. For `number`, see `priority.ts`. */
   enter(level: Level, start: () => void, number?: number): QueueEntry {
-    if (this.isIdle()) this.#pace = this.#newPace();
+    if (this.isIdle()) this.#limiter = this.#newLimiter();
     return this.#order.enter(level, start, number);
   }
 
   /** Records the start of an attempt and returns its time. Call it from an entry's `start`. */
   begin(): number {
     const now = this.#clock.monoMs();
-    this.#pace.begin(now);
+    this.#limiter.begin(now);
     return now;
   }
 
   /** Records the outcome of an attempt. Call `run` afterwards to start the next entries. */
   end(begunAt: number, outcome: Outcome): void {
     const now = this.#clock.monoMs();
-    if (outcome.kind === "sent") this.#pace.took(now);
-    else if (outcome.kind === "slower") this.#pace.refused(begunAt, now, outcome.afterMs);
-    else this.#pace.failed(now, outcome.kind === "retry" ? outcome.afterMs : undefined);
+    if (outcome.kind === "sent") this.#limiter.recordSuccess(now);
+    else if (outcome.kind === "slower")
+      this.#limiter.recordThrottled(begunAt, now, outcome.afterMs);
+    else this.#limiter.recordFailure(now, outcome.kind === "retry" ? outcome.afterMs : undefined);
   }
 
   /** Starts as many entries as the rate limit allows. */
   run(): void {
     for (;;) {
       if (this.#order.isEmpty) return;
-      const waitMs = this.#pace.waitMs(this.#clock.monoMs());
+      const waitMs = this.#limiter.waitMs(this.#clock.monoMs());
       if (waitMs > 0) {
         this.#wakeIn(waitMs);
         return;
@@ -63,32 +64,32 @@ export class ReceiverQueue {
 
   /** True if the queue is empty and has no rate limit to remember. */
   isIdle(): boolean {
-    return this.#order.isEmpty && this.#pace.isForgotten(this.#clock.monoMs());
+    return this.#order.isEmpty && this.#limiter.isForgotten(this.#clock.monoMs());
   }
 
   /** True if the receiver has throttled recently. */
-  get isPaced(): boolean {
-    return this.#pace.isPaced;
+  get isThrottled(): boolean {
+    return this.#limiter.isThrottled;
   }
 
   /** The time between the starts of two requests, ms; 0 = no limit. */
   get gapMs(): number {
-    return this.#pace.gapMs;
+    return this.#limiter.gapMs;
   }
 
   /** Returns the remaining pause or gap, in ms. */
   pausedMs(): number {
-    return this.#pace.pausedMs(this.#clock.monoMs());
+    return this.#limiter.pausedMs(this.#clock.monoMs());
   }
 
   /** Adopts another member's rate limit, unless this member has sent to the receiver recently. */
-  heard(pace: ReceiverRate): void {
-    this.#pace.heard(this.#clock.monoMs(), pace);
+  adoptRate(rate: ReceiverRate): void {
+    this.#limiter.adoptRate(this.#clock.monoMs(), rate);
   }
 
   /** The time since the receiver last accepted a request, ms; infinite when it never has. */
   refusingMs(): number {
-    return this.#clock.monoMs() - this.#pace.tookAt;
+    return this.#clock.monoMs() - this.#limiter.acceptedAt;
   }
 
   #wakeIn(waitMs: number): void {
@@ -107,7 +108,7 @@ export class ReceiverQueue {
 export class ReceiverQueues {
   readonly #clock: Clock;
   readonly #inFlightMax: number;
-  readonly #lines = new Map<string, ReceiverQueue>();
+  readonly #queues = new Map<string, ReceiverQueue>();
 
   constructor(clock: Clock, inFlightMax: number) {
     this.#clock = clock;
@@ -115,13 +116,13 @@ export class ReceiverQueues {
   }
 
   of(name: string): ReceiverQueue {
-    let line = this.#lines.get(name);
-    if (line === undefined) {
-      if (this.#lines.size % LINES_SWEEP_AT === LINES_SWEEP_AT - 1) this.#sweep();
-      line = new ReceiverQueue(this.#clock, () => new RateLimiter(this.#inFlightMax));
-      this.#lines.set(name, line);
+    let queue = this.#queues.get(name);
+    if (queue === undefined) {
+      if (this.#queues.size % QUEUES_SWEEP_AT === QUEUES_SWEEP_AT - 1) this.#sweep();
+      queue = new ReceiverQueue(this.#clock, () => new RateLimiter(this.#inFlightMax));
+      this.#queues.set(name, queue);
     }
-    return line;
+    return queue;
   }
 
   /**
@@ -133,6 +134,6 @@ export class ReceiverQueues {
 
   /** Removes idle queues, which accumulate because receiver keys change with the configuration. */
   #sweep(): void {
-    for (const [name, line] of this.#lines) if (line.isIdle()) this.#lines.delete(name);
+    for (const [name, queue] of this.#queues) if (queue.isIdle()) this.#queues.delete(name);
   }
 }

@@ -7,7 +7,7 @@
  */
 
 import type { EventState } from "#alert/event.ts";
-import type { AlertStory } from "#alert/history/timeline.ts";
+import type { AlertTimeline } from "#alert/history/timeline.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type {
   HandlerHealth,
@@ -55,7 +55,7 @@ export interface ClusterTopicsDeps {
   /** Returns the health of the local handlers. If absent, responses omit it. */
   readonly health?: () => readonly HandlerHealth[];
   /** Returns the timelines of a topic's alerts by event ID. If absent, responses omit them. */
-  readonly stories?: (topic: string, id?: string) => ReadonlyMap<string, AlertStory>;
+  readonly stories?: (topic: string, id?: string) => ReadonlyMap<string, AlertTimeline>;
 }
 
 export class ClusterTopics implements TopicReads {
@@ -124,7 +124,10 @@ export class ClusterTopics implements TopicReads {
     return response?.states[0] ?? this.#deps.local.event(topic, id);
   }
 
-  async stories(topic: string, id?: string): Promise<ReadonlyMap<string, AlertStory> | undefined> {
+  async stories(
+    topic: string,
+    id?: string,
+  ): Promise<ReadonlyMap<string, AlertTimeline> | undefined> {
     const request = { what: "stories", topic, ...(id === undefined ? {} : { id }) } as const;
     return (await this.#fromOwner(topic, request))?.stories;
   }

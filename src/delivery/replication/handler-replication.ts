@@ -10,7 +10,7 @@
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerDefinitions, HandlerEdit, HandlerTable, TopicDeletion } from "#alert/ports.ts";
-import { handlerWords } from "#alert/required-capabilities.ts";
+import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { MemberId } from "#cluster/ports.ts";
@@ -244,9 +244,9 @@ export class HandlerReplication implements HandlerDefinitions {
   ): string | undefined {
     const { members } = this.#deps.membership.view();
     const checked = force ? members.filter(({ status }) => !isAway(status)) : members;
-    const known = old === undefined ? [] : handlerWords(old);
+    const known = old === undefined ? [] : handlerCapabilities(old);
     const invalid = missingCapabilityError(checked, () =>
-      handlerWords(spec).filter((word) => !known.includes(word)),
+      handlerCapabilities(spec).filter((word) => !known.includes(word)),
     );
     if (invalid !== undefined) this.#replication.count("edits_refused_unknown");
     return invalid;

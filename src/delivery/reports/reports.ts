@@ -1,17 +1,12 @@
 /** Delivery reports for the API: handler counters, waiting notifications and alert timelines. */
 
-import type { SwitchedOff } from "#alert/disabled-services.ts";
+import type { DisabledServices } from "#alert/disabled-services.ts";
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
-import { type AlertStory, type HandlerEnd, storyOf } from "#alert/history/timeline.ts";
+import { type AlertTimeline, type HandlerEnd, timelineOf } from "#alert/history/timeline.ts";
 import { OK } from "#alert/level.ts";
-import type {
-  DeliveryAudit,
-  DeliveryReports,
-  HandlerHealth,
-  HandlerTrouble,
-} from "#alert/ports.ts";
+import type { DeliveryAudit, DeliveryReports, HandlerHealth, HandlerIssue } from "#alert/ports.ts";
 import type { TraceEvaluation } from "#alert/trace.ts";
 import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import { compareTime } from "#lib/time.ts";
@@ -36,7 +31,7 @@ export interface ReportsDeps
   extends Pick<DeliveryComponents, "ordered" | "reconciler" | "sweeper"> {
   readonly kinds: HandlerKinds;
   readonly counts: KindCounts;
-  readonly switchedOff: SwitchedOff;
+  readonly switchedOff: DisabledServices;
   /** Returns the number of events dropped because the startup buffer was full. */
   earlyDropped(): number;
 }
@@ -91,7 +86,7 @@ export class Reports implements DeliveryReports {
     return new Set(this.#context.registry.of(topic).map(({ receiver }) => receiver)).size;
   }
 
-  *handlerTroubles(waitedMs: number): Generator<HandlerTrouble> {
+  *handlerIssues(waitedMs: number): Generator<HandlerIssue> {
     for (const { identity, reason, waitedMs: waited } of this.#context.registry.all()) {
       if (reason === "" && waited <= waitedMs) continue;
       yield { topic: identity.topic, id: identity.id, reason, waitedMs: waited };
@@ -115,8 +110,8 @@ export class Reports implements DeliveryReports {
   }
 
   /** Returns the timelines of the topic's traced alerts by event ID. `only` selects one alert. */
-  stories(topic: string, only?: string): ReadonlyMap<string, AlertStory> {
-    const stories = new Map<string, AlertStory>();
+  stories(topic: string, only?: string): ReadonlyMap<string, AlertTimeline> {
+    const stories = new Map<string, AlertTimeline>();
     if (only !== undefined) {
       const story = this.story(topic, only);
       return story === undefined ? stories : stories.set(only, story);
@@ -128,8 +123,8 @@ export class Reports implements DeliveryReports {
     return stories;
   }
 
-  story(topic: string, id: string): AlertStory | undefined {
-    const story = this.#withOthers(topic, id, storyOf(this.#context.trace.of(topic, id)));
+  story(topic: string, id: string): AlertTimeline | undefined {
+    const story = this.#withOthers(topic, id, timelineOf(this.#context.trace.of(topic, id)));
     const planned = plannedOf(this.#context, topic, id);
     if (planned.length === 0) return story;
     const isTaken = this.#context.acks.of(topic, id) !== undefined;
@@ -140,7 +135,11 @@ export class Reports implements DeliveryReports {
   /**
    * Adds the notifications that other members sent for a firing alert while this member was down.
    */
-  #withOthers(topic: string, id: string, story: AlertStory | undefined): AlertStory | undefined {
+  #withOthers(
+    topic: string,
+    id: string,
+    story: AlertTimeline | undefined,
+  ): AlertTimeline | undefined {
     const { registry, topics } = this.#context;
     const state = topics.event(topic, id);
     if (state === undefined || state.level === OK) return story;

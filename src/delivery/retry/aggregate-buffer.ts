@@ -26,13 +26,13 @@ export class AggregateBuffer {
   readonly #left = new Set<string>();
   #isClosing = false;
 
-  constructor(host: AggregateBufferDeps) {
-    this.#deps = host;
-    const { log, store = FORGETTING } = host;
+  constructor(deps: AggregateBufferDeps) {
+    this.#deps = deps;
+    const { log, store = FORGETTING } = deps;
     this.#rows = new RowWriter({ log, store }, (key) => this.#entries.get(key));
-    for (const owed of store.load()) {
-      const key = keyOf(owed.event, owed.handler);
-      this.#entries.set(key, owed);
+    for (const deferred of store.load()) {
+      const key = keyOf(deferred.event, deferred.handler);
+      this.#entries.set(key, deferred);
       this.#left.add(key);
     }
   }
@@ -45,11 +45,11 @@ export class AggregateBuffer {
       left: () => {
         const events: AlertEvent[] = [];
         for (const key of this.#left) {
-          const owed = this.#entries.get(key);
-          if (owed?.event.topic !== topic || owed.handler !== handler) continue;
+          const deferred = this.#entries.get(key);
+          if (deferred?.event.topic !== topic || deferred.handler !== handler) continue;
           this.#left.delete(key);
           earlier.add(key);
-          events.push(owed.event);
+          events.push(deferred.event);
         }
         return events;
       },
@@ -60,9 +60,9 @@ export class AggregateBuffer {
         this.#rows.write(key);
         return true;
       },
-      tell: (events, tell) => {
+      flush: (events, aggregate) => {
         if (this.#isClosing) return;
-        tell();
+        aggregate();
         earlier.clear();
         for (const event of events) this.#forget(keyOf(event, handler));
       },

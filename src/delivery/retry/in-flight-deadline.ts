@@ -5,13 +5,13 @@ import type { Clock } from "#lib/clock.ts";
 
 export interface Sendable {
   /** The deadline for the outcome, in monotonic ms. */
-  underWayUntil: number;
+  inFlightUntil: number;
 }
 
 export function sendOff(entry: Sendable, clock: Clock): void {
-  entry.underWayUntil = clock.monoMs() + IN_FLIGHT_MAX_MS;
+  entry.inFlightUntil = clock.monoMs() + IN_FLIGHT_MAX_MS;
 }
 
-export function isUnderWay({ underWayUntil }: Sendable, clock: Clock): boolean {
-  return clock.monoMs() < underWayUntil;
+export function isInFlight({ inFlightUntil }: Sendable, clock: Clock): boolean {
+  return clock.monoMs() < inFlightUntil;
 }

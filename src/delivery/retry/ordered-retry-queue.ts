@@ -20,7 +20,7 @@ import { compareTime } from "#lib/time.ts";
 import type { Decision } from "../due.ts";
 import type { Explanation } from "../explain.ts";
 import type { Waiting } from "../reports/waits.ts";
-import { isUnderWay, type Sendable, sendOff } from "./in-flight-deadline.ts";
+import { isInFlight, type Sendable, sendOff } from "./in-flight-deadline.ts";
 import { PersistentEventTable } from "./persistent-event-table.ts";
 import {
   isSuspect,
@@ -85,8 +85,8 @@ export class OrderedRetryQueue {
     this.#backoff = new ReceiverBackoff(host.clock);
     this.#table = new PersistentEventTable({
       ...host,
-      lookEveryMs: RECONCILE_TICK_MS,
-      look: () => this.#tick(),
+      tickMs: RECONCILE_TICK_MS,
+      tick: () => this.#tick(),
     });
     this.#table.load(({ row, ...owed }) => {
       if (row === undefined) return undefined;
@@ -340,13 +340,13 @@ export class OrderedRetryQueue {
   }
 
   #rests(entry: Entry, obstacle: Obstacle): void {
-    entry.underWayUntil = 0;
+    entry.inFlightUntil = 0;
     entry.isReleased = false;
     entry.obstacle = obstacle;
   }
 
   #isUnderWay(entry: Entry): boolean {
-    return isUnderWay(entry, this.#deps.clock);
+    return isInFlight(entry, this.#deps.clock);
   }
 
   #send(entry: Entry): void {
@@ -377,7 +377,7 @@ export class OrderedRetryQueue {
       if (tries > 0) failing.add(key);
       if (this.#isUnderWay(first) && this.#deps.isSending(event, handler)) continue;
       // Its outcome has not reached this member.
-      first.underWayUntil = 0;
+      first.inFlightUntil = 0;
       const isBack = !isSuspect(first) && this.#backoff.hasRecovered(event.topic, handler);
       if (obstacle !== "refused" || isBack) {
         if (mayBeFree || obstacle !== "silenced") this.#release(lane, budget);
@@ -430,7 +430,7 @@ export class OrderedRetryQueue {
 }
 
 const NEW = {
-  ...({ underWayUntil: 0, obstacle: "behind others", isReleased: false } as const),
+  ...({ inFlightUntil: 0, obstacle: "behind others", isReleased: false } as const),
   tries: 0,
   failedAt: 0,
   refusals: 0,

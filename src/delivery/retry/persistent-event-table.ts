@@ -6,26 +6,26 @@ import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { FORGETTING, RowWriter } from "./retry-store.ts";
 
-export interface KeptEventsParts {
+export interface PersistentEventTableDeps {
   readonly clock: Clock;
   readonly log: Log;
   /** If absent, the events are lost on restart. */
   readonly store: DeferredStore | undefined;
-  readonly lookEveryMs: number;
-  look(): void;
+  readonly tickMs: number;
+  tick(): void;
 }
 
 export class PersistentEventTable<Entry extends DeferredEvent> {
-  readonly #parts: KeptEventsParts;
+  readonly #deps: PersistentEventTableDeps;
   /** Oldest first. */
   readonly #entries = new Map<string, Entry>();
   readonly #rows: RowWriter;
-  #cancelLooks: Cancel | undefined;
+  #cancelTicks: Cancel | undefined;
   #isOpen = false;
 
-  constructor(parts: KeptEventsParts) {
-    this.#parts = parts;
-    const { log, store = FORGETTING } = parts;
+  constructor(deps: PersistentEventTableDeps) {
+    this.#deps = deps;
+    const { log, store = FORGETTING } = deps;
     this.#rows = new RowWriter({ log, store }, (key) => this.#entries.get(key));
   }
 
@@ -33,10 +33,10 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
    * Loads the stored rows. The callback returns `undefined` for rows that belong to another table.
    */
   load(
-    read: (owed: DeferredEvent) => { readonly key: string; readonly entry: Entry } | undefined,
+    read: (deferred: DeferredEvent) => { readonly key: string; readonly entry: Entry } | undefined,
   ): void {
-    for (const owed of this.#parts.store?.load() ?? []) {
-      const known = read(owed);
+    for (const deferred of this.#deps.store?.load() ?? []) {
+      const known = read(deferred);
       if (known !== undefined) this.#entries.set(known.key, known.entry);
     }
   }
@@ -86,18 +86,18 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
   }
 
   #begin(): void {
-    if (!this.#isOpen || this.#cancelLooks !== undefined || !this.#isNeeded()) return;
-    const { clock, lookEveryMs } = this.#parts;
-    this.#cancelLooks = everyAligned(clock, lookEveryMs, () => {
-      this.#parts.look();
+    if (!this.#isOpen || this.#cancelTicks !== undefined || !this.#isNeeded()) return;
+    const { clock, tickMs } = this.#deps;
+    this.#cancelTicks = everyAligned(clock, tickMs, () => {
+      this.#deps.tick();
       this.#rows.writeAgain();
       if (!this.#isNeeded()) this.#end();
     });
   }
 
   #end(): void {
-    this.#cancelLooks?.();
-    this.#cancelLooks = undefined;
+    this.#cancelTicks?.();
+    this.#cancelTicks = undefined;
   }
 
   #isNeeded(): boolean {

@@ -54,9 +54,9 @@ export class RowWriter {
   async settled(isElsewhere: (event: AlertEvent) => boolean = () => false): Promise<void> {
     await this.#writing;
     for (const key of this.#refused) {
-      const owed = this.#rowOf(key);
+      const deferred = this.#rowOf(key);
       // A failed deletion is ignored, because it can cause a duplicate but not a lost alert.
-      if (owed !== undefined && !isElsewhere(owed.event)) throw this.#refusal;
+      if (deferred !== undefined && !isElsewhere(deferred.event)) throw this.#refusal;
     }
   }
 

@@ -7,7 +7,7 @@
  * disappeared in the meantime.
  */
 
-import { type EventState, toldTimeOf } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { Group } from "#model/group.ts";
@@ -156,7 +156,7 @@ export class AbsentSeries {
     const called = groups.find((group) => this.#events.idIn(group, tags) === state.id);
     const group = called ?? (isOwn ? groups[0] : undefined);
     if (group === undefined) return;
-    const { ms, ns } = toldTimeOf(state);
+    const { ms, ns } = dataTimeOf(state);
     const series = makeSeries("", "", group.name, tags);
     const known = new AlertGroup(group, 0, ms, ns);
     known.resumeFrom(state);

@@ -4,8 +4,8 @@
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
-import { alertAddress } from "#alert/page-url.ts";
-import { retold } from "#alert/synthetic-recovery.ts";
+import { alertPageUrl } from "#alert/page-url.ts";
+import { messageWithLevel } from "#alert/synthetic-recovery.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type Time, timeDifference } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
@@ -240,7 +240,7 @@ export class AlertEvents {
     const { publicUrl = "" } = this.#context.services.server;
     const { shown } = this.#topics;
     this.#madeTexts = new AlertTexts(this.#options.templates, this.#context, this.#server, (id) =>
-      shown === "" ? "" : alertAddress(publicUrl, shown, id),
+      shown === "" ? "" : alertPageUrl(publicUrl, shown, id),
     );
     return this.#madeTexts;
   }
@@ -342,5 +342,7 @@ const NO_VALUE = "<no value>";
  * current level.
  */
 function messageOf(message: string, level: Level, before: Occurrence["before"]): string {
-  return before !== undefined && message.includes(NO_VALUE) ? retold(before, level) : message;
+  return before !== undefined && message.includes(NO_VALUE)
+    ? messageWithLevel(before, level)
+    : message;
 }

@@ -6,7 +6,7 @@
  * the newest, and one pair is omitted.
  */
 
-import { type EventState, toldTimeOf } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
@@ -125,7 +125,7 @@ export class AlertGroup {
 
   /** Resumes from the state stored in a topic. */
   resumeFrom(state: Pick<EventState, "level" | "time" | "toldTime">): void {
-    const { ms, ns } = toldTimeOf(state);
+    const { ms, ns } = dataTimeOf(state);
     this.push(state.level);
     this.lastMs = ms;
     this.lastNs = ns;

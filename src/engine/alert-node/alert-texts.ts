@@ -7,7 +7,7 @@
  * that the event is still sent.
  */
 
-import { ackPlace } from "#alert/acks/ack-url.ts";
+import { ackPlaceholder } from "#alert/acks/ack-url.ts";
 import { CRITICAL, type Level, levelName } from "#alert/level.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { Time } from "#lib/time.ts";
@@ -311,7 +311,7 @@ function seenAs(type: string, fields: TemplateData, address: () => string): GoSt
       return address();
     },
     get AckURL() {
-      return ackPlace(address());
+      return ackPlaceholder(address());
     },
   };
   return new GoStruct(type, fields, undefined, methods);

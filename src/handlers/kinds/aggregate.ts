@@ -17,7 +17,7 @@ import type { Level } from "#alert/level.ts";
 import { OK } from "#alert/level.ts";
 import { durationOption, optionsSchema, textOption } from "#alert/options.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import { alertAddress } from "#alert/page-url.ts";
+import { alertPageUrl } from "#alert/page-url.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { DurationNs } from "#lib/int64.ts";
@@ -127,7 +127,7 @@ class AggregateHandler implements Handler {
       }
     };
     if (gathered === undefined) publishSummary();
-    else gathered.tell(events, publishSummary);
+    else gathered.flush(events, publishSummary);
   }
 
   #summary(first: AlertEvent, events: readonly AlertEvent[], count: number): AlertEvent {
@@ -143,7 +143,7 @@ class AggregateHandler implements Handler {
       for (const row of event.series ?? []) series.push(row);
     }
     const { publicUrl = "" } = this.#services.server;
-    const url = alertAddress(publicUrl, this.#topic, this.#id);
+    const url = alertPageUrl(publicUrl, this.#topic, this.#id);
     const data = dataOf(count, this.#interval, url);
     const misfit = (err: string): void =>
       this.#services.log.error("template failed, using the default message instead", { err });

@@ -49,7 +49,7 @@ export const pagerduty2 = defineHandler<Static<typeof options>>({
   doc: "Triggers and resolves PagerDuty incidents through the Events API v2.",
   options,
   external: true,
-  hearsOfAcks: true,
+  forwardsAcks: true,
   test: {
     options: () => ({
       alert_id: "testAlertID",

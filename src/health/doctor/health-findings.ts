@@ -3,7 +3,7 @@
  * report can be trusted.
  */
 
-import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import type { Problem } from "./report.ts";
 
@@ -21,7 +21,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 
 export function healthFindings(open: readonly OpenAlert[]): readonly Problem[] {
   return open.flatMap(({ topic, state: { tags, message } }) => {
-    const advice = topic === TROUBLE_TOPIC ? ADVICE[tags?.["kind"] ?? ""] : undefined;
+    const advice = topic === HEALTH_TOPIC ? ADVICE[tags?.["kind"] ?? ""] : undefined;
     if (advice === undefined) return [];
     return { from: "all", to: "all", check: "alerting", problem: message, advice };
   });

@@ -3,7 +3,7 @@
  * have, and settings that need attention.
  */
 
-import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { Problem } from "./report.ts";
 
 /** A member's inventory. It is only sent between members; users see the resulting findings. */
@@ -181,7 +181,7 @@ const ONE_RECEIVER: Problem = {
   from: "all",
   to: "all",
   check: "receiver",
-  problem: `all handlers of the topic ${TROUBLE_TOPIC} use the same receiver: if it fails, nobody is notified`,
+  problem: `all handlers of the topic ${HEALTH_TOPIC} use the same receiver: if it fails, nobody is notified`,
   advice: "add a handler with another receiver to the topic",
 };
 const OPEN_ADVICE =

@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerDefinitions } from "#alert/ports.ts";
-import { handlerWords } from "#alert/required-capabilities.ts";
+import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementView } from "#config/overrides/redact.ts";
@@ -129,7 +129,7 @@ export function* sharedDefinitions(
 ): Generator<Defined> {
   for (const topic of handlers.topics())
     for (const spec of handlers.list(topic))
-      yield { name: `handler ${topic}/${spec.id}`, words: handlerWords(spec) };
+      yield { name: `handler ${topic}/${spec.id}`, words: handlerCapabilities(spec) };
   const scripts = new Map<string, readonly string[]>();
   const wordsOf = (script = ""): readonly string[] => {
     const words = scripts.get(script) ?? shared.capabilitiesOf(script);

@@ -4,7 +4,7 @@ import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import type { HandlerEnd } from "#alert/history/timeline.ts";
 import { levelName } from "#alert/level.ts";
-import { alertAddress } from "#alert/page-url.ts";
+import { alertPageUrl } from "#alert/page-url.ts";
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
 import type { Time } from "#lib/time.ts";
 import { ACK_NAME_LENGTH_MAX, ACK_SILENCE_MS } from "../limits.ts";
@@ -281,6 +281,6 @@ function waiting({ next, ack }: FiringAlertView): string {
 function alertLink({ claim: { topic, id }, hasWebUi }: AckPageContext): string {
   if (!hasWebUi) return "";
   // Relative, so that it works under any reverse proxy path.
-  const address = alertAddress("..", topic, id);
+  const address = alertPageUrl("..", topic, id);
   return `<a class="link" href="${text(address)}">View alert</a>`;
 }

@@ -50,11 +50,11 @@ export function applyAction(
     case "name":
       return alert.isYours ? toResult(acks.take(claim, draft)) : DONE;
     case "give back":
-      return alert.isYours ? toResult(acks.giveBack(claim)) : DONE;
+      return alert.isYours ? toResult(acks.unacknowledge(claim)) : DONE;
     case "hand": {
       const isNext = alert.next.some((step) => step.handler === handler);
       if (!isNext || !(isCurrent || alert.isYours)) return DONE;
-      return toResult(acks.hand(claim, handler, draft));
+      return toResult(acks.reassign(claim, handler, draft));
     }
     case "silence":
       return silence(claim, alert, draft.who, services);

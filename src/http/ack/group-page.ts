@@ -5,7 +5,7 @@
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { levelName } from "#alert/level.ts";
-import { topicAddress } from "#alert/page-url.ts";
+import { topicPageUrl } from "#alert/page-url.ts";
 import { ACK_PATH } from "#lib/http/ack-path.ts";
 import { ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
@@ -110,6 +110,6 @@ ${button("name", "Save")}</form>`
 
 function topicLink({ claim, hasWebUi }: GroupPageContext): string {
   if (!hasWebUi) return "";
-  const address = topicAddress("..", claim.topic);
+  const address = topicPageUrl("..", claim.topic);
   return `<p class="foot"><a class="link" href="${text(address)}">View alerts</a></p>`;
 }

@@ -57,7 +57,7 @@ export async function applyGroupAction(
     if (!isWanted) continue;
     const edit =
       action === "give back"
-        ? await acks.giveBack(name)
+        ? await acks.unacknowledge(name)
         : await acks.take(name, draftOf(claim, alert, visitor));
     if (edit.kind === "done") changed.isPartial ||= edit.unreached.length > 0;
     else if (edit.reason !== "not open") changed.problem = edit.error;

@@ -1,6 +1,6 @@
 /** HTML building blocks for the acknowledgement pages. */
 
-import { withAckAddress } from "#alert/acks/ack-url.ts";
+import { withAckUrl } from "#alert/acks/ack-url.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
@@ -76,5 +76,5 @@ export function formatDuration(ms: number): string {
 
 /** Removes the acknowledgement URL from a message, and collapses white space. */
 export function plain(message: string): string {
-  return withAckAddress(message, " ").replace(/\s+/g, " ").trim();
+  return withAckUrl(message, " ").replace(/\s+/g, " ").trim();
 }

@@ -1,7 +1,7 @@
 /** Reads from the cluster's history which alerts notified people on call. */
 
 import type { HandlerSpec } from "#alert/handler.ts";
-import type { HistoryPlace } from "#alert/history/entry.ts";
+import type { HistoryPosition } from "#alert/history/entry.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import {
   type Interruption,
@@ -34,7 +34,7 @@ export async function readInterruptions(
   if (specs.length === 0) return { wakes: [], others: [] };
   const people = new Set(oncall.people().map(({ id }) => id));
   const reader = new InterruptionReader(personsOf(specs, people));
-  let after: HistoryPlace | undefined;
+  let after: HistoryPosition | undefined;
   do {
     const page = await history.read({
       topics: [...new Set(specs.map(({ topic }) => topic))],

@@ -106,12 +106,12 @@ function changeOf(
   acks: AckDefinitions,
   draft: AckDraft,
 ): (alert: AlertName) => Promise<AckEdit> {
-  if (action === "give back") return (alert) => acks.giveBack(alert);
+  if (action === "give back") return (alert) => acks.unacknowledge(alert);
   if (action === "note") return (alert) => acks.note(alert, draft);
   if (action === "take") return (alert) => acks.take(alert, draft);
   if (!handler)
     throw badRequest("invalid acknowledgement: a handler is required to reassign an alert");
-  return (alert) => acks.hand(alert, handler, draft);
+  return (alert) => acks.reassign(alert, handler, draft);
 }
 
 function draftOf(

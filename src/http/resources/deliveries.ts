@@ -10,7 +10,7 @@ import { Value } from "@sinclair/typebox/value";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
 import { levelName } from "#alert/level.ts";
-import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
 import type { HandlerReport } from "#delivery/active-handler.ts";
 import type { OpenGroup } from "#delivery/grouping/grouper.ts";
@@ -71,7 +71,7 @@ export const deliveries = defineResource({
           '{"handlers": [{"topic", "handler", "health", "waiting", "reason", "shownIn"}]}. health ' +
           "is unused, ok, slow (the receiver cannot keep up), broken (the handler cannot run) or " +
           "failing. shownIn is the topic that an inline handler's script names. own-receivers is " +
-          `the number of receivers for the topic ${TROUBLE_TOPIC}`,
+          `the number of receivers for the topic ${HEALTH_TOPIC}`,
         ...NOT_MODIFIED,
       },
       isCacheable: true,
@@ -164,7 +164,7 @@ async function showHealth(_call: RouteRequest, services: HttpServices): Promise<
   // no handlers.
   const ofAlerts = all.filter(({ topic }) => topic !== PEOPLE_TOPIC);
   const handlers = ofAlerts.map(({ id, ...one }) => ({ ...one, handler: id }));
-  const healthReceivers = services.delivery.receivers(TROUBLE_TOPIC);
+  const healthReceivers = services.delivery.receivers(HEALTH_TOPIC);
   return jsonResponse({ handlers, "own-receivers": healthReceivers });
 }
 

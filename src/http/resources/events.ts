@@ -5,8 +5,8 @@
  * none of them responds. Details are omitted; the route for a single event has them.
  */
 
-import { type EventState, toldTimeOf } from "#alert/event.ts";
-import type { AlertStory, HandlerEnd } from "#alert/history/timeline.ts";
+import { dataTimeOf, type EventState } from "#alert/event.ts";
+import type { AlertTimeline, HandlerEnd } from "#alert/history/timeline.ts";
 import { type Level, levelName, OK, parseLevel } from "#alert/level.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import { coverageOf, type Silence, silenceStatus } from "#alert/silences/silence.ts";
@@ -73,7 +73,7 @@ async function listEvents(call: RouteRequest, services: HttpServices): Promise<R
   const sinceMs = services.clock.now().ms - recoveredMs(call.query.get("recovered") ?? "");
   const isWanted = (state: EventState): boolean =>
     state.level >= minLevel ||
-    (state.level === OK && toldTimeOf(state).ms >= sinceMs && Number(state.duration) > 0);
+    (state.level === OK && dataTimeOf(state).ms >= sinceMs && Number(state.duration) > 0);
   const found = await find(call.query.get("pattern") ?? "", isWanted, services);
   found.sort((a, b) => b.state.level - a.state.level || b.beganMs - a.beganMs);
 
@@ -105,7 +105,7 @@ async function find(
     for (const { id: topic, states } of all) {
       for (const state of states) {
         if (!isWanted(state)) continue;
-        const beganMs = toldTimeOf(state).ms - Number(state.duration) / 1e6;
+        const beganMs = dataTimeOf(state).ms - Number(state.duration) / 1e6;
         const whole = openAlerts.whole({ topic, state });
         found.set(nameOf(topic, state), { ...whole, nodes: [], beganMs });
       }
@@ -131,7 +131,7 @@ const nameOf = (topic: string, { id }: EventState): string => `${topic.length} $
 async function timelinesOf(
   topics: ReadonlySet<string>,
   { topicReads }: HttpServices,
-): Promise<ReadonlyMap<string, ReadonlyMap<string, AlertStory>>> {
+): Promise<ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>> {
   const read = async (topic: string) =>
     [topic, (await topicReads.stories(topic)) ?? new Map()] as const;
   return new Map(await Promise.all([...topics].map(read)));
@@ -159,7 +159,7 @@ function recoveredMs(text: string): number {
  */
 function presenter(
   { acks, delivery, silences, stuck, clock }: HttpServices,
-  timelines: ReadonlyMap<string, ReadonlyMap<string, AlertStory>>,
+  timelines: ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>,
 ): (found: ListedAlert) => unknown {
   const now = clock.now();
   const activeSilences = silences
@@ -171,7 +171,7 @@ function presenter(
   );
   return ({ topic, nodes, state }) => {
     const { id, level, message, duration, tags } = state;
-    const time = toldTimeOf(state);
+    const time = dataTimeOf(state);
     const timeline = timelines.get(topic)?.get(id) ?? delivery.story(topic, id);
     const ack = acks.of({ topic, id }, state);
     const own = state.shownIn === undefined ? {} : { shownIn: state.shownIn };

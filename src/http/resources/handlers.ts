@@ -8,7 +8,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
-import { matchAdvice } from "#alert/match.ts";
+import { matchHint } from "#alert/match.ts";
 import type { HandlerEdit } from "#alert/ports.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -181,7 +181,7 @@ function savedResponse(
   spec: HandlerSpec,
   services: HttpServices,
 ): Response {
-  const hints = [misspeltTopicHint(spec.topic, services), matchAdvice(spec.match, services.clock)];
+  const hints = [misspeltTopicHint(spec.topic, services), matchHint(spec.match, services.clock)];
   const more = [
     ...hints.filter((hint) => hint !== undefined),
     ...services.delivery.flaws(spec).map((flaw) => `handler ${spec.id}: ${flaw}`),

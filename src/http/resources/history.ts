@@ -3,11 +3,11 @@
  * handler. An extension.
  */
 
-import { type HistoryEvent, type HistoryPlace, outcomeOf } from "#alert/history/entry.ts";
+import { type HistoryEvent, type HistoryPosition, outcomeOf } from "#alert/history/entry.ts";
 import type { HistoryPage, HistoryQuery } from "#alert/history/ports.ts";
 import {
+  HistorySummarizer,
   type HistorySummary,
-  HistorySummer,
   type Noise,
   type SummaryOptions,
 } from "#alert/history/summary.ts";
@@ -210,8 +210,8 @@ async function showSummary(call: RouteRequest, services: HttpServices): Promise<
   const matchesText = readTextFilter(call);
   const isCounted = (alert: Searchable & Pick<Noise, "worst">): boolean =>
     (levels.length === 0 || levels.includes(alert.worst)) && (matchesText?.(alert) ?? true);
-  const summer = new HistorySummer({ fromMs, toMs, stepMs, isCounted });
-  let after: HistoryPlace | undefined;
+  const summer = new HistorySummarizer({ fromMs, toMs, stepMs, isCounted });
+  let after: HistoryPosition | undefined;
   do {
     const page = await readPage(services, {
       // Read all levels: without its recovery, an alert would appear to keep firing.
@@ -286,12 +286,12 @@ function duration(ms: number): string {
 }
 
 /** The cursor is valid on every member. */
-function encodeCursor({ time, topic, id, level }: HistoryPlace): string {
+function encodeCursor({ time, topic, id, level }: HistoryPosition): string {
   const cursor = JSON.stringify([nanosText(time.ms, time.ns), topic, id, level]);
   return Buffer.from(cursor).toString("base64url");
 }
 
-function decodeCursor(text: string): HistoryPlace {
+function decodeCursor(text: string): HistoryPosition {
   try {
     const cursor: unknown = JSON.parse(Buffer.from(text, "base64url").toString());
     const [nanos, topic, id, number] = Array.isArray(cursor) ? cursor : [];

@@ -1,6 +1,6 @@
 /** `/silences/plans`: recurring silences (maintenance windows). An extension. */
 
-import type { SilencePlan } from "#alert/silences/recurring-silence.ts";
+import type { RecurringSilence } from "#alert/silences/recurring-silence.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { unknown } from "../errors.ts";
 import { jsonResponse, noContent } from "../response.ts";
@@ -47,7 +47,7 @@ export const silencePlans = defineResource({
   ],
 });
 
-function planOf({ params }: RouteRequest, { plans }: HttpServices): SilencePlan {
+function planOf({ params }: RouteRequest, { plans }: HttpServices): RecurringSilence {
   const plan = plans.list().find(({ id }) => id === params["id"]);
   if (plan === undefined) throw unknown(`there is no recurring silence ${params["id"]}`);
   return plan;

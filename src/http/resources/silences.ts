@@ -3,7 +3,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { SilenceEdit } from "#alert/ports.ts";
-import { planOf } from "#alert/silences/recurring-silence.ts";
+import { recurringSilenceOf } from "#alert/silences/recurring-silence.ts";
 import { type Silence, type SilenceDraft, silenceStatus } from "#alert/silences/silence.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { schemaError } from "#lib/formats/schema-error.ts";
@@ -175,7 +175,7 @@ function quoted(text: string): string {
 
 function silenceJson(silence: Silence, now: Time): unknown {
   const { id, matchers, starts, ends, author, comment } = silence;
-  const plan = planOf(id);
+  const plan = recurringSilenceOf(id);
   return {
     link: link(`/alerts/silences/${id}`),
     id,

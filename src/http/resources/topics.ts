@@ -5,7 +5,7 @@
  * topic.
  */
 
-import { type EventState, toldTimeOf } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { type Level, levelName, parseLevel } from "#alert/level.ts";
 import type { TopicInfo } from "#alert/ports.ts";
 import { formatGoDuration } from "#lib/duration.ts";
@@ -140,7 +140,7 @@ function topicJson(topic: TopicInfo): unknown {
 }
 
 function eventJson(topic: string, event: EventState): unknown {
-  const { ms, ns } = toldTimeOf(event);
+  const { ms, ns } = dataTimeOf(event);
   return {
     link: link(`/alerts/topics/${pathPart(topic)}/events/${pathPart(event.id)}`),
     id: event.id,

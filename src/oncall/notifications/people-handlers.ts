@@ -10,7 +10,7 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { Handler, HandlerKind, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
-import { oncallAddress } from "#alert/page-url.ts";
+import { oncallPageUrl } from "#alert/page-url.ts";
 import type { Ownership } from "#alert/ports.ts";
 import type { ActiveHandler } from "#delivery/active-handler.ts";
 import { sendOnce } from "#delivery/reports/handler-tests.ts";
@@ -165,13 +165,13 @@ function shiftNotificationKind(kind: HandlerKind): HandlerKind {
         if (expiry !== undefined && expiry.ms <= services.clock.now().ms) {
           return { kind: "sent", note: "skipped: the notification has expired" };
         }
-        const url = oncallAddress(publicUrl);
+        const url = oncallPageUrl(publicUrl);
         const [message = "", details = ""] = [event.message, event.details].map((text) =>
           url === "" ? text : text.replace(ONCALL_PAGE, url),
         );
         const notification = { ...event, url, message, details };
         const outcome = await handler.send({ ...delivery, event: notification }, signal);
-        if (outcome.kind === "sent" && kind.hearsOfAcks === true) {
+        if (outcome.kind === "sent" && kind.forwardsAcks === true) {
           const over = { ...notification, level: OK };
           await handler.send(
             { event: over, previousLevel: event.level, standing: notification },

@@ -7,7 +7,11 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import { INFO } from "#alert/level.ts";
-import { NOTICES_LOOK_MS, NOTICES_PLAN_MS, SWAP_NOTICE_MS } from "#alert/limits.ts";
+import {
+  SHIFT_REMINDERS_PLAN_MS,
+  SHIFT_REMINDERS_TICK_MS,
+  SWAP_NOTIFICATION_MS,
+} from "#alert/limits.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -65,7 +69,7 @@ export class ShiftNotificationService {
   }
 
   open(): void {
-    this.#cancel = everyAligned(this.#deps.clock, NOTICES_LOOK_MS, () => void this.tick());
+    this.#cancel = everyAligned(this.#deps.clock, SHIFT_REMINDERS_TICK_MS, () => void this.tick());
   }
 
   close(): void {
@@ -75,7 +79,7 @@ export class ShiftNotificationService {
   async tick(): Promise<void> {
     const { clock, log, sender } = this.#deps;
     if (!sender.isOwner || this.#isPlanning) return;
-    if (clock.monoMs() - this.#plannedMs >= NOTICES_PLAN_MS) {
+    if (clock.monoMs() - this.#plannedMs >= SHIFT_REMINDERS_PLAN_MS) {
       this.#isPlanning = true;
       this.#plannedMs = clock.monoMs();
       try {
@@ -102,9 +106,9 @@ export class ShiftNotificationService {
     const people = oncall.people();
     const named = namesOf(people);
     const notifications = roster
-      .changedSwaps(nowMs - SWAP_NOTICE_MS)
+      .changedSwaps(nowMs - SWAP_NOTIFICATION_MS)
       .flatMap((swap) => swapNotifications(roster, swap, named));
-    const span = { from: nowMs, until: nowMs + DAY_MS + 2 * NOTICES_PLAN_MS };
+    const span = { from: nowMs, until: nowMs + DAY_MS + 2 * SHIFT_REMINDERS_PLAN_MS };
     for await (const { id } of withYields(oncall.rotas(), clock)) {
       notifications.push(...shiftReminders(roster, id, span, named));
     }

@@ -6,7 +6,7 @@
  * before its start.
  */
 
-import { type HistoryEvent, joinHolders, outcomeOf } from "#alert/history/entry.ts";
+import { type HistoryEvent, mergeAssignees, outcomeOf } from "#alert/history/entry.ts";
 import { type Level, OK } from "#alert/level.ts";
 
 /** A notification to a person on call. */
@@ -134,7 +134,7 @@ export class InterruptionReader {
       if (wasSent) this.#others.push(track.beganMs);
       return;
     }
-    const holder = joinHolders(holders).find(({ atMs }) => atMs >= first.atMs);
+    const holder = mergeAssignees(holders).find(({ atMs }) => atMs >= first.atMs);
     this.#interruptions.push({
       ...known,
       notices: sorted,

@@ -7,7 +7,7 @@ import type { AlertEvent, EventState } from "#alert/event.ts";
 import { INFO } from "#alert/level.ts";
 import type { TopicReads, Topics } from "#alert/ports.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
-import { isOwnTopic } from "#alert/topic-table.ts";
+import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { inlineTopics } from "./inline-topics.ts";
 
@@ -46,7 +46,7 @@ export class OpenAlerts {
 
   async all(): Promise<readonly OpenAlert[]> {
     const { reads } = this.#deps;
-    const topics = (await reads.list("", INFO)).filter(({ id }) => !isOwnTopic(id));
+    const topics = (await reads.list("", INFO)).filter(({ id }) => !isInlineTopicId(id));
     const found = await Promise.all(
       topics.map(async ({ id }) =>
         ((await reads.events(id, INFO)) ?? []).map((state) => this.whole({ topic: id, state })),
@@ -73,7 +73,7 @@ export class OpenAlerts {
     for (const alert of alerts) {
       for (const { topic, state } of [...this.#inNodes(alert), alert]) {
         const event = { ...recoveryOf(topic, state, { at, why }), ...endedOf(state) };
-        publish(event, isOwnTopic(topic) ? "local" : "cluster");
+        publish(event, isInlineTopicId(topic) ? "local" : "cluster");
       }
     }
     await settled();
@@ -81,7 +81,7 @@ export class OpenAlerts {
 
   /** Returns the copies of the alert in the task's inline topics. */
   #inNodes({ topic, state: { id, task = "" } }: OpenAlert): readonly OpenAlert[] {
-    if (task === "" || isOwnTopic(topic) || this.#deps.isDeleted(task)) return [];
+    if (task === "" || isInlineTopicId(topic) || this.#deps.isDeleted(task)) return [];
     return this.#own(task).filter(({ state }) => state.id === id && state.shownIn === topic);
   }
 

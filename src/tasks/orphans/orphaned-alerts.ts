@@ -8,7 +8,7 @@
  */
 
 import type { HandlerDefinitions } from "#alert/ports.ts";
-import { isOwnTopic, TROUBLE_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topic-table.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -154,8 +154,8 @@ export class OrphanedAlerts {
     const { tasks } = this.#deps;
     const { task: id = "" } = state;
     // Health alerts are raised and resolved by Kapacitor itself.
-    const isHealthAlert = topic === TROUBLE_TOPIC && id === TROUBLE_TOPIC;
-    if (id === "" || isHealthAlert || isOwnTopic(topic)) return undefined;
+    const isHealthAlert = topic === HEALTH_TOPIC && id === HEALTH_TOPIC;
+    if (id === "" || isHealthAlert || isInlineTopicId(topic)) return undefined;
     const task = tasks.get(id);
     if (task === undefined) return { kind: "gone", text: `task ${id} is gone` };
     if (!this.#sendsTo(task, topic)) {

@@ -5,7 +5,7 @@
  * arrives, with which the task would have resolved its alerts in the old topic.
  */
 
-import type { AlertStory, StoryOutcome } from "#alert/history/timeline.ts";
+import type { AlertTimeline, TimelineOutcome } from "#alert/history/timeline.ts";
 import { INFO } from "#alert/level.ts";
 import type { HandlerDefinitions, HandlerEdit, TopicReads } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -17,7 +17,7 @@ export interface ResolveOnDeleteDeps {
   readonly handlers: HandlerDefinitions;
   readonly reads: Pick<TopicReads, "event" | "events" | "owners" | "stories">;
   /** Returns an alert's timeline on this member, or `undefined` if it has none. */
-  readonly story: (topic: string, id: string) => AlertStory | undefined;
+  readonly story: (topic: string, id: string) => AlertTimeline | undefined;
   readonly openAlerts: Pick<OpenAlerts, "end" | "whole">;
   readonly stuck: Pick<OrphanedAlerts, "learn" | "whyLeft">;
 
@@ -52,7 +52,7 @@ async function orphanedAlerts(
   if (states.length === 0) return [];
   const stories = await reads.stories(topic);
   const ids = new Set(["", ...handlers.list(topic).map(({ id }) => id)]);
-  const outcomeAt = ({ state: { id } }: OpenAlert): StoryOutcome | undefined => {
+  const outcomeAt = ({ state: { id } }: OpenAlert): TimelineOutcome | undefined => {
     const known = stories?.get(id) ?? story(topic, id);
     // Without a timeline, assume that the handler has sent the alert.
     if (known === undefined) return "told";

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import {
-  comparePlaces,
+  comparePositions,
   decodeEntry,
   encodeEntry,
   type HistoryEvent,
@@ -24,7 +24,7 @@ const clockAt = (): VirtualClock => new VirtualClock({ ms: NOW_MS, ns: 0 });
 /** A change to this level. */
 function add(history: AlertHistory, ms: number, more: Parameters<typeof event>[0] = {}): void {
   const raised = event({ time: { ms, ns: 0 }, ...more });
-  history.recorder.took(raised, raised.level === OK ? CRITICAL : OK);
+  history.recorder.recordEvent(raised, raised.level === OK ? CRITICAL : OK);
 }
 
 const names = (events: readonly HistoryEvent[]): string[] =>
@@ -310,7 +310,7 @@ test("places are in one order on all members", () => {
     level,
   });
   const places = [place(2, "b", 3), place(1, "a", 0), place(1, "a", 3), place(1, "b", 0)];
-  expect(places.toReversed().sort(comparePlaces)).toEqual(places);
+  expect(places.toReversed().sort(comparePositions)).toEqual(places);
 });
 
 test("an event in an inline and a named topic is found under both, and listed once", async () => {
@@ -319,7 +319,7 @@ test("an event in an inline and a named topic is found under both, and listed on
   const own = { topic: "main:disk:alert2", shownIn: "disk", id: "x" };
   add(history, NOW_MS, own);
   add(history, NOW_MS, { topic: "disk", id: "x" });
-  history.recorder.toldBy(event({ ...own, time: { ms: NOW_MS, ns: 0 } }), "post0", "member");
+  history.recorder.recordSentBy(event({ ...own, time: { ms: NOW_MS, ns: 0 } }), "post0", "member");
   const found = async (...topics: string[]): Promise<string[]> => {
     const { events } = await read(history, clock, { topics });
     return events.map(({ topic, ends }) => `${topic} ${ends.map(({ handler }) => handler)}`);

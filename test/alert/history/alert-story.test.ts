@@ -1,7 +1,7 @@
 /** The outcome of an alert at each handler since the alert began, as lists of alerts show it. */
 
 import { expect, test } from "bun:test";
-import { storyOf } from "#alert/history/timeline.ts";
+import { timelineOf } from "#alert/history/timeline.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
 
@@ -21,7 +21,7 @@ function alert(...levels: readonly (readonly [Level, Readonly<Record<string, Ste
       steps: Object.entries(steps).map(([handler, step]) => ({ ...step, handler, at })),
     }),
   );
-  const ends = storyOf(evaluations)?.handlers ?? [];
+  const ends = timelineOf(evaluations)?.handlers ?? [];
   return Object.fromEntries(ends.map(({ handler, outcome }) => [handler, outcome]));
 }
 
@@ -57,7 +57,7 @@ test("an earlier alert of the same ID is not this one", () => {
     slack: "told",
   });
   expect(alert(earlier, [OK, { slack: unwanted }])).toEqual({ slack: "unwanted" });
-  expect(storyOf([])).toBeUndefined();
+  expect(timelineOf([])).toBeUndefined();
 });
 
 test("what another member saw a moment later, and nobody is told, takes nobody away", () => {

@@ -180,7 +180,7 @@ test("among many recoveries each is remembered until it may have been told, and 
     if (entry.kind === "end") ends.push(entry.end.id);
   };
   const recorder = new HistoryRecorder({ clock, self: () => "m1", add });
-  const recovers = (id: string): void => recorder.took(event({ id, level: OK }), CRITICAL);
+  const recovers = (id: string): void => recorder.recordEvent(event({ id, level: OK }), CRITICAL);
   const isTold = (id: string): void => {
     const how = { stage: "send", handler: "h", verdict: "sent", reason: "sent" } as const;
     recorder.step(event({ id, level: OK }), { ...how, at: clock.now() });
@@ -200,7 +200,7 @@ test("who took an alert stands with the level that it had, once, with the last c
     clock.advance(1_000);
     const seen = { ms: 1_001_000, ns: 0 };
     const of = { topic: "t", id: event().id, seen, level: CRITICAL };
-    history.recorder.held({ ...of, who, comment, isVerified: true, at: clock.now() });
+    history.recorder.recordAck({ ...of, who, comment, isVerified: true, at: clock.now() });
   };
   take("nobody knows of what");
   await raise(CRITICAL);

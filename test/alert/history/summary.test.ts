@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { HistoryEvent } from "#alert/history/entry.ts";
-import { HistorySummer } from "#alert/history/summary.ts";
+import { HistorySummarizer } from "#alert/history/summary.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 
 const change = (
@@ -29,7 +29,7 @@ const change = (
 });
 
 function summaryOf(...changes: readonly HistoryEvent[]) {
-  const summer = new HistorySummer({ fromMs: 0, toMs: 100, stepMs: 50 });
+  const summer = new HistorySummarizer({ fromMs: 0, toMs: 100, stepMs: 50 });
   for (const one of changes.toReversed()) summer.add(one);
   return summer.summary(20);
 }

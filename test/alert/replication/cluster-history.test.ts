@@ -28,7 +28,8 @@ function members(aheadMs = 0) {
   const [a, b] = [site(1), site(2)];
   for (const { member } of [a, b]) member.join("cluster", [1, 2]);
   const took = ({ own }: typeof a, ...places: readonly number[]): void => {
-    for (const ms of places) own.recorder.took(event({ id: `e${ms}`, time: { ms, ns: 0 } }), OK);
+    for (const ms of places)
+      own.recorder.recordEvent(event({ id: `e${ms}`, time: { ms, ns: 0 } }), OK);
   };
   const ids = async ({ history }: typeof a, query = {}): Promise<string> => {
     const { events, isWhole } = await read(history, clock, query);
@@ -68,7 +69,7 @@ test("who told a handler says so in its own words, and once", async () => {
   const told = event({ id: "e1", time: { ms: 1, ns: 0 } });
   a.own.recorder.step(told, { ...step, verdict: "failed", reason: "no_team" });
   b.own.recorder.step(told, { ...step, verdict: "sent", reason: "sent" });
-  a.own.recorder.toldBy(told, "slack", b.member.id);
+  a.own.recorder.recordSentBy(told, "slack", b.member.id);
   for (const { history } of [a, b]) {
     const [one] = (await read(history, clock)).events;
     const ends = one?.ends.map((end) => [outcomeOf(end), end.reason, end.by]);
@@ -93,7 +94,7 @@ test("who took an alert is known to all, by the clock of the one that is asked",
   took(b, 1);
   const of = { topic: "t", id: "e1", seen: { ms: 1, ns: 0 }, level: 3, isVerified: true } as const;
   const at = { ms: NOW_MS + 120_000, ns: 0 };
-  b.own.recorder.held({ ...of, who: "anna", comment: "on it", at });
+  b.own.recorder.recordAck({ ...of, who: "anna", comment: "on it", at });
   const [one] = (await read(a.history, clock)).events;
   expect(one?.holders).toEqual([{ who: "anna", comment: "on it", atMs: NOW_MS }]);
 });

@@ -1,15 +1,15 @@
 /** Plans: each of their hours becomes one silence on all members, whoever makes it and whatever people change. */
 
 import { describe, expect, test } from "bun:test";
-import { SILENCE_PLANS_LOOK_MS } from "#alert/limits.ts";
+import { RECURRING_SILENCES_TICK_MS } from "#alert/limits.ts";
 import {
-  planOf,
-  readPlan,
-  type SilencePlan,
+  type RecurringSilence,
+  readRecurringSilence,
+  recurringSilenceOf,
   silencePlans,
   silencesOf,
 } from "#alert/silences/recurring-silence.ts";
-import { PlanService } from "#alert/silences/recurring-silence-service.ts";
+import { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
 import { type Silence, Silences, silenceStatus } from "#alert/silences/silence.ts";
 import { SilenceService } from "#alert/silences/silence-service.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -25,7 +25,7 @@ const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 const ms = (text: string): number => Date.parse(text);
 
-const BACKUPS: SilencePlan = {
+const BACKUPS: RecurringSilence = {
   id: "backups",
   matchers: [{ name: "topic", value: "disk", isRegex: false, isEqual: true }],
   zone: "Europe/Berlin",
@@ -40,7 +40,7 @@ const shown = (found: readonly Silence[]): readonly string[] =>
   );
 
 describe("the silences of a plan", () => {
-  const inWeekOf = (day: string, plan: Partial<SilencePlan> = {}): readonly string[] =>
+  const inWeekOf = (day: string, plan: Partial<RecurringSilence> = {}): readonly string[] =>
     shown(silencesOf({ ...BACKUPS, ...plan }, ms(day), ms(day) + 7 * DAY));
 
   test("follow the clocks of its zone, also where those are changed", () => {
@@ -69,12 +69,12 @@ describe("the silences of a plan", () => {
   });
 
   test("have an ID that all members find, and another one when anything of them is changed", () => {
-    const idsOf = (plan: Partial<SilencePlan>): readonly string[] =>
+    const idsOf = (plan: Partial<RecurringSilence>): readonly string[] =>
       silencesOf({ ...BACKUPS, ...plan }, ms("2026-12-21"), ms("2026-12-28")).map(({ id }) => id);
     const [id = ""] = idsOf({});
     expect(idsOf({ hours: "sunday 2:00 - 4:00" })).toEqual([id]);
-    expect(planOf(id)).toBe("backups");
-    expect(planOf("4e5f2b0a-5a52-4b6c-8f43-1f6b6d0f7c11")).toBeUndefined();
+    expect(recurringSilenceOf(id)).toBe("backups");
+    expect(recurringSilenceOf("4e5f2b0a-5a52-4b6c-8f43-1f6b6d0f7c11")).toBeUndefined();
     for (const change of [{ comment: "x" }, { hours: "sun 02:00-05:00" }, { author: "ben" }]) {
       expect(idsOf(change)).not.toContain(id);
     }
@@ -114,7 +114,7 @@ test.each([
   [{ every: "week" }, "every"],
   [{ id: "a b" }, "id"],
 ])("%j is refused with its name", (change, word) => {
-  const read = readPlan({ ...BACKUPS, ...change });
+  const read = readRecurringSilence({ ...BACKUPS, ...change });
   expect(read.ok ? "" : read.error).toContain(word);
 });
 
@@ -134,7 +134,12 @@ function members(startMs: number) {
       store: new StoredRecords(new MemoryStore(), silenceKind),
     });
     const table = new MemoryTable(silencePlans);
-    const plans = new PlanService({ plans: table, silences: service, clock, log: silentLog });
+    const plans = new RecurringSilenceService({
+      plans: table,
+      silences: service,
+      clock,
+      log: silentLog,
+    });
     const open = () =>
       service.list().filter((one) => silenceStatus(one, clock.now()) !== "expired");
     return { service, plans, open };
@@ -159,7 +164,7 @@ describe("members", () => {
       plans.open();
     }
     expect(a.open()).toEqual([]);
-    clock.advance(2 * DAY + SILENCE_PLANS_LOOK_MS);
+    clock.advance(2 * DAY + RECURRING_SILENCES_TICK_MS);
     await Bun.sleep(0);
     await meet();
     expect(a.open().length).toBe(1);
@@ -177,7 +182,7 @@ describe("members", () => {
     await meet();
     expect([a.open(), b.open()]).toEqual([[], []]);
     a.plans.open();
-    clock.advance(SILENCE_PLANS_LOOK_MS);
+    clock.advance(RECURRING_SILENCES_TICK_MS);
     await Bun.sleep(0);
     expect(a.open()).toEqual([]);
   });

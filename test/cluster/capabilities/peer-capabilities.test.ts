@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { HandlerSpec } from "#alert/handler.ts";
-import { handlerWords } from "#alert/required-capabilities.ts";
+import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { CAPABILITIES, CAPABILITY_COUNT_WITH_ZONES } from "#cluster/capabilities/capabilities.ts";
 import {
   missingCapabilityError,
@@ -61,7 +61,7 @@ test("a member that says nonsense is taken to know nothing", () => {
 test("the member that does not know a word is named, with the word", () => {
   const members = [member(1, CAPABILITIES.length), member(2, 3), member(3, 0)];
   const problem = (spec: HandlerSpec): string | undefined =>
-    missingCapabilityError(members, () => handlerWords(spec));
+    missingCapabilityError(members, () => handlerCapabilities(spec));
   expect(problem(handler({}))).toBeUndefined();
   expect(problem(handler({ kind: "mattermost" }))).toBe(
     `member ${memberId(2)} (host2:9092) does not know handler mattermost; upgrade all members first`,
@@ -81,7 +81,7 @@ test.each([
   ["level() == 'CRITICAL'", false],
 ])("only members that see fields send for %s where it needs them: %p", (match, isNew) => {
   const problem = missingCapabilityError([member(2, CAPABILITY_COUNT_WITH_ZONES)], () =>
-    handlerWords(handler({ match })),
+    handlerCapabilities(handler({ match })),
   );
   expect(problem?.includes("does not know match on fields") ?? false).toBe(isNew);
 });
@@ -97,7 +97,7 @@ test("a check-up names what a member does not understand", () => {
   const defined = () =>
     ["a", "b"].map((id) => ({
       name: `handler t/${id}`,
-      words: handlerWords(handler({ id, kind: "ntfy" })),
+      words: handlerCapabilities(handler({ id, kind: "ntfy" })),
     }));
   const [found, ...others] = missingCapabilityProblems(
     [member(1, CAPABILITIES.length), member(2, 0)],

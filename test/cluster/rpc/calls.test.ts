@@ -19,7 +19,7 @@ import type {
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
-import { encodePullAnswer } from "#delivery/ownership/calls/pull-completions.ts";
+import { encodeLogSyncResponse } from "#delivery/ownership/calls/pull-completions.ts";
 import { encodeHandler } from "#delivery/replication/calls/handler-payloads.ts";
 import { encodeReadResponse } from "#delivery/replication/calls/read-topics.ts";
 import { encodeSyncTopicResponse } from "#delivery/replication/calls/sync-topic.ts";
@@ -52,7 +52,7 @@ const page =
 /** Calls that are written otherwise than they are read. */
 const WRITERS: Readonly<Record<string, Writer>> = {
   "deliver-alerts request": encodeBatch,
-  "pull-completions answer": encodePullAnswer,
+  "pull-completions answer": encodeLogSyncResponse,
   "push-handlers request": definitions(encodeHandler),
   "sync-handlers answer": page(encodeHandler),
   "sync-topic answer": encodeSyncTopicResponse,

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from "bun:test";
-import { SetAside } from "#delivery/ownership/suspension.ts";
+import { Suspension } from "#delivery/ownership/suspension.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";
@@ -12,7 +12,7 @@ import { MemoryStore } from "#storage/memory.ts";
 function open(store = new MemoryStore()) {
   const logged: LogEntry[] = [];
   const log = logTo((entry) => logged.push(entry));
-  const aside = new SetAside({ store, clock: new VirtualClock(), log });
+  const aside = new Suspension({ store, clock: new VirtualClock(), log });
   const told: string[] = [];
   aside.onChange((isSo, why) => told.push(`${isSo} ${why}`));
   return { store, logged, aside, told };

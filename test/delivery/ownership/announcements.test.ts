@@ -10,7 +10,7 @@ import {
   WITHDRAWN_KEPT_MAX,
 } from "#delivery/ownership/limits.ts";
 import { type Announcement, Announcements } from "#delivery/ownership/owners/announcements.ts";
-import { Runners } from "#delivery/ownership/owners/inline-topic-members.ts";
+import { InlineTopicMembers } from "#delivery/ownership/owners/inline-topic-members.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { TimerHeap } from "#lib/timer-heap.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
@@ -20,7 +20,7 @@ const B = memberId(2);
 
 /** One side; its announcements wait until `carry` delivers them. */
 class Side {
-  readonly runners: Runners;
+  readonly runners: InlineTopicMembers;
   readonly list: Announcements;
   readonly counts = new ReasonCounts();
   readonly timers = new TimerHeap();
@@ -30,14 +30,14 @@ class Side {
   now = 0;
 
   constructor(self: MemberId, other: MemberId, boot = "1") {
-    this.runners = new Runners(self);
+    this.runners = new InlineTopicMembers(self);
     this.list = new Announcements({
       boot,
       fullSyncMs: 60_000,
       random: new SeededRandom(1),
       timers: this.timers,
       counts: this.counts,
-      runners: this.runners,
+      inlineMembers: this.runners,
       now: () => this.now,
       others: () => [other],
       isLinked: () => this.linked,
@@ -160,7 +160,7 @@ describe("a list of inline topics", () => {
 
 describe("inline topics of one member", () => {
   test("are shared with those that have the same handlers, while they are open", () => {
-    const runners = new Runners(A);
+    const runners = new InlineTopicMembers(A);
     expect(runners.open("t", "1", 0)).toBe("started");
     expect(runners.isShared("t")).toBe(false);
     runners.learn(B, "t", "2");
@@ -178,7 +178,7 @@ describe("inline topics of one member", () => {
   });
 
   test("beyond the bound are not shared", () => {
-    const runners = new Runners(A);
+    const runners = new InlineTopicMembers(A);
     for (let i = 0; i < INLINE_TOPICS_MAX; i++) runners.open(`t${i}`, "1", 0);
     expect(runners.open("one more", "1", 0)).toBe("full");
     expect(runners.isOwn("one more")).toBe(false);

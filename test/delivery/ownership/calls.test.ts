@@ -3,15 +3,18 @@ import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts
 import { WireError } from "#cluster/ports.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import {
-  encodeNotice,
+  encodePeerMessage,
   readAlert,
-  readNotice,
+  readPeerMessage,
   readStamp,
 } from "#delivery/ownership/calls/alert-payloads.ts";
 import { announceInline } from "#delivery/ownership/calls/announce-inline.ts";
 import { deliverAlerts, encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
-import { encodePullAnswer, pullCompletions } from "#delivery/ownership/calls/pull-completions.ts";
-import type { Notice } from "#delivery/ownership/protocol/peer-messages.ts";
+import {
+  encodeLogSyncResponse,
+  pullCompletions,
+} from "#delivery/ownership/calls/pull-completions.ts";
+import type { PeerMessage } from "#delivery/ownership/protocol/peer-messages.ts";
 import { alertCompletions, pendingAlerts } from "#delivery/ownership/tables.ts";
 import {
   encodeHandler,
@@ -67,7 +70,7 @@ const EVENT =
   '"recoverable":true,"series":[{"name":"cpu","tags":{"host":"a"},"columns":["time","value"],' +
   '"values":[["2017-07-14T02:40:00.123456789Z",1.5]]}],"hops":2}';
 
-const NOTICES: readonly (readonly [Notice, string])[] = [
+const NOTICES: readonly (readonly [PeerMessage, string])[] = [
   [
     { kind: "done", ...lane, stamp, by: memberId(7) },
     '["done","t","i","h",[5,6,3],"00000000-0000-0000-0000-000000000007"]',
@@ -109,8 +112,8 @@ const NOTICES: readonly (readonly [Notice, string])[] = [
 
 test("the bytes of notices do not change", () => {
   for (const [notice, expected] of NOTICES) {
-    expect(JSON.stringify(encodeNotice(notice))).toBe(expected);
-    expect(readNotice(JSON.parse(expected))).toEqual(notice);
+    expect(JSON.stringify(encodePeerMessage(notice))).toBe(expected);
+    expect(readPeerMessage(JSON.parse(expected))).toEqual(notice);
   }
 });
 
@@ -122,7 +125,7 @@ test("members of earlier releases say how often all have failed, which is no mat
     handlers: ["h"],
     failed: [memberId(1)],
   } as const;
-  expect(readNotice(JSON.parse(said))).toEqual({ ...read, never: [] });
+  expect(readPeerMessage(JSON.parse(said))).toEqual({ ...read, never: [] });
 });
 
 test("a batch and a page of completions survive the wire", () => {
@@ -157,7 +160,7 @@ test("a batch and a page of completions survive the wire", () => {
     holds: [lane],
     entries: [{ ...lane, stamp, by: memberId(2) }],
   };
-  expect(pullCompletions.parseAnswer(wire(encodePullAnswer(answer)))).toEqual(answer);
+  expect(pullCompletions.parseAnswer(wire(encodeLogSyncResponse(answer)))).toEqual(answer);
   const request = { boot: "1f", since: 1, before: 2, digest: "ff" };
   expect(pullCompletions.parseRequest(wire(request))).toEqual(request);
 });
@@ -222,7 +225,7 @@ test.each([
   [[]],
   [{}],
 ])("notice %p is refused", (input) => {
-  expect(() => readNotice(input)).toThrow(WireError);
+  expect(() => readPeerMessage(input)).toThrow(WireError);
 });
 
 test("any JSON is read or refused with a WireError, by every call", () => {

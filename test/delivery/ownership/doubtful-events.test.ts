@@ -3,8 +3,8 @@
 import { expect, test } from "bun:test";
 import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
-import { RaisedOrder } from "#delivery/ownership/dedup/event-sequencer.ts";
-import { DoubtfulEvents } from "#delivery/ownership/dedup/out-of-order-events.ts";
+import { EventSequencer } from "#delivery/ownership/dedup/event-sequencer.ts";
+import { OutOfOrderEvents } from "#delivery/ownership/dedup/out-of-order-events.ts";
 import { compareStamps, stampOf } from "#delivery/ownership/stamp.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { sampleAlert } from "./sample-alert.ts";
@@ -26,12 +26,12 @@ function started(second: number, level: Level) {
   const logged: LogEntry[] = [];
   /** The events that other members accept as new. */
   const news: AlertEvent[] = [];
-  const order = new RaisedOrder({
+  const order = new EventSequencer({
     leavesRoom: () => true,
     stateOf: () => state,
     now: () => ({ ms: NOW_MS, ns: 0 }),
   });
-  const doubtful = new DoubtfulEvents({
+  const doubtful = new OutOfOrderEvents({
     log: logTo((entry) => logged.push(entry)),
     order,
     after: (_, run) => void timers.push(run),

@@ -7,7 +7,7 @@ import {
   beforeLate,
   lateEvent,
   repeatedEvent,
-  wasToldBefore,
+  wasSentBefore,
 } from "#delivery/ownership/dedup/resend-event.ts";
 import { stampOf } from "#delivery/ownership/stamp.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -17,7 +17,7 @@ const random = new SeededRandom(11);
 const tries = (event: AlertEvent, handler: string, times: number): AlertEvent =>
   Array.from({ length: times }).reduce<AlertEvent>((late) => lateEvent(late, handler), event);
 const isNewsAfter = (told: AlertEvent, late: AlertEvent): boolean =>
-  !wasToldBefore({ event: late, stamp: stampOf(late) }, stampOf(told));
+  !wasSentBefore({ event: late, stamp: stampOf(late) }, stampOf(told));
 
 test("an owed event is no news for who was told it, after any number of attempts", () => {
   for (let i = 0; i < 500; i++) {

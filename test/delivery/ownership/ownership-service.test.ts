@@ -8,7 +8,7 @@ import type { Rpc } from "#cluster/ports.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import {
-  NOTICES_PAUSE_MS,
+  MESSAGE_BATCH_DELAY_MS,
   REMOVAL_WAIT_MS,
   ROWS_COLLECTED_MAX,
   SHARED_ROWS_MAX,
@@ -105,7 +105,7 @@ class Site implements EventSink {
 
   takenOver(): void {}
 
-  heardPace(): void {}
+  adoptRate(): void {}
 
   ended(): void {}
 
@@ -520,7 +520,7 @@ describe("two members", () => {
     await promises();
     first.service.sendFinished(first.sends[0]?.ticket ?? 0, { kind: "done" });
     await promises();
-    clock.advance(NOTICES_PAUSE_MS);
+    clock.advance(MESSAGE_BATCH_DELAY_MS);
     await promises();
     expect(rows()).toEqual([0, 0]);
     clock.advance(SHARED_TICK_MS);
@@ -538,7 +538,7 @@ describe("two members", () => {
     const { clock, first, second, stores } = await linked();
     first.service.publish(alert("a"), "cluster");
     await promises();
-    clock.advance(NOTICES_PAUSE_MS);
+    clock.advance(MESSAGE_BATCH_DELAY_MS);
     await promises();
     const rows = () => stores.map((store) => store.table(alertCompletions).count());
     expect(rows().sort()).toEqual([0, 1]);
@@ -552,7 +552,7 @@ describe("two members", () => {
     const { clock, first, stores } = await linked();
     for (let i = 0; i < SHARED_ROWS_MAX; i++) first.service.publish(alert(`id${i}`), "cluster");
     await promises();
-    clock.advance(NOTICES_PAUSE_MS);
+    clock.advance(MESSAGE_BATCH_DELAY_MS);
     await promises();
     for (const store of stores) expect(store.table(alertCompletions).count()).toBe(SHARED_ROWS_MAX);
   });

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberStatus } from "#cluster/ports.ts";
 import { type Output, Outputs } from "#delivery/ownership/outputs.ts";
-import { Absences } from "#delivery/ownership/owners/owner-liveness.ts";
+import { OwnerLiveness } from "#delivery/ownership/owners/owner-liveness.ts";
 import { type CompletionRow, Completions } from "#delivery/ownership/pending/completions.ts";
 import { Journal, type StoredWrite, type WriteEnd } from "#delivery/ownership/pending/journal.ts";
-import { type Held, newHeld } from "#delivery/ownership/pending/pending-event.ts";
-import { PullGate } from "#delivery/ownership/protocol/log-sync-gate.ts";
+import { newPendingEvent, type PendingEvent } from "#delivery/ownership/pending/pending-event.ts";
+import { LogSyncGate } from "#delivery/ownership/protocol/log-sync-gate.ts";
 import type { CompletionEntry } from "#delivery/ownership/protocol/peer-messages.ts";
 import { compareStamps } from "#delivery/ownership/stamp.ts";
 import { TimerHeap } from "#lib/timer-heap.ts";
@@ -135,7 +135,7 @@ describe("the journal", () => {
     fc.assert(
       fc.property(fc.array(trouble, { maxLength: 60 }), (steps) => {
         const journal = new Journal("boot");
-        const open: Held[] = [];
+        const open: PendingEvent[] = [];
         const disk = new Map<string, string>();
         const flying: { readonly number: number; readonly writes: readonly StoredWrite[] }[] = [];
         const apply = (writes: readonly StoredWrite[]): void => {
@@ -159,7 +159,7 @@ describe("the journal", () => {
           if (what === "hold") {
             const event = { ...sampleAlert, id: `${i}` };
             const raised = { solo: true, local: false, inline: false, producer: true };
-            const one = newHeld({ key: `${i}`, event, receivedAt: 0, ...raised });
+            const one = newPendingEvent({ key: `${i}`, event, receivedAt: 0, ...raised });
             journal.expect(one);
             journal.putPending(one);
             open.push(one);
@@ -280,7 +280,7 @@ describe("the gate for sends", () => {
   const nobodyGone = () => false;
 
   test("opens when all that are there have answered", () => {
-    const gate = new PullGate();
+    const gate = new LogSyncGate();
     gate.shut({ until: 100, expect: [a, b], extend: true });
     gate.answered(a);
     expect(gate.tryOpen(nobodyGone)).toBe(false);
@@ -289,14 +289,14 @@ describe("the gate for sends", () => {
   });
 
   test("gives the others only a moment once one has answered after a start", () => {
-    const gate = new PullGate();
+    const gate = new LogSyncGate();
     gate.shut({ until: 5000, expect: [a, b], extend: true, afterFirstMs: 1000 });
     gate.heard(100);
     expect(gate.until).toBe(1100);
   });
 
   test("is not held longer by connections that come and go, but by a new reason", () => {
-    const gate = new PullGate();
+    const gate = new LogSyncGate();
     gate.shut({ until: 100, expect: [a], extend: true });
     gate.shut({ until: 500, expect: [b], extend: false });
     expect(gate.until).toBe(100);
@@ -324,7 +324,7 @@ describe("who is gone", () => {
       },
     ],
   });
-  const reason = (absences: Absences, of: ClusterView, now: number) =>
+  const reason = (absences: OwnerLiveness, of: ClusterView, now: number) =>
     absences.of(of, now).get(memberId(2));
 
   test.each([
@@ -336,14 +336,14 @@ describe("who is gone", () => {
     ["dead", true, "gone_dead_refused"],
     ["dead", false, undefined],
   ] as const)("%s with crash evidence %p is at once %p", (status, evidence, expected) => {
-    expect(reason(new Absences(1000), view(status, evidence), 0)).toBe(expected);
+    expect(reason(new OwnerLiveness(1000), view(status, evidence), 0)).toBe(expected);
   });
 
   test("a silent death counts at the very moment that was named, whatever the clock's fractions", () => {
     const time = fc.double({ min: 0, max: 1e9, noNaN: true });
     fc.assert(
       fc.property(time, (since) => {
-        const absences = new Absences(10_000);
+        const absences = new OwnerLiveness(10_000);
         absences.of(view("dead", false), since);
         const at = absences.nextAt(since) ?? Number.NaN;
         expect(reason(absences, view("dead", false), at)).toBe("gone_dead_silent");
@@ -353,7 +353,7 @@ describe("who is gone", () => {
   });
 
   test("silence counts when it is older than the delay, and starts anew", () => {
-    const absences = new Absences(1000);
+    const absences = new OwnerLiveness(1000);
     expect(reason(absences, view("dead"), 50)).toBeUndefined();
     expect(absences.nextAt(50)).toBe(1050);
     expect(reason(absences, view("dead"), 1049)).toBeUndefined();
@@ -363,7 +363,7 @@ describe("who is gone", () => {
   });
 
   test("refused connections count at once, until one comes up", () => {
-    const absences = new Absences(1000);
+    const absences = new OwnerLiveness(1000);
     absences.setLink(memberId(2), "lost");
     expect(reason(absences, view("alive"), 0)).toBeUndefined();
     absences.setLink(memberId(2), "refused");
@@ -373,7 +373,7 @@ describe("who is gone", () => {
   });
 
   test("a connection that comes up to a member called dead proves the contrary", () => {
-    const absences = new Absences(1000);
+    const absences = new OwnerLiveness(1000);
     expect(reason(absences, view("dead"), 0)).toBeUndefined();
     expect(reason(absences, view("dead"), 2000)).toBe("gone_dead_silent");
     absences.setLink(memberId(2), "up");
@@ -385,7 +385,7 @@ describe("who is gone", () => {
   });
 
   test("who left and is connected again is there, whatever gossip still says", () => {
-    const absences = new Absences(1000);
+    const absences = new OwnerLiveness(1000);
     absences.setLink(memberId(2), "up");
     expect(reason(absences, view("left"), 0)).toBe("gone_left");
     absences.setLink(memberId(2), "lost");

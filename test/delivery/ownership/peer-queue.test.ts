@@ -1,24 +1,37 @@
 import { describe, expect, test } from "bun:test";
-import { NOTICES_PAUSE_MS, PEER_EVENTS_MAX, RESEND_MIN_MS } from "#delivery/ownership/limits.ts";
-import { type Held, newHeld } from "#delivery/ownership/pending/pending-event.ts";
-import type { Batch, HoldNotice, Notice } from "#delivery/ownership/protocol/peer-messages.ts";
+import {
+  MESSAGE_BATCH_DELAY_MS,
+  PEER_EVENTS_MAX,
+  RESEND_MIN_MS,
+} from "#delivery/ownership/limits.ts";
+import { newPendingEvent, type PendingEvent } from "#delivery/ownership/pending/pending-event.ts";
+import type {
+  Batch,
+  HoldMessage,
+  PeerMessage,
+} from "#delivery/ownership/protocol/peer-messages.ts";
 import { PeerQueue } from "#delivery/ownership/protocol/peer-queue.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import { sampleAlert } from "./sample-alert.ts";
 
 const PEER = memberId(2);
 const LANE = { topic: "t", id: "i", handler: "h" };
-const HOLD: HoldNotice = { kind: "hold", ...LANE };
-const DONE: Notice = { kind: "done", ...LANE, stamp: { ms: 1, ns: 0, level: 1 }, by: memberId(1) };
+const HOLD: HoldMessage = { kind: "hold", ...LANE };
+const DONE: PeerMessage = {
+  kind: "done",
+  ...LANE,
+  stamp: { ms: 1, ns: 0, level: 1 },
+  by: memberId(1),
+};
 
 function kinds(batch: Batch | undefined): readonly string[] {
   return (batch?.notices ?? []).map(({ kind }) => kind);
 }
 
 /** An event that is settled before it could travel. */
-function queued(): Held {
+function queued(): PendingEvent {
   const how = { solo: false, local: false, inline: false, producer: true, receivedAt: 0 };
-  const held = newHeld({ key: "k", event: sampleAlert, ...how });
+  const held = newPendingEvent({ key: "k", event: sampleAlert, ...how });
   held.copies.set(PEER, "queued");
   held.settled = true;
   return held;
@@ -27,7 +40,7 @@ function queued(): Held {
 describe("a HOLD whose batch failed", () => {
   test("is said again, although the next beat is far away", () => {
     const queue = new PeerQueue();
-    queue.addNotice(HOLD);
+    queue.addMessage(HOLD);
     expect(kinds(queue.take(PEER, 1, 0))).toEqual(["hold"]);
     expect(queue.undelivered(1, 10, "failed")).toBe("again");
     expect(queue.wakeAt(10)).toBe(10 + RESEND_MIN_MS);
@@ -37,28 +50,28 @@ describe("a HOLD whose batch failed", () => {
 
   test("gives way to a newer one", () => {
     const queue = new PeerQueue();
-    queue.addNotice({ ...HOLD, queued: true });
+    queue.addMessage({ ...HOLD, queued: true });
     queue.take(PEER, 1, 0);
-    queue.addNotice(HOLD);
+    queue.addMessage(HOLD);
     queue.undelivered(1, 0, "failed");
     expect(queue.take(PEER, 2, RESEND_MIN_MS)?.notices).toEqual([HOLD]);
   });
 
   test("is not said again when its send has ended meanwhile, even if that was delivered first", () => {
     const queue = new PeerQueue();
-    queue.addNotice(HOLD);
+    queue.addMessage(HOLD);
     queue.take(PEER, 1, 0);
-    queue.addNotice(DONE);
-    expect(kinds(queue.take(PEER, 2, NOTICES_PAUSE_MS))).toEqual(["done"]);
+    queue.addMessage(DONE);
+    expect(kinds(queue.take(PEER, 2, MESSAGE_BATCH_DELAY_MS))).toEqual(["done"]);
     queue.delivered(2);
-    queue.undelivered(1, NOTICES_PAUSE_MS, "failed");
+    queue.undelivered(1, MESSAGE_BATCH_DELAY_MS, "failed");
     expect(queue.isIdle).toBe(true);
   });
 
   test("is dropped when it is refused alone, and goes alone when it was refused with others", () => {
     const queue = new PeerQueue();
-    queue.addNotice(HOLD);
-    queue.addNotice({ ...HOLD, id: "other" });
+    queue.addMessage(HOLD);
+    queue.addMessage({ ...HOLD, id: "other" });
     queue.take(PEER, 1, 0);
     expect(queue.undelivered(1, 0, "refused")).toBe("again");
     expect(kinds(queue.take(PEER, 2, RESEND_MIN_MS))).toEqual(["hold"]);
@@ -68,25 +81,25 @@ describe("a HOLD whose batch failed", () => {
 
 describe("notices that come fast", () => {
   const queue = new PeerQueue();
-  queue.addNotice(DONE);
+  queue.addMessage(DONE);
 
   test("the first goes at once, those behind it together, at a time that is told once", () => {
     expect(kinds(queue.take(PEER, 1, 0))).toEqual(["done"]);
-    queue.addNotice(DONE);
-    queue.addNotice(DONE);
+    queue.addMessage(DONE);
+    queue.addMessage(DONE);
     expect(queue.take(PEER, 2, 1)).toBeUndefined();
-    expect([queue.wakeAt(1), queue.wakeAt(2)]).toEqual([NOTICES_PAUSE_MS, undefined]);
-    expect(kinds(queue.take(PEER, 2, NOTICES_PAUSE_MS))).toEqual(["done", "done"]);
+    expect([queue.wakeAt(1), queue.wakeAt(2)]).toEqual([MESSAGE_BATCH_DELAY_MS, undefined]);
+    expect(kinds(queue.take(PEER, 2, MESSAGE_BATCH_DELAY_MS))).toEqual(["done", "done"]);
   });
 
   test("they go with an event, and when the member closes", () => {
     const event = queued();
-    queue.addNotice(DONE);
+    queue.addMessage(DONE);
     queue.addEvent(event);
-    expect(kinds(queue.take(PEER, 3, NOTICES_PAUSE_MS + 1))).toEqual(["done"]);
-    queue.addNotice(DONE);
+    expect(kinds(queue.take(PEER, 3, MESSAGE_BATCH_DELAY_MS + 1))).toEqual(["done"]);
+    queue.addMessage(DONE);
     queue.release();
-    expect(kinds(queue.take(PEER, 4, NOTICES_PAUSE_MS + 2))).toEqual(["done"]);
+    expect(kinds(queue.take(PEER, 4, MESSAGE_BATCH_DELAY_MS + 2))).toEqual(["done"]);
   });
 });
 

@@ -22,7 +22,7 @@ function takenInAt(localId = memberId(1)): number | undefined {
       },
       cancel() {},
       ended() {},
-      heardPace() {},
+      adoptRate() {},
       learned() {},
       record() {},
       overruled() {},
@@ -56,7 +56,7 @@ function takenInAt(localId = memberId(1)): number | undefined {
   );
   for (const id of IDS) if (id !== localId) core.parts.topology.link(id, "up");
   core.parts.acceptance.handlersKnown();
-  core.parts.intake.publish(sampleAlert, "cluster");
+  core.parts.deduplicator.publish(sampleAlert, "cluster");
   while (taken === undefined && now < 10 * OWNERS * DELAY_MS) {
     now = core.parts.timers.nextAt() ?? Number.POSITIVE_INFINITY;
     core.at(now).timers.runDue(now);

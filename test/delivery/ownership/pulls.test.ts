@@ -2,7 +2,10 @@ import { describe, expect, test } from "bun:test";
 import type { MemberId } from "#cluster/ports.ts";
 import { ReasonCounts } from "#delivery/ownership/counters.ts";
 import { SETTLE_WAIT_MAX_MS } from "#delivery/ownership/limits.ts";
-import { type PullHost, Pulls } from "#delivery/ownership/protocol/log-sync-client.ts";
+import {
+  LogSyncClient,
+  type LogSyncClientDeps,
+} from "#delivery/ownership/protocol/log-sync-client.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { TimerHeap } from "#lib/timer-heap.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
@@ -14,7 +17,7 @@ function started() {
   const world = { now: 0, away: true, linked: false, lost: false };
   const asked: MemberId[] = [];
   const timers = new TimerHeap();
-  const host: PullHost = {
+  const host: LogSyncClientDeps = {
     delayMs: 10_000,
     fullSyncMs: 60_000,
     random: new SeededRandom(1),
@@ -32,7 +35,7 @@ function started() {
     opened: () => {},
     answered: () => {},
   };
-  const pulls = new Pulls(host);
+  const pulls = new LogSyncClient(host);
   pulls.started();
   const runTo = (at: number): void => {
     world.now = at;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { type AlertEvent, type EventState, eventKey, stateOf } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
-import { RaisedOrder } from "#delivery/ownership/dedup/event-sequencer.ts";
+import { EventSequencer } from "#delivery/ownership/dedup/event-sequencer.ts";
 import { lateEvent, repeatedEvent } from "#delivery/ownership/dedup/resend-event.ts";
 import { RAISED_IDS_MAX } from "#delivery/ownership/limits.ts";
 import { compareStamps, stampOf } from "#delivery/ownership/stamp.ts";
@@ -19,7 +19,7 @@ const ALL_NEW = {
 
 /** Gives the events as `RaisedOrder` places them, one after the other. */
 function placed(events: readonly AlertEvent[]): readonly AlertEvent[] {
-  const order = new RaisedOrder(ALL_NEW);
+  const order = new EventSequencer(ALL_NEW);
   return events.map((event) => order.placed(event));
 }
 
@@ -76,7 +76,7 @@ describe("the order of what a member raises", () => {
   });
 
   test("beside members of earlier releases it is a nanosecond later, as there", () => {
-    const order = new RaisedOrder({ ...ALL_NEW, leavesRoom: () => false });
+    const order = new EventSequencer({ ...ALL_NEW, leavesRoom: () => false });
     order.placed(raised(20, 3));
     expect(order.placed(raised(15, 0)).time).toEqual({ ms: 20_000, ns: 1 });
   });
@@ -109,7 +109,7 @@ describe("the order of what a member raises", () => {
   });
 
   test("the ID that was raised longest ago is forgotten first", () => {
-    const order = new RaisedOrder(ALL_NEW);
+    const order = new EventSequencer(ALL_NEW);
     const of = (i: number, second: number) => raised(second, 0, { id: `id${i}` });
     for (let i = 0; i <= RAISED_IDS_MAX; i++) order.placed(of(i, 20));
     expect(order.placed(of(0, 15)).toldTime).toBeUndefined();
@@ -118,7 +118,7 @@ describe("the order of what a member raises", () => {
 
   test("a member that is alone places all after the topic's last event, the same point twice, too", () => {
     let last: EventState | undefined;
-    const order = new RaisedOrder({ ...ALL_NEW, stateOf: () => last });
+    const order = new EventSequencer({ ...ALL_NEW, stateOf: () => last });
     const events = [raised(20, 3), raised(15, 0), raised(15, 0), raised(20, 0), raised(21, 3)];
     const all = events.map((event) => {
       const alone = order.placedAlone(event);
@@ -133,7 +133,7 @@ describe("the order of what a member raises", () => {
 
   describe("after a start", () => {
     const started = (last: AlertEvent) =>
-      new RaisedOrder({ ...ALL_NEW, stateOf: () => stateOf(last) });
+      new EventSequencer({ ...ALL_NEW, stateOf: () => stateOf(last) });
 
     test("it goes on where the last event is ahead of the clock, as on members that remember it", () => {
       const events = [raised(3_600, 3), raised(90, 0), raised(95, 3)] as const;

@@ -3,10 +3,15 @@
 import { describe, expect, test } from "bun:test";
 import { Rankings } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { Turns } from "#delivery/ownership/dispatch/takeover-delay.ts";
+import { TakeoverDelay } from "#delivery/ownership/dispatch/takeover-delay.ts";
 import { GRACE_MS, HOLDS_PER_DELAY } from "#delivery/ownership/limits.ts";
-import { Absences } from "#delivery/ownership/owners/owner-liveness.ts";
-import { type Lane, Lanes, newHeld, type Work } from "#delivery/ownership/pending/pending-event.ts";
+import { OwnerLiveness } from "#delivery/ownership/owners/owner-liveness.ts";
+import {
+  newPendingEvent,
+  type PendingSend,
+  type SendQueue,
+  SendQueues,
+} from "#delivery/ownership/pending/pending-event.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import { sampleAlert } from "./sample-alert.ts";
 
@@ -43,26 +48,26 @@ interface Question {
 
 /** When each owner, by rank, may send an event that it got at `received`. */
 function dues(
-  change: (lane: Lane) => void,
+  change: (lane: SendQueue) => void,
   received: number,
   asked: readonly Question[] = [],
 ): number[] {
   return OWNERS.map((self) => {
     const shared = { solo: false, local: false, inline: false, producer: true };
-    const held = newHeld({ key: "k", event: sampleAlert, receivedAt: received, ...shared });
-    const work: Work = new Lanes().add(held, "h");
-    change(work.lane);
+    const held = newPendingEvent({ key: "k", event: sampleAlert, receivedAt: received, ...shared });
+    const work: PendingSend = new SendQueues().add(held, "h");
+    change(work.queue);
     let now = received;
-    const absences = new Absences(DELAY_MS);
+    const liveness = new OwnerLiveness(DELAY_MS);
     const host = {
-      absences,
+      liveness,
       self,
       delayMs: DELAY_MS,
       rankings: table,
       now: () => now,
-      planted: () => false,
+      hasBug: () => false,
     };
-    const turns = new Turns(host);
+    const turns = new TakeoverDelay(host);
     for (const { rank, at } of asked) {
       now = at;
       turns.asked(OWNERS[rank] as MemberId);
@@ -71,7 +76,7 @@ function dues(
   });
 }
 
-const heldBy = (rank: number, at: number) => (lane: Lane) => {
+const heldBy = (rank: number, at: number) => (lane: SendQueue) => {
   lane.holder = OWNERS[rank] as MemberId;
   lane.renewedAt = at;
   lane.heldSince = at;

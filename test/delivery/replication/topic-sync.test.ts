@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { EventState } from "#alert/event.ts";
-import type { AlertStory } from "#alert/history/timeline.ts";
+import type { AlertTimeline } from "#alert/history/timeline.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { TopicStates } from "#alert/ports.ts";
 import { TopicTable } from "#alert/topic-table.ts";
@@ -63,7 +63,7 @@ function pair(owners: readonly number[] = [1, 2]) {
       stamps,
     });
     const acting = () => owners.map(memberId);
-    const stories = new Map<string, AlertStory>();
+    const stories = new Map<string, AlertTimeline>();
     const reads = new ClusterTopics({
       ...parts,
       local: states,
@@ -84,7 +84,7 @@ const sorted = (states: readonly EventState[] | undefined) =>
 test("a member that does not own a topic asks an owner what became of its alerts", async () => {
   const { a, b } = pair([2]);
   const time = { ms: 5, ns: 7 };
-  const story: AlertStory = {
+  const story: AlertTimeline = {
     changes: [{ time, level: CRITICAL }],
     handlers: [{ handler: "slack", outcome: "told", reason: "sent", at: time }],
   };

@@ -63,7 +63,7 @@ export function alertWorld(publicUrl = ""): AlertWorld {
     handlers: (topic) => service.reports.handlerReports(topic).map(({ id }) => id),
     ask: ({ topic, id }, handler) => service.ask(topic, id, handler),
     taken: (ack) => service.taken(ack),
-    held: (ack) => recorder?.held(ack),
+    held: (ack) => recorder?.recordAck(ack),
   });
   const services = {
     ...fakes,

@@ -21,9 +21,9 @@ import type { Action, Input } from "#cluster/swim/io.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { AlertService } from "#delivery/alert-service.ts";
 import { EventStamps } from "#delivery/ownership/event-stamps.ts";
-import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
+import type { InjectedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
-import type { Batch, PullAnswer } from "#delivery/ownership/protocol/peer-messages.ts";
+import type { Batch, LogSyncResponse } from "#delivery/ownership/protocol/peer-messages.ts";
 import { alertCompletions } from "#delivery/ownership/tables.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
@@ -39,7 +39,7 @@ import type { Program, SimMember, World } from "../world/sim-member.ts";
 /** The steps of a member's alerts that the checker sees. */
 export interface AlertWitness {
   /** A batch of another member arrived, or an answer to a question about completions. */
-  heard(member: SimMember, batch: Pick<Batch, "notices"> | Pick<PullAnswer, "entries">): void;
+  heard(member: SimMember, batch: Pick<Batch, "notices"> | Pick<LogSyncResponse, "entries">): void;
   /** A member answered a question about completions. */
   pulled(member: SimMember): void;
   /** First copy of an event on this member as owner. */
@@ -61,7 +61,7 @@ export interface AlertOptions {
   /** Events that may wait for one handler, and requests of one at a time. */
   readonly waitingMax: number;
   readonly inFlightMax: number;
-  readonly planted: ReadonlySet<PlantedAlertBug>;
+  readonly planted: ReadonlySet<InjectedAlertBug>;
 }
 
 /** A busy member refuses one call of so many. */
@@ -205,7 +205,7 @@ export class AlertProgram implements Program {
           },
           cancel: (ticket) => alerts.cancel(ticket),
           waitOf: (ticket) => alerts.waitOf(ticket),
-          heardPace: (topic, handler, pace) => alerts.heardPace(topic, handler, pace),
+          adoptRate: (topic, handler, pace) => alerts.adoptRate(topic, handler, pace),
           ended: (...end) => alerts.ended(...end),
           learned: (...completion) => alerts.learned(...completion),
           ownersChanged: () => alerts.ownersChanged(),
@@ -218,7 +218,7 @@ export class AlertProgram implements Program {
         boot: processBoot,
         delayMs,
         fullSyncMs,
-        planted: options.planted,
+        injectedBugs: options.planted,
         isInline: (topic) => topic.startsWith("main:"),
       },
     );
@@ -408,7 +408,7 @@ function watched(
     async call(to, type, payload, timeoutMs) {
       const answer = await rpc.call(to, type, payload, timeoutMs);
       if (type === "pull-completions") {
-        const page = answer as PullAnswer;
+        const page = answer as LogSyncResponse;
         witness.heard(member, page);
         if (page.next === 0) witness.pulled(member);
       }

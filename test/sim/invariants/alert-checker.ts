@@ -9,7 +9,7 @@ import type { AlertEvent } from "#alert/event.ts";
 import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { LEFT } from "#cluster/messages/message.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { HOLDS_PER_DELAY, KEPT_SHARE } from "#delivery/ownership/limits.ts";
+import { DISPUTE_DELAY_SHARE, HOLDS_PER_DELAY } from "#delivery/ownership/limits.ts";
 import { programOf } from "../alert-run.ts";
 import type { AlertPlan } from "../faults/alert-plan.ts";
 import type { AlertProgram, AlertWitness } from "../faults/alert-program.ts";
@@ -292,7 +292,7 @@ export class AlertChecker implements AlertWitness {
     for (const event of this.#frame.alerts.events) {
       if (event.topic === one.topic) for (const { member } of event.by) all.add(member);
     }
-    const isApart = one.lastAt - one.firstAt > KEPT_SHARE * this.#frame.alerts.delayMs;
+    const isApart = one.lastAt - one.firstAt > DISPUTE_DELAY_SHARE * this.#frame.alerts.delayMs;
     return isApart || one.producers.size < all.size;
   }
 

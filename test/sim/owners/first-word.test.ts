@@ -1,7 +1,7 @@
 /** The first owner informs the others about events that all members raise. The others send no copies until it falls silent. */
 
 import { describe, expect, test } from "bun:test";
-import { FIRST_WORD_WAIT_MS, WORDS_AFTER_MISS } from "#delivery/ownership/limits.ts";
+import { FORWARD_WAIT_MS, FORWARDS_AFTER_MISS } from "#delivery/ownership/limits.ts";
 import { Crew, type Send, told } from "./crew.ts";
 
 /** From raising to sending where nothing waits: the way to the owner and back, ms. */
@@ -56,7 +56,7 @@ describe("a first owner that stops raising them", () => {
     stream(crew, "others", 2100, 100, others);
     crew.run(60_000);
     const late = delays(crew.sends).filter((delay) => delay >= SOON_MS);
-    for (const delay of late) expect(delay).toBeLessThan(FIRST_WORD_WAIT_MS + SOON_MS);
+    for (const delay of late) expect(delay).toBeLessThan(FORWARD_WAIT_MS + SOON_MS);
     expect(crew.sends.length).toBe(150);
     // Once by each of the two: what comes in the same moment waits too.
     expect(crew.total("first_owner_missed")).toBeGreaterThan(0);
@@ -70,7 +70,7 @@ describe("a first owner that stops raising them", () => {
     crew.run(2100);
     const missed = crew.total("first_owner_missed");
     // Some are settled before the others raise them, and say nothing about the first.
-    stream(crew, "again", 3_100, 4 * WORDS_AFTER_MISS, crew.members);
+    stream(crew, "again", 3_100, 4 * FORWARDS_AFTER_MISS, crew.members);
     crew.run(7_100);
     stream(crew, "alone", 7_100, 1, others);
     crew.run(20_000);

@@ -12,7 +12,7 @@ import { WireError } from "#cluster/ports.ts";
 import { wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
 import { readMember } from "#cluster/rpc/wire-member.ts";
 import { errorMessage } from "#lib/errors.ts";
-import type { LaneId, Notice } from "../protocol/peer-messages.ts";
+import type { PeerMessage, SendQueueId } from "../protocol/peer-messages.ts";
 import type { Stamp } from "../stamp.ts";
 
 const NAMES_MAX = 10_000;
@@ -30,11 +30,11 @@ export function readStamp(input: unknown): Stamp {
   return { ms, ns, level: readLevel(level) };
 }
 
-export function encodeLane({ topic, id, handler }: LaneId): unknown {
+export function encodeSendQueueId({ topic, id, handler }: SendQueueId): unknown {
   return [topic, id, handler];
 }
 
-export function readLane(input: unknown): LaneId {
+export function readSendQueueId(input: unknown): SendQueueId {
   const [topic, id, handler] = wireList(input, "lane", 3);
   return {
     topic: wireText(topic, "topic"),
@@ -77,57 +77,59 @@ export function readAlert(input: unknown): AlertEvent {
   }
 }
 
-export function encodeNotice(notice: Notice): unknown {
-  switch (notice.kind) {
+export function encodePeerMessage(message: PeerMessage): unknown {
+  switch (message.kind) {
     case "done": {
-      const { topic, id, handler, stamp, by } = notice;
+      const { topic, id, handler, stamp, by } = message;
       return ["done", topic, id, handler, encodeStamp(stamp), by];
     }
     case "hold":
       return [
         "hold",
-        notice.topic,
-        notice.id,
-        notice.handler,
-        ...(notice.queued === true ? [true] : []),
-        ...(notice.queued === true && notice.pace !== undefined ? [encodePace(notice.pace)] : []),
+        message.topic,
+        message.id,
+        message.handler,
+        ...(message.queued === true ? [true] : []),
+        ...(message.queued === true && message.pace !== undefined
+          ? [encodeRate(message.pace)]
+          : []),
       ];
     case "pass":
       return [
         "pass",
-        encodeAlert(notice.event),
-        notice.handlers,
-        notice.failed,
-        ...(notice.never === undefined ? [] : [0, notice.never]),
+        encodeAlert(message.event),
+        message.handlers,
+        message.failed,
+        ...(message.never === undefined ? [] : [0, message.never]),
       ];
     case "settled":
       return [
         "settled",
-        notice.topic,
-        notice.id,
-        encodeStamp(notice.stamp),
-        notice.done,
-        ...(notice.dropped === true ? [true] : []),
+        message.topic,
+        message.id,
+        encodeStamp(message.stamp),
+        message.done,
+        ...(message.dropped === true ? [true] : []),
       ];
   }
 }
 
-export function readNotice(input: unknown): Notice {
+export function readPeerMessage(input: unknown): PeerMessage {
   const [kind, ...rest] = wireList(input, "notice", 6);
   switch (kind) {
     case "done":
       return {
         kind,
-        ...readLane(rest.slice(0, 3)),
+        ...readSendQueueId(rest.slice(0, 3)),
         stamp: readStamp(rest[3]),
         by: readMember(rest[4]),
       };
     case "hold":
       return {
         kind,
-        ...readLane(rest.slice(0, 3)),
+        ...readSendQueueId(rest.slice(0, 3)),
         ...(rest[3] === true ? { queued: true } : {}),
-        ...(rest[4] === undefined ? {} : { pace: readPace(rest[4]) }),
+        ...(rest[4] === undefined ? {} : { pace: readRate(rest[4]) }),
       };
     case "pass":
       return {
@@ -154,12 +156,12 @@ export function readNotice(input: unknown): Notice {
   }
 }
 
-function encodePace({ pausedMs, gapMs, dueMs }: ReceiverRate): unknown {
+function encodeRate({ pausedMs, gapMs, dueMs }: ReceiverRate): unknown {
   const pace = [Math.ceil(pausedMs), Math.ceil(gapMs)];
   return dueMs === undefined ? pace : [...pace, Math.ceil(dueMs)];
 }
 
-function readPace(input: unknown): ReceiverRate {
+function readRate(input: unknown): ReceiverRate {
   const [pausedMs, gapMs, dueMs] = wireList(input, "pace", 3);
   return {
     pausedMs: wireCount(pausedMs, "pause"),

@@ -12,12 +12,12 @@ import {
   wireRecord,
   wireText,
 } from "#cluster/rpc/define-call.ts";
-import type { Announcement, AnnouncementAnswer } from "../owners/announcements.ts";
+import type { Announcement, AnnouncementResponse } from "../owners/announcements.ts";
 
 /** Sanity limit, far above the size of a real page. */
 const TOPICS_MAX = 100_000;
 
-export const announceInline = defineCall<Announcement, AnnouncementAnswer>({
+export const announceInline = defineCall<Announcement, AnnouncementResponse>({
   number: 9,
   name: "announce-inline",
   parseRequest(input) {

@@ -8,10 +8,10 @@ import { encodeLogEntries, withLogEntries } from "../protocol/log-entry.ts";
 import type { Batch, Before } from "../protocol/peer-messages.ts";
 import {
   encodeAlert,
-  encodeNotice,
+  encodePeerMessage,
   encodeStamp,
   readAlert,
-  readNotice,
+  readPeerMessage,
   readStamp,
 } from "./alert-payloads.ts";
 
@@ -26,7 +26,7 @@ export const deliverAlerts = defineCall<Batch, null>({
     const said = before === undefined ? undefined : wireList(before, "before", ITEMS_MAX);
     return {
       ...(said === undefined ? {} : { before: said.map(readBefore) }),
-      notices: withLogEntries(wireList(notices, "notices", ITEMS_MAX).map(readNotice), log),
+      notices: withLogEntries(wireList(notices, "notices", ITEMS_MAX).map(readPeerMessage), log),
       events: wireList(events, "events", ITEMS_MAX).map(readAlert),
     };
   },
@@ -36,7 +36,7 @@ export const deliverAlerts = defineCall<Batch, null>({
 export function encodeBatch({ notices, events, before }: Batch): unknown {
   const log = encodeLogEntries(notices);
   const batch = {
-    notices: notices.map(encodeNotice),
+    notices: notices.map(encodePeerMessage),
     events: events.map(encodeAlert),
     ...(log === undefined ? {} : { log }),
   };

@@ -6,12 +6,12 @@
 import { defineCall, wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
 import { readMember } from "#cluster/rpc/wire-member.ts";
 import { encodeLogEntries, withLogEntries } from "../protocol/log-entry.ts";
-import type { PullAnswer, PullRequest } from "../protocol/peer-messages.ts";
-import { encodeLane, encodeStamp, readLane, readStamp } from "./alert-payloads.ts";
+import type { LogSyncRequest, LogSyncResponse } from "../protocol/peer-messages.ts";
+import { encodeSendQueueId, encodeStamp, readSendQueueId, readStamp } from "./alert-payloads.ts";
 
 const ENTRIES_MAX = 1_000_000;
 
-export const pullCompletions = defineCall<PullRequest, PullAnswer>({
+export const pullCompletions = defineCall<LogSyncRequest, LogSyncResponse>({
   number: 2,
   name: "pull-completions",
   parseRequest(input) {
@@ -27,26 +27,26 @@ export const pullCompletions = defineCall<PullRequest, PullAnswer>({
     const raw = wireRecord(input, "completions");
     const entries = wireList(raw["entries"], "entries", ENTRIES_MAX).map((item) => {
       const parts = wireList(item, "entry", 5);
-      const lane = readLane(parts.slice(0, 3));
-      return { ...lane, stamp: readStamp(parts[3]), by: readMember(parts[4]) };
+      const queue = readSendQueueId(parts.slice(0, 3));
+      return { ...queue, stamp: readStamp(parts[3]), by: readMember(parts[4]) };
     });
     return {
       boot: wireText(raw["boot"], "boot"),
       upTo: wireCount(raw["upTo"], "upTo"),
       next: wireCount(raw["next"], "next"),
-      holds: wireList(raw["holds"], "holds", ENTRIES_MAX).map(readLane),
+      holds: wireList(raw["holds"], "holds", ENTRIES_MAX).map(readSendQueueId),
       entries: withLogEntries(entries, raw["log"]),
     };
   },
 });
 
-export function encodePullAnswer(answer: PullAnswer): unknown {
-  const log = encodeLogEntries(answer.entries);
+export function encodeLogSyncResponse(response: LogSyncResponse): unknown {
+  const log = encodeLogEntries(response.entries);
   return {
-    ...answer,
+    ...response,
     ...(log === undefined ? {} : { log }),
-    holds: answer.holds.map(encodeLane),
-    entries: answer.entries.map(({ topic, id, handler, stamp, by }) => [
+    holds: response.holds.map(encodeSendQueueId),
+    entries: response.entries.map(({ topic, id, handler, stamp, by }) => [
       topic,
       id,
       handler,

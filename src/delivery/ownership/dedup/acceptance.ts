@@ -6,63 +6,64 @@
  */
 
 import type { EventOrder } from "#alert/ports.ts";
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import { SETTLE_WAIT_MAX_MS } from "../limits.ts";
-import type { Held } from "../pending/pending-event.ts";
+import type { PendingEvent } from "../pending/pending-event.ts";
 
-type AcceptanceHost = Host<
-  "dispatch" | "events" | "journal" | "kept" | "outbox" | "persistence" | "runners"
+type AcceptanceDeps = Deps<
+  "dispatch" | "events" | "journal" | "disputes" | "outbox" | "persistence" | "inlineMembers"
 >;
 
 export class Acceptance {
-  readonly #host: AcceptanceHost;
+  readonly #deps: AcceptanceDeps;
   /** True after joining or reconnecting, until the handlers are synced. */
   #awaitsHandlers = false;
   /** The events that are waiting for the handlers. */
-  readonly #unaccepted = new Set<Held>();
+  readonly #unaccepted = new Set<PendingEvent>();
 
-  constructor(host: AcceptanceHost) {
-    this.#host = host;
+  constructor(deps: AcceptanceDeps) {
+    this.#deps = deps;
   }
 
   /** Becomes an owner of an event that other owners had first. */
-  takeOver(held: Held): void {
-    this.#host.ports.takenOver(held.event);
-    this.becomeOwner(held);
+  takeOver(pending: PendingEvent): void {
+    this.#deps.ports.takenOver(pending.event);
+    this.becomeOwner(pending);
   }
 
-  becomeOwner(held: Held): void {
-    const { counts, events, kept, ports } = this.#host;
-    kept.letGo(held);
-    if (this.#awaitsHandlers && !held.solo && !held.inline) {
+  becomeOwner(pending: PendingEvent): void {
+    const { counts, events, disputes, ports } = this.#deps;
+    disputes.letGo(pending);
+    if (this.#awaitsHandlers && !pending.solo && !pending.inline) {
       counts.add("waits_for_handlers");
-      this.#unaccepted.add(held);
+      this.#unaccepted.add(pending);
       return;
     }
-    held.role = "owner";
-    if (!held.solo) held.firstOwner = this.#host.rankings.of(held.event.topic).acting[0];
-    held.receivedAt = this.#host.now();
-    const { event, inline, only } = held;
-    const accepted = ports.accept(event, orderOf(held), this.#isShared(held), only);
+    pending.role = "owner";
+    if (!pending.solo) pending.firstOwner = this.#deps.rankings.of(pending.event.topic).acting[0];
+    pending.receivedAt = this.#deps.now();
+    const { event, inline, only } = pending;
+    const accepted = ports.accept(event, orderOf(pending), this.#isShared(pending), only);
     const handlers = only === undefined ? accepted : accepted.filter((one) => only.includes(one));
     if (handlers.length > 0) {
-      this.#host.dispatch.take(held, handlers);
+      this.#deps.dispatch.take(pending, handlers);
       // Update the row, so that a handler that has skipped the event is not asked again after a
       // restart.
       if (only !== undefined && handlers.length < only.length)
-        this.#host.journal.updatePending(held);
-      this.#host.persistence.taken(held);
+        this.#deps.journal.updatePending(pending);
+      this.#deps.persistence.taken(pending);
       return;
     }
-    if (inline && !held.solo && !this.#host.runners.isOpen(event.topic)) this.#passOn(held);
-    events.settle(held, "no_handler");
+    if (inline && !pending.solo && !this.#deps.inlineMembers.isOpen(event.topic))
+      this.#passOn(pending);
+    events.settle(pending, "no_handler");
   }
 
   /** Delays new events until the handlers are synced. */
   awaitHandlers(): void {
     if (this.#awaitsHandlers) return;
     this.#awaitsHandlers = true;
-    this.#host.timers.set(this.#host.now() + SETTLE_WAIT_MAX_MS, () => this.handlersKnown());
+    this.#deps.timers.set(this.#deps.now() + SETTLE_WAIT_MAX_MS, () => this.handlersKnown());
   }
 
   /** Called when the handlers are synced, or the wait has timed out. */
@@ -71,13 +72,13 @@ export class Acceptance {
     this.#awaitsHandlers = false;
     const waiting = [...this.#unaccepted];
     this.#unaccepted.clear();
-    for (const held of waiting) {
-      if (!held.settled && held.role === "watcher") this.becomeOwner(held);
+    for (const pending of waiting) {
+      if (!pending.settled && pending.role === "watcher") this.becomeOwner(pending);
     }
   }
 
-  #isShared({ event, solo }: Held): boolean {
-    const { rankings, self } = this.#host;
+  #isShared({ event, solo }: PendingEvent): boolean {
+    const { rankings, self } = this.#deps;
     return !solo && rankings.of(event.topic).acting.some((member) => member !== self);
   }
 
@@ -85,14 +86,19 @@ export class Acceptance {
    * Passes the event on because the topic has no handlers here, so that the next owner need not
    * wait.
    */
-  #passOn(held: Held): void {
-    const { outbox, self } = this.#host;
-    outbox.tellOwners(held, { kind: "pass", event: held.event, handlers: null, failed: [self] });
+  #passOn(pending: PendingEvent): void {
+    const { outbox, self } = this.#deps;
+    outbox.messageOwners(pending, {
+      kind: "pass",
+      event: pending.event,
+      handlers: null,
+      failed: [self],
+    });
   }
 }
 
 /** An event with a row was loaded from disk, and may be older than the topic's state. */
-function orderOf({ inline, row, solo }: Held): EventOrder {
+function orderOf({ inline, row, solo }: PendingEvent): EventOrder {
   if (inline) return "own";
   return solo && row === "" ? "raised" : "data time";
 }

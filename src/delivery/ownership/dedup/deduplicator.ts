@@ -10,81 +10,84 @@
 import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
-import type { Host } from "../components.ts";
-import { addSource, type Held } from "../pending/pending-event.ts";
+import type { Deps } from "../components.ts";
+import { addSource, type PendingEvent } from "../pending/pending-event.ts";
 import type { PendingRow } from "../ports.ts";
 import type { Before } from "../protocol/peer-messages.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
 import type { Verdict } from "./producer-arbiter.ts";
 import { beforeLate, lateEvent, repeatedEvent } from "./resend-event.ts";
 
-type IntakeHost = Host<
+type DeduplicatorDeps = Deps<
   | "acceptance"
   | "completions"
   | "dispatch"
   | "events"
-  | "firstWord"
+  | "forwardSuppression"
   | "journal"
-  | "kept"
+  | "disputes"
   | "outbox"
   | "persistence"
   | "recent"
-  | "runners"
-  | "watchers"
+  | "inlineMembers"
+  | "producerCopies"
 >;
 
-export class Intake {
-  readonly #host: IntakeHost;
+export class Deduplicator {
+  readonly #deps: DeduplicatorDeps;
   /** A counter that gives each solo event a unique key. */
   #solo = 0;
 
-  constructor(host: IntakeHost) {
-    this.#host = host;
+  constructor(deps: DeduplicatorDeps) {
+    this.#deps = deps;
   }
 
   /** Publishes an event that was raised on this member. */
   publish(event: AlertEvent, scope: "cluster" | "local"): void {
-    const { counts, events, journal, kept, persistence, recent, runners, self } = this.#host;
+    const { counts, events, journal, disputes, persistence, recent, inlineMembers, self } =
+      this.#deps;
     const { isDivided = false } = event;
-    const alone = this.#host.isAlone() && !isDivided;
-    const isShared = isDivided ? runners.isOpen(event.topic) : runners.isShared(event.topic);
+    const alone = this.#deps.isAlone() && !isDivided;
+    const isShared = isDivided
+      ? inlineMembers.isOpen(event.topic)
+      : inlineMembers.isShared(event.topic);
     const inline = scope === "local" && !alone && isShared;
     const local = scope === "local" && !inline;
     const solo = local || alone;
     // The original of a late event has already been recorded and reported to the arbiter.
     const isLate = event.owedTo !== undefined;
     // Events from a partitioned source have only one producer, so there is nothing to arbitrate.
-    const isSaid = !solo && !isLate && !isDivided;
-    if (inline && !isLate) this.#host.ports.record(event);
+    const isArbitrated = !solo && !isLate && !isDivided;
+    if (inline && !isLate) this.#deps.ports.record(event);
     const key = this.#key(event, solo);
     const known = events.get(key);
     if (known !== undefined) {
       counts.add("duplicate_pending");
-      if (isSaid) known.before = kept.sayKnown(event);
+      if (isArbitrated) known.before = disputes.reportKnown(event);
       if (!known.producer) this.#becomeProducer(known);
       return;
     }
     if (recent.isSettled(key, event, self, undefined)) {
       counts.add("duplicate_settled");
-      if (isSaid) kept.sayKnown(event);
+      if (isArbitrated) disputes.reportKnown(event);
       return;
     }
-    const held = events.hold(key, event, { solo, local, inline, producer: true });
-    journal.expect(held);
-    this.#placePublished(held, isSaid ? kept.say(held) : "take");
-    if (held.role === "watcher") persistence.watch(held);
+    const pending = events.hold(key, event, { solo, local, inline, producer: true });
+    journal.expect(pending);
+    this.#placePublished(pending, isArbitrated ? disputes.report(pending) : "take");
+    if (pending.role === "watcher") persistence.watch(pending);
   }
 
   /**
    * Publishes a deferred event for one handler, unless another owner has sent it in the meantime.
    */
   sendDeferred(event: AlertEvent, handler: string): void {
-    const { completions } = this.#host;
+    const { completions } = this.#deps;
     const last = completions.last(event.topic, event.id, handler);
     const stamp = stampOf(beforeLate(event, handler));
-    const isTold = last !== undefined && compareStamps(stamp, last.stamp) <= 0;
+    const isSent = last !== undefined && compareStamps(stamp, last.stamp) <= 0;
     // On a standalone member, timestamps may run backwards, so a newer completion proves nothing.
-    if (isTold && !this.#host.isAlone()) this.#host.ports.ended(event, handler, "done");
+    if (isSent && !this.#deps.isAlone()) this.#deps.ports.ended(event, handler, "done");
     else this.#publishLate(lateEvent(event, handler), handler);
   }
 
@@ -94,22 +97,22 @@ export class Intake {
    */
   resend(event: AlertEvent, handler: string, since: Time): void {
     const { toldTime = event.time } = event;
-    const last = this.#host.completions.last(event.topic, event.id, handler)?.stamp;
-    const isTold = last !== undefined && compareTime(last.ms, last.ns, since.ms, since.ns) >= 0;
-    const time = isTold ? { ms: last.ms, ns: last.ns } : since;
+    const last = this.#deps.completions.last(event.topic, event.id, handler)?.stamp;
+    const isSent = last !== undefined && compareTime(last.ms, last.ns, since.ms, since.ns) >= 0;
+    const time = isSent ? { ms: last.ms, ns: last.ns } : since;
     const placed = { ...event, time, toldTime };
     // Without a known completion, use a late event, which is skipped if the handler has already
     // sent it.
-    this.#publishLate((isTold ? repeatedEvent : lateEvent)(placed, handler), handler);
+    this.#publishLate((isSent ? repeatedEvent : lateEvent)(placed, handler), handler);
   }
 
   #publishLate(late: AlertEvent, handler: string): void {
-    const { ports, recent } = this.#host;
+    const { ports, recent } = this.#deps;
     const key = eventKey(late);
     if (recent.has(key)) {
       // Another owner has already settled this event.
-      ports.ended(late, handler, recent.toldOf(key).includes(handler) ? "done" : "deferred");
-    } else this.publish(late, this.#host.isInline(late.topic) ? "local" : "cluster");
+      ports.ended(late, handler, recent.sentBy(key).includes(handler) ? "done" : "deferred");
+    } else this.publish(late, this.#deps.isInline(late.topic) ? "local" : "cluster");
   }
 
   /**
@@ -117,7 +120,7 @@ export class Intake {
    * see `Batch`.
    */
   receive(from: MemberId, event: AlertEvent, before: Before, passed = false): void {
-    const { events, kept, recent } = this.#host;
+    const { events, disputes, recent } = this.#deps;
     const key = eventKey(event);
     if (recent.isSettled(key, event, from, before)) {
       this.#answerSettled(key, from, event, before);
@@ -128,37 +131,37 @@ export class Intake {
       this.#receiveKnown(known, from, event, before);
       return;
     }
-    const inline = this.#host.isInline(event.topic);
+    const inline = this.#deps.isInline(event.topic);
     if (inline && !this.#takesInline(from, event.topic, passed)) {
       if (!passed) this.#refuseInline(from, event);
       return;
     }
-    const held = events.hold(key, event, { solo: false, local: false, inline, producer: false });
-    this.#markSource(held, from, before);
-    if (passed) this.#host.ports.takenOver(event);
+    const pending = events.hold(key, event, { solo: false, local: false, inline, producer: false });
+    this.#markSource(pending, from, before);
+    if (passed) this.#deps.ports.takenOver(event);
     this.#countStrangeOwner(event.topic);
-    this.#takeIn(held, kept.judge(held, from, before));
-    if (held.settled) return;
-    if (this.#host.isLeaving()) this.#giveOn(held);
-    this.#host.persistence.storeIfAlone(held);
+    this.#takeIn(pending, disputes.judge(pending, from, before));
+    if (pending.settled) return;
+    if (this.#deps.isLeaving()) this.#passOn(pending);
+    this.#deps.persistence.storeIfAlone(pending);
   }
 
   /** Resumes an event that was still pending when the previous process ended. */
   recover({ row, event, local, left }: PendingRow): void {
-    const { counts, events, journal } = this.#host;
+    const { counts, events, journal } = this.#deps;
     counts.add("pending_recovered");
-    const solo = local || (this.#host.isAlone() && event.isDivided !== true);
-    const inline = !local && this.#host.isInline(event.topic);
+    const solo = local || (this.#deps.isAlone() && event.isDivided !== true);
+    const inline = !local && this.#deps.isInline(event.topic);
     const key = this.#key(event, solo);
     if (events.has(key)) {
       journal.removeRow(row);
       return;
     }
-    const held = events.hold(key, event, { solo, local, inline, producer: true });
-    held.row = row;
-    held.isStored = true;
-    held.only = left;
-    this.#placePublished(held, "take");
+    const pending = events.hold(key, event, { solo, local, inline, producer: true });
+    pending.row = row;
+    pending.isStored = true;
+    pending.only = left;
+    this.#placePublished(pending, "take");
   }
 
   /** A solo event cannot be a duplicate, so a counter is enough as its key. */
@@ -166,55 +169,55 @@ export class Intake {
     return solo ? `#${++this.#solo}` : eventKey(event);
   }
 
-  #placePublished(held: Held, verdict: Verdict): void {
-    const { firstWord, persistence, rankings, self, watchers } = this.#host;
-    const { acting } = rankings.of(held.event.topic);
-    held.epoch = rankings.epoch;
-    if (!held.solo) firstWord.raised(held);
-    if (held.solo || acting.includes(self)) this.#takeIn(held, verdict);
-    else watchers.watch(held);
-    persistence.storeIfAlone(held);
+  #placePublished(pending: PendingEvent, verdict: Verdict): void {
+    const { forwardSuppression, persistence, rankings, self, producerCopies } = this.#deps;
+    const { acting } = rankings.of(pending.event.topic);
+    pending.epoch = rankings.epoch;
+    if (!pending.solo) forwardSuppression.raised(pending);
+    if (pending.solo || acting.includes(self)) this.#takeIn(pending, verdict);
+    else producerCopies.watch(pending);
+    persistence.storeIfAlone(pending);
   }
 
-  #becomeProducer(held: Held): void {
-    held.producer = true;
-    held.epoch = this.#host.rankings.epoch;
-    if (!held.solo) this.#host.firstWord.raised(held);
+  #becomeProducer(pending: PendingEvent): void {
+    pending.producer = true;
+    pending.epoch = this.#deps.rankings.epoch;
+    if (!pending.solo) this.#deps.forwardSuppression.raised(pending);
   }
 
-  #takeIn(held: Held, verdict: Verdict): void {
-    if (verdict === "take") this.#host.acceptance.becomeOwner(held);
-    else if (verdict === "drop") this.#host.events.dropKept(held, "lead_said_late");
+  #takeIn(pending: PendingEvent, verdict: Verdict): void {
+    if (verdict === "take") this.#deps.acceptance.becomeOwner(pending);
+    else if (verdict === "drop") this.#deps.events.dropDisputed(pending, "lead_said_late");
   }
 
   #answerSettled(key: string, from: MemberId, event: AlertEvent, before: Before): void {
-    const { counts, kept, outbox, recent } = this.#host;
-    const told = recent.toldOf(key);
+    const { counts, disputes, outbox, recent } = this.#deps;
+    const sent = recent.sentBy(key);
     counts.add("duplicate_settled");
-    if (before !== undefined) this.#host.firstWord.saidSettled(key, from);
-    kept.note(from, event, before);
-    outbox.tellSettled(from, event, told);
-    outbox.tellStandIns(event, told);
+    if (before !== undefined) this.#deps.forwardSuppression.settledRaisedByPeer(key, from);
+    disputes.note(from, event, before);
+    outbox.sendSettled(from, event, sent);
+    outbox.updateStandIns(event, sent);
   }
 
-  #receiveKnown(known: Held, from: MemberId, event: AlertEvent, before: Before): void {
-    const { acceptance, counts, kept } = this.#host;
+  #receiveKnown(known: PendingEvent, from: MemberId, event: AlertEvent, before: Before): void {
+    const { acceptance, counts, disputes } = this.#deps;
     counts.add("duplicate_pending");
     this.#markSource(known, from, before);
-    kept.note(from, event, before);
-    const isFree = known.role === "watcher" && known.kept === undefined;
-    if (isFree && !this.#host.isLeaving()) acceptance.becomeOwner(known);
+    disputes.note(from, event, before);
+    const isFree = known.role === "watcher" && known.disputed === undefined;
+    if (isFree && !this.#deps.isLeaving()) acceptance.becomeOwner(known);
   }
 
-  #markSource(held: Held, from: MemberId, before: Before): void {
-    addSource(held, from);
-    held.copies.set(from, before === undefined ? "came" : "said");
-    if (before !== undefined) this.#host.firstWord.said(held, from);
-    this.#host.journal.markSafe(held);
+  #markSource(pending: PendingEvent, from: MemberId, before: Before): void {
+    addSource(pending, from);
+    pending.copies.set(from, before === undefined ? "came" : "said");
+    if (before !== undefined) this.#deps.forwardSuppression.raisedByPeer(pending, from);
+    this.#deps.journal.markSafe(pending);
   }
 
   #countStrangeOwner(topic: string): void {
-    const { counts, rankings, self } = this.#host;
+    const { counts, rankings, self } = this.#deps;
     const { acting, home } = rankings.of(topic);
     if (!acting.includes(self)) counts.add("event_for_non_owner");
     else if (!home.includes(self)) counts.add("stand_in");
@@ -224,20 +227,20 @@ export class Intake {
    * Passes on an event that arrived while this member is leaving, so that the others do not wait
    * for it.
    */
-  #giveOn(held: Held): void {
-    this.#host.outbox.sendToOwners(held);
-    this.#host.dispatch.handOver([held], "finish claimed");
+  #passOn(pending: PendingEvent): void {
+    this.#deps.outbox.sendToOwners(pending);
+    this.#deps.dispatch.handOver([pending], "finish claimed");
   }
 
   /** True if the inline topic is open here, with the same handlers as on the sender. */
   #takesInline(from: MemberId, topic: string, passed: boolean): boolean {
-    const { runners } = this.#host;
-    return runners.isOpen(topic) && (passed || runners.isInGroup(topic, from));
+    const { inlineMembers } = this.#deps;
+    return inlineMembers.isOpen(topic) && (passed || inlineMembers.isInGroup(topic, from));
   }
 
   #refuseInline(from: MemberId, event: AlertEvent): void {
-    const { counts, outbox, self } = this.#host;
+    const { counts, outbox, self } = this.#deps;
     counts.add("inline_passed");
-    outbox.tell(from, { kind: "pass", event, handlers: null, failed: [self] });
+    outbox.sendMessage(from, { kind: "pass", event, handlers: null, failed: [self] });
   }
 }

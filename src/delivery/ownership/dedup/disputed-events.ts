@@ -9,26 +9,26 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
-import { KEPT_BACK_MAX, KEPT_SHARE } from "../limits.ts";
-import type { Held } from "../pending/pending-event.ts";
+import type { Deps } from "../components.ts";
+import { DELAYED_EVENTS_MAX, DISPUTE_DELAY_SHARE } from "../limits.ts";
+import type { PendingEvent } from "../pending/pending-event.ts";
 import type { Before } from "../protocol/peer-messages.ts";
 import { stampOf } from "../stamp.ts";
-import { Leads, type Said, type Verdict } from "./producer-arbiter.ts";
+import { ProducerArbiter, type ProducerReport, type Verdict } from "./producer-arbiter.ts";
 
-type KeptHost = Host<"acceptance" | "dispatch" | "events" | "runners">;
+type DisputedEventsDeps = Deps<"acceptance" | "dispatch" | "events" | "inlineMembers">;
 
-export class KeptEvents {
-  readonly #host: KeptHost;
-  readonly #leads: Leads;
-  readonly #kept = new Map<Said, Held>();
+export class DisputedEvents {
+  readonly #deps: DisputedEventsDeps;
+  readonly #arbiter: ProducerArbiter;
+  readonly #kept = new Map<ProducerReport, PendingEvent>();
 
-  constructor(host: KeptHost) {
-    this.#host = host;
-    const { delayMs } = host;
-    this.#leads = new Leads({
+  constructor(deps: DisputedEventsDeps) {
+    this.#deps = deps;
+    const { delayMs } = deps;
+    this.#arbiter = new ProducerArbiter({
       delayMs,
-      now: () => host.now(),
+      now: () => deps.now(),
       isActive: (member, topic) => this.#isActive(member, topic),
       decided: (said, how) => this.#decided(said, how),
     });
@@ -39,27 +39,27 @@ export class KeptEvents {
   }
 
   /** Reports a new event that this member has raised. */
-  say(held: Held): Verdict {
-    const { self } = this.#host;
-    const { topic, id } = held.event;
-    held.before = this.#leads.lastOf(topic, id, self) ?? "first";
-    return this.judge(held, self, held.before);
+  report(pending: PendingEvent): Verdict {
+    const { self } = this.#deps;
+    const { topic, id } = pending.event;
+    pending.before = this.#arbiter.lastOf(topic, id, self) ?? "first";
+    return this.judge(pending, self, pending.before);
   }
 
   /**
    * Reports that this member has raised an already known event. Returns its previous event for the
    * alert.
    */
-  sayKnown(event: AlertEvent): Before {
-    const { self } = this.#host;
-    const before = this.#leads.lastOf(event.topic, event.id, self) ?? "first";
+  reportKnown(event: AlertEvent): Before {
+    const { self } = this.#deps;
+    const before = this.#arbiter.lastOf(event.topic, event.id, self) ?? "first";
     this.note(self, event, before);
     return before;
   }
 
   /** True if the alert's producers are known to disagree. */
   isDisputed({ topic, id }: AlertEvent): boolean {
-    return this.#leads.isDisputed(topic, id);
+    return this.#arbiter.isDisputed(topic, id);
   }
 
   /**
@@ -68,76 +68,81 @@ export class KeptEvents {
    */
   isOverruled(event: AlertEvent, producer: MemberId, last: Before): boolean {
     const { topic, id } = event;
-    const before = producer === this.#host.self ? this.#leads.lastOf(topic, id, producer) : last;
-    return this.#leads.isOverruled(saidBy(producer, event, before, true));
+    const before = producer === this.#deps.self ? this.#arbiter.lastOf(topic, id, producer) : last;
+    return this.#arbiter.isOverruled(reportOf(producer, event, before, true));
   }
 
   /** Records that a producer has raised an already known event. */
   note(producer: MemberId, event: AlertEvent, last: Before): void {
     if (last === undefined) return;
-    this.#leads.said(saidBy(producer, event, last, false), false);
+    this.#arbiter.report(reportOf(producer, event, last, false), false);
   }
 
   /**
    * Decides whether to accept a producer's new event. A delayed event is decided later, by
    * callback.
    */
-  judge(held: Held, producer: MemberId, last: Before): Verdict {
+  judge(pending: PendingEvent, producer: MemberId, last: Before): Verdict {
     if (last === undefined) return "take";
-    const { counts, delayMs, now, rankings, self, timers } = this.#host;
-    const said = saidBy(producer, held.event, last, true);
+    const { counts, delayMs, now, rankings, self, timers } = this.#deps;
+    const said = reportOf(producer, pending.event, last, true);
     const isFirst = rankings.of(said.topic).acting[0] === self;
-    const verdict = this.#leads.said(said, isFirst && this.#kept.size < KEPT_BACK_MAX);
+    const verdict = this.#arbiter.report(said, isFirst && this.#kept.size < DELAYED_EVENTS_MAX);
     if (verdict !== "keep") return verdict;
     counts.add("kept_for_lead");
-    held.kept = said;
-    this.#kept.set(said, held);
-    timers.set(now() + KEPT_SHARE * delayMs, () => {
-      if (held.kept === said) this.#leads.expire(said);
+    pending.disputed = said;
+    this.#kept.set(said, pending);
+    timers.set(now() + DISPUTE_DELAY_SHARE * delayMs, () => {
+      if (pending.disputed === said) this.#arbiter.expire(said);
     });
     return verdict;
   }
 
   /** Stops tracking an event that was accepted or dropped for another reason. */
-  letGo(held: Held): void {
-    const { kept } = held;
-    if (kept === undefined) return;
-    held.kept = undefined;
-    this.#kept.delete(kept);
-    this.#leads.forgetKept(kept);
+  letGo(pending: PendingEvent): void {
+    const { disputed } = pending;
+    if (disputed === undefined) return;
+    pending.disputed = undefined;
+    this.#kept.delete(disputed);
+    this.#arbiter.forgetDelayed(disputed);
   }
 
   forgetTopic(topic: string): void {
-    this.#leads.forgetTopic(topic);
+    this.#arbiter.forgetTopic(topic);
   }
 
   #isActive(member: MemberId, topic: string): boolean {
-    const { rankings, self } = this.#host;
+    const { rankings, self } = this.#deps;
     return (member === self || !rankings.isAway(member)) && this.#runs(member, topic);
   }
 
   /** True unless the member is known not to run the topic's task. */
   #runs(member: MemberId, topic: string): boolean {
-    const { isInline, runners, self } = this.#host;
+    const { isInline, inlineMembers, self } = this.#deps;
     if (!isInline(topic)) return true;
-    return member === self ? runners.isOpen(topic) : runners.isInGroup(topic, member);
+    return member === self ? inlineMembers.isOpen(topic) : inlineMembers.isInGroup(topic, member);
   }
 
-  #decided(said: Said, how: "take" | "drop"): void {
-    const held = this.#kept.get(said);
-    if (held === undefined) return;
-    this.letGo(held);
-    if (how === "drop") this.#host.events.dropKept(held, "lead_said_same");
+  #decided(said: ProducerReport, how: "take" | "drop"): void {
+    const pending = this.#kept.get(said);
+    if (pending === undefined) return;
+    this.letGo(pending);
+    if (how === "drop") this.#deps.events.dropDisputed(pending, "lead_said_same");
     else {
-      const { acceptance, counts, dispatch } = this.#host;
+      const { acceptance, counts, dispatch } = this.#deps;
       counts.add("kept_taken");
       dispatch.sends.hurry();
-      acceptance.becomeOwner(held);
+      acceptance.becomeOwner(pending);
     }
   }
 }
 
-function saidBy(producer: MemberId, event: AlertEvent, last: Before, isNew: boolean): Said {
+function reportOf(
+  producer: MemberId,
+  event: AlertEvent,
+  last: Before,
+  isNew: boolean,
+): ProducerReport {
   const { topic, id } = event;
   const before = last === "first" ? undefined : last;
   return { topic, id, stamp: stampOf(event), producer, before, isNew };

@@ -28,7 +28,7 @@ import { compareStamps, stampOf } from "../stamp.ts";
 
 type Raised = Pick<AlertEvent, "time" | "level" | "toldTime" | "tags">;
 
-export interface RaisedOrderHost {
+export interface EventSequencerDeps {
   /** True if all members use the 1 ms gap. Older releases do not, and all members must agree. */
   leavesRoom(): boolean;
   /** Returns the topic's state for the event's alert. */
@@ -36,16 +36,16 @@ export interface RaisedOrderHost {
   now(): Time;
 }
 
-export class RaisedOrder {
+export class EventSequencer {
   /**
    * Each alert's last event, or its run of reordered events. The least recently raised alert is
    * first.
    */
   readonly #last = new Map<string, Raised[]>();
-  readonly #host: RaisedOrderHost;
+  readonly #deps: EventSequencerDeps;
 
-  constructor(host: RaisedOrderHost) {
-    this.#host = host;
+  constructor(deps: EventSequencerDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -63,7 +63,7 @@ export class RaisedOrder {
       const [oldest = ""] = this.#last.keys();
       this.#last.delete(oldest);
     }
-    return placedAfter(before, event, () => this.#host.leavesRoom());
+    return placedAfter(before, event, () => this.#deps.leavesRoom());
   }
 
   /** True if this member has raised an event of the alert. */
@@ -72,7 +72,7 @@ export class RaisedOrder {
   }
 
   stateOf(event: AlertEvent): EventState | undefined {
-    return this.#host.stateOf(event);
+    return this.#deps.stateOf(event);
   }
 
   /** Orders the alert's next events after the topic's state, although this event is older. */
@@ -87,7 +87,7 @@ export class RaisedOrder {
   placedAlone(event: AlertEvent): AlertEvent {
     // Drop the cached predecessor, which would be outdated when other members join.
     if (this.#last.size > 0) this.#last.delete(keyOf(event));
-    const last = this.#host.stateOf(event);
+    const last = this.#deps.stateOf(event);
     if (last === undefined) return event;
     const { ms, ns } = event.time;
     if (compareTime(ms, ns, last.time.ms, last.time.ns) > 0) return event;
@@ -98,10 +98,10 @@ export class RaisedOrder {
    * Returns the stored state as the predecessor, if it would wrongly make the new event look old.
    */
   #found(event: AlertEvent): Raised[] {
-    const state = event.isDivided === true ? undefined : this.#host.stateOf(event);
+    const state = event.isDivided === true ? undefined : this.#deps.stateOf(event);
     if (state === undefined) return [];
     const { time } = state;
-    const now = this.#host.now();
+    const now = this.#deps.now();
     const isSameTime = compareTime(time.ms, time.ns, event.time.ms, event.time.ns) === 0;
     if (!isSameTime && compareTime(time.ms, time.ns, now.ms, now.ns) <= 0) return [];
     return [lastOf(event, state)];

@@ -9,100 +9,100 @@
 
 import type { MemberId } from "#cluster/ports.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
-import type { Host } from "../components.ts";
-import { CACHED_MAX, FIRST_WORD_WAIT_MS, KEPT_BACK_MAX, WORDS_AFTER_MISS } from "../limits.ts";
-import type { Held } from "../pending/pending-event.ts";
+import type { Deps } from "../components.ts";
+import { CACHED_MAX, DELAYED_EVENTS_MAX, FORWARD_WAIT_MS, FORWARDS_AFTER_MISS } from "../limits.ts";
+import type { PendingEvent } from "../pending/pending-event.ts";
 
-type FirstWordHost = Host<"kept" | "outbox">;
+type ForwardSuppressionDeps = Deps<"disputes" | "outbox">;
 
 /** Tracks whether a topic's first owner reliably raises the same events as this member. */
-interface Reliance {
+interface Trust {
   readonly member: MemberId;
   /** The number of consecutive events that it must still forward to be trusted. 0 means trusted. */
   wanted: number;
 }
 
 interface Waiting {
-  readonly held: Held;
+  readonly pending: PendingEvent;
   readonly until: number;
 }
 
-export class FirstWord {
-  readonly #host: FirstWordHost;
-  readonly #reliances = new Map<string, Reliance>();
+export class ForwardSuppression {
+  readonly #deps: ForwardSuppressionDeps;
+  readonly #trust = new Map<string, Trust>();
   /** By event key, oldest first. */
   readonly #waiting = new Map<string, Waiting>();
   #timer: HeapTimer | undefined;
 
-  constructor(host: FirstWordHost) {
-    this.#host = host;
+  constructor(deps: ForwardSuppressionDeps) {
+    this.#deps = deps;
   }
 
   /** Forwards a local event to the owners, either now or after waiting for the first owner. */
-  raised(held: Held): void {
-    const { counts, outbox } = this.#host;
-    const { topic } = held.event;
+  raised(pending: PendingEvent): void {
+    const { counts, outbox } = this.#deps;
+    const { topic } = pending.event;
     const first = this.#first(topic);
-    if (first !== undefined && held.copies.get(first) === "said") {
-      this.#kept(topic, first);
+    if (first !== undefined && pending.copies.get(first) === "said") {
+      this.#recordForward(topic, first);
       counts.add("left_to_first_owner");
-    } else if (first !== undefined && this.#isReliable(held, first)) {
-      outbox.planForOwners(held);
-      this.#waiting.set(held.key, { held, until: this.#host.now() + FIRST_WORD_WAIT_MS });
+    } else if (first !== undefined && this.#isReliable(pending, first)) {
+      outbox.planForOwners(pending);
+      this.#waiting.set(pending.key, { pending, until: this.#deps.now() + FORWARD_WAIT_MS });
       this.#arm();
-    } else outbox.sendToOwners(held);
+    } else outbox.sendToOwners(pending);
   }
 
   /** Records that another member has raised an event that is pending here. */
-  said(held: Held, from: MemberId): void {
-    if (held.producer) this.#said(held, from);
+  raisedByPeer(pending: PendingEvent, from: MemberId): void {
+    if (pending.producer) this.#raisedByPeer(pending, from);
   }
 
   /** Records that another member has raised an event that is already settled here. */
-  saidSettled(key: string, from: MemberId): void {
+  settledRaisedByPeer(key: string, from: MemberId): void {
     const waiting = this.#waiting.get(key);
-    if (waiting !== undefined) this.#said(waiting.held, from);
+    if (waiting !== undefined) this.#raisedByPeer(waiting.pending, from);
   }
 
   /** Forwards all waiting events now. */
   release(): void {
-    for (const { held } of this.#waiting.values()) this.#host.outbox.sendPlanned(held);
+    for (const { pending } of this.#waiting.values()) this.#deps.outbox.sendPlanned(pending);
     this.#waiting.clear();
     this.#arm();
   }
 
-  #said(held: Held, from: MemberId): void {
-    const { topic } = held.event;
+  #raisedByPeer(pending: PendingEvent, from: MemberId): void {
+    const { topic } = pending.event;
     if (from !== this.#first(topic)) return;
-    this.#kept(topic, from);
-    this.#host.counts.add("left_to_first_owner");
-    held.copies.forgetQueued();
-    if (this.#waiting.delete(held.key)) this.#arm();
+    this.#recordForward(topic, from);
+    this.#deps.counts.add("left_to_first_owner");
+    pending.copies.forgetQueued();
+    if (this.#waiting.delete(pending.key)) this.#arm();
   }
 
   /** Returns the first acting owner, if this member is one of the later owners. */
   #first(topic: string): MemberId | undefined {
-    const { rankings, self } = this.#host;
+    const { rankings, self } = this.#deps;
     const { acting } = rankings.of(topic);
     return acting[0] === self || !acting.includes(self) ? undefined : acting[0];
   }
 
-  #isReliable({ event }: Held, first: MemberId): boolean {
-    if (this.#host.isLeaving() || this.#waiting.size >= KEPT_BACK_MAX) return false;
-    const reliance = this.#reliances.get(event.topic);
-    if (reliance?.member !== first || reliance.wanted > 0) return false;
-    return !this.#host.kept.isDisputed(event);
+  #isReliable({ event }: PendingEvent, first: MemberId): boolean {
+    if (this.#deps.isLeaving() || this.#waiting.size >= DELAYED_EVENTS_MAX) return false;
+    const trust = this.#trust.get(event.topic);
+    if (trust?.member !== first || trust.wanted > 0) return false;
+    return !this.#deps.disputes.isDisputed(event);
   }
 
   /** Records that the first owner has raised the same event as this member. */
-  #kept(topic: string, first: MemberId): void {
-    const known = this.#reliances.get(topic);
+  #recordForward(topic: string, first: MemberId): void {
+    const known = this.#trust.get(topic);
     if (known?.member === first) {
       if (known.wanted > 0) known.wanted--;
       return;
     }
-    if (this.#reliances.size >= CACHED_MAX) this.#reliances.clear();
-    this.#reliances.set(topic, { member: first, wanted: 0 });
+    if (this.#trust.size >= CACHED_MAX) this.#trust.clear();
+    this.#trust.set(topic, { member: first, wanted: 0 });
   }
 
   /** All waiting events share one timer, which is set again if it fires early. */
@@ -111,21 +111,21 @@ export class FirstWord {
       if (this.#timer !== undefined) this.#timer.live = false;
     } else if (this.#timer?.live !== true) {
       const [oldest] = this.#waiting.values();
-      const at = oldest?.until ?? this.#host.now();
-      this.#timer = this.#host.timers.set(at, () => this.#sendOverdue());
+      const at = oldest?.until ?? this.#deps.now();
+      this.#timer = this.#deps.timers.set(at, () => this.#sendOverdue());
     }
   }
 
   #sendOverdue(): void {
-    const { counts, outbox } = this.#host;
-    const now = this.#host.now();
-    for (const [key, { held, until }] of this.#waiting) {
+    const { counts, outbox } = this.#deps;
+    const now = this.#deps.now();
+    for (const [key, { pending, until }] of this.#waiting) {
       if (until > now) break;
       this.#waiting.delete(key);
-      const reliance = this.#reliances.get(held.event.topic);
-      if (reliance !== undefined) reliance.wanted = WORDS_AFTER_MISS;
+      const trust = this.#trust.get(pending.event.topic);
+      if (trust !== undefined) trust.wanted = FORWARDS_AFTER_MISS;
       counts.add("first_owner_missed");
-      if (!this.#host.planted("trusts-first-word")) outbox.sendPlanned(held);
+      if (!this.#deps.hasBug("trusts-first-word")) outbox.sendPlanned(pending);
     }
     this.#arm();
   }

@@ -11,30 +11,30 @@ import type { AlertEvent, EventState } from "#alert/event.ts";
 import { levelName } from "#alert/level.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime, formatTime } from "#lib/time.ts";
-import { DOUBTFUL_FOR_MS, RAISED_IDS_MAX } from "../limits.ts";
-import { keyOf, type RaisedOrder } from "./event-sequencer.ts";
+import { RAISED_IDS_MAX, REDELIVERY_WINDOW_MS } from "../limits.ts";
+import { type EventSequencer, keyOf } from "./event-sequencer.ts";
 
-export interface DoubtfulEventsHost {
+export interface OutOfOrderEventsDeps {
   readonly log: Log;
-  readonly order: Pick<RaisedOrder, "goOn" | "knows" | "stateOf">;
+  readonly order: Pick<EventSequencer, "goOn" | "knows" | "stateOf">;
   after(ms: number, run: () => void): void;
   publish(event: AlertEvent, scope: Scope): void;
 }
 
 type Scope = "cluster" | "local";
 
-export class DoubtfulEvents {
-  readonly #host: DoubtfulEventsHost;
+export class OutOfOrderEvents {
+  readonly #deps: OutOfOrderEventsDeps;
   /** The last event of each alert. */
   readonly #events = new Map<string, { readonly event: AlertEvent; readonly scope: Scope }>();
 
-  constructor(host: DoubtfulEventsHost) {
-    this.#host = host;
+  constructor(deps: OutOfOrderEventsDeps) {
+    this.#deps = deps;
   }
 
   /** Call this before raising an event. */
   raised(event: AlertEvent, scope: Scope): void {
-    const { after, order } = this.#host;
+    const { after, order } = this.#deps;
     const key = keyOf(event);
     const isKnown = this.#events.has(key);
     if (event.hops > 0 || (!isKnown && order.knows(event))) return;
@@ -45,7 +45,7 @@ export class DoubtfulEvents {
     }
     if (!isKnown && this.#events.size >= RAISED_IDS_MAX) return;
     this.#events.set(key, { event, scope });
-    if (!isKnown) after(DOUBTFUL_FOR_MS, () => this.#decide(key));
+    if (!isKnown) after(REDELIVERY_WINDOW_MS, () => this.#decide(key));
   }
 
   #decide(key: string): void {
@@ -53,7 +53,7 @@ export class DoubtfulEvents {
     if (doubtful === undefined) return;
     this.#events.delete(key);
     const { event, scope } = doubtful;
-    const { log, order, publish } = this.#host;
+    const { log, order, publish } = this.#deps;
     const state = order.stateOf(event);
     if (state === undefined) return;
     order.goOn(event, state);

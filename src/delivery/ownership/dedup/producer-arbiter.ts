@@ -17,7 +17,7 @@ import { LEAD_IDS_MAX, REPEAT_PATIENCE } from "../limits.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 
 /** One producer's report of an event. */
-export interface Said {
+export interface ProducerReport {
   readonly topic: string;
   readonly id: string;
   readonly stamp: Stamp;
@@ -30,14 +30,14 @@ export interface Said {
 
 export type Verdict = "take" | "keep" | "drop";
 
-export interface LeadsHost {
+export interface ProducerArbiterDeps {
   readonly delayMs: number;
   /** Returns the core time. */
   now(): number;
   /** True if the member is not gone, and is not known to have stopped the task. */
   isActive(member: MemberId, topic: string): boolean;
   /** Called with the decision on a delayed event. */
-  decided(event: Said, how: "take" | "drop"): void;
+  decided(event: ProducerReport, how: "take" | "drop"): void;
 }
 
 interface Producer {
@@ -53,8 +53,8 @@ interface Producer {
   agrees: boolean;
 }
 
-interface Kept {
-  readonly event: Said;
+interface Delayed {
+  readonly event: ProducerReport;
   readonly at: number;
 }
 
@@ -63,8 +63,8 @@ interface Entry {
   /** An array instead of a map, to save memory: there are many alerts with few producers each. */
   producers: readonly Producer[];
   /** An event that was accepted from another producer, and that the lead has not reported yet. */
-  ahead: { readonly event: Said; readonly at: number } | undefined;
-  kept: readonly Kept[];
+  ahead: { readonly event: ProducerReport; readonly at: number } | undefined;
+  kept: readonly Delayed[];
   /**
    * True if a producer has raised events out of order, which makes disagreement impossible to
    * prove.
@@ -74,13 +74,13 @@ interface Entry {
   newest: Stamp | undefined;
 }
 
-export class Leads {
-  readonly #host: LeadsHost;
+export class ProducerArbiter {
+  readonly #deps: ProducerArbiterDeps;
   #topics = new Map<string, Map<string, Entry>>();
   #count = 0;
 
-  constructor(host: LeadsHost) {
-    this.#host = host;
+  constructor(deps: ProducerArbiterDeps) {
+    this.#deps = deps;
   }
 
   /** Returns a producer's last event for the alert, if it is remembered. */
@@ -98,7 +98,7 @@ export class Leads {
   /**
    * Records a producer's event and returns the verdict. If `judge` is false, it is only recorded.
    */
-  said(event: Said, judge: boolean): Verdict {
+  report(event: ProducerReport, judge: boolean): Verdict {
     const entry = this.#entry(event);
     const { before, stamp } = event;
     if (before !== undefined && compareStamps(stamp, before) < 0) entry.isScrambled = true;
@@ -106,14 +106,14 @@ export class Leads {
     if (event.producer === entry.lead) {
       const late = this.#isLate(entry, event);
       this.#note(entry, event, false);
-      this.#leadSaid(entry, event, late);
+      this.#leadReported(entry, event, late);
       if (late && judge) return "drop";
       take(entry, event);
       return "take";
     }
     const odd = this.#isOdd(entry, event);
     this.#note(entry, event, odd);
-    const now = this.#host.now();
+    const now = this.#deps.now();
     if (odd && judge) {
       entry.kept = [...entry.kept, { event, at: now }];
       return "keep";
@@ -127,7 +127,7 @@ export class Leads {
    * True if a dropped duplicate is a real change after all, because the accepted events or this
    * producer have had a different level since.
    */
-  isOverruled({ topic, id, stamp, before }: Omit<Said, "producer" | "isNew">): boolean {
+  isOverruled({ topic, id, stamp, before }: Omit<ProducerReport, "producer" | "isNew">): boolean {
     const newest = this.#topics.get(topic)?.get(id)?.newest;
     if (newest === undefined) return true;
     const isChange = (from: Stamp): boolean =>
@@ -137,23 +137,23 @@ export class Leads {
   }
 
   /** Decides a delayed event whose wait has ended. */
-  expire(event: Said): void {
+  expire(event: ProducerReport): void {
     const entry = this.#topics.get(event.topic)?.get(event.id);
     const kept = entry?.kept.find((one) => one.event === event);
     if (entry === undefined || kept === undefined) return;
     entry.kept = entry.kept.filter((one) => one !== kept);
     if (!entry.isScrambled && this.#leadRepeats(entry, kept)) {
-      this.#host.decided(event, "drop");
+      this.#deps.decided(event, "drop");
       return;
     }
     entry.lead = event.producer;
     entry.ahead = undefined;
     take(entry, event);
-    this.#host.decided(event, "take");
+    this.#deps.decided(event, "take");
   }
 
   /** Stops tracking a delayed event that was accepted or dropped for another reason. */
-  forgetKept(event: Said): void {
+  forgetDelayed(event: ProducerReport): void {
     const entry = this.#topics.get(event.topic)?.get(event.id);
     if (entry !== undefined) entry.kept = entry.kept.filter((one) => one.event !== event);
   }
@@ -164,8 +164,8 @@ export class Leads {
   }
 
   /** Replaces a lead that is gone, or has lagged behind another producer for a whole delay. */
-  #moveLead(entry: Entry, { producer, topic }: Said): void {
-    const { now, delayMs, isActive } = this.#host;
+  #moveLead(entry: Entry, { producer, topic }: ProducerReport): void {
+    const { now, delayMs, isActive } = this.#deps;
     const { ahead } = entry;
     if (ahead !== undefined && now() - ahead.at > delayMs) {
       entry.lead = ahead.event.producer;
@@ -180,26 +180,26 @@ export class Leads {
    * True if the producer is known to disagree, or this event repeats the lead's level at another
    * time.
    */
-  #isOdd(entry: Entry, { producer, stamp, before, isNew }: Said): boolean {
+  #isOdd(entry: Entry, { producer, stamp, before, isNew }: ProducerReport): boolean {
     const lead = producerOf(entry, entry.lead);
     if (!isNew || lead === undefined || entry.isScrambled) return false;
     if (producerOf(entry, producer)?.agrees === false) return true;
     if (entry.newest?.level !== stamp.level) return false;
-    return isPair(lead.last, { stamp, before }) && this.#isRecent(lead, this.#host.now());
+    return isPair(lead.last, { stamp, before }) && this.#isRecent(lead, this.#deps.now());
   }
 
   /** True if the lead reports a level change that was just accepted from another producer. */
-  #isLate(entry: Entry, { stamp, before, isNew }: Said): boolean {
+  #isLate(entry: Entry, { stamp, before, isNew }: ProducerReport): boolean {
     const { ahead, lead, newest } = entry;
     if (!isNew || ahead === undefined || newest?.level !== stamp.level) return false;
     if (entry.isScrambled) return false;
-    const said = ahead.event;
+    const report = ahead.event;
     if (producerOf(entry, lead)?.last.level === stamp.level) return false;
-    if (this.#host.now() - ahead.at > this.#host.delayMs) return false;
-    return isPair(said.stamp, { stamp, before }) || isPair(stamp, said);
+    if (this.#deps.now() - ahead.at > this.#deps.delayMs) return false;
+    return isPair(report.stamp, { stamp, before }) || isPair(stamp, report);
   }
 
-  #leadSaid(entry: Entry, { stamp }: Said, late: boolean): void {
+  #leadReported(entry: Entry, { stamp }: ProducerReport, late: boolean): void {
     const { ahead } = entry;
     if (ahead !== undefined) {
       const order = compareStamps(stamp, ahead.event.stamp);
@@ -215,7 +215,7 @@ export class Leads {
       const other = producerOf(entry, event.producer);
       if (other !== undefined) other.agrees = same;
       if (same) take(entry, event);
-      this.#host.decided(event, same ? "take" : "drop");
+      this.#deps.decided(event, same ? "take" : "drop");
     }
   }
 
@@ -223,23 +223,23 @@ export class Leads {
    * True if the producer's last report is within the delay, or its next repeat is not yet overdue.
    */
   #isRecent({ at, gap }: Producer, now: number): boolean {
-    return now - at <= this.#host.delayMs || now - at < REPEAT_PATIENCE * gap;
+    return now - at <= this.#deps.delayMs || now - at < REPEAT_PATIENCE * gap;
   }
 
   /**
    * True if the lead reported this level during or shortly before the wait, or repeats it less
    * often.
    */
-  #leadRepeats(entry: Entry, { event, at }: Kept): boolean {
-    const { now, delayMs, isActive } = this.#host;
+  #leadRepeats(entry: Entry, { event, at }: Delayed): boolean {
+    const { now, delayMs, isActive } = this.#deps;
     const lead = producerOf(entry, entry.lead);
     if (lead === undefined || lead.last.level !== event.stamp.level) return false;
     if (!isActive(entry.lead, event.topic)) return false;
     return lead.at >= at - delayMs || this.#isRecent(lead, now());
   }
 
-  #note(entry: Entry, { stamp, producer, isNew }: Said, odd: boolean): void {
-    const now = this.#host.now();
+  #note(entry: Entry, { stamp, producer, isNew }: ProducerReport, odd: boolean): void {
+    const now = this.#deps.now();
     const known = producerOf(entry, producer);
     if (known === undefined) {
       const first = { member: producer, last: stamp, at: now, gap: 0, agrees: !odd };
@@ -257,7 +257,7 @@ export class Leads {
     known.at = now;
   }
 
-  #entry({ topic, id, producer }: Said): Entry {
+  #entry({ topic, id, producer }: ProducerReport): Entry {
     let ids = this.#topics.get(topic);
     const known = ids?.get(id);
     if (known !== undefined) return known;
@@ -269,7 +269,7 @@ export class Leads {
       lead: producer,
       producers: NO_PRODUCERS,
       ahead: undefined,
-      kept: NOTHING_KEPT,
+      kept: NONE_DELAYED,
       isScrambled: false,
       newest: undefined,
     };
@@ -284,21 +284,21 @@ export class Leads {
     this.#count = 0;
     for (const ids of all.values()) {
       for (const { kept } of ids.values()) {
-        for (const { event } of kept) this.#host.decided(event, "take");
+        for (const { event } of kept) this.#deps.decided(event, "take");
       }
     }
   }
 }
 
 const NO_PRODUCERS: readonly Producer[] = [];
-const NOTHING_KEPT: readonly Kept[] = [];
+const NONE_DELAYED: readonly Delayed[] = [];
 
 function producerOf({ producers }: Entry, member: MemberId): Producer | undefined {
   for (const one of producers) if (one.member === member) return one;
   return undefined;
 }
 
-function take(entry: Entry, { stamp }: Said): void {
+function take(entry: Entry, { stamp }: ProducerReport): void {
   const { newest } = entry;
   if (newest === undefined || compareStamps(stamp, newest) > 0) entry.newest = stamp;
 }
@@ -307,7 +307,10 @@ function take(entry: Entry, { stamp }: Said): void {
  * True if both have the same level at different times, and the later producer never reported the
  * earlier event.
  */
-function isPair(earlier: Stamp, { stamp, before }: Pick<Said, "stamp" | "before">): boolean {
+function isPair(
+  earlier: Stamp,
+  { stamp, before }: Pick<ProducerReport, "stamp" | "before">,
+): boolean {
   if (earlier.level !== stamp.level || compareStamps(earlier, stamp) >= 0) return false;
   return before === undefined || compareStamps(before, earlier) < 0;
 }

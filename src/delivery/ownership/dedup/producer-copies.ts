@@ -6,77 +6,79 @@
  * forever.
  */
 
-import type { Host } from "../components.ts";
-import type { Held } from "../pending/pending-event.ts";
+import type { Deps } from "../components.ts";
+import type { PendingEvent } from "../pending/pending-event.ts";
 
-type WatchersHost = Host<"acceptance" | "outbox">;
+type ProducerCopiesDeps = Deps<"acceptance" | "outbox">;
 
-export class Watchers {
-  readonly #host: WatchersHost;
-  readonly #look = (held: Held): void => this.#check(held);
+export class ProducerCopies {
+  readonly #deps: ProducerCopiesDeps;
+  readonly #onTimer = (pending: PendingEvent): void => this.#check(pending);
 
-  constructor(host: WatchersHost) {
-    this.#host = host;
+  constructor(deps: ProducerCopiesDeps) {
+    this.#deps = deps;
   }
 
   /** Schedules a check for the time when every owner has had its turn. */
-  watch(held: Held): void {
-    this.#host.timers.setFor(held, this.#host.now() + this.#waitMs(held), this.#look);
+  watch(pending: PendingEvent): void {
+    this.#deps.timers.setFor(pending, this.#deps.now() + this.#waitMs(pending), this.#onTimer);
   }
 
   /**
    * Offers the event to the acting owners again, to learn whether it is settled. Returns false if
    * this member is an acting owner, or none is reachable.
    */
-  offerAgain(held: Held): boolean {
-    const { counts, isLinked, outbox, rankings, self } = this.#host;
-    const { acting } = rankings.of(held.event.topic);
+  offerAgain(pending: PendingEvent): boolean {
+    const { counts, isLinked, outbox, rankings, self } = this.#deps;
+    const { acting } = rankings.of(pending.event.topic);
     if (acting.includes(self)) return false;
     // Skip a member that sent us the event, because it has handed the event off.
-    const asked = acting.filter((member) => isLinked(member) && held.copies.get(member) !== "came");
+    const asked = acting.filter(
+      (member) => isLinked(member) && pending.copies.get(member) !== "came",
+    );
     if (asked.length === 0) return false;
     counts.add("watched_offered_again");
     // The event may already be queued for another of its handlers.
     for (const member of asked) {
-      if (held.copies.get(member) === "acked") held.copies.delete(member);
+      if (pending.copies.get(member) === "acked") pending.copies.delete(member);
     }
-    outbox.sendToOwners(held);
+    outbox.sendToOwners(pending);
     return true;
   }
 
-  #check(held: Held): void {
-    const { counts, outbox } = this.#host;
-    if (held.settled || held.role === "owner" || this.#host.isLeaving()) return;
-    if (!held.copies.isElsewhere()) {
-      if (this.#isOfferedAnew(held)) return;
-      held.excused = true;
-      this.#host.acceptance.becomeOwner(held);
+  #check(pending: PendingEvent): void {
+    const { counts, outbox } = this.#deps;
+    if (pending.settled || pending.role === "owner" || this.#deps.isLeaving()) return;
+    if (!pending.copies.isElsewhere()) {
+      if (this.#isOfferedAnew(pending)) return;
+      pending.excused = true;
+      this.#deps.acceptance.becomeOwner(pending);
       return;
     }
     counts.add("watched_offered_again");
-    for (const member of held.copies.receivers()) {
-      if (held.copies.get(member) === "acked") held.copies.delete(member);
+    for (const member of pending.copies.receivers()) {
+      if (pending.copies.get(member) === "acked") pending.copies.delete(member);
     }
-    outbox.sendToOwners(held);
-    this.watch(held);
+    outbox.sendToOwners(pending);
+    this.watch(pending);
   }
 
   /**
    * True if an owner acknowledged the event and then disconnected. It may have sent the
    * notification, so the owners' delays start again from the disconnect.
    */
-  #isOfferedAnew(held: Held): boolean {
-    const { now, outbox, rankings, timers } = this.#host;
-    const wait = this.#waitMs(held);
-    const lostAt = outbox.lostAt(rankings.of(held.event.topic).acting);
-    const until = Math.min(lostAt + wait, held.receivedAt + 2 * wait);
-    if (lostAt < held.receivedAt || until <= now()) return false;
-    timers.setFor(held, until, this.#look);
+  #isOfferedAnew(pending: PendingEvent): boolean {
+    const { now, outbox, rankings, timers } = this.#deps;
+    const wait = this.#waitMs(pending);
+    const lostAt = outbox.lostAt(rankings.of(pending.event.topic).acting);
+    const until = Math.min(lostAt + wait, pending.receivedAt + 2 * wait);
+    if (lostAt < pending.receivedAt || until <= now()) return false;
+    timers.setFor(pending, until, this.#onTimer);
     return true;
   }
 
-  #waitMs({ event }: Held): number {
-    const { delayMs, rankings } = this.#host;
+  #waitMs({ event }: PendingEvent): number {
+    const { delayMs, rankings } = this.#deps;
     return Math.max(1, rankings.of(event.topic).acting.length) * delayMs;
   }
 }

@@ -17,7 +17,7 @@ import { compareStamps, type Stamp } from "../stamp.ts";
  * The maximum size of one move, in ns. It is below 0.1 ms, so the next real event still sorts
  * later.
  */
-const PLACES = 99_991n;
+const MOVE_RANGE_NS = 99_991n;
 
 /** Returns the late event for the next attempt of a deferred event. */
 export function lateEvent(event: AlertEvent, handler: string): AlertEvent {
@@ -33,7 +33,7 @@ export function repeatedEvent(event: AlertEvent, handler: string): AlertEvent {
 
 function moved(event: AlertEvent, handler: string): AlertEvent {
   const { time, toldTime = time } = event;
-  const ns = time.ns + placesOf(handler);
+  const ns = time.ns + moveOf(handler);
   const placed = ns > 999_999 ? { ms: time.ms + 1, ns: ns - 1_000_000 } : { ms: time.ms, ns };
   return { ...event, time: placed, toldTime, owedTo: handler };
 }
@@ -44,14 +44,14 @@ function movesOf(
   handler: string,
 ): number {
   const ns = (time.ms - toldTime.ms) * 1_000_000 + time.ns - toldTime.ns;
-  return ns > 0 && ns % placesOf(handler) === 0 ? ns / placesOf(handler) : 0;
+  return ns > 0 && ns % moveOf(handler) === 0 ? ns / moveOf(handler) : 0;
 }
 
 /**
  * True if the handler has already sent the original of this late event. `last` is its newest
  * completion.
  */
-export function wasToldBefore({ event, stamp }: Late, last: Stamp): boolean {
+export function wasSentBefore({ event, stamp }: Late, last: Stamp): boolean {
   const { owedTo, toldTime } = event;
   if (owedTo === undefined) return false;
   // Two owners can give escalation steps of different levels the same timestamp.
@@ -64,8 +64,8 @@ export function wasToldBefore({ event, stamp }: Late, last: Stamp): boolean {
 /** Undoes the moves of failed attempts, which gives the timestamp that the other owners know. */
 export function beforeLate(event: AlertEvent, handler: string): AlertEvent {
   const { toldTime } = event;
-  const isOwed = toldTime !== undefined && movesOf(event, handler) % 2 === 1;
-  return isOwed ? { ...event, time: toldTime } : event;
+  const isDeferred = toldTime !== undefined && movesOf(event, handler) % 2 === 1;
+  return isDeferred ? { ...event, time: toldTime } : event;
 }
 
 interface Late {
@@ -75,10 +75,10 @@ interface Late {
 
 /** The stamp that the event had before its last move. */
 function stampBefore({ ms, ns, level }: Stamp, handler: string): Stamp {
-  const before = ns - placesOf(handler);
+  const before = ns - moveOf(handler);
   return before < 0 ? { ms: ms - 1, ns: before + 1_000_000, level } : { ms, ns: before, level };
 }
 
-function placesOf(handler: string): number {
-  return 1 + Number(digestOf(handler) % PLACES);
+function moveOf(handler: string): number {
+  return 1 + Number(digestOf(handler) % MOVE_RANGE_NS);
 }

@@ -6,33 +6,44 @@
  * are due. `sends.ts` tracks started sends, and `failures.ts` handles failed ones.
  */
 
-import { PACE_LIMITS } from "#alert/limits.ts";
+import { RATE_LIMITS } from "#alert/limits.ts";
 import type { SendEnd, SendResult } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
-import { wasToldBefore } from "../dedup/resend-event.ts";
-import { addTold, type Held, type Lane, Lanes, type Work } from "../pending/pending-event.ts";
-import type { CompletionEntry, LaneId, Notice, PassNotice } from "../protocol/peer-messages.ts";
+import { wasSentBefore } from "../dedup/resend-event.ts";
+import {
+  addSent,
+  type PendingEvent,
+  type PendingSend,
+  type SendQueue,
+  SendQueues,
+} from "../pending/pending-event.ts";
+import type {
+  CompletionEntry,
+  PassMessage,
+  PeerMessage,
+  SendQueueId,
+} from "../protocol/peer-messages.ts";
 import { compareStamps, positionAt, type Stamp, stampOf } from "../stamp.ts";
 import { Failures } from "./failures.ts";
-import { LaneRunner } from "./send-queue-runner.ts";
+import { SendQueueRunner } from "./send-queue-runner.ts";
 import { Sends } from "./sends.ts";
-import { Turns } from "./takeover-delay.ts";
+import { TakeoverDelay } from "./takeover-delay.ts";
 
 /** The dependencies of the dispatcher and its helpers. */
-type DispatchHost = Host<
-  | "absences"
+type DispatchDeps = Deps<
+  | "liveness"
   | "completions"
   | "dispatch"
   | "events"
   | "journal"
   | "outbox"
   | "persistence"
-  | "pulls"
-  | "questions"
-  | "runners"
-  | "watchers"
+  | "logSync"
+  | "takeoverCheck"
+  | "inlineMembers"
+  | "producerCopies"
 >;
 
 /**
@@ -42,97 +53,97 @@ type DispatchHost = Host<
 type Via = "notice" | "settled" | "pull";
 
 export class Dispatch {
-  readonly #host: DispatchHost;
-  readonly lanes = new Lanes();
-  readonly turns: Turns;
+  readonly #deps: DispatchDeps;
+  readonly queues = new SendQueues();
+  readonly takeoverDelay: TakeoverDelay;
   readonly sends: Sends;
   readonly failures: Failures;
-  readonly runner: LaneRunner;
+  readonly runner: SendQueueRunner;
 
-  constructor(host: DispatchHost) {
-    this.#host = host;
-    this.turns = new Turns(host);
-    this.sends = new Sends(host);
-    this.failures = new Failures(host);
-    this.runner = new LaneRunner(host);
+  constructor(deps: DispatchDeps) {
+    this.#deps = deps;
+    this.takeoverDelay = new TakeoverDelay(deps);
+    this.sends = new Sends(deps);
+    this.failures = new Failures(deps);
+    this.runner = new SendQueueRunner(deps);
   }
 
   /** Creates one pending send per handler, and starts those that are due. */
-  take(held: Held, handlers: readonly string[]): void {
-    const works = handlers.map((handler) => this.lanes.add(held, handler));
-    for (const work of works) this.runner.run(work.lane);
+  take(pending: PendingEvent, handlers: readonly string[]): void {
+    const pendingSends = handlers.map((handler) => this.queues.add(pending, handler));
+    for (const send of pendingSends) this.runner.run(send.queue);
   }
 
   /** Reevaluates every send queue, after a change that may affect whose turn it is. */
   runAll(): void {
-    for (const lane of [...this.lanes.all()]) {
-      const head = lane.works[0];
+    for (const queue of [...this.queues.all()]) {
+      const head = queue.sends[0];
       if (head?.state === "passed") this.failures.retryIfLast(head);
-      this.runner.run(lane);
+      this.runner.run(queue);
     }
   }
 
   /** Restores the turn of a member that had passed its events on in order to leave. */
   cameBack(member: MemberId): void {
-    for (const lane of this.lanes.all()) {
-      for (const work of lane.works) this.failures.cameBack(work, member);
+    for (const queue of this.queues.all()) {
+      for (const send of queue.sends) this.failures.cameBack(send, member);
     }
   }
 
   /** Applies a completion from another member. */
   done(entry: CompletionEntry, via: Via): void {
     const isNews = this.#merge(entry, via);
-    if (via !== "pull") this.turns.signs.told(entry);
-    const lane = this.lanes.get(entry);
-    if (lane === undefined) return;
+    if (via !== "pull") this.takeoverDelay.progress.recordSent(entry);
+    const queue = this.queues.get(entry);
+    if (queue === undefined) return;
     if (via !== "pull" && isNews) {
-      const now = this.#host.now();
+      const now = this.#deps.now();
       // A `settled` message may be late, so it does not prove that the queue's current holder has
       // finished.
-      if (via === "notice") lane.holder = undefined;
-      lane.heldSince = lane.holder === undefined ? undefined : now;
-      lane.renewedAt = now;
+      if (via === "notice") queue.holder = undefined;
+      queue.heldSince = queue.holder === undefined ? undefined : now;
+      queue.renewedAt = now;
     }
-    for (const work of upTo(lane, entry.stamp)) this.#closeIfOlder(work, entry, via);
-    this.runner.run(lane);
+    for (const send of upTo(queue, entry.stamp)) this.#closeIfOlder(send, entry, via);
+    this.runner.run(queue);
   }
 
   /**
    * Applies a `hold` message from another owner. `queued` means that its request has not started or
    * was throttled, and `grouped` that it waits for its group. No member may send for `pausedMs`.
    */
-  hold(id: LaneId, from: MemberId, how: "grouped" | "queued" | "sending", pausedMs = 0): void {
-    const now = this.#host.now();
-    const lane = this.lanes.open(id);
+  hold(id: SendQueueId, from: MemberId, how: "grouped" | "queued" | "sending", pausedMs = 0): void {
+    const now = this.#deps.now();
+    const queue = this.queues.open(id);
     const isQueued = how !== "sending";
-    this.turns.signs.held(id, from, isQueued, pausedMs);
+    this.takeoverDelay.progress.recordHold(id, from, isQueued, pausedMs);
     // A started send never becomes queued again, but a log sync does not report the difference.
-    const isOther = lane.holder !== from || (lane.holderQueued && !isQueued);
+    const isOther = queue.holder !== from || (queue.holderQueued && !isQueued);
     // An owner that waits for its group is not hung.
-    if (isOther || lane.heldSince === undefined || how === "grouped") {
-      lane.heldSince = now;
-      lane.holderQueued = isQueued;
+    if (isOther || queue.heldSince === undefined || how === "grouped") {
+      queue.heldSince = now;
+      queue.holderQueued = isQueued;
     }
-    if (pausedMs > 0) lane.pausedUntil = now + Math.min(pausedMs, PACE_LIMITS.askedMaxMs);
-    lane.holder = from;
-    lane.renewedAt = now;
-    if (lane.works.length > 0) this.#host.counts.add("wait_held_by_other");
-    const head = lane.works[0];
+    if (pausedMs > 0) queue.pausedUntil = now + Math.min(pausedMs, RATE_LIMITS.askedMaxMs);
+    queue.holder = from;
+    queue.renewedAt = now;
+    if (queue.sends.length > 0) this.#deps.counts.add("wait_held_by_other");
+    const head = queue.sends[0];
     if (head?.state === "sending") this.#meet(head, from, isQueued ? "queued" : "sending");
-    this.runner.run(lane);
+    this.runner.run(queue);
   }
 
   /**
    * Resolves a conflict over a send. An owner that has not started yields to one that has, or else
    * to the higher-ranked owner.
    */
-  #meet(work: Work, from: MemberId, how: "queued" | "sending"): void {
-    if (work.held.solo) return;
-    if (how === "queued" && !this.turns.isBefore(from, work.lane.topic)) {
-      this.sends.sayHold(work);
+  #meet(send: PendingSend, from: MemberId, how: "queued" | "sending"): void {
+    if (send.pending.solo) return;
+    if (how === "queued" && !this.takeoverDelay.isBefore(from, send.queue.topic)) {
+      this.sends.sendHold(send);
       return;
     }
-    this.#makesWay(work);
+    this.#withdraw(send);
   }
 
   /**
@@ -140,31 +151,31 @@ export class Dispatch {
    * receiver are restarted after a log sync.
    */
   wokeUp(awayMs: number): void {
-    this.#host.counts.add("stall");
-    if (!this.turns.mayHaveLost(awayMs)) return;
-    this.#host.pulls.stalled();
+    this.#deps.counts.add("stall");
+    if (!this.takeoverDelay.mayHaveLost(awayMs)) return;
+    this.#deps.logSync.stalled();
     this.sends.hurry();
-    for (const work of this.sends.all()) {
-      if (work.held.solo) continue;
-      if (this.#makesWay(work)) this.runner.run(work.lane);
-      else this.sends.sayHold(work);
+    for (const send of this.sends.all()) {
+      if (send.pending.solo) continue;
+      if (this.#withdraw(send)) this.runner.run(send.queue);
+      else this.sends.sendHold(send);
     }
   }
 
   /**
    * Withdraws a send that has not reached the receiver. Returns false if it is too late for that.
    */
-  #makesWay(work: Work): boolean {
-    return !this.#host.isLeaving() && this.sends.takeBack(work);
+  #withdraw(send: PendingSend): boolean {
+    return !this.#deps.isLeaving() && this.sends.takeBack(send);
   }
 
   /** Applies a `pass` message: some members could not send the event for these handlers. */
-  passed(held: Held, notice: PassNotice): void {
-    const { handlers } = notice;
-    for (const work of held.works) {
-      if (handlers !== null && !handlers.includes(work.handler)) continue;
-      this.failures.failedElsewhere(work, notice);
-      this.runner.run(work.lane);
+  passed(pending: PendingEvent, message: PassMessage): void {
+    const { handlers } = message;
+    for (const send of pending.sends) {
+      if (handlers !== null && !handlers.includes(send.handler)) continue;
+      this.failures.failedElsewhere(send, message);
+      this.runner.run(send.queue);
     }
   }
 
@@ -172,103 +183,108 @@ export class Dispatch {
    * Applies a `pass` message for an event that is settled here, which only releases the senders'
    * holds.
    */
-  letGo({ event: { topic, id }, handlers, failed }: PassNotice): void {
+  letGo({ event: { topic, id }, handlers, failed }: PassMessage): void {
     for (const handler of handlers ?? []) {
-      const lane = this.lanes.get({ topic, id, handler });
-      if (lane?.holder === undefined || !failed.includes(lane.holder)) continue;
-      lane.holder = undefined;
-      this.runner.run(lane);
+      const queue = this.queues.get({ topic, id, handler });
+      if (queue?.holder === undefined || !failed.includes(queue.holder)) continue;
+      queue.holder = undefined;
+      this.runner.run(queue);
     }
   }
 
   sendFinished(ticket: number, result: SendResult): void {
-    const work = this.sends.get(ticket);
-    if (work === undefined) {
-      this.#host.counts.add("send_unknown_ticket");
+    const send = this.sends.get(ticket);
+    if (send === undefined) {
+      this.#deps.counts.add("send_unknown_ticket");
       return;
     }
-    this.sends.end(work);
-    work.lane.endedAt = this.#host.now();
-    if (result.kind === "done") this.#sendSucceeded(work, result);
-    else this.failures.failedHere(work, result.kind);
-    this.runner.run(work.lane);
+    this.sends.end(send);
+    send.queue.endedAt = this.#deps.now();
+    if (result.kind === "done") this.#sendSucceeded(send, result);
+    else this.failures.failedHere(send, result.kind);
+    this.runner.run(send.queue);
   }
 
   /**
    * Passes unstarted sends to the next owner when this member leaves. `claimed` decides whether
    * sends in flight finish or are aborted.
    */
-  handOver(held: Iterable<Held>, claimed: "finish claimed" | "cut claimed off"): void {
-    const { self } = this.#host;
-    for (const one of held) {
+  handOver(pending: Iterable<PendingEvent>, claimed: "finish claimed" | "cut claimed off"): void {
+    const { self } = this.#deps;
+    for (const one of pending) {
       if (one.solo) continue;
       const given: string[] = [];
-      for (const work of one.works) {
-        if (!this.#stops(work, claimed)) {
+      for (const send of one.sends) {
+        if (!this.#stops(send, claimed)) {
           // Keep the next owner from starting a send that this member is finishing.
-          if (work.state === "sending") this.sends.sayHold(work);
+          if (send.state === "sending") this.sends.sendHold(send);
           continue;
         }
-        this.failures.markPassed(work, "for good");
-        given.push(work.handler);
+        this.failures.markPassed(send, "for good");
+        given.push(send.handler);
       }
       if (given.length === 0) continue;
-      const notice: Notice = { kind: "pass", event: one.event, handlers: given, failed: [self] };
-      this.#host.outbox.tellOwners(one, notice);
+      const message: PeerMessage = {
+        kind: "pass",
+        event: one.event,
+        handlers: given,
+        failed: [self],
+      };
+      this.#deps.outbox.messageOwners(one, message);
     }
   }
 
   /** Aborts every send. The events stay on disk. */
   cancelAll(): void {
-    for (const work of this.sends.all()) this.sends.cutOff(work, "send_cancelled_leaving");
+    for (const send of this.sends.all()) this.sends.cutOff(send, "send_cancelled_leaving");
   }
 
   /** Settles all of an event's sends that are not in flight. */
-  drop(held: Held, reason: Reason): void {
-    for (const work of held.works) {
-      if (work.state === "sending") continue;
-      this.settle(work, reason);
-      this.runner.run(work.lane);
+  drop(pending: PendingEvent, reason: Reason): void {
+    for (const send of pending.sends) {
+      if (send.state === "sending") continue;
+      this.settle(send, reason);
+      this.runner.run(send.queue);
     }
   }
 
-  #sendSucceeded(work: Work, result: SendResult & { readonly kind: "done" }): void {
-    const host = this.#host;
-    const { topic, id, handler } = work.lane;
-    const { held } = work;
-    if (!held.local) {
-      const told = stampOf(result.newest ?? held.event);
-      const stamp = compareStamps(told, held.stamp) > 0 ? told : held.stamp;
-      const entry = { topic, id, handler, stamp, by: host.self, entry: result.entry };
-      const isAlone = held.solo && host.isAlone();
-      if (isAlone) host.completions.replace(entry);
-      if (isAlone || host.completions.merge(entry)) {
-        host.persistence.learned(entry, this.#isShared(held));
+  #sendSucceeded(send: PendingSend, result: SendResult & { readonly kind: "done" }): void {
+    const deps = this.#deps;
+    const { topic, id, handler } = send.queue;
+    const { pending } = send;
+    if (!pending.local) {
+      const sent = stampOf(result.newest ?? pending.event);
+      const stamp = compareStamps(sent, pending.stamp) > 0 ? sent : pending.stamp;
+      const entry = { topic, id, handler, stamp, by: deps.self, entry: result.entry };
+      const isAlone = pending.solo && deps.isAlone();
+      if (isAlone) deps.completions.replace(entry);
+      if (isAlone || deps.completions.merge(entry)) {
+        deps.persistence.learned(entry, this.#isShared(pending));
       }
-      if (!held.solo) host.outbox.tellDone(held, handler, stamp);
+      if (!pending.solo) deps.outbox.sendDone(pending, handler, stamp);
     }
-    this.settle(work, "send_succeeded");
+    this.settle(send, "send_succeeded");
   }
 
   /**
    * True if another owner has the event and will get its completion. A local row would only revive
    * the event after a crash.
    */
-  #isShared({ copies, event, row, solo }: Held): boolean {
-    return !solo && row === "" && copies.isWith(this.#host.rankings.of(event.topic).acting);
+  #isShared({ copies, event, row, solo }: PendingEvent): boolean {
+    return !solo && row === "" && copies.isWith(this.#deps.rankings.of(event.topic).acting);
   }
 
   /** Returns true if the completion is new. */
   #merge(entry: CompletionEntry, via: Via): boolean {
-    const { completions, counts, self } = this.#host;
+    const { completions, counts, self } = this.#deps;
     const known = completions.last(entry.topic, entry.id, entry.handler);
     const both = known?.by === self && compareStamps(known.stamp, entry.stamp) === 0;
     if (both && entry.by !== self && via !== "pull") counts.add("notice_late");
     const isNews = completions.merge(entry);
     if (!isNews) return false;
-    this.#host.persistence.learned(entry, true);
+    this.#deps.persistence.learned(entry, true);
     const logEntry = completions.last(entry.topic, entry.id, entry.handler)?.entry;
-    this.#host.ports.learned(
+    this.#deps.ports.learned(
       entry,
       { ...positionAt(entry.stamp), entry: logEntry },
       via !== "pull",
@@ -276,55 +292,55 @@ export class Dispatch {
     return true;
   }
 
-  #closeIfOlder(work: Work, entry: CompletionEntry, via: Via): void {
-    if (work.held.solo) return;
-    let order = compareStamps(work.held.stamp, entry.stamp);
-    if (order > 0 && wasToldBefore(work.held, entry.stamp)) order = 0;
-    if (order > 0 || (order < 0 && work.state === "sending")) return;
-    if (via === "pull" && this.runner.isBlocked(work.lane)) {
-      this.#host.counts.add("pull_prevented_duplicate");
+  #closeIfOlder(send: PendingSend, entry: CompletionEntry, via: Via): void {
+    if (send.pending.solo) return;
+    let order = compareStamps(send.pending.stamp, entry.stamp);
+    if (order > 0 && wasSentBefore(send.pending, entry.stamp)) order = 0;
+    if (order > 0 || (order < 0 && send.state === "sending")) return;
+    if (via === "pull" && this.runner.isBlocked(send.queue)) {
+      this.#deps.counts.add("pull_prevented_duplicate");
     }
-    if (work.state === "sending") this.sends.cutOff(work, "send_cancelled_done_elsewhere");
-    if (order === 0) this.settle(work, "done_elsewhere", entry.by);
-    else this.settle(work, "superseded");
+    if (send.state === "sending") this.sends.cutOff(send, "send_cancelled_done_elsewhere");
+    if (order === 0) this.settle(send, "done_elsewhere", entry.by);
+    else this.settle(send, "superseded");
   }
 
   /** Settles a pending send. `by` is the other owner that sent the event, if any. */
-  settle(work: Work, reason: Reason, by?: MemberId): void {
-    const { held } = work;
-    this.#host.counts.add(reason);
-    this.lanes.remove(work);
-    if (TOLD.has(reason)) addTold(held, work.handler);
-    const end = endOf(work, reason);
-    this.#host.ports.ended(held.event, work.handler, end, by);
-    if (WAITING.has(end)) held.owed = [...held.owed, work.handler];
-    if (held.settled) return;
-    const { events, journal } = this.#host;
-    if (held.works.length === 0 && !this.#isOwedHereAlone(held)) {
-      events.settle(held, undefined);
+  settle(send: PendingSend, reason: Reason, by?: MemberId): void {
+    const { pending } = send;
+    this.#deps.counts.add(reason);
+    this.queues.remove(send);
+    if (SENT_REASONS.has(reason)) addSent(pending, send.handler);
+    const end = endOf(send, reason);
+    this.#deps.ports.ended(pending.event, send.handler, end, by);
+    if (WAITING.has(end)) pending.deferred = [...pending.deferred, send.handler];
+    if (pending.settled) return;
+    const { events, journal } = this.#deps;
+    if (pending.sends.length === 0 && !this.#isDeferredOnlyHere(pending)) {
+      events.settle(pending, undefined);
       return;
     }
-    if (held.works.length === 0) journal.putPending(held);
-    journal.updatePending(held);
+    if (pending.sends.length === 0) journal.putPending(pending);
+    journal.updatePending(pending);
   }
 
   /**
    * True if only this member has deferred the event. Peers must then keep their copies until it is
    * on disk here. See `Persistence.written`.
    */
-  #isOwedHereAlone({ event, isStored, owed, sources }: Held): boolean {
-    const { acting } = this.#host.rankings.of(event.topic);
-    return owed.length > 0 && !isStored && sources.length > 0 && acting.length === 1;
+  #isDeferredOnlyHere({ event, isStored, deferred, sources }: PendingEvent): boolean {
+    const { acting } = this.#deps.rankings.of(event.topic);
+    return deferred.length > 0 && !isStored && sources.length > 0 && acting.length === 1;
   }
 
   /** Stops a send for the handoff, if possible. Returns true if it can be passed on. */
-  #stops(work: Work, claimed: "finish claimed" | "cut claimed off"): boolean {
-    if (work.state !== "sending") return work.state !== "passed";
+  #stops(send: PendingSend, claimed: "finish claimed" | "cut claimed off"): boolean {
+    if (send.state !== "sending") return send.state !== "passed";
     // A long queue would outlast the handoff timeout, so the next owner gets all unstarted
     // requests.
-    if (this.sends.takeBack(work)) return true;
+    if (this.sends.takeBack(send)) return true;
     if (claimed === "finish claimed") return false;
-    this.sends.cutOff(work, "send_cancelled_leaving");
+    this.sends.cutOff(send, "send_cancelled_leaving");
     return true;
   }
 }
@@ -333,18 +349,18 @@ export class Dispatch {
  * Returns the queue's sends up to this stamp. They are sorted, except for the one in flight and
  * solo events, so the scan can stop early.
  */
-function upTo(lane: Lane, stamp: Stamp): readonly Work[] {
-  const found: Work[] = [];
-  for (const [place, work] of lane.works.entries()) {
-    const { held } = work;
-    if (compareStamps(held.stamp, stamp) <= 0 || wasToldBefore(held, stamp)) found.push(work);
-    else if (place > 0 && !work.held.solo) break;
+function upTo(queue: SendQueue, stamp: Stamp): readonly PendingSend[] {
+  const found: PendingSend[] = [];
+  for (const [place, send] of queue.sends.entries()) {
+    const { pending } = send;
+    if (compareStamps(pending.stamp, stamp) <= 0 || wasSentBefore(pending, stamp)) found.push(send);
+    else if (place > 0 && !send.pending.solo) break;
   }
   return found;
 }
 
 /** The reasons that mean that the handler has sent this event or a newer one. */
-const TOLD: ReadonlySet<Reason> = new Set<Reason>([
+const SENT_REASONS: ReadonlySet<Reason> = new Set<Reason>([
   "send_succeeded",
   "done_elsewhere",
   "already_done",
@@ -364,7 +380,7 @@ const ENDS: { readonly [R in Reason]?: SendEnd } = {
   held_full: "failed",
 };
 
-function endOf({ isAttempted }: Work, reason: Reason): SendEnd {
+function endOf({ isAttempted }: PendingSend, reason: Reason): SendEnd {
   if (reason === "all_failed") return isAttempted ? "failed" : "deferred";
   return ENDS[reason] ?? "handed over";
 }

@@ -6,99 +6,107 @@
  */
 
 import type { MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
-import { NOBODY, type Work } from "../pending/pending-event.ts";
-import type { PassNotice } from "../protocol/peer-messages.ts";
+import type { Deps } from "../components.ts";
+import { NOBODY, type PendingSend } from "../pending/pending-event.ts";
+import type { PassMessage } from "../protocol/peer-messages.ts";
 
-type FailuresHost = Host<"dispatch" | "outbox">;
+type FailuresDeps = Deps<"dispatch" | "outbox">;
 
 export class Failures {
-  readonly #host: FailuresHost;
+  readonly #deps: FailuresDeps;
 
-  constructor(host: FailuresHost) {
-    this.#host = host;
+  constructor(deps: FailuresDeps) {
+    this.#deps = deps;
   }
 
   /**
    * Handles a local failure by passing the send to the next owner. With `deferred`, no owner tries
    * it now.
    */
-  failedHere(work: Work, how: "failed" | "refused" | "deferred"): void {
-    const { counts, outbox, rankings } = this.#host;
-    const { handler, held, lane } = work;
+  failedHere(send: PendingSend, how: "failed" | "refused" | "deferred"): void {
+    const { counts, outbox, rankings } = this.#deps;
+    const { handler, pending, queue } = send;
     counts.add(how === "deferred" ? "kept_behind" : "send_failed");
-    this.markPassed(work, how === "refused" ? "for good" : "for now");
-    if (how === "deferred") work.failed = withAll(work.failed, rankings.of(lane.topic).acting);
-    else work.isAttempted = true;
-    if (!held.solo) {
-      const [failed, never] = [[...work.failed], [...work.never]];
-      const pass = { kind: "pass", event: held.event, handlers: [handler], failed, never } as const;
-      outbox.tellOwners(held, pass);
+    this.markPassed(send, how === "refused" ? "for good" : "for now");
+    if (how === "deferred") send.failed = withAll(send.failed, rankings.of(queue.topic).acting);
+    else send.isAttempted = true;
+    if (!pending.solo) {
+      const [failed, never] = [[...send.failed], [...send.never]];
+      const pass = {
+        kind: "pass",
+        event: pending.event,
+        handlers: [handler],
+        failed,
+        never,
+      } as const;
+      outbox.messageOwners(pending, pass);
     }
-    this.#endIfAllFailed(work);
+    this.#endIfAllFailed(send);
   }
 
   /** Other members could not send the event for this handler. */
-  failedElsewhere(work: Work, { failed, never = failed }: PassNotice): void {
+  failedElsewhere(send: PendingSend, { failed, never = failed }: PassMessage): void {
     // An owner that defers an event names all owners as failed.
-    if (!failed.includes(this.#host.self)) work.isAttempted = true;
-    work.never = withAll(work.never, never);
-    work.failed = withAll(work.failed, failed);
-    const { lane } = work;
-    if (lane.holder !== undefined && failed.includes(lane.holder)) lane.holder = undefined;
-    this.#endIfAllFailed(work);
+    if (!failed.includes(this.#deps.self)) send.isAttempted = true;
+    send.never = withAll(send.never, never);
+    send.failed = withAll(send.failed, failed);
+    const { queue } = send;
+    if (queue.holder !== undefined && failed.includes(queue.holder)) queue.holder = undefined;
+    this.#endIfAllFailed(send);
   }
 
   /** Marks the send as passed. `for good` means that this member must not be asked to try again. */
-  markPassed(work: Work, how: "for now" | "for good"): void {
-    const { now, self } = this.#host;
-    work.state = "passed";
-    work.passedAt = now();
-    work.failed = withAll(work.failed, [self]);
-    if (how === "for good") work.never = withAll(work.never, [self]);
+  markPassed(send: PendingSend, how: "for now" | "for good"): void {
+    const { now, self } = this.#deps;
+    send.state = "passed";
+    send.passedAt = now();
+    send.failed = withAll(send.failed, [self]);
+    if (how === "for good") send.never = withAll(send.never, [self]);
   }
 
   /** Handles a passed send for which no owner has responded. */
-  unanswered(work: Work): void {
-    if (this.#host.isLeaving()) work.passedAt = this.#host.now();
-    else this.#host.dispatch.settle(work, "passed_unanswered");
+  unanswered(send: PendingSend): void {
+    if (this.#deps.isLeaving()) send.passedAt = this.#deps.now();
+    else this.#deps.dispatch.settle(send, "passed_unanswered");
   }
 
   /** Retries the send locally if every member that it was passed to is gone. */
-  retryIfLast(work: Work): void {
-    const { rankings, self } = this.#host;
-    const { acting } = rankings.of(work.lane.topic);
+  retryIfLast(send: PendingSend): void {
+    const { rankings, self } = this.#deps;
+    const { acting } = rankings.of(send.queue.topic);
     if (acting.length !== 1 || acting[0] !== self) return;
-    work.failed = NOBODY;
-    work.never = NOBODY;
-    work.state = "waiting";
+    send.failed = NOBODY;
+    send.never = NOBODY;
+    send.state = "waiting";
   }
 
   /** Makes a member a candidate again after it has returned or canceled its departure. */
-  cameBack(work: Work, member: MemberId): void {
-    work.failed = without(work.failed, member);
-    work.never = without(work.never, member);
-    if (member === this.#host.self && work.state === "passed") work.state = "waiting";
+  cameBack(send: PendingSend, member: MemberId): void {
+    send.failed = without(send.failed, member);
+    send.never = without(send.never, member);
+    if (member === this.#deps.self && send.state === "passed") send.state = "waiting";
   }
 
   /**
    * Ends the send once every owner has failed. A leaving owner does not count, because it did not
    * try. Later events of the alert are deferred too, unless the receiver rejected only this one.
    */
-  #endIfAllFailed(work: Work): void {
-    const { dispatch, isLeaving, rankings, self } = this.#host;
-    const { held, lane } = work;
-    const isOver = work.state !== "sending" && work.failed.has(self) && !isLeaving();
-    if (!held.solo && !(isOver && dispatch.turns.candidates(work).length === 0)) return;
-    const { acting } = rankings.of(lane.topic);
-    const wasRefused = held.solo ? work.never.size > 0 : acting.every((one) => work.never.has(one));
+  #endIfAllFailed(send: PendingSend): void {
+    const { dispatch, isLeaving, rankings, self } = this.#deps;
+    const { pending, queue } = send;
+    const isOver = send.state !== "sending" && send.failed.has(self) && !isLeaving();
+    if (!pending.solo && !(isOver && dispatch.takeoverDelay.candidates(send).length === 0)) return;
+    const { acting } = rankings.of(queue.topic);
+    const wasRefused = pending.solo
+      ? send.never.size > 0
+      : acting.every((one) => send.never.has(one));
     if (wasRefused) {
-      dispatch.settle(work, "all_refused");
+      dispatch.settle(send, "all_refused");
       return;
     }
-    for (const one of [...lane.works]) {
-      const isBehind = one.state === "waiting" && one.held.solo === held.solo;
-      if (one === work || isBehind) dispatch.settle(one, "all_failed");
+    for (const one of [...queue.sends]) {
+      const isBehind = one.state === "waiting" && one.pending.solo === pending.solo;
+      if (one === send || isBehind) dispatch.settle(one, "all_failed");
     }
   }
 }

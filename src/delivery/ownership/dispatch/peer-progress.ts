@@ -5,66 +5,69 @@
  * event.
  */
 
-import { PACE_LIMITS } from "#alert/limits.ts";
+import { RATE_LIMITS } from "#alert/limits.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { CACHED_MAX } from "../limits.ts";
-import type { CompletionEntry, LaneId } from "../protocol/peer-messages.ts";
+import type { CompletionEntry, SendQueueId } from "../protocol/peer-messages.ts";
 
 /** The activity of one member's queue for one handler, in core time. */
-export interface QueueSigns {
+export interface QueueProgress {
   /** When the owner last reported a hold or a completion. */
   readonly heardAt: number;
   /** When the owner last reported a queued send. */
   readonly queuedAt: number;
   /** When the owner last sent an event for the handler. */
-  readonly toldAt: number;
+  readonly sentAt: number;
   /** The end of the pause that the receiver has requested. */
   readonly pausedUntil: number;
 }
 
 const NEVER = Number.NEGATIVE_INFINITY;
-const NONE: QueueSigns = { heardAt: NEVER, queuedAt: NEVER, toldAt: NEVER, pausedUntil: NEVER };
+const NONE: QueueProgress = { heardAt: NEVER, queuedAt: NEVER, sentAt: NEVER, pausedUntil: NEVER };
 
-export class SignsOfQueues {
+export class PeerProgress {
   readonly #now: () => number;
-  readonly #signs = new Map<string, { -readonly [Name in keyof QueueSigns]: QueueSigns[Name] }>();
+  readonly #progress = new Map<
+    string,
+    { -readonly [Name in keyof QueueProgress]: QueueProgress[Name] }
+  >();
 
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  of(handler: Omit<LaneId, "id">, member: MemberId): QueueSigns {
-    return this.#signs.get(keyOf(handler, member)) ?? NONE;
+  of(handler: Omit<SendQueueId, "id">, member: MemberId): QueueProgress {
+    return this.#progress.get(keyOf(handler, member)) ?? NONE;
   }
 
   /** The member has sent an event for the handler. */
-  told(entry: CompletionEntry): void {
-    const signs = this.#change(entry, entry.by);
-    signs.toldAt = signs.heardAt;
+  recordSent(entry: CompletionEntry): void {
+    const progress = this.#change(entry, entry.by);
+    progress.sentAt = progress.heardAt;
   }
 
   /** Records a `hold` message from the member. */
-  held(lane: LaneId, by: MemberId, isQueued: boolean, pausedMs: number): void {
-    const signs = this.#change(lane, by);
-    if (isQueued) signs.queuedAt = signs.heardAt;
+  recordHold(queue: SendQueueId, by: MemberId, isQueued: boolean, pausedMs: number): void {
+    const progress = this.#change(queue, by);
+    if (isQueued) progress.queuedAt = progress.heardAt;
     if (pausedMs > 0)
-      signs.pausedUntil = signs.heardAt + Math.min(pausedMs, PACE_LIMITS.askedMaxMs);
+      progress.pausedUntil = progress.heardAt + Math.min(pausedMs, RATE_LIMITS.askedMaxMs);
   }
 
-  #change(handler: Omit<LaneId, "id">, member: MemberId) {
+  #change(handler: Omit<SendQueueId, "id">, member: MemberId) {
     const key = keyOf(handler, member);
-    let signs = this.#signs.get(key);
-    if (signs === undefined) {
+    let progress = this.#progress.get(key);
+    if (progress === undefined) {
       // Clearing the cache is harmless: it only shortens the current waits.
-      if (this.#signs.size >= CACHED_MAX) this.#signs.clear();
-      signs = { ...NONE };
-      this.#signs.set(key, signs);
+      if (this.#progress.size >= CACHED_MAX) this.#progress.clear();
+      progress = { ...NONE };
+      this.#progress.set(key, progress);
     }
-    signs.heardAt = this.#now();
-    return signs;
+    progress.heardAt = this.#now();
+    return progress;
   }
 }
 
-function keyOf({ topic, handler }: Omit<LaneId, "id">, member: MemberId): string {
+function keyOf({ topic, handler }: Omit<SendQueueId, "id">, member: MemberId): string {
   return JSON.stringify([member, topic, handler]);
 }

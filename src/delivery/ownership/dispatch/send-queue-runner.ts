@@ -7,42 +7,48 @@
  */
 
 import type { MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
-import { wasToldBefore } from "../dedup/resend-event.ts";
-import type { Lane, Work } from "../pending/pending-event.ts";
+import { wasSentBefore } from "../dedup/resend-event.ts";
+import type { PendingSend, SendQueue } from "../pending/pending-event.ts";
 import { compareStamps } from "../stamp.ts";
 import type { Due } from "./takeover-delay.ts";
 
-type LaneRunnerHost = Host<
-  "completions" | "dispatch" | "journal" | "pulls" | "questions" | "runners" | "watchers"
+type SendQueueRunnerDeps = Deps<
+  | "completions"
+  | "dispatch"
+  | "journal"
+  | "logSync"
+  | "takeoverCheck"
+  | "inlineMembers"
+  | "producerCopies"
 >;
 
 /** The reasons for taking over from an owner that is connected but unresponsive. */
 const TAKEOVERS: ReadonlySet<Reason> = new Set<Reason>(["takeover_wait", "takeover_hold_cap"]);
 
-export class LaneRunner {
-  readonly #host: LaneRunnerHost;
+export class SendQueueRunner {
+  readonly #deps: SendQueueRunnerDeps;
   /** Queues whose first send is due but blocked. */
-  readonly #blocked = new Set<Lane>();
+  readonly #blocked = new Set<SendQueue>();
   /** Queues that are waiting for the takeover check. */
-  readonly #asking = new Set<Lane>();
+  readonly #asking = new Set<SendQueue>();
   /** Queues to run when `together` returns. */
-  #later: Set<Lane> | undefined;
-  readonly #look = (lane: Lane): void => this.run(lane);
+  #later: Set<SendQueue> | undefined;
+  readonly #rerun = (queue: SendQueue): void => this.run(queue);
 
-  constructor(host: LaneRunnerHost) {
-    this.#host = host;
+  constructor(deps: SendQueueRunnerDeps) {
+    this.#deps = deps;
   }
 
   /** Yields the sends that are due but blocked. */
-  *blocked(): Iterable<Work> {
-    for (const { works } of this.#blocked) if (works[0]?.state === "waiting") yield works[0];
+  *blocked(): Iterable<PendingSend> {
+    for (const { sends } of this.#blocked) if (sends[0]?.state === "waiting") yield sends[0];
   }
 
   /** True if the queue's first send is due but blocked. */
-  isBlocked(lane: Lane): boolean {
-    return this.#blocked.has(lane);
+  isBlocked(queue: SendQueue): boolean {
+    return this.#blocked.has(queue);
   }
 
   /**
@@ -54,107 +60,107 @@ export class LaneRunner {
       apply();
       return;
     }
-    const lanes = new Set<Lane>();
-    this.#later = lanes;
+    const queues = new Set<SendQueue>();
+    this.#later = queues;
     try {
       apply();
     } finally {
       this.#later = undefined;
     }
-    for (const lane of lanes) this.run(lane);
+    for (const queue of queues) this.run(queue);
   }
 
   /** Runs the blocked queues once sends are allowed again. */
   runBlocked(): void {
-    const lanes = [...this.#blocked];
+    const queues = [...this.#blocked];
     this.#blocked.clear();
-    for (const lane of lanes) this.run(lane);
+    for (const queue of queues) this.run(queue);
   }
 
   /** Runs the queues that were waiting for the takeover check. */
   runAsked(): void {
-    const lanes = [...this.#asking];
+    const queues = [...this.#asking];
     this.#asking.clear();
-    for (const lane of lanes) this.run(lane);
+    for (const queue of queues) this.run(queue);
   }
 
   /** Starts, schedules or settles the first send of a queue. */
-  run(lane: Lane): void {
+  run(queue: SendQueue): void {
     if (this.#later !== undefined) {
-      this.#later.add(lane);
+      this.#later.add(queue);
       return;
     }
-    if (lane.timer !== undefined) lane.timer.live = false;
-    lane.timer = undefined;
-    const host = this.#host;
-    const { dispatch } = host;
-    dispatch.turns.forgetGone(lane);
+    if (queue.timer !== undefined) queue.timer.live = false;
+    queue.timer = undefined;
+    const deps = this.#deps;
+    const { dispatch } = deps;
+    dispatch.takeoverDelay.forgetGone(queue);
     for (;;) {
-      const work = lane.works[0];
-      if (work === undefined) {
-        this.#rest(lane);
+      const send = queue.sends[0];
+      if (send === undefined) {
+        this.#rest(queue);
         return;
       }
-      if (work.state === "sending") return;
-      const known = this.#alreadyKnown(work);
+      if (send.state === "sending") return;
+      const known = this.#alreadyKnown(send);
       if (known !== undefined) {
-        dispatch.settle(work, known.reason, known.by);
+        dispatch.settle(send, known.reason, known.by);
         continue;
       }
-      const due = dispatch.turns.due(work);
-      if (due.at > host.now()) {
-        lane.timer = host.timers.setFor(lane, this.#lookAt(due), this.#look);
+      const due = dispatch.takeoverDelay.due(send);
+      if (due.at > deps.now()) {
+        queue.timer = deps.timers.setFor(queue, this.#nextRunAt(due), this.#rerun);
         return;
       }
-      if (work.state === "passed") {
-        dispatch.failures.unanswered(work);
+      if (send.state === "passed") {
+        dispatch.failures.unanswered(send);
         continue;
       }
-      if (TAKEOVERS.has(due.why) && !host.questions.isAnswered(due.at)) {
-        this.#asking.add(lane);
-        host.questions.ask();
+      if (TAKEOVERS.has(due.why) && !deps.takeoverCheck.isAnswered(due.at)) {
+        this.#asking.add(queue);
+        deps.takeoverCheck.ask();
         return;
       }
-      this.#claimIfAllowed(work, due.why);
+      this.#claimIfAllowed(send, due.why);
       return;
     }
   }
 
   /** Returns when to run the queue next: at its due time, or earlier for the takeover check. */
-  #lookAt({ at, why }: Due): number {
-    const { questions, now } = this.#host;
-    if (!TAKEOVERS.has(why) || questions.isAnswered(at)) return at;
-    const askAt = at - questions.aheadMs;
+  #nextRunAt({ at, why }: Due): number {
+    const { takeoverCheck, now } = this.#deps;
+    if (!TAKEOVERS.has(why) || takeoverCheck.isAnswered(at)) return at;
+    const askAt = at - takeoverCheck.aheadMs;
     if (askAt > now()) return askAt;
-    questions.ask();
+    takeoverCheck.ask();
     return at;
   }
 
   /** Keeps an empty queue that another owner holds, until that hold expires. */
-  #rest(lane: Lane): void {
-    const { timers, delayMs } = this.#host;
-    const until = lane.renewedAt + delayMs;
-    if (lane.holder === undefined || until <= this.#host.now()) {
-      this.#blocked.delete(lane);
-      this.#host.dispatch.lanes.prune(lane);
-    } else lane.timer = timers.setFor(lane, until, this.#look);
+  #rest(queue: SendQueue): void {
+    const { timers, delayMs } = this.#deps;
+    const until = queue.renewedAt + delayMs;
+    if (queue.holder === undefined || until <= this.#deps.now()) {
+      this.#blocked.delete(queue);
+      this.#deps.dispatch.queues.prune(queue);
+    } else queue.timer = timers.setFor(queue, until, this.#rerun);
   }
 
   /** After a start, other members may turn out to run the same task and to have sent the event. */
-  #mayClaimLocal({ lane }: Work): "yes" | "held" {
-    const isUnknown = this.#host.isInline(lane.topic) && this.mayClaim() === "held";
+  #mayClaimLocal({ queue }: PendingSend): "yes" | "held" {
+    const isUnknown = this.#deps.isInline(queue.topic) && this.mayClaim() === "held";
     return isUnknown ? "held" : "yes";
   }
 
-  #claimIfAllowed(work: Work, why: Reason): void {
-    const { counts, dispatch } = this.#host;
-    const may = work.held.local ? this.#mayClaimLocal(work) : this.mayClaim();
-    if (may === "yes" && this.#isLeftToOwners(work)) return;
-    if (may === "yes") dispatch.sends.begin(work, why);
+  #claimIfAllowed(send: PendingSend, why: Reason): void {
+    const { counts, dispatch } = this.#deps;
+    const may = send.pending.local ? this.#mayClaimLocal(send) : this.mayClaim();
+    if (may === "yes" && this.#isLeftToOwners(send)) return;
+    if (may === "yes") dispatch.sends.begin(send, why);
     else if (may === "held") {
-      if (!this.#blocked.has(work.lane)) counts.add("held_for_pull");
-      this.#blocked.add(work.lane);
-      dispatch.sends.saysHolds();
+      if (!this.#blocked.has(send.queue)) counts.add("held_for_pull");
+      this.#blocked.add(send.queue);
+      dispatch.sends.startHeartbeat();
     }
   }
 
@@ -163,23 +169,24 @@ export class LaneRunner {
    * member is leaving.
    */
   mayClaim(): "yes" | "held" | "never" {
-    const { isLeaving, planted, pulls } = this.#host;
+    const { isLeaving, hasBug, logSync } = this.#deps;
     if (isLeaving()) return "never";
-    return pulls.isShut && !planted("no-pull-gate") ? "held" : "yes";
+    return logSync.isShut && !hasBug("no-pull-gate") ? "held" : "yes";
   }
 
   /**
    * A former stand-in gets no `done` messages. While an acting owner has the event, it therefore
    * offers the event again instead of sending it.
    */
-  #isLeftToOwners(work: Work): boolean {
-    const { timers, delayMs } = this.#host;
-    const { held, lane } = work;
-    const { turns } = this.#host.dispatch;
-    if (held.solo || turns.isExcused(work) || this.#host.planted("everybody-first")) return false;
-    if (!this.#host.watchers.offerAgain(held)) return false;
-    const rank = Math.max(1, turns.rank(work));
-    lane.timer = timers.setFor(lane, this.#host.now() + rank * delayMs, this.#look);
+  #isLeftToOwners(send: PendingSend): boolean {
+    const { timers, delayMs } = this.#deps;
+    const { pending, queue } = send;
+    const { takeoverDelay } = this.#deps.dispatch;
+    if (pending.solo || takeoverDelay.isExcused(send) || this.#deps.hasBug("everybody-first"))
+      return false;
+    if (!this.#deps.producerCopies.offerAgain(pending)) return false;
+    const rank = Math.max(1, takeoverDelay.rank(send));
+    queue.timer = timers.setFor(queue, this.#deps.now() + rank * delayMs, this.#rerun);
     return true;
   }
 
@@ -187,27 +194,27 @@ export class LaneRunner {
    * Returns why the event need not be sent, if there is a reason. `by` is the owner that sent it.
    */
   #alreadyKnown(
-    work: Work,
+    send: PendingSend,
   ): { readonly reason: Reason; readonly by?: MemberId | undefined } | undefined {
-    const { held } = work;
-    const { self } = this.#host;
-    const { topic, id, handler } = work.lane;
+    const { pending } = send;
+    const { self } = this.#deps;
+    const { topic, id, handler } = send.queue;
     // A local event was raised before this member knew that others run the same task.
-    const isPrivate = held.local && !this.#host.runners.isShared(topic);
-    const last = isPrivate ? undefined : this.#host.completions.last(topic, id, handler);
+    const isPrivate = pending.local && !this.#deps.inlineMembers.isShared(topic);
+    const last = isPrivate ? undefined : this.#deps.completions.last(topic, id, handler);
     if (last === undefined) return undefined;
-    const order = compareStamps(held.stamp, last.stamp);
-    const told = {
+    const order = compareStamps(pending.stamp, last.stamp);
+    const sent = {
       reason: "already_done" as const,
       by: last.by === self ? undefined : last.by,
     };
     // A standalone member sends every event in the order raised. A cluster skips outdated events.
-    if (held.solo && this.#host.rankings.members.length <= 1) {
+    if (pending.solo && this.#deps.rankings.members.length <= 1) {
       // The previous process may have sent it in a grouped notification just before it ended.
-      return order === 0 && this.#host.journal.isOfEarlierStart(held) ? told : undefined;
+      return order === 0 && this.#deps.journal.isOfEarlierStart(pending) ? sent : undefined;
     }
-    if (order > 0) return wasToldBefore(held, last.stamp) ? told : undefined;
-    if (order < 0 && this.#host.planted("no-order")) return undefined;
-    return order === 0 ? told : { reason: "superseded" };
+    if (order > 0) return wasSentBefore(pending, last.stamp) ? sent : undefined;
+    if (order < 0 && this.#deps.hasBug("no-order")) return undefined;
+    return order === 0 ? sent : { reason: "superseded" };
   }
 }

@@ -5,17 +5,17 @@
  * message for it with each heartbeat, or immediately if they would not expect this member to send.
  */
 
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { HOLD_TRUST_DELAYS, HOLDS_AT_ONCE_MAX, HOLDS_PER_DELAY } from "../limits.ts";
-import type { Work } from "../pending/pending-event.ts";
-import type { LaneId } from "../protocol/peer-messages.ts";
+import type { PendingSend } from "../pending/pending-event.ts";
+import type { SendQueueId } from "../protocol/peer-messages.ts";
 
-type SendsHost = Host<"completions" | "dispatch" | "outbox" | "pulls">;
+type SendsDeps = Deps<"completions" | "dispatch" | "outbox" | "logSync">;
 
 export class Sends {
-  readonly #host: SendsHost;
-  readonly #sending = new Map<number, Work>();
+  readonly #deps: SendsDeps;
+  readonly #sending = new Map<number, PendingSend>();
   #tickets = 0;
   #hasBeat = false;
   /** The end of the period that `hurry` starts, in core time. */
@@ -24,8 +24,8 @@ export class Sends {
   readonly #takeovers: [number, number, number] = [0, 0, 0];
   #primary = 0;
 
-  constructor(host: SendsHost) {
-    this.#host = host;
+  constructor(deps: SendsDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -47,95 +47,98 @@ export class Sends {
     return this.#sending.size;
   }
 
-  all(): readonly Work[] {
+  all(): readonly PendingSend[] {
     return [...this.#sending.values()];
   }
 
-  get(ticket: number): Work | undefined {
+  get(ticket: number): PendingSend | undefined {
     return this.#sending.get(ticket);
   }
 
   /** True if a shared event of the topic is being sent. */
   isSending(topic: string): boolean {
-    for (const { lane, held } of this.#sending.values()) {
-      if (lane.topic === topic && !held.solo) return true;
+    for (const { queue, pending } of this.#sending.values()) {
+      if (queue.topic === topic && !pending.solo) return true;
     }
     return false;
   }
 
   /** Yields the queues that this member is currently sending for. */
-  *holds(): Iterable<LaneId> {
-    for (const { lane, held } of this.#sending.values()) if (!held.local) yield lane;
+  *holds(): Iterable<SendQueueId> {
+    for (const { queue, pending } of this.#sending.values()) if (!pending.local) yield queue;
   }
 
-  begin(work: Work, why: Reason): void {
-    const host = this.#host;
+  begin(send: PendingSend, why: Reason): void {
+    const deps = this.#deps;
     const ticket = ++this.#tickets;
-    work.state = "sending";
-    work.ticket = ticket;
-    this.#sending.set(ticket, work);
-    host.counts.add(why);
-    this.#countRank(work);
-    const { event } = work.held;
-    const mayBeSent = this.#mayBeSent(work);
-    host.outputs.push({ kind: "start", ticket, event, handler: work.handler, mayBeSent });
-    if (work.held.solo) return;
-    const isExpected = why === "sent_by_rank_0" && !this.#isLate(work) && !this.#wasAnothers(work);
-    if (!isExpected) this.sayHold(work);
-    work.holdAt = this.#holdAt();
-    this.saysHolds();
+    send.state = "sending";
+    send.ticket = ticket;
+    this.#sending.set(ticket, send);
+    deps.counts.add(why);
+    this.#countRank(send);
+    const { event } = send.pending;
+    const mayBeSent = this.#mayBeSent(send);
+    deps.outputs.push({ kind: "start", ticket, event, handler: send.handler, mayBeSent });
+    if (send.pending.solo) return;
+    const isExpected = why === "sent_by_rank_0" && !this.#isLate(send) && !this.#wasAnothers(send);
+    if (!isExpected) this.sendHold(send);
+    send.holdAt = this.#holdAt();
+    this.startHeartbeat();
   }
 
   /** Stops tracking a send, whatever its outcome. */
-  end(work: Work): void {
-    this.#sending.delete(work.ticket);
-    work.ticket = 0;
+  end(send: PendingSend): void {
+    this.#sending.delete(send.ticket);
+    send.ticket = 0;
   }
 
   /** Withdraws a send. Returns false if its request has already started. */
-  takeBack(work: Work): boolean {
-    if (!this.isWaiting(work)) return false;
-    this.#stop(work);
-    this.#host.counts.add("send_withdrawn");
+  takeBack(send: PendingSend): boolean {
+    if (!this.isWaiting(send)) return false;
+    this.#stop(send);
+    this.#deps.counts.add("send_withdrawn");
     return true;
   }
 
   /** Aborts a send whose outcome no longer matters, or cannot be awaited. */
-  cutOff(work: Work, reason: "send_cancelled_leaving" | "send_cancelled_done_elsewhere"): void {
-    this.#stop(work);
-    this.#host.counts.add(reason);
+  cutOff(
+    send: PendingSend,
+    reason: "send_cancelled_leaving" | "send_cancelled_done_elsewhere",
+  ): void {
+    this.#stop(send);
+    this.#deps.counts.add(reason);
   }
 
-  #stop(work: Work): void {
-    const { outputs, ports } = this.#host;
-    if (!outputs.dropStart(work.ticket)) ports.cancel(work.ticket);
-    this.end(work);
-    work.state = "waiting";
+  #stop(send: PendingSend): void {
+    const { outputs, ports } = this.#deps;
+    if (!outputs.dropStart(send.ticket)) ports.cancel(send.ticket);
+    this.end(send);
+    send.state = "waiting";
   }
 
   /** True if the send's request has not started yet. */
-  isWaiting({ state, ticket }: Work): boolean {
-    const { outputs, ports } = this.#host;
+  isWaiting({ state, ticket }: PendingSend): boolean {
+    const { outputs, ports } = this.#deps;
     return state !== "sending" || outputs.hasStart(ticket) || ports.waitOf(ticket) !== undefined;
   }
 
   /** Sends a `hold` message to the other owners. */
-  sayHold(work: Work): void {
-    const { counts, outbox, ports } = this.#host;
-    const { topic, id, handler } = work.lane;
-    if (this.#host.planted("no-hold")) return;
+  sendHold(send: PendingSend): void {
+    const { counts, outbox, ports } = this.#deps;
+    const { topic, id, handler } = send.queue;
+    if (this.#deps.hasBug("no-hold")) return;
     counts.add("heartbeats_sent");
-    const pace = ports.waitOf(work.ticket);
+    const pace = ports.waitOf(send.ticket);
     const isAsked = pace !== undefined && pace.pausedMs + pace.gapMs + (pace.dueMs ?? 0) > 0;
-    const queued = this.isWaiting(work) ? { queued: true, ...(isAsked ? { pace } : {}) } : {};
-    outbox.tellOwners(work.held, { kind: "hold", topic, id, handler, ...queued } as const);
+    const queued = this.isWaiting(send) ? { queued: true, ...(isAsked ? { pace } : {}) } : {};
+    outbox.messageOwners(send.pending, { kind: "hold", topic, id, handler, ...queued } as const);
   }
 
   /** Starts the heartbeat, which sends `hold` for all started and blocked sends. */
-  saysHolds(): void {
+  startHeartbeat(): void {
     if (this.#hasBeat) return;
     this.#hasBeat = true;
-    const { delayMs, now, timers } = this.#host;
+    const { delayMs, now, timers } = this.#deps;
     timers.set(now() + delayMs / HOLDS_PER_DELAY, () => {
       this.#hasBeat = false;
       this.#beat();
@@ -147,21 +150,21 @@ export class Sends {
    * progress.
    */
   #beat(): void {
-    const { dispatch, now } = this.#host;
+    const { dispatch, now } = this.#deps;
     let said = 0;
-    for (const work of [...this.#sending.values(), ...dispatch.runner.blocked()]) {
-      if (work.held.solo) continue;
-      this.saysHolds();
-      if (said >= HOLDS_AT_ONCE_MAX && now() < work.holdAt && this.isWaiting(work)) continue;
-      this.sayHold(work);
-      work.holdAt = this.#holdAt();
+    for (const send of [...this.#sending.values(), ...dispatch.runner.blocked()]) {
+      if (send.pending.solo) continue;
+      this.startHeartbeat();
+      if (said >= HOLDS_AT_ONCE_MAX && now() < send.holdAt && this.isWaiting(send)) continue;
+      this.sendHold(send);
+      send.holdAt = this.#holdAt();
       said++;
     }
   }
 
   /** Staggers the `hold` messages of events that arrived together. */
   #holdAt(): number {
-    const { delayMs, now, random } = this.#host;
+    const { delayMs, now, random } = this.#deps;
     return now() + (HOLD_TRUST_DELAYS - 0.5 - random.float()) * delayMs;
   }
 
@@ -170,25 +173,25 @@ export class Sends {
    * them.
    */
   hurry(): void {
-    this.#hurriedUntil = this.#host.now() + this.#host.delayMs / HOLDS_PER_DELAY;
+    this.#hurriedUntil = this.#deps.now() + this.#deps.delayMs / HOLDS_PER_DELAY;
   }
 
   /**
    * True if another owner's attempt failed, or the first owner became unresponsive while it had the
    * event.
    */
-  #mayBeSent({ failed, held, never }: Work): boolean {
-    const { now, pulls, rankings, self } = this.#host;
+  #mayBeSent({ failed, pending, never }: PendingSend): boolean {
+    const { now, logSync, rankings, self } = this.#deps;
     for (const member of failed) if (!never.has(member)) return true;
-    const { firstOwner = self, receivedAt } = held;
+    const { firstOwner = self, receivedAt } = pending;
     if (firstOwner === self || never.has(firstOwner)) return false;
-    const answeredAgo = pulls.ages().get(firstOwner) ?? Number.POSITIVE_INFINITY;
+    const answeredAgo = logSync.ages().get(firstOwner) ?? Number.POSITIVE_INFINITY;
     return rankings.isAway(firstOwner) || now() - answeredAgo < receivedAt;
   }
 
-  #countRank({ held, lane }: Work): void {
-    const { rankings, self } = this.#host;
-    const rank = held.solo ? 0 : rankings.of(lane.topic).home.indexOf(self);
+  #countRank({ pending, queue }: PendingSend): void {
+    const { rankings, self } = this.#deps;
+    const rank = pending.solo ? 0 : rankings.of(queue.topic).home.indexOf(self);
     if (rank === 0) {
       this.#primary++;
       return;
@@ -197,18 +200,18 @@ export class Sends {
   }
 
   /** True if the other owners have already waited a while for this event. */
-  #isLate({ held }: Work): boolean {
-    const { delayMs } = this.#host;
-    const waited = this.#host.now() - held.receivedAt;
-    return held.receivedAt < this.#hurriedUntil || waited >= delayMs / HOLDS_PER_DELAY;
+  #isLate({ pending }: PendingSend): boolean {
+    const { delayMs } = this.#deps;
+    const waited = this.#deps.now() - pending.receivedAt;
+    return pending.receivedAt < this.#hurriedUntil || waited >= delayMs / HOLDS_PER_DELAY;
   }
 
   /**
    * True if another owner sent the alert's last event. It may send the next one too, unless it gets
    * a `hold`.
    */
-  #wasAnothers({ lane }: Work): boolean {
-    const last = this.#host.completions.last(lane.topic, lane.id, lane.handler);
-    return last !== undefined && last.by !== this.#host.self;
+  #wasAnothers({ queue }: PendingSend): boolean {
+    const last = this.#deps.completions.last(queue.topic, queue.id, queue.handler);
+    return last !== undefined && last.by !== this.#deps.self;
   }
 }

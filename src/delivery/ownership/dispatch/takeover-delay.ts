@@ -7,13 +7,16 @@
 
 import { MEMBERS_MAX } from "#cluster/limits.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import type { CoreParts } from "../components.ts";
+import type { CoreComponents } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { GRACE_MS, HOLD_CAP_DELAYS, HOLD_TRUST_DELAYS, HOLDS_PER_DELAY } from "../limits.ts";
-import { type Lane, NOBODY, type Work } from "../pending/pending-event.ts";
-import { SignsOfQueues } from "./peer-progress.ts";
+import { NOBODY, type PendingSend, type SendQueue } from "../pending/pending-event.ts";
+import { PeerProgress } from "./peer-progress.ts";
 
-type TurnsHost = Pick<CoreParts, "absences" | "self" | "delayMs" | "rankings" | "now" | "planted">;
+type TakeoverDelayDeps = Pick<
+  CoreComponents,
+  "liveness" | "self" | "delayMs" | "rankings" | "now" | "hasBug"
+>;
 
 export interface Due {
   /** The due time, in core time. */
@@ -22,24 +25,24 @@ export interface Due {
   readonly why: Reason;
 }
 
-export class Turns {
-  readonly #host: TurnsHost;
+export class TakeoverDelay {
+  readonly #deps: TakeoverDelayDeps;
   /** When each member last requested a log sync, in core time. */
   readonly #askedAt = new Map<MemberId, number>();
-  readonly signs: SignsOfQueues;
+  readonly progress: PeerProgress;
   /** The total stall time since `#awaySince`, in ms. */
   #awayMs = 0;
   #awaySince = Number.NEGATIVE_INFINITY;
 
-  constructor(host: TurnsHost) {
-    this.#host = host;
-    this.signs = new SignsOfQueues(host.now);
+  constructor(deps: TakeoverDelayDeps) {
+    this.#deps = deps;
+    this.progress = new PeerProgress(deps.now);
   }
 
   /** Records a member's log sync request, which means that it is about to resume sending. */
   asked(member: MemberId): void {
     if (this.#askedAt.size >= MEMBERS_MAX) this.#askedAt.clear();
-    this.#askedAt.set(member, this.#host.now());
+    this.#askedAt.set(member, this.#deps.now());
   }
 
   /**
@@ -47,8 +50,8 @@ export class Turns {
    * log sync after each one would overload a starved machine.
    */
   mayHaveLost(awayMs: number): boolean {
-    const pauseMs = this.#host.delayMs / HOLDS_PER_DELAY;
-    const now = this.#host.now();
+    const pauseMs = this.#deps.delayMs / HOLDS_PER_DELAY;
+    const now = this.#deps.now();
     if (now - this.#awaySince > pauseMs) {
       this.#awaySince = now;
       this.#awayMs = 0;
@@ -60,36 +63,36 @@ export class Turns {
   }
 
   /** Returns when this member may start the send. A peer message can change that. */
-  due(work: Work): Due {
-    const due = this.#byRank(work);
-    const { notBefore } = work.held;
+  due(send: PendingSend): Due {
+    const due = this.#byRank(send);
+    const { notBefore } = send.pending;
     return due.at < notBefore ? { at: notBefore, why: due.why } : due;
   }
 
   /** Returns the acting owners that have not failed yet, in rank order. */
-  candidates(work: Work): readonly MemberId[] {
-    const { acting } = this.#host.rankings.of(work.lane.topic);
-    return acting.filter((member) => !work.failed.has(member));
+  candidates(send: PendingSend): readonly MemberId[] {
+    const { acting } = this.#deps.rankings.of(send.queue.topic);
+    return acting.filter((member) => !send.failed.has(member));
   }
 
   /** Returns the number of acting owners ahead of this member, not counting those in `failed`. */
-  rank(work: Work, failed: ReadonlySet<MemberId> = work.failed): number {
+  rank(send: PendingSend, failed: ReadonlySet<MemberId> = send.failed): number {
     let rank = 0;
-    for (const member of this.#host.rankings.of(work.lane.topic).acting) {
-      if (member === this.#host.self) return rank;
+    for (const member of this.#deps.rankings.of(send.queue.topic).acting) {
+      if (member === this.#deps.self) return rank;
       if (!failed.has(member)) rank++;
     }
     return rank;
   }
 
   /** True if this producer sends because no owner responded, and none has shown activity since. */
-  isExcused({ held, lane }: Work): boolean {
-    return held.excused && lane.renewedAt <= held.receivedAt;
+  isExcused({ pending, queue }: PendingSend): boolean {
+    return pending.excused && queue.renewedAt <= pending.receivedAt;
   }
 
   /** True if the other member ranks ahead of this one. Non-owners come last, sorted by ID. */
   isBefore(other: MemberId, topic: string): boolean {
-    const { rankings, self } = this.#host;
+    const { rankings, self } = this.#deps;
     const { acting } = rankings.of(topic);
     const place = (member: MemberId): number => {
       const at = acting.indexOf(member);
@@ -98,29 +101,32 @@ export class Turns {
     return place(other) - place(self) < 0 || (place(other) === place(self) && other < self);
   }
 
-  #byRank(work: Work): Due {
-    const { held, lane } = work;
-    const { rankings, delayMs, self } = this.#host;
-    if (held.solo) return { at: held.receivedAt, why: "sent_by_rank_0" };
-    if (work.state === "passed") {
-      const base = Math.max(work.passedAt, this.#renewedAt(work));
-      return { at: base + (this.candidates(work).length + 1) * delayMs, why: "passed_unanswered" };
+  #byRank(send: PendingSend): Due {
+    const { pending, queue } = send;
+    const { rankings, delayMs, self } = this.#deps;
+    if (pending.solo) return { at: pending.receivedAt, why: "sent_by_rank_0" };
+    if (send.state === "passed") {
+      const base = Math.max(send.passedAt, this.#renewedAt(send));
+      return { at: base + (this.candidates(send).length + 1) * delayMs, why: "passed_unanswered" };
     }
-    const received = Math.max(held.receivedAt, lane.pausedUntil);
-    const { home } = rankings.of(lane.topic);
-    const ranked = this.isExcused(work) ? 0 : this.rank(work);
-    const why = this.#why(work, ranked, home[0] === self);
-    const { holder } = lane;
+    const received = Math.max(pending.receivedAt, queue.pausedUntil);
+    const { home } = rankings.of(queue.topic);
+    const ranked = this.isExcused(send) ? 0 : this.rank(send);
+    const why = this.#why(send, ranked, home[0] === self);
+    const { holder } = queue;
     const holding = holder !== undefined;
     // The current holder goes first, and the other owners keep their order.
-    const behind = holding && !this.isBefore(holder, lane.topic) ? ranked + 1 : ranked;
+    const behind = holding && !this.isBefore(holder, queue.topic) ? ranked + 1 : ranked;
     const rank = holding ? Math.max(1, behind) : ranked;
-    if (rank === 0 || this.#host.planted("everybody-first")) return { at: received, why };
-    if (this.#host.planted("no-takeover")) return { at: Number.POSITIVE_INFINITY, why };
-    const renewed = this.#renewedAt(work) + rank * delayMs;
+    if (rank === 0 || this.#deps.hasBug("everybody-first")) return { at: received, why };
+    if (this.#deps.hasBug("no-takeover")) return { at: Number.POSITIVE_INFINITY, why };
+    const renewed = this.#renewedAt(send) + rank * delayMs;
     const own = received + ranked * delayMs;
-    const waited = this.#afterQuestions(lane, Math.max(own, renewed, this.#quietUntil(lane, rank)));
-    const cap = holding ? this.#holdCap(lane, rank) : undefined;
+    const waited = this.#afterLogSyncs(
+      queue,
+      Math.max(own, renewed, this.#quietUntil(queue, rank)),
+    );
+    const cap = holding ? this.#holdCap(queue, rank) : undefined;
     if (cap === undefined || cap >= waited) return { at: waited, why };
     return { at: Math.max(own, cap), why: "takeover_hold_cap" };
   }
@@ -128,28 +134,28 @@ export class Turns {
   /**
    * Clears the hold of a member that is gone, so that it does not count when the member returns.
    */
-  forgetGone(lane: Lane): void {
-    if (lane.holder === undefined || this.#isThere(lane.holder)) return;
-    lane.holder = undefined;
-    lane.heldSince = undefined;
+  forgetGone(queue: SendQueue): void {
+    if (queue.holder === undefined || this.#isThere(queue.holder)) return;
+    queue.holder = undefined;
+    queue.heldSince = undefined;
   }
 
   #isThere(member: MemberId): boolean {
-    const { absences, rankings } = this.#host;
-    return !rankings.isGone(member) || absences.isFinishing(member);
+    const { liveness, rankings } = this.#deps;
+    return !rankings.isGone(member) || liveness.isFinishing(member);
   }
 
   /**
    * Returns the time of the last activity. A holder counts as active until its next `hold` is due.
    */
-  #renewedAt(work: Work): number {
-    const { holder, holderQueued, renewedAt } = work.lane;
+  #renewedAt(send: PendingSend): number {
+    const { holder, holderQueued, renewedAt } = send.queue;
     // This way, a partition shorter than the delay causes no takeover.
-    const pauseMs = this.#host.delayMs / HOLDS_PER_DELAY;
+    const pauseMs = this.#deps.delayMs / HOLDS_PER_DELAY;
     if (holder === undefined) {
-      return Math.max(renewedAt, this.#busyAt(work, this.#othersWith(work)) + pauseMs);
+      return Math.max(renewedAt, this.#busyAt(send, this.#othersWith(send)) + pauseMs);
     }
-    const busyAt = holderQueued ? this.#busyAt(work, [holder]) : NEVER;
+    const busyAt = holderQueued ? this.#busyAt(send, [holder]) : NEVER;
     return Math.max(renewedAt, busyAt) + pauseMs;
   }
 
@@ -157,12 +163,13 @@ export class Turns {
    * Returns when any of these members last made progress on the handler's queue. For a while, that
    * counts as a `hold` for all of its events.
    */
-  #busyAt({ held, lane }: Work, members: readonly MemberId[]): number {
-    const { delayMs } = this.#host;
-    const trustedUntil = Math.max(lane.renewedAt, held.receivedAt) + HOLD_TRUST_DELAYS * delayMs;
+  #busyAt({ pending, queue }: PendingSend, members: readonly MemberId[]): number {
+    const { delayMs } = this.#deps;
+    const trustedUntil =
+      Math.max(queue.renewedAt, pending.receivedAt) + HOLD_TRUST_DELAYS * delayMs;
     let at = NEVER;
     for (const member of members) {
-      const { heardAt, queuedAt } = this.signs.of(lane, member);
+      const { heardAt, queuedAt } = this.progress.of(queue, member);
       if (heardAt - queuedAt <= delayMs) at = Math.max(at, Math.min(heardAt, trustedUntil));
     }
     return at;
@@ -172,31 +179,31 @@ export class Turns {
    * Returns the owners that may send the event before this member, and that have or may have a
    * copy.
    */
-  #othersWith(work: Work): readonly MemberId[] {
-    const { held, state } = work;
-    const candidates = this.candidates(work);
-    const own = candidates.indexOf(this.#host.self);
+  #othersWith(send: PendingSend): readonly MemberId[] {
+    const { pending, state } = send;
+    const candidates = this.candidates(send);
+    const own = candidates.indexOf(this.#deps.self);
     const before = state === "passed" || own < 0 ? candidates : candidates.slice(0, own);
-    return before.filter((member) => held.copies.get(member) !== "queued");
+    return before.filter((member) => pending.copies.get(member) !== "queued");
   }
 
   /**
    * Adds a grace period for higher-ranked owners, because members learn of a change at different
    * times.
    */
-  #quietUntil({ endedAt }: Lane, rank: number): number {
-    const grace = rank * Math.min(GRACE_MS, this.#host.delayMs);
+  #quietUntil({ endedAt }: SendQueue, rank: number): number {
+    const grace = rank * Math.min(GRACE_MS, this.#deps.delayMs);
     // The period starts when the ranking changed, or when this member finished the alert's previous
     // event.
-    return Math.max(this.#host.rankings.changedAt, endedAt) + grace;
+    return Math.max(this.#deps.rankings.changedAt, endedAt) + grace;
   }
 
   /**
    * Gives a higher-ranked owner time to start if it has just requested a log sync. This applies
    * only once, because a member could keep syncing and never send.
    */
-  #afterQuestions({ topic }: Lane, due: number): number {
-    const { delayMs, rankings, self } = this.#host;
+  #afterLogSyncs({ topic }: SendQueue, due: number): number {
+    const { delayMs, rankings, self } = this.#deps;
     const grace = Math.min(GRACE_MS, delayMs);
     let at = due;
     for (const member of rankings.of(topic).acting) {
@@ -212,21 +219,21 @@ export class Turns {
    * extends this. While the event is still queued, the handler's other notifications count as
    * progress.
    */
-  #holdCap(lane: Lane, rank: number): number | undefined {
-    const { delayMs } = this.#host;
-    const { heldSince, holder, holderQueued, pausedUntil } = lane;
+  #holdCap(queue: SendQueue, rank: number): number | undefined {
+    const { delayMs } = this.#deps;
+    const { heldSince, holder, holderQueued, pausedUntil } = queue;
     if (holder === undefined || heldSince === undefined) return undefined;
-    const signs = this.signs.of(lane, holder);
-    const movedAt = holderQueued ? Math.max(signs.toldAt, signs.pausedUntil) : NEVER;
+    const progress = this.progress.of(queue, holder);
+    const movedAt = holderQueued ? Math.max(progress.sentAt, progress.pausedUntil) : NEVER;
     const since = Math.max(heldSince, movedAt, pausedUntil);
     return since + (HOLD_CAP_DELAYS + rank - 1) * delayMs;
   }
 
-  #why(work: Work, rank: number, isFirst: boolean): Reason {
+  #why(send: PendingSend, rank: number, isFirst: boolean): Reason {
     if (isFirst && rank === 0) return "sent_by_rank_0";
-    if (this.isExcused(work)) return "takeover_no_owner_answered";
+    if (this.isExcused(send)) return "takeover_no_owner_answered";
     if (rank > 0) return "takeover_wait";
-    return this.rank(work, NOBODY) > 0 ? "takeover_passed" : "takeover_gone";
+    return this.rank(send, NOBODY) > 0 ? "takeover_passed" : "takeover_gone";
   }
 }
 

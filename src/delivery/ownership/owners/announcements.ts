@@ -8,10 +8,10 @@
 
 import { digestOf } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import type { CoreParts } from "../components.ts";
+import type { CoreComponents } from "../components.ts";
 import { ANNOUNCE_RETRY_MS, INLINE_TOPICS_MAX, PAGE_MAX, WITHDRAWN_KEPT_MAX } from "../limits.ts";
 import { askRegularly } from "../protocol/log-sync-client.ts";
-import type { Runners } from "./inline-topic-members.ts";
+import type { InlineTopicMembers } from "./inline-topic-members.ts";
 
 /** One page of a list. */
 export interface Announcement {
@@ -25,19 +25,19 @@ export interface Announcement {
   readonly topics: readonly (readonly [topic: string, fingerprint: string])[];
 }
 
-export interface AnnouncementAnswer {
+export interface AnnouncementResponse {
   /** False if the peer is missing changes up to `after`. */
   readonly taken: boolean;
   /** The checksum of the peer's copy of the list. */
   readonly digest: string;
 }
 
-export interface AnnouncementHost
+export interface AnnouncementsDeps
   extends Pick<
-    CoreParts,
+    CoreComponents,
     "boot" | "fullSyncMs" | "random" | "timers" | "counts" | "now" | "others" | "isLinked"
   > {
-  readonly runners: Runners;
+  readonly inlineMembers: InlineTopicMembers;
   tell(member: MemberId, announcement: Announcement): void;
   /** Called when the set of members that run these topics has changed. */
   changed(topics: ReadonlySet<string>): void;
@@ -65,7 +65,7 @@ interface Author {
 }
 
 export class Announcements {
-  readonly #host: AnnouncementHost;
+  readonly #deps: AnnouncementsDeps;
   readonly #peers = new Map<MemberId, Peer>();
   /** The lists of the other members. */
   readonly #authors = new Map<MemberId, Author>();
@@ -81,16 +81,16 @@ export class Announcements {
   /** True once tasks have started. Before that, an empty list would be misleading. */
   #ready = false;
 
-  constructor(host: AnnouncementHost) {
-    this.#host = host;
-    askRegularly(host, (member) => this.linked(member));
+  constructor(deps: AnnouncementsDeps) {
+    this.#deps = deps;
+    askRegularly(deps, (member) => this.linked(member));
   }
 
   /** Starts announcing. Call it once the tasks have started. */
   ready(): void {
     if (this.#ready) return;
     this.#ready = true;
-    for (const member of this.#host.others()) this.#tell(member);
+    for (const member of this.#deps.others()) this.#announce(member);
   }
 
   /** Sets a local topic's fingerprint. An empty fingerprint withdraws the topic. */
@@ -110,12 +110,12 @@ export class Announcements {
       this.#latest = this.#latest.slice(PAGE_MAX);
     }
     if (this.#withdrawn > WITHDRAWN_KEPT_MAX) this.#forgetWithdrawn();
-    for (const member of this.#host.others()) this.#tell(member);
+    for (const member of this.#deps.others()) this.#announce(member);
   }
 
   linked(member: MemberId): void {
     this.#peer(member).check = true;
-    this.#tell(member);
+    this.#announce(member);
   }
 
   /** Forgets the lists of all members except these. */
@@ -131,7 +131,7 @@ export class Announcements {
   }
 
   /** Applies a page of another member's list. */
-  received(from: MemberId, { boot, after, upTo, topics }: Announcement): AnnouncementAnswer {
+  received(from: MemberId, { boot, after, upTo, topics }: Announcement): AnnouncementResponse {
     const known = this.#authors.get(from);
     if (after >= 0 && (known?.boot !== boot || known.upTo !== after)) {
       return { taken: false, digest: "" };
@@ -147,49 +147,49 @@ export class Announcements {
    * Handles a peer's response. `undefined` means that the call failed, and `refused` that the peer
    * does not support it.
    */
-  answered(from: MemberId, answer: AnnouncementAnswer | undefined | "refused"): void {
+  answered(from: MemberId, response: AnnouncementResponse | undefined | "refused"): void {
     const peer = this.#peers.get(from);
     const { flight } = peer ?? {};
     if (peer === undefined || flight === undefined) return;
     peer.flight = undefined;
-    if (answer === "refused") return;
-    if (answer === undefined) {
+    if (response === "refused") return;
+    if (response === undefined) {
       this.#retry(from, peer);
       return;
     }
-    if (!answer.taken) {
+    if (!response.taken) {
       // If the peer rejected a full list, retry after a delay to avoid a tight loop.
       if (flight.after < 0) this.#retry(from, peer);
       else {
         peer.known = undefined;
-        this.#tell(from);
+        this.#announce(from);
       }
       return;
     }
     peer.known = flight.upTo;
-    if (peer.known === this.#changes && answer.digest !== this.#digest.toString(16)) {
-      this.#host.counts.add("inline_list_repaired");
+    if (peer.known === this.#changes && response.digest !== this.#digest.toString(16)) {
+      this.#deps.counts.add("inline_list_repaired");
       peer.known = undefined;
       if (flight.after < 0) this.#retry(from, peer);
-      else this.#tell(from);
+      else this.#announce(from);
       return;
     }
-    this.#tell(from);
+    this.#announce(from);
   }
 
-  #tell(member: MemberId): void {
+  #announce(member: MemberId): void {
     const peer = this.#peer(member);
     if (!this.#ready || peer.flight !== undefined || peer.waiting) return;
-    if (!this.#host.isLinked(member)) return;
+    if (!this.#deps.isLinked(member)) return;
     if (peer.known === this.#changes && !peer.check) return;
     peer.check = false;
     const page = this.#page(peer.known);
     peer.flight = page;
-    this.#host.tell(member, page);
+    this.#deps.tell(member, page);
   }
 
   #page(known: number | undefined): Announcement {
-    const { boot } = this.#host;
+    const { boot } = this.#deps;
     const after = known === undefined || known < this.#floor ? -1 : known;
     const topics: [string, string][] = [];
     let upTo = this.#changes;
@@ -213,10 +213,10 @@ export class Announcements {
   #retry(member: MemberId, peer: Peer): void {
     peer.waiting = true;
     peer.check = true;
-    const { timers, now } = this.#host;
+    const { timers, now } = this.#deps;
     timers.set(now() + ANNOUNCE_RETRY_MS, () => {
       peer.waiting = false;
-      if (this.#peers.get(member) === peer) this.#tell(member);
+      if (this.#peers.get(member) === peer) this.#announce(member);
     });
   }
 
@@ -239,24 +239,24 @@ export class Announcements {
 
   /** Updates or replaces a member's list, and returns its checksum. */
   #apply(from: MemberId, topics: Announcement["topics"], how: "anew" | "more"): bigint {
-    const { runners } = this.#host;
+    const { inlineMembers } = this.#deps;
     const changed = new Set<string>();
     let digest = this.#authors.get(from)?.digest ?? 0n;
     if (how === "anew") {
       digest = 0n;
       const listed = new Set(topics.map(([topic]) => topic));
-      for (const [topic] of runners.ofMember(from)) {
-        if (!listed.has(topic) && runners.learn(from, topic, "")) changed.add(topic);
+      for (const [topic] of inlineMembers.ofMember(from)) {
+        if (!listed.has(topic) && inlineMembers.learn(from, topic, "")) changed.add(topic);
       }
     }
     for (const [topic, fingerprint] of topics) {
-      const known = runners.fingerprintOf(from, topic);
+      const known = inlineMembers.fingerprintOf(from, topic);
       if (how === "more" && known !== "") digest ^= digestOf(topic, known);
       if (fingerprint !== "") digest ^= digestOf(topic, fingerprint);
-      if (known === "" && runners.countOf(from) >= 2 * INLINE_TOPICS_MAX) continue;
-      if (runners.learn(from, topic, fingerprint)) changed.add(topic);
+      if (known === "" && inlineMembers.countOf(from) >= 2 * INLINE_TOPICS_MAX) continue;
+      if (inlineMembers.learn(from, topic, fingerprint)) changed.add(topic);
     }
-    if (changed.size > 0) this.#host.changed(changed);
+    if (changed.size > 0) this.#deps.changed(changed);
     return digest;
   }
 }

@@ -20,7 +20,7 @@ interface Own {
   quietUntil: number;
 }
 
-export class Runners {
+export class InlineTopicMembers {
   readonly #self: MemberId;
   readonly #own = new Map<string, Own>();
   /** Topic → other member → fingerprint. */

@@ -7,14 +7,14 @@
  */
 
 import { digestOf } from "#cluster/placement/ranking.ts";
-import type { Host } from "../components.ts";
-import { GRACE_MS, INLINE_DRAIN_LOOK_MS, INLINE_QUIET_MS, LEAVE_MAX_MS } from "../limits.ts";
+import type { Deps } from "../components.ts";
+import { GRACE_MS, INLINE_DRAIN_CHECK_MS, INLINE_QUIET_MS, LEAVE_MAX_MS } from "../limits.ts";
 import { Announcements } from "./announcements.ts";
 
-type InlineHost = Host<"dispatch" | "events" | "placement" | "runners">;
+type InlineTopicSharingDeps = Deps<"dispatch" | "events" | "rebalancer" | "inlineMembers">;
 
-export class InlineTopics {
-  readonly #host: InlineHost;
+export class InlineTopicSharing {
+  readonly #deps: InlineTopicSharingDeps;
   readonly announcements: Announcements;
   /**
    * The topics that are closing. The value identifies the current timer, so that stale ones are
@@ -23,12 +23,12 @@ export class InlineTopics {
   readonly #closing = new Map<string, number>();
   #looks = 0;
 
-  constructor(host: InlineHost) {
-    this.#host = host;
+  constructor(deps: InlineTopicSharingDeps) {
+    this.#deps = deps;
     this.announcements = new Announcements({
-      ...host,
-      tell: (to, announcement) => host.outputs.push({ kind: "announce", to, announcement }),
-      changed: (topics) => host.placement.groupsChanged(topics),
+      ...deps,
+      tell: (to, announcement) => deps.outputs.push({ kind: "announce", to, announcement }),
+      changed: (topics) => deps.rebalancer.groupsChanged(topics),
     });
   }
 
@@ -37,67 +37,67 @@ export class InlineTopics {
    * unknown.
    */
   actingFor(topic: string): "alone" | "first" | "other" {
-    const { dispatch, rankings, runners, self } = this.#host;
-    if (this.#host.isAlone()) return "alone";
+    const { dispatch, rankings, inlineMembers, self } = this.#deps;
+    if (this.#deps.isAlone()) return "alone";
     const mayAct = dispatch.runner.mayClaim() === "yes";
-    if (!mayAct || this.#host.now() < runners.quietUntil(topic)) return "other";
+    if (!mayAct || this.#deps.now() < inlineMembers.quietUntil(topic)) return "other";
     if (rankings.of(topic).acting[0] !== self) return "other";
-    return runners.isShared(topic) ? "first" : "alone";
+    return inlineMembers.isShared(topic) ? "first" : "alone";
   }
 
   /** `handlers` is a description that is equal for equal sets of handlers. */
   open(topic: string, handlers: string): void {
-    const { runners } = this.#host;
+    const { inlineMembers } = this.#deps;
     const fingerprint = digestOf(handlers).toString(16);
-    const result = runners.open(topic, fingerprint, this.#host.now() + INLINE_QUIET_MS);
-    if (result === "full") this.#host.counts.add("inline_not_shared_full");
+    const result = inlineMembers.open(topic, fingerprint, this.#deps.now() + INLINE_QUIET_MS);
+    if (result === "full") this.#deps.counts.add("inline_not_shared_full");
     else if (result === "again") this.#closing.delete(topic);
     else if (result === "later") this.#close(topic);
-    else this.#say(topic, fingerprint);
+    else this.#announce(topic, fingerprint);
   }
 
   close(topic: string): void {
-    if (this.#host.runners.close(topic)) this.#close(topic);
+    if (this.#deps.inlineMembers.close(topic)) this.#close(topic);
   }
 
   #close(topic: string): void {
     this.#handOver(topic);
     const look = ++this.#looks;
     this.#closing.set(topic, look);
-    const { timers, now } = this.#host;
+    const { timers, now } = this.#deps;
     const last = now() + LEAVE_MAX_MS;
     timers.set(now() + GRACE_MS, () => this.#withdraw(topic, look, last));
   }
 
   #withdraw(topic: string, look: number, last: number): void {
     if (this.#closing.get(topic) !== look) return;
-    const { timers, now } = this.#host;
-    if (now() < last && this.#host.dispatch.sends.isSending(topic)) {
-      timers.set(now() + INLINE_DRAIN_LOOK_MS, () => this.#withdraw(topic, look, last));
+    const { timers, now } = this.#deps;
+    if (now() < last && this.#deps.dispatch.sends.isSending(topic)) {
+      timers.set(now() + INLINE_DRAIN_CHECK_MS, () => this.#withdraw(topic, look, last));
       return;
     }
     this.#closing.delete(topic);
     this.#letGo(topic);
-    this.#say(topic, this.#host.runners.withdraw(topic, now() + INLINE_QUIET_MS));
+    this.#announce(topic, this.#deps.inlineMembers.withdraw(topic, now() + INLINE_QUIET_MS));
   }
 
   /** Passes on the topic's unstarted sends. */
   #handOver(topic: string): void {
-    const { dispatch, events, rankings, self } = this.#host;
+    const { dispatch, events, rankings, self } = this.#deps;
     if (!rankings.of(topic).acting.some((member) => member !== self)) return;
     dispatch.handOver(events.sharedOf(topic), "finish claimed");
   }
 
   /** Leaves the topic's group, and drops the events that other members have. */
   #letGo(topic: string): void {
-    const { dispatch, events } = this.#host;
-    for (const held of events.sharedOf(topic)) {
-      if (held.copies.isElsewhere()) dispatch.drop(held, "handed_over");
+    const { dispatch, events } = this.#deps;
+    for (const pending of events.sharedOf(topic)) {
+      if (pending.copies.isElsewhere()) dispatch.drop(pending, "handed_over");
     }
   }
 
-  #say(topic: string, fingerprint: string): void {
+  #announce(topic: string, fingerprint: string): void {
     this.announcements.put(topic, fingerprint);
-    this.#host.placement.groupsChanged(new Set([topic]));
+    this.#deps.rebalancer.groupsChanged(new Set([topic]));
   }
 }

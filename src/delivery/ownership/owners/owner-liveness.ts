@@ -11,7 +11,7 @@ import type { Reason } from "../counters.ts";
 
 export type LinkState = "up" | "lost" | "refused";
 
-export class Absences {
+export class OwnerLiveness {
   readonly #delayMs: number;
   readonly #links = new Map<MemberId, LinkState>();
   readonly #deadSince = new Map<MemberId, number>();

@@ -6,16 +6,23 @@
  */
 
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import type { LinkState } from "./owner-liveness.ts";
 
-type TopologyHost = Host<
-  "absences" | "acceptance" | "departure" | "dispatch" | "inline" | "outbox" | "placement" | "pulls"
+type TopologyDeps = Deps<
+  | "liveness"
+  | "acceptance"
+  | "handoff"
+  | "dispatch"
+  | "inline"
+  | "outbox"
+  | "rebalancer"
+  | "logSync"
 >;
 
 export class Topology {
-  readonly #host: TopologyHost;
+  readonly #deps: TopologyDeps;
   #view: ClusterView;
   #gone: ReadonlyMap<MemberId, Reason>;
   /** Members that have announced that they left, regardless of their later status. */
@@ -23,11 +30,11 @@ export class Topology {
   #goneTimerAt = Number.POSITIVE_INFINITY;
 
   /** Computes the initial owners. Timers are set by `start`. */
-  constructor(host: TopologyHost, view: ClusterView) {
-    this.#host = host;
+  constructor(deps: TopologyDeps, view: ClusterView) {
+    this.#deps = deps;
     this.#view = view;
-    this.#gone = host.absences.of(view, host.now());
-    host.rankings.update(view, new Set(this.#gone.keys()));
+    this.#gone = deps.liveness.of(view, deps.now());
+    deps.rankings.update(view, new Set(this.#gone.keys()));
   }
 
   start(): void {
@@ -39,13 +46,13 @@ export class Topology {
   }
 
   setView(view: ClusterView): void {
-    const { inline, outbox, pulls, rankings } = this.#host;
+    const { inline, outbox, logSync, rankings } = this.#deps;
     const isOther = view.clusterId !== this.#view.clusterId && view.members.length > 1;
     const { members: before, places, redundancy } = rankings;
     this.#view = view;
-    if (isOther) this.#host.acceptance.awaitHandlers();
-    if (this.isAlone) this.#host.departure.resume(true);
-    this.look();
+    if (isOther) this.#deps.acceptance.awaitHandlers();
+    if (this.isAlone) this.#deps.handoff.resume(true);
+    this.refresh();
     const { members } = rankings;
     const same =
       before.length === members.length &&
@@ -55,48 +62,48 @@ export class Topology {
     if (same) return;
     outbox.retain(members);
     inline.announcements.retain(members);
-    pulls.tableChanged();
+    logSync.tableChanged();
   }
 
   link(member: MemberId, state: LinkState): void {
-    const { absences, acceptance, dispatch, inline, outbox, placement, pulls } = this.#host;
-    const before = absences.link(member);
-    const wasFinishing = absences.isFinishing(member);
+    const { liveness, acceptance, dispatch, inline, outbox, rebalancer, logSync } = this.#deps;
+    const before = liveness.link(member);
+    const wasFinishing = liveness.isFinishing(member);
     // After a start, a pause or a partition, this member may have missed new handlers.
-    if (state === "up" && !absences.isConnected) acceptance.awaitHandlers();
-    absences.setLink(member, state);
+    if (state === "up" && !liveness.isConnected) acceptance.awaitHandlers();
+    liveness.setLink(member, state);
     if (state !== "up") {
       outbox.disconnected(member);
-      this.look();
+      this.refresh();
       if (wasFinishing) dispatch.runAll();
       return;
     }
     dispatch.sends.hurry();
-    this.look();
+    this.refresh();
     outbox.hurry(member);
-    placement.resendTo(member);
-    pulls.linked(member, before !== undefined);
+    rebalancer.resendTo(member);
+    logSync.linked(member, before !== undefined);
     inline.announcements.linked(member);
   }
 
   /** Recomputes which members are gone, and rebalances pending events if that has changed. */
-  look(): void {
-    const { absences, counts, placement, pulls, rankings } = this.#host;
-    const gone = absences.of(this.#view, this.#host.now());
+  refresh(): void {
+    const { liveness, counts, rebalancer, logSync, rankings } = this.#deps;
+    const gone = liveness.of(this.#view, this.#deps.now());
     this.#noteGone(gone);
     const away = new Set(gone.keys());
-    if (this.#host.isLeaving()) away.add(this.#view.localId);
+    if (this.#deps.isLeaving()) away.add(this.#view.localId);
     const before = this.#ownershipText();
     rankings.update(this.#view, away);
     this.#armGone();
-    pulls.openIfAllowed();
+    logSync.openIfAllowed();
     if (this.#ownershipText() === before) return;
     counts.add("wait_recomputed");
-    placement.ownersChanged();
+    rebalancer.ownersChanged();
   }
 
   #noteGone(gone: ReadonlyMap<MemberId, Reason>): void {
-    const { counts, dispatch, outbox } = this.#host;
+    const { counts, dispatch, outbox } = this.#deps;
     for (const [member, reason] of gone) {
       if (reason === "gone_left") this.#departed.add(member);
       if (this.#gone.has(member)) continue;
@@ -112,20 +119,20 @@ export class Topology {
   }
 
   #ownershipText(): string {
-    const { rankings } = this.#host;
+    const { rankings } = this.#deps;
     const acting = rankings.members.filter((member) => !rankings.isGone(member));
     return `${rankings.redundancy} ${rankings.members.join()} ${acting.join()} ${rankings.places}`;
   }
 
   #armGone(): void {
-    const { absences, timers } = this.#host;
-    const now = this.#host.now();
-    const at = absences.nextAt(now);
+    const { liveness, timers } = this.#deps;
+    const now = this.#deps.now();
+    const at = liveness.nextAt(now);
     if (at === undefined || (at >= this.#goneTimerAt && this.#goneTimerAt > now)) return;
     this.#goneTimerAt = at;
     timers.set(at, () => {
       this.#goneTimerAt = Number.POSITIVE_INFINITY;
-      this.look();
+      this.refresh();
     });
   }
 }

@@ -14,7 +14,7 @@ import { type Level, OK } from "#alert/level.ts";
 import { ROWS_COLLECTED_MAX } from "../limits.ts";
 import type { PendingAlert } from "../ports.ts";
 import type { CompletionRow } from "./completions.ts";
-import type { Held } from "./pending-event.ts";
+import type { PendingEvent } from "./pending-event.ts";
 
 /** A row to write or delete. */
 export type StoredWrite =
@@ -33,7 +33,7 @@ interface Commit {
   /** The writes by row key, without those that later writes have replaced. */
   readonly writes: Map<string, StoredWrite>;
   /** The events that this commit stores, by row key. */
-  readonly events: ReadonlyMap<string, Held>;
+  readonly events: ReadonlyMap<string, PendingEvent>;
 }
 
 export class Journal {
@@ -50,14 +50,14 @@ export class Journal {
   /** Replicated completions, which are buffered to be written together. */
   readonly #shared = new Map<string, StoredWrite>();
   /** Events whose rows are among `#writes`, by row. */
-  #unwritten = new Map<string, Held>();
+  #unwritten = new Map<string, PendingEvent>();
   /** The commits in progress, by number. */
   readonly #committing = new Map<number, Commit>();
   /** The number of commits in progress that store events. */
   #eventCommits = 0;
   /** The failed writes by row key, and the events among them. */
   readonly #refused = new Map<string, StoredWrite>();
-  readonly #refusedEvents = new Map<string, Held>();
+  readonly #refusedEvents = new Map<string, PendingEvent>();
   #generation = 1;
   /** The number of unsafe events in each generation. */
   readonly #unsafe = new Map<number, number>();
@@ -69,15 +69,15 @@ export class Journal {
   }
 
   /** Registers a published event that `settled()` has to wait for. */
-  expect(held: Held): void {
-    held.unsafe = this.#generation;
+  expect(pending: PendingEvent): void {
+    pending.unsafe = this.#generation;
     this.#unsafe.set(this.#generation, (this.#unsafe.get(this.#generation) ?? 0) + 1);
   }
 
-  markSafe(held: Held): void {
-    const generation = held.unsafe;
+  markSafe(pending: PendingEvent): void {
+    const generation = pending.unsafe;
     if (generation === 0) return;
-    held.unsafe = 0;
+    pending.unsafe = 0;
     const left = (this.#unsafe.get(generation) ?? 1) - 1;
     if (left === 0) this.#unsafe.delete(generation);
     else this.#unsafe.set(generation, left);
@@ -95,27 +95,27 @@ export class Journal {
   }
 
   /** Stores a pending event, under a key that is unique across restarts. */
-  putPending(held: Held): void {
-    if (held.row !== "") return;
-    const { event, local } = held;
+  putPending(pending: PendingEvent): void {
+    if (pending.row !== "") return;
+    const { event, local } = pending;
     const before = this.#levelBefore(event);
     if (before !== event.level) this.#hasChange = true;
     const key = `${this.#boot} ${++this.#rows}`;
-    held.row = key;
+    pending.row = key;
     const kind = "put-pending";
     // Store the remaining handlers, so that a restart does not route the event to others whose
     // silence has ended.
-    const left = held.works.map((work) => work.handler);
+    const left = pending.sends.map((send) => send.handler);
     const isForAll = left.length === 0;
     this.#write(
       key,
       isForAll ? { kind, key, event, local, before } : { kind, key, event, local, before, left },
     );
-    this.#unwritten.set(key, held);
+    this.#unwritten.set(key, pending);
   }
 
   /** True if the event was loaded from disk. */
-  isOfEarlierStart({ row }: Held): boolean {
+  isOfEarlierStart({ row }: PendingEvent): boolean {
     return row !== "" && !row.startsWith(`${this.#boot} `);
   }
 
@@ -123,26 +123,27 @@ export class Journal {
    * Updates the event's remaining handlers, so that finished ones do not send it again after a
    * crash.
    */
-  updatePending(held: Held): void {
-    if (held.row === "") return;
-    const { event, local, row: key } = held;
+  updatePending(pending: PendingEvent): void {
+    if (pending.row === "") return;
+    const { event, local, row: key } = pending;
     const before = this.#levelBefore(event);
-    const left = held.works.length > 0 ? held.works.map((work) => work.handler) : held.owed;
+    const left =
+      pending.sends.length > 0 ? pending.sends.map((send) => send.handler) : pending.deferred;
     this.#write(key, { kind: "put-pending", key, event, local, before, left });
-    this.#unwritten.set(key, held);
+    this.#unwritten.set(key, pending);
   }
 
-  removePending(held: Held): void {
-    const { row } = held;
+  removePending(pending: PendingEvent): void {
+    const { row } = pending;
     if (row === "") return;
-    held.row = "";
+    pending.row = "";
     this.#unwritten.delete(row);
     this.#writes.delete(row);
     if (this.#refused.size + this.#refusedEvents.size > 0) {
       this.#refusedEvents.delete(row);
       this.#refused.delete(row);
     }
-    if (held.isStored || this.#isCommitting(row)) this.removeRow(row);
+    if (pending.isStored || this.#isCommitting(row)) this.removeRow(row);
   }
 
   #isCommitting(row: string): boolean {
@@ -219,7 +220,7 @@ export class Journal {
   }
 
   /** Returns the events that a commit stores. */
-  eventsOf(number: number): readonly Held[] {
+  eventsOf(number: number): readonly PendingEvent[] {
     const events = this.#committing.get(number)?.events;
     return events === undefined || events.size === 0 ? [] : [...events.values()];
   }
@@ -238,9 +239,9 @@ export class Journal {
       );
       return this.#keepRefused(commit, end, later);
     }
-    for (const held of commit.events.values()) {
-      held.isStored = true;
-      this.markSafe(held);
+    for (const pending of commit.events.values()) {
+      pending.isStored = true;
+      this.markSafe(pending);
     }
     return undefined;
   }
@@ -254,7 +255,7 @@ export class Journal {
   retry(): void {
     this.#isUrgent = true;
     for (const [key, write] of this.#refused) this.#writes.set(key, write);
-    for (const [key, held] of this.#refusedEvents) this.#unwritten.set(key, held);
+    for (const [key, pending] of this.#refusedEvents) this.#unwritten.set(key, pending);
     this.#refused.clear();
     this.#refusedEvents.clear();
   }
@@ -285,10 +286,10 @@ export class Journal {
       }
     }
     let first: number | undefined;
-    for (const [key, held] of events) {
-      if (end === "in doubt") held.isStored = true;
-      if (held.row !== "") this.#refusedEvents.set(key, held);
-      if (held.unsafe !== 0) first = Math.min(first ?? held.unsafe, held.unsafe);
+    for (const [key, pending] of events) {
+      if (end === "in doubt") pending.isStored = true;
+      if (pending.row !== "") this.#refusedEvents.set(key, pending);
+      if (pending.unsafe !== 0) first = Math.min(first ?? pending.unsafe, pending.unsafe);
     }
     return first;
   }

@@ -9,12 +9,12 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
-import type { Said } from "../dedup/producer-arbiter.ts";
-import { type LaneId, laneKey } from "../protocol/peer-messages.ts";
+import type { ProducerReport } from "../dedup/producer-arbiter.ts";
+import { type SendQueueId, sendQueueKey } from "../protocol/peer-messages.ts";
 import { compareStamps, type Stamp, stampOf } from "../stamp.ts";
 import { Copies } from "./replica-set.ts";
 
-export interface Held {
+export interface PendingEvent {
   readonly key: string;
   readonly event: AlertEvent;
   readonly stamp: Stamp;
@@ -40,11 +40,11 @@ export interface Held {
   sources: readonly MemberId[];
   readonly copies: Copies;
   /** One send for each unfinished handler. Only the send queues modify this. */
-  works: readonly Work[];
+  sends: readonly PendingSend[];
   /** The handlers that have sent the event. */
   done: readonly string[];
   /** The handlers for which the event was deferred. */
-  owed: readonly string[];
+  deferred: readonly string[];
   /** For an event loaded from disk: the handlers that had not finished. `undefined` means all. */
   only: readonly string[] | undefined;
   /** This producer's previous event for the alert, or `first` if there was none. */
@@ -52,7 +52,7 @@ export interface Held {
   /** The first acting owner at the time when this member accepted the event. */
   firstOwner: MemberId | undefined;
   /** Set while the event is delayed because its producers disagree. */
-  kept: Said | undefined;
+  disputed: ProducerReport | undefined;
   settled: boolean;
   /** The key of the event's row on disk, or an empty string if it has none. */
   row: string;
@@ -67,9 +67,9 @@ export interface Held {
   epoch: number;
 }
 
-export interface Work {
-  readonly held: Held;
-  readonly lane: Lane;
+export interface PendingSend {
+  readonly pending: PendingEvent;
+  readonly queue: SendQueue;
   readonly handler: string;
   state: "waiting" | "sending" | "passed";
   /**
@@ -92,9 +92,9 @@ export interface Work {
   holdAt: number;
 }
 
-export interface Lane extends LaneId {
+export interface SendQueue extends SendQueueId {
   readonly key: string;
-  readonly works: Work[];
+  readonly sends: PendingSend[];
   /** The other owner that has announced a `hold` for this queue. */
   holder: MemberId | undefined;
   /** The time of another owner's last activity, in core time. */
@@ -111,16 +111,18 @@ export interface Lane extends LaneId {
 }
 
 /** The properties of a pending event that depend on its topic and producer. */
-export type HoldHow = Pick<Held, "solo" | "local" | "inline" | "producer">;
+export type PendingOrigin = Pick<PendingEvent, "solo" | "local" | "inline" | "producer">;
 
 /** Shared empty values, which avoid allocations for most events. */
 const NO_SOURCES: readonly MemberId[] = [];
-const NO_WORKS: readonly Work[] = [];
-const NONE_TOLD: readonly string[] = [];
+const NO_SENDS: readonly PendingSend[] = [];
+const NO_HANDLERS: readonly string[] = [];
 export const NOBODY: ReadonlySet<MemberId> = new Set();
 
 /** Initializes every field, so that all pending events have the same object shape. */
-export function newHeld(options: HoldHow & Pick<Held, "key" | "event" | "receivedAt">): Held {
+export function newPendingEvent(
+  options: PendingOrigin & Pick<PendingEvent, "key" | "event" | "receivedAt">,
+): PendingEvent {
   const { key, event, solo, local, inline, producer, receivedAt } = options;
   return {
     key,
@@ -136,13 +138,13 @@ export function newHeld(options: HoldHow & Pick<Held, "key" | "event" | "receive
     notBefore: Number.NEGATIVE_INFINITY,
     sources: NO_SOURCES,
     copies: new Copies(),
-    works: NO_WORKS,
-    done: NONE_TOLD,
-    owed: NONE_TOLD,
+    sends: NO_SENDS,
+    done: NO_HANDLERS,
+    deferred: NO_HANDLERS,
     only: undefined,
     before: undefined,
     firstOwner: undefined,
-    kept: undefined,
+    disputed: undefined,
     settled: false,
     row: "",
     isStored: false,
@@ -151,44 +153,45 @@ export function newHeld(options: HoldHow & Pick<Held, "key" | "event" | "receive
   };
 }
 
-export function addSource(held: Held, member: MemberId): void {
-  if (!held.sources.includes(member)) held.sources = [...held.sources, member];
+export function addSource(pending: PendingEvent, member: MemberId): void {
+  if (!pending.sources.includes(member)) pending.sources = [...pending.sources, member];
 }
 
-export function removeSource(held: Held, member: MemberId): void {
-  if (held.sources.includes(member)) held.sources = held.sources.filter((one) => one !== member);
+export function removeSource(pending: PendingEvent, member: MemberId): void {
+  if (pending.sources.includes(member))
+    pending.sources = pending.sources.filter((one) => one !== member);
 }
 
 /** Notes handlers that have sent the event. */
-export function addTold(held: Held, ...handlers: readonly string[]): void {
-  if (handlers.length > 0) held.done = held.done.concat(handlers);
+export function addSent(pending: PendingEvent, ...handlers: readonly string[]): void {
+  if (handlers.length > 0) pending.done = pending.done.concat(handlers);
 }
 
 /** All send queues by key. Empty queues are removed. */
-export class Lanes {
-  readonly #lanes = new Map<string, Lane>();
+export class SendQueues {
+  readonly #queues = new Map<string, SendQueue>();
 
   get size(): number {
-    return this.#lanes.size;
+    return this.#queues.size;
   }
 
-  all(): IterableIterator<Lane> {
-    return this.#lanes.values();
+  all(): IterableIterator<SendQueue> {
+    return this.#queues.values();
   }
 
-  get(id: LaneId): Lane | undefined {
-    return this.#lanes.get(laneKey(id));
+  get(id: SendQueueId): SendQueue | undefined {
+    return this.#queues.get(sendQueueKey(id));
   }
 
   /**
    * Inserts a send in stamp order, but never ahead of one in flight. Solo events are appended,
    * because their timestamps may run backwards.
    */
-  add(held: Held, handler: string): Work {
-    const lane = this.open({ topic: held.event.topic, id: held.event.id, handler });
-    const work: Work = {
-      held,
-      lane,
+  add(pending: PendingEvent, handler: string): PendingSend {
+    const queue = this.open({ topic: pending.event.topic, id: pending.event.id, handler });
+    const send: PendingSend = {
+      pending,
+      queue,
       handler,
       state: "waiting",
       failed: NOBODY,
@@ -198,43 +201,43 @@ export class Lanes {
       ticket: 0,
       holdAt: 0,
     };
-    let at = lane.works.length;
-    while (!held.solo && at > 0 && mustFollow(lane.works[at - 1], held)) at--;
-    if (at === lane.works.length) lane.works.push(work);
-    else lane.works.splice(at, 0, work);
-    held.works = held.works.concat(work);
-    return work;
+    let at = queue.sends.length;
+    while (!pending.solo && at > 0 && mustFollow(queue.sends[at - 1], pending)) at--;
+    if (at === queue.sends.length) queue.sends.push(send);
+    else queue.sends.splice(at, 0, send);
+    pending.sends = pending.sends.concat(send);
+    return send;
   }
 
-  remove(work: Work): void {
-    const { lane, held } = work;
-    const at = lane.works.indexOf(work);
+  remove(send: PendingSend): void {
+    const { queue, pending } = send;
+    const at = queue.sends.indexOf(send);
     // The queue may have thousands of entries, and `shift` is much faster than `splice`.
-    if (at === 0) lane.works.shift();
-    else if (at > 0) lane.works.splice(at, 1);
-    const left = held.works.filter((one) => one !== work);
-    held.works = left.length === 0 ? NO_WORKS : left;
+    if (at === 0) queue.sends.shift();
+    else if (at > 0) queue.sends.splice(at, 1);
+    const left = pending.sends.filter((one) => one !== send);
+    pending.sends = left.length === 0 ? NO_SENDS : left;
   }
 
   /** Removes an empty queue and its timer, unless another owner still holds it. */
-  prune(lane: Lane): void {
-    if (lane.works.length > 0) return;
-    if (lane.timer !== undefined) lane.timer.live = false;
-    lane.timer = undefined;
-    if (this.#lanes.get(lane.key) === lane) this.#lanes.delete(lane.key);
+  prune(queue: SendQueue): void {
+    if (queue.sends.length > 0) return;
+    if (queue.timer !== undefined) queue.timer.live = false;
+    queue.timer = undefined;
+    if (this.#queues.get(queue.key) === queue) this.#queues.delete(queue.key);
   }
 
   /** Returns the queue, creating it if necessary. */
-  open(id: LaneId): Lane {
-    const key = laneKey(id);
-    let lane = this.#lanes.get(key);
-    if (lane === undefined) {
-      lane = {
+  open(id: SendQueueId): SendQueue {
+    const key = sendQueueKey(id);
+    let queue = this.#queues.get(key);
+    if (queue === undefined) {
+      queue = {
         topic: id.topic,
         id: id.id,
         handler: id.handler,
         key,
-        works: [],
+        sends: [],
         holder: undefined,
         renewedAt: Number.NEGATIVE_INFINITY,
         endedAt: Number.NEGATIVE_INFINITY,
@@ -243,13 +246,13 @@ export class Lanes {
         timer: undefined,
         pausedUntil: Number.NEGATIVE_INFINITY,
       };
-      this.#lanes.set(key, lane);
+      this.#queues.set(key, queue);
     }
-    return lane;
+    return queue;
   }
 }
 
-function mustFollow(before: Work | undefined, held: Held): boolean {
-  if (before === undefined || before.state === "sending" || before.held.solo) return false;
-  return compareStamps(before.held.stamp, held.stamp) > 0;
+function mustFollow(before: PendingSend | undefined, pending: PendingEvent): boolean {
+  if (before === undefined || before.state === "sending" || before.pending.solo) return false;
+  return compareStamps(before.pending.stamp, pending.stamp) > 0;
 }

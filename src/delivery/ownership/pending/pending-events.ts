@@ -6,149 +6,152 @@
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
-import { HELD_MAX } from "../limits.ts";
-import { type Held, type HoldHow, newHeld } from "./pending-event.ts";
+import { PENDING_EVENTS_MAX } from "../limits.ts";
+import { newPendingEvent, type PendingEvent, type PendingOrigin } from "./pending-event.ts";
 
-type HeldEventsHost = Host<
-  "dispatch" | "journal" | "kept" | "outbox" | "persistence" | "recent" | "runners"
+type PendingEventsDeps = Deps<
+  "dispatch" | "journal" | "disputes" | "outbox" | "persistence" | "recent" | "inlineMembers"
 >;
 
-export class HeldEvents {
-  readonly #host: HeldEventsHost;
-  readonly #held = new Map<string, Held>();
+export class PendingEvents {
+  readonly #deps: PendingEventsDeps;
+  readonly #events = new Map<string, PendingEvent>();
 
-  constructor(host: HeldEventsHost) {
-    this.#host = host;
+  constructor(deps: PendingEventsDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
-    return this.#held.size;
+    return this.#events.size;
   }
 
-  get(key: string): Held | undefined {
-    return this.#held.get(key);
+  get(key: string): PendingEvent | undefined {
+    return this.#events.get(key);
   }
 
   has(key: string): boolean {
-    return this.#held.has(key);
+    return this.#events.has(key);
   }
 
   /** Use `snapshot` instead if events may be settled during the iteration. */
-  all(): IterableIterator<Held> {
-    return this.#held.values();
+  all(): IterableIterator<PendingEvent> {
+    return this.#events.values();
   }
 
-  snapshot(): Held[] {
-    return [...this.#held.values()];
+  snapshot(): PendingEvent[] {
+    return [...this.#events.values()];
   }
 
   /** Returns the topic's events that are shared with other members. */
-  sharedOf(topic: string): readonly Held[] {
-    return this.snapshot().filter((held) => held.event.topic === topic && !held.solo);
+  sharedOf(topic: string): readonly PendingEvent[] {
+    return this.snapshot().filter(
+      (pendingEvent) => pendingEvent.event.topic === topic && !pendingEvent.solo,
+    );
   }
 
   /** Returns the number of the topic's pending events and sends in flight. */
   duties(topic: string): { readonly pending: number; readonly sending: number } {
     let pending = 0;
     let sending = 0;
-    for (const { event, works } of this.#held.values()) {
+    for (const { event, sends } of this.#events.values()) {
       if (event.topic !== topic) continue;
       pending++;
-      for (const { state } of works) if (state === "sending") sending++;
+      for (const { state } of sends) if (state === "sending") sending++;
     }
     return { pending, sending };
   }
 
   /** Adds an event. If the table is full, the oldest event is dropped. */
-  hold(key: string, event: AlertEvent, how: HoldHow): Held {
-    const held = newHeld({ key, event, receivedAt: this.#host.now(), ...how });
-    if (how.inline) held.notBefore = this.#host.runners.quietUntil(event.topic);
-    if (this.#held.size >= HELD_MAX) this.#dropOldest();
-    this.#held.set(key, held);
-    return held;
+  hold(key: string, event: AlertEvent, how: PendingOrigin): PendingEvent {
+    const pendingEvent = newPendingEvent({ key, event, receivedAt: this.#deps.now(), ...how });
+    if (how.inline) pendingEvent.notBefore = this.#deps.inlineMembers.quietUntil(event.topic);
+    if (this.#events.size >= PENDING_EVENTS_MAX) this.#dropOldest();
+    this.#events.set(key, pendingEvent);
+    return pendingEvent;
   }
 
   /** Drops an event. Its sends in flight still finish. */
-  drop(held: Held, reason: Reason): void {
-    if (held.role === "watcher") this.settle(held, reason);
-    else this.#host.dispatch.drop(held, reason);
+  drop(pendingEvent: PendingEvent, reason: Reason): void {
+    if (pendingEvent.role === "watcher") this.settle(pendingEvent, reason);
+    else this.#deps.dispatch.drop(pendingEvent, reason);
   }
 
   /** Drops a disputed event and informs the other owners, so that no handler sends it. */
-  dropKept(held: Held, reason: Reason): void {
-    const { event, stamp } = held;
+  dropDisputed(pendingEvent: PendingEvent, reason: Reason): void {
+    const { event, stamp } = pendingEvent;
     const { topic, id } = event;
     const dropped = { kind: "settled", topic, id, stamp, done: [], dropped: true } as const;
-    this.#host.outbox.tellOwners(held, dropped);
-    this.#host.ports.overruled(topic, id, { time: event.time, level: event.level });
-    this.settle(held, reason);
+    this.#deps.outbox.messageOwners(pendingEvent, dropped);
+    this.#deps.ports.overruled(topic, id, { time: event.time, level: event.level });
+    this.settle(pendingEvent, reason);
   }
 
   /** Drops the events of a deleted topic, except those stamped after `before`. */
   forgetTopic(topic: string, before?: number): void {
-    this.#host.kept.forgetTopic(topic);
-    this.#host.persistence.forgetTopic(topic);
-    for (const held of this.snapshot()) {
-      const { event } = held;
+    this.#deps.disputes.forgetTopic(topic);
+    this.#deps.persistence.forgetTopic(topic);
+    for (const pendingEvent of this.snapshot()) {
+      const { event } = pendingEvent;
       if (event.topic !== topic) continue;
       if (before !== undefined && (event.raisedAt ?? 0) > before) continue;
-      this.drop(held, "topic_forgotten");
+      this.drop(pendingEvent, "topic_forgotten");
     }
   }
 
   /** Pass `undefined` as the reason if it has already been counted. */
-  settle(held: Held, reason: Reason | undefined): void {
-    const { counts, journal, kept } = this.#host;
+  settle(pendingEvent: PendingEvent, reason: Reason | undefined): void {
+    const { counts, journal, disputes } = this.#deps;
     if (reason !== undefined) counts.add(reason);
-    const { owedTo } = held.event;
+    const { owedTo } = pendingEvent.event;
     // The owners keep a deferred event themselves, so a watcher need not.
-    if (owedTo !== undefined && held.role === "watcher") {
-      this.#host.ports.ended(held.event, owedTo, "handed over");
+    if (owedTo !== undefined && pendingEvent.role === "watcher") {
+      this.#deps.ports.ended(pendingEvent.event, owedTo, "handed over");
     }
-    kept.letGo(held);
-    held.settled = true;
-    this.#held.delete(held.key);
-    journal.markSafe(held);
-    journal.removePending(held);
-    if (!isHistory(held, reason)) held.copies.forgetQueued();
-    if (held.solo) this.#rememberOwn(held);
+    disputes.letGo(pendingEvent);
+    pendingEvent.settled = true;
+    this.#events.delete(pendingEvent.key);
+    journal.markSafe(pendingEvent);
+    journal.removePending(pendingEvent);
+    if (!isHistory(pendingEvent, reason)) pendingEvent.copies.forgetQueued();
+    if (pendingEvent.solo) this.#rememberOwn(pendingEvent);
     // A handed-off event is not marked as settled, because its new owner could still lose it.
-    else if (reason !== "handed_over") this.#rememberShared(held, reason);
+    else if (reason !== "handed_over") this.#rememberShared(pendingEvent, reason);
   }
 
   /**
    * Remembers the key, because a member that has just started the task may raise the same event.
    */
-  #rememberOwn(held: Held): void {
-    const { recent, runners } = this.#host;
-    const isMine = held.local && runners.isOwn(held.event.topic);
-    if (isMine && !this.#host.isAlone()) recent.remember(eventKey(held.event), held.done);
+  #rememberOwn(pendingEvent: PendingEvent): void {
+    const { recent, inlineMembers } = this.#deps;
+    const isMine = pendingEvent.local && inlineMembers.isOwn(pendingEvent.event.topic);
+    if (isMine && !this.#deps.isAlone())
+      recent.remember(eventKey(pendingEvent.event), pendingEvent.done);
   }
 
-  #rememberShared(held: Held, reason: Reason | undefined): void {
-    const { outbox, rankings, recent } = this.#host;
-    const { event } = held;
-    if (reason === "settled_by_owner" && !held.inline) {
-      this.#host.ports.settledByOwners(event);
+  #rememberShared(pendingEvent: PendingEvent, reason: Reason | undefined): void {
+    const { outbox, rankings, recent } = this.#deps;
+    const { event } = pendingEvent;
+    if (reason === "settled_by_owner" && !pendingEvent.inline) {
+      this.#deps.ports.settledByOwners(event);
     }
     if (reason === "lead_said_same" || reason === "lead_said_late") {
-      recent.rememberDropped(held.key);
-    } else recent.remember(held.key, held.done);
+      recent.rememberDropped(pendingEvent.key);
+    } else recent.remember(pendingEvent.key, pendingEvent.done);
     const { home, acting } = rankings.of(event.topic);
-    for (const member of held.sources) {
+    for (const member of pendingEvent.sources) {
       // A leaving member no longer acts as an owner, and waits for `settled` like any producer.
       const isOwner = acting.includes(member) || home.includes(member);
       if (isOwner && !rankings.isGone(member)) continue;
-      outbox.tellSettled(member, event, held.done);
+      outbox.sendSettled(member, event, pendingEvent.done);
     }
   }
 
   #dropOldest(): void {
-    for (const held of this.#held.values()) {
-      if (held.works.some((work) => work.state === "sending")) continue;
-      this.drop(held, "held_full");
+    for (const pendingEvent of this.#events.values()) {
+      if (pendingEvent.sends.some((send) => send.state === "sending")) continue;
+      this.drop(pendingEvent, "held_full");
       return;
     }
   }
@@ -157,6 +160,6 @@ export class HeldEvents {
 /**
  * True if the event was processed normally, so that the other owners need it for the alert's state.
  */
-function isHistory({ done }: Held, reason: Reason | undefined): boolean {
+function isHistory({ done }: PendingEvent, reason: Reason | undefined): boolean {
   return done.length > 0 || reason === "no_handler" || reason === "settled_by_owner";
 }

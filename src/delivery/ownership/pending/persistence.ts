@@ -10,41 +10,41 @@
 import { DISK_RETRY_MS } from "#alert/limits.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
-import type { Host } from "../components.ts";
-import { REMOVAL_WAIT_MS, SAFE_WAIT_MS, SHARED_ROWS_MAX, TOLD_WITHIN_MS } from "../limits.ts";
+import type { Deps } from "../components.ts";
+import { REMOVAL_WAIT_MS, SAFE_WAIT_MS, SENT_WITHIN_MS, SHARED_ROWS_MAX } from "../limits.ts";
 import type { CompletionEntry } from "../protocol/peer-messages.ts";
 import type { WriteEnd } from "./journal.ts";
-import type { Held, Work } from "./pending-event.ts";
+import type { PendingEvent, PendingSend } from "./pending-event.ts";
 
-type PersistenceHost = Host<"completions" | "dispatch" | "events" | "journal">;
+type PersistenceDeps = Deps<"completions" | "dispatch" | "events" | "journal">;
 
 export class Persistence {
-  readonly #host: PersistenceHost;
+  readonly #deps: PersistenceDeps;
   /** The events that have no row yet, oldest first. A timer checks them. */
-  #watched: Held[] = [];
+  #watched: PendingEvent[] = [];
   #timer: HeapTimer | undefined;
   /** The newly accepted events that `storeWaiting` has not checked yet. */
-  #taken: Held[] = [];
+  #taken: PendingEvent[] = [];
   #removalTimer: HeapTimer | undefined;
   #releasing = false;
   #retrying = false;
 
-  constructor(host: PersistenceHost) {
-    this.#host = host;
+  constructor(deps: PersistenceDeps) {
+    this.#deps = deps;
   }
 
   /** Writes an event if no other owner will have it. */
-  storeIfAlone(held: Held): void {
-    if (held.settled || held.row !== "") return;
-    const { rankings, self } = this.#host;
-    const { acting } = rankings.of(held.event.topic);
-    if (!held.solo && acting.some((member) => member !== self)) return;
-    this.#store(held);
+  storeIfAlone(pending: PendingEvent): void {
+    if (pending.settled || pending.row !== "") return;
+    const { rankings, self } = this.#deps;
+    const { acting } = rankings.of(pending.event.topic);
+    if (!pending.solo && acting.some((member) => member !== self)) return;
+    this.#store(pending);
   }
 
   /** Called when this member becomes an owner of the event. */
-  taken(held: Held): void {
-    this.#taken.push(held);
+  taken(pending: PendingEvent): void {
+    this.#taken.push(pending);
   }
 
   /**
@@ -55,23 +55,23 @@ export class Persistence {
     if (this.#taken.length === 0) return;
     const taken = this.#taken;
     this.#taken = [];
-    for (const held of taken) {
-      if (held.settled || held.row !== "") continue;
-      if (this.#hasToWait(held)) this.#store(held);
-      else this.watch(held);
+    for (const pending of taken) {
+      if (pending.settled || pending.row !== "") continue;
+      if (this.#hasToWait(pending)) this.#store(pending);
+      else this.watch(pending);
     }
   }
 
   /** Writes the event later, unless it is acknowledged and sent in time. */
-  watch(held: Held): void {
-    if (held.settled || held.row !== "") return;
-    this.#watched.push(held);
-    this.#arm(this.#dueAt(held));
+  watch(pending: PendingEvent): void {
+    if (pending.settled || pending.row !== "") return;
+    this.#watched.push(pending);
+    this.#arm(this.#dueAt(pending));
   }
 
   /** Stores a new completion. `isShared` means that other members have it too. */
   learned(entry: CompletionEntry, isShared: boolean): void {
-    const { completions, counts, journal } = this.#host;
+    const { completions, counts, journal } = this.#deps;
     const row = completions.row(entry.topic, entry.id);
     if (row !== undefined) journal.putCompletions(row, isShared);
     this.#releaseInStep();
@@ -86,7 +86,7 @@ export class Persistence {
    * storm settles its events one by one.
    */
   collects(): boolean {
-    const { journal, now, timers } = this.#host;
+    const { journal, now, timers } = this.#deps;
     if (journal.isCollecting) return true;
     if (!journal.holdsRemovals) return false;
     if (this.#removalTimer?.live !== true) {
@@ -99,14 +99,14 @@ export class Persistence {
    * Records the end of a commit. If it failed, returns the first generation that it left unsafe.
    */
   written(number: number, end: WriteEnd): number | undefined {
-    const { counts, journal, now, timers } = this.#host;
+    const { counts, journal, now, timers } = this.#deps;
     if (end !== "stored") counts.add("persist_failed");
     const events = end === "stored" ? journal.eventsOf(number) : [];
     const unsafe = journal.written(number, end);
     // These events are deferred and now on disk, so they can be settled.
-    for (const held of events) {
-      const isDone = held.role === "owner" && held.works.length === 0 && !held.settled;
-      if (isDone) this.#host.events.settle(held, undefined);
+    for (const pending of events) {
+      const isDone = pending.role === "owner" && pending.sends.length === 0 && !pending.settled;
+      if (isDone) this.#deps.events.settle(pending, undefined);
     }
     if (journal.hasRefused && !this.#retrying) {
       this.#retrying = true;
@@ -120,7 +120,7 @@ export class Persistence {
 
   /** Writes the buffered completions on the next heartbeat, when the process wakes up anyway. */
   #releaseInStep(): void {
-    const { journal, now, timers } = this.#host;
+    const { journal, now, timers } = this.#deps;
     if (journal.shared >= SHARED_ROWS_MAX) journal.releaseShared();
     if (this.#releasing || journal.shared === 0) return;
     this.#releasing = true;
@@ -131,35 +131,35 @@ export class Persistence {
   }
 
   forgetTopic(topic: string): void {
-    const { completions, journal } = this.#host;
+    const { completions, journal } = this.#deps;
     for (const id of completions.forget(topic)) journal.removeCompletions(topic, id);
     // Delete the rows now, so that a crash after the topic's deletion cannot restore its events.
     journal.releaseRemovals();
   }
 
-  #store(held: Held): void {
-    this.#host.counts.add("pending_persisted");
-    this.#host.journal.putPending(held);
+  #store(pending: PendingEvent): void {
+    this.#deps.counts.add("pending_persisted");
+    this.#deps.journal.putPending(pending);
   }
 
   /**
    * True if it is this member's turn for one of the event's sends, but the request has not started.
    */
-  #hasToWait({ event, works }: Held): boolean {
+  #hasToWait({ event, sends }: PendingEvent): boolean {
     // If all members die, the first one back must not skip a change of level that was waiting.
-    const isBehind = works.some((work) => work.lane.works[0] !== work);
-    if (isBehind && this.#host.ports.levelBefore(event) !== event.level) return true;
-    return works.some((work) => this.#isWaiting(work));
+    const isBehind = sends.some((send) => send.queue.sends[0] !== send);
+    if (isBehind && this.#deps.ports.levelBefore(event) !== event.level) return true;
+    return sends.some((send) => this.#isWaiting(send));
   }
 
-  #isWaiting(work: Work): boolean {
-    const { sends, turns } = this.#host.dispatch;
-    return work.state === "sending" ? sends.isWaiting(work) : turns.rank(work) === 0;
+  #isWaiting(send: PendingSend): boolean {
+    const { sends, takeoverDelay } = this.#deps.dispatch;
+    return send.state === "sending" ? sends.isWaiting(send) : takeoverDelay.rank(send) === 0;
   }
 
   /** Aligns the check with the heartbeat, so that events do not need a timer each. */
-  #dueAt({ receivedAt, unsafe }: Held): number {
-    return unsafe === 0 ? nextBeat(receivedAt + TOLD_WITHIN_MS) : receivedAt + SAFE_WAIT_MS;
+  #dueAt({ receivedAt, unsafe }: PendingEvent): number {
+    return unsafe === 0 ? nextBeat(receivedAt + SENT_WITHIN_MS) : receivedAt + SAFE_WAIT_MS;
   }
 
   #arm(at: number): void {
@@ -167,18 +167,18 @@ export class Persistence {
       if (this.#timer.at <= at) return;
       this.#timer.live = false;
     }
-    this.#timer = this.#host.timers.set(at, () => this.#look());
+    this.#timer = this.#deps.timers.set(at, () => this.#check());
   }
 
-  #look(): void {
-    const now = this.#host.now();
+  #check(): void {
+    const now = this.#deps.now();
     let next = Number.POSITIVE_INFINITY;
-    this.#watched = this.#watched.filter((held) => {
-      if (held.settled || held.row !== "") return false;
-      const due = this.#dueAt(held);
+    this.#watched = this.#watched.filter((pending) => {
+      if (pending.settled || pending.row !== "") return false;
+      const due = this.#dueAt(pending);
       if (due <= now) {
         // A watcher needs no row once an owner has the event.
-        if (held.unsafe !== 0 || held.role === "owner") this.#store(held);
+        if (pending.unsafe !== 0 || pending.role === "owner") this.#store(pending);
         return false;
       }
       next = Math.min(next, due);

@@ -4,59 +4,60 @@
  */
 
 import type { MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
-import type { Held } from "./pending-event.ts";
+import type { Deps } from "../components.ts";
+import type { PendingEvent } from "./pending-event.ts";
 
-type PlacementHost = Host<"acceptance" | "dispatch" | "events" | "outbox" | "persistence">;
+type RebalancerDeps = Deps<"acceptance" | "dispatch" | "events" | "outbox" | "persistence">;
 
-export class Placement {
-  readonly #host: PlacementHost;
+export class Rebalancer {
+  readonly #deps: RebalancerDeps;
 
-  constructor(host: PlacementHost) {
-    this.#host = host;
+  constructor(deps: RebalancerDeps) {
+    this.#deps = deps;
   }
 
   /** Called when the acting owners of any topic may have changed. */
   ownersChanged(): void {
-    const { dispatch, events, rankings } = this.#host;
-    rankings.ownersChanged(this.#host.now());
-    for (const held of events.snapshot()) this.#place(held);
+    const { dispatch, events, rankings } = this.#deps;
+    rankings.ownersChanged(this.#deps.now());
+    for (const pending of events.snapshot()) this.#rebalance(pending);
     dispatch.runAll();
   }
 
   /** Called when the members that share these inline topics have changed. */
   groupsChanged(topics: ReadonlySet<string>): void {
-    const { dispatch, events, rankings } = this.#host;
+    const { dispatch, events, rankings } = this.#deps;
     for (const topic of topics) rankings.forget(topic);
     let any = false;
-    for (const held of events.snapshot()) {
-      if (!held.inline || !topics.has(held.event.topic)) continue;
-      if (!any) rankings.ownersChanged(this.#host.now());
+    for (const pending of events.snapshot()) {
+      if (!pending.inline || !topics.has(pending.event.topic)) continue;
+      if (!any) rankings.ownersChanged(this.#deps.now());
       any = true;
-      this.#place(held);
+      this.#rebalance(pending);
     }
     if (any) dispatch.runAll();
   }
 
   /** Resends events after a reconnect, because the member may have restarted and lost them. */
   resendTo(member: MemberId): void {
-    const { events, outbox } = this.#host;
-    for (const held of events.all()) {
-      if (held.solo || held.copies.has(member)) continue;
-      if (held.producer || this.#host.isLeaving()) outbox.sendToOwners(held);
+    const { events, outbox } = this.#deps;
+    for (const pending of events.all()) {
+      if (pending.solo || pending.copies.has(member)) continue;
+      if (pending.producer || this.#deps.isLeaving()) outbox.sendToOwners(pending);
     }
   }
 
-  #place(held: Held): void {
-    if (held.solo || held.settled) return;
-    const { acceptance, outbox, persistence, rankings, self } = this.#host;
-    const isActing = rankings.of(held.event.topic).acting.includes(self);
-    if (held.producer || !isActing) outbox.sendToOwners(held);
-    if (isActing && held.role === "watcher" && !this.#host.isLeaving()) {
-      acceptance.takeOver(held);
+  #rebalance(pending: PendingEvent): void {
+    if (pending.solo || pending.settled) return;
+    const { acceptance, outbox, persistence, rankings, self } = this.#deps;
+    const isActing = rankings.of(pending.event.topic).acting.includes(self);
+    if (pending.producer || !isActing) outbox.sendToOwners(pending);
+    if (isActing && pending.role === "watcher" && !this.#deps.isLeaving()) {
+      acceptance.takeOver(pending);
     }
     // New owners get the event from its producer, but only owners know which handlers have sent it.
-    for (const handler of held.role === "owner" ? held.done : []) outbox.tellDone(held, handler);
-    persistence.storeIfAlone(held);
+    for (const handler of pending.role === "owner" ? pending.done : [])
+      outbox.sendDone(pending, handler);
+    persistence.storeIfAlone(pending);
   }
 }

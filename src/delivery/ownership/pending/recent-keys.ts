@@ -30,7 +30,7 @@ export class RecentKeys {
   }
 
   /** Returns the handlers that have sent the event. */
-  toldOf(key: string): readonly string[] {
+  sentBy(key: string): readonly string[] {
     return this.#keys.get(key) ?? NONE;
   }
 
@@ -39,8 +39,8 @@ export class RecentKeys {
    * producer.
    */
   isSettled(key: string, event: AlertEvent, producer: MemberId, before: Before): boolean {
-    const told = this.#keys.get(key);
-    if (told !== DROPPED || !this.#isOverruled(event, producer, before)) return told !== undefined;
+    const sent = this.#keys.get(key);
+    if (sent !== DROPPED || !this.#isOverruled(event, producer, before)) return sent !== undefined;
     this.#keys.delete(key);
     return false;
   }
@@ -49,7 +49,7 @@ export class RecentKeys {
     this.remember(key, DROPPED);
   }
 
-  remember(key: string, told: readonly string[]): void {
+  remember(key: string, sent: readonly string[]): void {
     if (this.#keys.size >= RECENT_KEYS_MAX) {
       // Evict half at once, because deleting a large map's first keys one by one is slow.
       let drop = RECENT_KEYS_MAX / 2;
@@ -58,6 +58,6 @@ export class RecentKeys {
         this.#keys.delete(old);
       }
     }
-    this.#keys.set(key, told);
+    this.#keys.set(key, sent);
   }
 }

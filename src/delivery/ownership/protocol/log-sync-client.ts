@@ -6,14 +6,14 @@
  */
 
 import type { MemberId } from "#cluster/ports.ts";
-import type { CoreParts } from "../components.ts";
-import { GRACE_MS, PULL_PAGES_MAX, PULL_RETRY_MS, SETTLE_WAIT_MAX_MS } from "../limits.ts";
-import { PullGate } from "./log-sync-gate.ts";
-import type { PullAnswer, PullRequest } from "./peer-messages.ts";
+import type { CoreComponents } from "../components.ts";
+import { GRACE_MS, LOG_SYNC_PAGES_MAX, LOG_SYNC_RETRY_MS, SETTLE_WAIT_MAX_MS } from "../limits.ts";
+import { LogSyncGate } from "./log-sync-gate.ts";
+import type { LogSyncRequest, LogSyncResponse } from "./peer-messages.ts";
 
-export interface PullHost
+export interface LogSyncClientDeps
   extends Pick<
-    CoreParts,
+    CoreComponents,
     "delayMs" | "fullSyncMs" | "random" | "timers" | "counts" | "now" | "others" | "isLinked"
   > {
   /** True if the member is gone or unknown. */
@@ -23,10 +23,10 @@ export interface PullHost
   /** Returns the checksum of the completion table. */
   digest(): string;
   /** True if the responding member has the same member list and redundancy. */
-  sameOwners(answer: PullAnswer): boolean;
-  ask(member: MemberId, request: PullRequest): void;
+  sameOwners(response: LogSyncResponse): boolean;
+  ask(member: MemberId, request: LogSyncRequest): void;
   /** Applies one page of completions. */
-  learn(from: MemberId, answer: PullAnswer): void;
+  learn(from: MemberId, response: LogSyncResponse): void;
   /** Called when sends are allowed again. */
   opened(): void;
   /** Called when the sync with a member has finished or failed. */
@@ -45,14 +45,14 @@ interface Run {
   readonly boot: string | undefined;
   readonly pages: number;
   readonly upTo: number | undefined;
-  readonly request: PullRequest;
+  readonly request: LogSyncRequest;
   /** The membership version at the start of the sync. */
   readonly table: number;
 }
 
-export class Pulls {
-  readonly #host: PullHost;
-  readonly #gate = new PullGate();
+export class LogSyncClient {
+  readonly #deps: LogSyncClientDeps;
+  readonly #gate = new LogSyncGate();
   readonly #cursors = new Map<MemberId, Cursor>();
   readonly #runs = new Map<MemberId, Run>();
   readonly #syncedAt = new Map<MemberId, number>();
@@ -67,8 +67,8 @@ export class Pulls {
    */
   #startedUntil = Number.NEGATIVE_INFINITY;
 
-  constructor(host: PullHost) {
-    this.#host = host;
+  constructor(deps: LogSyncClientDeps) {
+    this.#deps = deps;
   }
 
   /** True while sends are blocked. */
@@ -82,9 +82,9 @@ export class Pulls {
    */
   ages(): ReadonlyMap<MemberId, number> {
     const ages = new Map<MemberId, number>();
-    for (const member of this.#host.others()) {
+    for (const member of this.#deps.others()) {
       const at = this.#syncedAt.get(member);
-      if (at !== undefined) ages.set(member, this.#host.now() - at);
+      if (at !== undefined) ages.set(member, this.#deps.now() - at);
     }
     return ages;
   }
@@ -94,24 +94,24 @@ export class Pulls {
    * reachable.
    */
   started(): void {
-    const wait = Math.min(SETTLE_WAIT_MAX_MS, this.#host.delayMs);
-    const until = this.#host.now() + wait;
+    const wait = Math.min(SETTLE_WAIT_MAX_MS, this.#deps.delayMs);
+    const until = this.#deps.now() + wait;
     this.#startedUntil = until;
     this.#shut({ until, expect: this.#present(), extend: true, afterFirstMs: this.#waitMs() });
-    askRegularly(this.#host, (member) => this.ask(member));
+    askRegularly(this.#deps, (member) => this.ask(member));
   }
 
   /** Called when a member connects. `again` means a reconnect, so messages may have been missed. */
   linked(member: MemberId, again: boolean): void {
     if (again) {
-      const until = this.#host.now() + this.#waitMs();
+      const until = this.#deps.now() + this.#waitMs();
       this.#shut({ until, expect: [member], extend: false });
     }
     this.ask(member);
   }
 
   stalled(): void {
-    const until = this.#host.now() + this.#waitMs();
+    const until = this.#deps.now() + this.#waitMs();
     this.#shut({ until, expect: this.#present(), extend: true });
     this.#askAll();
   }
@@ -121,7 +121,7 @@ export class Pulls {
    * send that now belongs to this member.
    */
   tableChanged(): void {
-    const until = this.#host.now() + SETTLE_WAIT_MAX_MS;
+    const until = this.#deps.now() + SETTLE_WAIT_MAX_MS;
     this.#shut({ until, expect: this.#present(), extend: true });
     // Earlier responses omitted the topics that this member did not own then.
     this.#table++;
@@ -130,25 +130,25 @@ export class Pulls {
   }
 
   /** Handles a response. `undefined` means that the call failed. */
-  answered(from: MemberId, answer: PullAnswer | undefined): void {
+  answered(from: MemberId, response: LogSyncResponse | undefined): void {
     const run = this.#runs.get(from);
     if (run === undefined) return;
-    if (answer === undefined) {
-      const { counts, timers } = this.#host;
+    if (response === undefined) {
+      const { counts, timers } = this.#deps;
       counts.add("pull_failed");
       this.#runs.delete(from);
-      this.#host.answered(from);
+      this.#deps.answered(from);
       this.openIfAllowed();
-      timers.set(this.#host.now() + PULL_RETRY_MS, () => this.#askAgain(from));
+      timers.set(this.#deps.now() + LOG_SYNC_RETRY_MS, () => this.#askAgain(from));
       return;
     }
-    this.#host.learn(from, answer);
-    const upTo = run.upTo ?? answer.upTo;
-    const boot = run.boot ?? answer.boot;
-    if (answer.next !== 0 && run.pages < PULL_PAGES_MAX) {
-      const request = { ...run.request, before: answer.next };
+    this.#deps.learn(from, response);
+    const upTo = run.upTo ?? response.upTo;
+    const boot = run.boot ?? response.boot;
+    if (response.next !== 0 && run.pages < LOG_SYNC_PAGES_MAX) {
+      const request = { ...run.request, before: response.next };
       this.#runs.set(from, { ...run, boot, pages: run.pages + 1, upTo, request });
-      this.#host.ask(from, request);
+      this.#deps.ask(from, request);
       return;
     }
     this.#runs.delete(from);
@@ -156,19 +156,19 @@ export class Pulls {
       this.ask(from);
       return;
     }
-    if (!this.#host.sameOwners(answer)) {
-      this.#host.answered(from);
-      this.#gate.heard(this.#host.now());
+    if (!this.#deps.sameOwners(response)) {
+      this.#deps.answered(from);
+      this.#gate.heard(this.#deps.now());
       this.#armGate();
-      this.#host.timers.set(this.#host.now() + PULL_RETRY_MS, () => this.#askAgain(from));
+      this.#deps.timers.set(this.#deps.now() + LOG_SYNC_RETRY_MS, () => this.#askAgain(from));
       return;
     }
-    if (answer.next === 0) {
-      if (boot === answer.boot) this.#cursors.set(from, { boot, upTo });
-      this.#syncedAt.set(from, this.#host.now());
+    if (response.next === 0) {
+      if (boot === response.boot) this.#cursors.set(from, { boot, upTo });
+      this.#syncedAt.set(from, this.#deps.now());
     }
-    this.#host.answered(from);
-    this.#gate.heard(this.#host.now());
+    this.#deps.answered(from);
+    this.#gate.heard(this.#deps.now());
     this.#gate.answered(from);
     this.#armGate();
     this.openIfAllowed();
@@ -176,81 +176,81 @@ export class Pulls {
 
   /** Unblocks sends if no response is outstanding. Also called when a member is gone. */
   openIfAllowed(): void {
-    const isPatient = this.#host.now() < this.#patientUntil;
+    const isPatient = this.#deps.now() < this.#patientUntil;
     const isAway = (member: MemberId): boolean =>
-      this.#isAway(member) || (!isPatient && this.#host.isLost(member));
-    if (this.#gate.tryOpen(isAway)) this.#host.opened();
+      this.#isAway(member) || (!isPatient && this.#deps.isLost(member));
+    if (this.#gate.tryOpen(isAway)) this.#deps.opened();
   }
 
   #present(): readonly MemberId[] {
-    return this.#host.others().filter((member) => !this.#isAway(member));
+    return this.#deps.others().filter((member) => !this.#isAway(member));
   }
 
   /**
    * Right after a start, the stored status is not trusted, because the member may have returned.
    */
   #isAway(member: MemberId): boolean {
-    if (this.#host.now() >= this.#startedUntil) return this.#host.isAway(member);
-    return !this.#host.others().includes(member);
+    if (this.#deps.now() >= this.#startedUntil) return this.#deps.isAway(member);
+    return !this.#deps.others().includes(member);
   }
 
   #waitMs(): number {
-    return Math.min(GRACE_MS, this.#host.delayMs);
+    return Math.min(GRACE_MS, this.#deps.delayMs);
   }
 
-  #shut(how: Parameters<PullGate["shut"]>[0]): void {
+  #shut(how: Parameters<LogSyncGate["shut"]>[0]): void {
     if (how.expect.length === 0) return;
     this.#gate.shut(how);
     this.#armGate();
-    const at = this.#host.now() + this.#waitMs();
+    const at = this.#deps.now() + this.#waitMs();
     this.#patientUntil = at;
-    this.#host.timers.set(at, () => this.openIfAllowed());
+    this.#deps.timers.set(at, () => this.openIfAllowed());
   }
 
   #armGate(): void {
     const { until } = this.#gate;
     if (until === undefined || until === this.#armedFor) return;
     this.#armedFor = until;
-    this.#host.timers.set(until, () => {
+    this.#deps.timers.set(until, () => {
       if (this.#armedFor === until) this.#armedFor = undefined;
       if (this.#gate.until !== until) return;
-      this.#host.counts.add("pull_timeout");
+      this.#deps.counts.add("pull_timeout");
       this.#gate.open();
-      this.#host.opened();
+      this.#deps.opened();
     });
   }
 
   #askAll(): void {
-    for (const member of this.#host.others()) {
-      if (this.#host.isLinked(member)) this.ask(member);
+    for (const member of this.#deps.others()) {
+      if (this.#deps.isLinked(member)) this.ask(member);
     }
   }
 
   /** Requests a member's new completions and its sends in flight. */
   ask(member: MemberId): void {
-    if (this.#runs.has(member) || !this.#host.others().includes(member)) return;
+    if (this.#runs.has(member) || !this.#deps.others().includes(member)) return;
     const { boot, upTo } = this.#cursors.get(member) ?? { boot: "", upTo: 0 };
-    const request = { boot, since: upTo, before: 0, digest: this.#host.digest() };
+    const request = { boot, since: upTo, before: 0, digest: this.#deps.digest() };
     const nothing = { boot: undefined, upTo: undefined };
     this.#runs.set(member, { ...nothing, pages: 1, request, table: this.#table });
-    this.#host.ask(member, request);
+    this.#deps.ask(member, request);
   }
 
   #askAgain(member: MemberId): void {
-    if (this.#gate.isShut && this.#host.isLinked(member)) this.ask(member);
+    if (this.#gate.isShut && this.#deps.isLinked(member)) this.ask(member);
   }
 }
 
 /** Syncs with one connected member every full sync interval, with 10 % jitter. */
 export function askRegularly(
-  host: Pick<PullHost, "timers" | "random" | "fullSyncMs" | "now" | "others" | "isLinked">,
+  deps: Pick<LogSyncClientDeps, "timers" | "random" | "fullSyncMs" | "now" | "others" | "isLinked">,
   ask: (member: MemberId) => void,
 ): void {
-  const { timers, random, fullSyncMs } = host;
-  timers.set(host.now() + fullSyncMs * (0.9 + 0.2 * random.float()), () => {
-    const linked = host.others().filter((member) => host.isLinked(member));
+  const { timers, random, fullSyncMs } = deps;
+  timers.set(deps.now() + fullSyncMs * (0.9 + 0.2 * random.float()), () => {
+    const linked = deps.others().filter((member) => deps.isLinked(member));
     const member = linked[random.below(Math.max(1, linked.length))];
     if (member !== undefined) ask(member);
-    askRegularly(host, ask);
+    askRegularly(deps, ask);
   });
 }

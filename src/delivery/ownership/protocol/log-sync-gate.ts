@@ -7,7 +7,7 @@
 
 import type { MemberId } from "#cluster/ports.ts";
 
-export class PullGate {
+export class LogSyncGate {
   #until: number | undefined;
   /** How long to wait for the others after the first response. `undefined` keeps the deadline. */
   #afterFirstMs: number | undefined;

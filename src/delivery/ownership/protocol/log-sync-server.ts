@@ -5,14 +5,19 @@
 
 import { digestOf } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import { BATCH_BYTES_MAX, PAGE_MAX } from "../limits.ts";
-import type { CompletionEntry, LaneId, PullAnswer, PullRequest } from "./peer-messages.ts";
+import type {
+  CompletionEntry,
+  LogSyncRequest,
+  LogSyncResponse,
+  SendQueueId,
+} from "./peer-messages.ts";
 
-type PullAnswersHost = Host<"completions" | "dispatch">;
+type LogSyncServerDeps = Deps<"completions" | "dispatch">;
 
-export class PullAnswers {
-  readonly #host: PullAnswersHost;
+export class LogSyncServer {
+  readonly #deps: LogSyncServerDeps;
 
   /**
    * Recent completions of topics that this member does not own. It relays them between owners that
@@ -20,19 +25,19 @@ export class PullAnswers {
    */
   #witnessed: { readonly entry: CompletionEntry; readonly at: number }[] = [];
 
-  constructor(host: PullAnswersHost) {
-    this.#host = host;
+  constructor(deps: LogSyncServerDeps) {
+    this.#deps = deps;
   }
 
   /** Records a completion of a topic that this member does not own. */
   witnessed(entry: CompletionEntry): void {
     if (this.#witnessed.length >= 2 * PAGE_MAX) this.#witnessed.splice(0, PAGE_MAX);
-    this.#witnessed.push({ entry, at: this.#host.now() });
+    this.#witnessed.push({ entry, at: this.#deps.now() });
   }
 
-  answer(from: MemberId, request: PullRequest): PullAnswer {
-    const { completions, dispatch, rankings, self } = this.#host;
-    dispatch.turns.asked(from);
+  respond(from: MemberId, request: LogSyncRequest): LogSyncResponse {
+    const { completions, dispatch, rankings, self } = this.#deps;
+    dispatch.takeoverDelay.asked(from);
     const boot = this.#token;
     const upTo = completions.sequence;
     const holds = request.before === 0 ? this.#holds() : [];
@@ -41,7 +46,7 @@ export class PullAnswers {
     const since = request.boot === boot ? request.since : 0;
     const wanted = ({ topic }: { readonly topic: string }): boolean => {
       const { home, acting } = rankings.of(topic);
-      if (this.#host.isInline(topic) || home.includes(from) || acting.includes(from)) return true;
+      if (this.#deps.isInline(topic) || home.includes(from) || acting.includes(from)) return true;
       return rankings.successorsOf(topic, self).includes(from);
     };
     const { before } = request;
@@ -50,7 +55,7 @@ export class PullAnswers {
   }
 
   #witnessedFor(owner: MemberId): readonly CompletionEntry[] {
-    const { delayMs, now, rankings } = this.#host;
+    const { delayMs, now, rankings } = this.#deps;
     const since = now() - 2 * delayMs;
     this.#witnessed = this.#witnessed.filter(({ at }) => at >= since);
     const entries = this.#witnessed.map(({ entry }) => entry);
@@ -58,11 +63,11 @@ export class PullAnswers {
   }
 
   /** Returns the queues with a send that is started or queued here. */
-  #holds(): readonly LaneId[] {
-    if (this.#host.planted("no-hold")) return [];
-    const holds: LaneId[] = [];
+  #holds(): readonly SendQueueId[] {
+    if (this.#deps.hasBug("no-hold")) return [];
+    const holds: SendQueueId[] = [];
     let length = 0;
-    for (const { topic, id, handler } of this.#host.dispatch.sends.holds()) {
+    for (const { topic, id, handler } of this.#deps.dispatch.sends.holds()) {
       length += topic.length + id.length + handler.length;
       if (length > BATCH_BYTES_MAX) break;
       holds.push({ topic, id, handler });
@@ -71,7 +76,7 @@ export class PullAnswers {
   }
 
   /** True if the responding member computes the same ranking as this one. */
-  isSameTable({ boot }: PullAnswer): boolean {
+  isSameTable({ boot }: LogSyncResponse): boolean {
     return boot.endsWith(`.${this.#tableDigest}`);
   }
 
@@ -80,12 +85,12 @@ export class PullAnswers {
    * caller's topics, so it needs a full sync when the owners change.
    */
   get #token(): string {
-    return `${this.#host.boot}.${this.#tableDigest}`;
+    return `${this.#deps.boot}.${this.#tableDigest}`;
   }
 
   /** A checksum that is equal on members with the same ranking. */
   get #tableDigest(): string {
-    const { members, places, redundancy } = this.#host.rankings;
+    const { members, places, redundancy } = this.#deps.rankings;
     // Omit failure domains unless they affect the ranking, so that older releases get the same
     // checksum.
     const more = places === "" ? [] : [places];

@@ -7,23 +7,23 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import type { Output } from "../outputs.ts";
-import { type Held, removeSource } from "../pending/pending-event.ts";
+import { type PendingEvent, removeSource } from "../pending/pending-event.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
-import type { DoneNotice, Notice } from "./peer-messages.ts";
+import type { DoneMessage, PeerMessage } from "./peer-messages.ts";
 import { PeerQueue } from "./peer-queue.ts";
 
-type OutboxHost = Host<"absences" | "completions" | "events" | "journal">;
+type OutboxDeps = Deps<"liveness" | "completions" | "events" | "journal">;
 
 export class Outbox {
-  readonly #host: OutboxHost;
+  readonly #deps: OutboxDeps;
   readonly #peers = new Map<MemberId, PeerQueue>();
   /** When each member last disconnected, in core time. */
   readonly #lostAt = new Map<MemberId, number>();
 
-  constructor(host: OutboxHost) {
-    this.#host = host;
+  constructor(deps: OutboxDeps) {
+    this.#deps = deps;
   }
 
   /** The total number of queued events and messages. */
@@ -42,19 +42,19 @@ export class Outbox {
   // Queueing.
 
   /** Sends an event to the acting owners that are not known to have a copy. */
-  sendToOwners(held: Held): void {
-    for (const member of this.#plan(held)) this.#queue(member, held);
+  sendToOwners(pending: PendingEvent): void {
+    for (const member of this.#plan(pending)) this.#queue(member, pending);
   }
 
   /** Like `sendToOwners`, but only marks the recipients. `sendPlanned` sends the event later. */
-  planForOwners(held: Held): void {
-    this.#plan(held);
+  planForOwners(pending: PendingEvent): void {
+    this.#plan(pending);
   }
 
   /** Sends the event to the marked owners that still need it. */
-  sendPlanned(held: Held): void {
-    for (const member of this.#host.rankings.of(held.event.topic).acting) {
-      if (held.copies.get(member) === "queued") this.#queue(member, held);
+  sendPlanned(pending: PendingEvent): void {
+    for (const member of this.#deps.rankings.of(pending.event.topic).acting) {
+      if (pending.copies.get(member) === "queued") this.#queue(member, pending);
     }
   }
 
@@ -62,57 +62,57 @@ export class Outbox {
    * Sends a message, unless the member is gone or unknown. A leaving member gets it, so that it
    * does not hand off finished events.
    */
-  tell(member: MemberId, notice: Notice): void {
-    const { absences, counts, rankings } = this.#host;
-    if (rankings.isAway(member) && !absences.isFinishing(member)) return;
-    if (!this.#peer(member).addNotice(notice)) counts.add("notices_dropped_full");
+  sendMessage(member: MemberId, message: PeerMessage): void {
+    const { liveness, counts, rankings } = this.#deps;
+    if (rankings.isAway(member) && !liveness.isFinishing(member)) return;
+    if (!this.#peer(member).addMessage(message)) counts.add("notices_dropped_full");
   }
 
   /** Sends a message to all members that may have the event as an owner. */
-  tellOwners(held: Held, notice: Notice): void {
-    const { rankings, self } = this.#host;
-    const { home, acting } = rankings.of(held.event.topic);
+  messageOwners(pending: PendingEvent, message: PeerMessage): void {
+    const { rankings, self } = this.#deps;
+    const { home, acting } = rankings.of(pending.event.topic);
     // Include former owners, because any member with a copy may be waiting to send it.
-    const former = notice.kind === "hold" ? held.copies.members() : held.copies.receivers();
-    const told = new Set([...acting, ...home, ...former]);
+    const former = message.kind === "hold" ? pending.copies.members() : pending.copies.receivers();
+    const informed = new Set([...acting, ...home, ...former]);
     // Also inform the next first owner, so that completions survive the loss of the current owners.
-    if (notice.kind === "done" && !this.#host.planted("forgets-heirs"))
-      for (const member of rankings.successorsOf(held.event.topic, self)) told.add(member);
-    told.delete(self);
-    for (const member of told) this.tell(member, notice);
+    if (message.kind === "done" && !this.#deps.hasBug("forgets-heirs"))
+      for (const member of rankings.successorsOf(pending.event.topic, self)) informed.add(member);
+    informed.delete(self);
+    for (const member of informed) this.sendMessage(member, message);
   }
 
   /**
    * Reports to the other owners that a handler has sent the event, or a newer one with this
    * `stamp`.
    */
-  tellDone(held: Held, handler: string, stamp = held.stamp): void {
-    this.tellOwners(held, this.#doneNotice(held.event, handler, stamp));
+  sendDone(pending: PendingEvent, handler: string, stamp = pending.stamp): void {
+    this.messageOwners(pending, this.#doneMessage(pending.event, handler, stamp));
   }
 
   /**
    * Informs a member that keeps a copy that the event is settled, and which handlers have sent it.
    */
-  tellSettled(member: MemberId, event: AlertEvent, done: readonly string[]): void {
+  sendSettled(member: MemberId, event: AlertEvent, done: readonly string[]): void {
     const { topic, id } = event;
     // Without its log entry, an event that was left out would count as sent.
     for (const handler of done) {
-      const notice = this.#doneNotice(event, handler);
-      if (notice.entry !== undefined) this.tell(member, notice);
+      const message = this.#doneMessage(event, handler);
+      if (message.entry !== undefined) this.sendMessage(member, message);
     }
-    this.tell(member, { kind: "settled", topic, id, stamp: stampOf(event), done });
+    this.sendMessage(member, { kind: "settled", topic, id, stamp: stampOf(event), done });
   }
 
   /**
    * Sends completions to owners that were added by the last change and may not have synced yet.
    * Only the first owner does this.
    */
-  tellStandIns(event: AlertEvent, done: readonly string[]): void {
-    const { fullSyncMs, rankings, self } = this.#host;
+  updateStandIns(event: AlertEvent, done: readonly string[]): void {
+    const { fullSyncMs, rankings, self } = this.#deps;
     const { acting } = rankings.of(event.topic);
-    if (acting[0] !== self || this.#host.now() - rankings.changedAt > 2 * fullSyncMs) return;
+    if (acting[0] !== self || this.#deps.now() - rankings.changedAt > 2 * fullSyncMs) return;
     for (const member of acting.slice(1)) {
-      for (const handler of done) this.tell(member, this.#doneNotice(event, handler));
+      for (const handler of done) this.sendMessage(member, this.#doneMessage(event, handler));
     }
   }
 
@@ -120,7 +120,7 @@ export class Outbox {
 
   /** Returns the batches that can be sent now. `next` returns their sequence numbers. */
   takeBatches(next: () => number): Output[] {
-    const now = this.#host.now();
+    const now = this.#deps.now();
     const batches: Output[] = [];
     for (const [to, queue] of this.#peers) {
       let number = next();
@@ -140,21 +140,21 @@ export class Outbox {
   }
 
   delivered(to: MemberId, number: number): void {
-    for (const held of this.#peers.get(to)?.delivered(number) ?? []) {
-      if (held.settled) continue;
-      held.copies.set(to, "acked");
-      this.#host.journal.markSafe(held);
+    for (const pending of this.#peers.get(to)?.delivered(number) ?? []) {
+      if (pending.settled) continue;
+      pending.copies.set(to, "acked");
+      this.#deps.journal.markSafe(pending);
     }
   }
 
   /** `refused` means that the peer rejected the batch permanently. */
   undelivered(to: MemberId, number: number, why: "failed" | "refused"): void {
-    const { counts, planted, rankings } = this.#host;
+    const { counts, hasBug, rankings } = this.#deps;
     const queue = this.#peers.get(to);
-    const result = queue?.undelivered(number, this.#host.now(), why) ?? "unknown";
+    const result = queue?.undelivered(number, this.#deps.now(), why) ?? "unknown";
     if (queue === undefined || result === "unknown") return;
     counts.add(result === "dropped" ? "batch_refused" : "batch_repeated");
-    if (rankings.isGone(to) || planted("forgets-batches")) this.#drop(to, queue);
+    if (rankings.isGone(to) || hasBug("forgets-batches")) this.#drop(to, queue);
     else this.#armWake(queue);
   }
 
@@ -165,9 +165,9 @@ export class Outbox {
 
   /** Records a disconnect. The member may restart and lose what it has acknowledged. */
   disconnected(member: MemberId): void {
-    this.#lostAt.set(member, this.#host.now());
-    for (const held of this.#host.events.all()) {
-      if (held.copies.get(member) !== "queued") held.copies.delete(member);
+    this.#lostAt.set(member, this.#deps.now());
+    for (const pending of this.#deps.events.all()) {
+      if (pending.copies.get(member) !== "queued") pending.copies.delete(member);
     }
   }
 
@@ -182,9 +182,9 @@ export class Outbox {
   forget(member: MemberId): void {
     const queue = this.#peers.get(member);
     if (queue !== undefined) this.#drop(member, queue);
-    for (const held of this.#host.events.all()) {
-      held.copies.delete(member);
-      removeSource(held, member);
+    for (const pending of this.#deps.events.all()) {
+      pending.copies.delete(member);
+      removeSource(pending, member);
     }
   }
 
@@ -195,8 +195,8 @@ export class Outbox {
     }
   }
 
-  #doneNotice(event: AlertEvent, handler: string, stamp = stampOf(event)): DoneNotice {
-    const { completions, self } = this.#host;
+  #doneMessage(event: AlertEvent, handler: string, stamp = stampOf(event)): DoneMessage {
+    const { completions, self } = this.#deps;
     const { topic, id } = event;
     const last = completions.last(topic, id, handler);
     const hasEntry = last?.entry !== undefined && compareStamps(last.stamp, stamp) >= 0;
@@ -205,29 +205,29 @@ export class Outbox {
 
   #drop(member: MemberId, queue: PeerQueue): void {
     const lost = queue.clear();
-    if (lost > 0) this.#host.counts.add("notices_dropped_gone", lost);
-    for (const held of this.#host.events.all()) {
-      if (held.copies.get(member) === "queued") held.copies.delete(member);
+    if (lost > 0) this.#deps.counts.add("notices_dropped_gone", lost);
+    for (const pending of this.#deps.events.all()) {
+      if (pending.copies.get(member) === "queued") pending.copies.delete(member);
     }
   }
 
   #armWake(queue: PeerQueue): void {
-    const at = queue.wakeAt(this.#host.now());
-    if (at !== undefined) this.#host.timers.set(at, () => {});
+    const at = queue.wakeAt(this.#deps.now());
+    if (at !== undefined) this.#deps.timers.set(at, () => {});
   }
 
   /** Marks and returns the owners that need a copy. */
-  #plan({ copies, event }: Held): readonly MemberId[] {
-    const { rankings, self } = this.#host;
+  #plan({ copies, event }: PendingEvent): readonly MemberId[] {
+    const { rankings, self } = this.#deps;
     const { acting } = rankings.of(event.topic);
     const without = acting.filter((member) => member !== self && !copies.has(member));
     for (const member of without) copies.set(member, "queued");
     return without;
   }
 
-  #queue(member: MemberId, held: Held): void {
-    const dropped = this.#peer(member).addEvent(held);
-    if (dropped > 0) this.#host.counts.add("settled_dropped_full", dropped);
+  #queue(member: MemberId, pending: PendingEvent): void {
+    const dropped = this.#peer(member).addEvent(pending);
+    if (dropped > 0) this.#deps.counts.add("settled_dropped_full", dropped);
   }
 
   #peer(member: MemberId): PeerQueue {

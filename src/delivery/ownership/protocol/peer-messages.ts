@@ -14,25 +14,25 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { Stamp } from "../stamp.ts";
 
 /** Identifies a send queue: the events of one alert for one handler. */
-export interface LaneId {
+export interface SendQueueId {
   readonly topic: string;
   readonly id: string;
   readonly handler: string;
 }
 
 /** An entry of the completion table: the newest event of an alert that a handler has finished. */
-export interface CompletionEntry extends LaneId {
+export interface CompletionEntry extends SendQueueId {
   readonly stamp: Stamp;
   readonly by: MemberId;
   /** Absent when the event was sent as it was raised. */
   readonly entry?: LogEntry | undefined;
 }
 
-export interface DoneNotice extends CompletionEntry {
+export interface DoneMessage extends CompletionEntry {
   readonly kind: "done";
 }
 
-export interface HoldNotice extends LaneId {
+export interface HoldMessage extends SendQueueId {
   readonly kind: "hold";
   /** True if the request has not started, because it waits for other sends or a log sync. */
   readonly queued?: true;
@@ -40,7 +40,7 @@ export interface HoldNotice extends LaneId {
   readonly pace?: ReceiverRate;
 }
 
-export interface PassNotice {
+export interface PassMessage {
   readonly kind: "pass";
   readonly event: AlertEvent;
   /** The handlers that are passed on. `null` means all handlers of the event. */
@@ -51,7 +51,7 @@ export interface PassNotice {
   readonly never?: readonly MemberId[];
 }
 
-export interface SettledNotice {
+export interface SettledMessage {
   readonly kind: "settled";
   readonly topic: string;
   readonly id: string;
@@ -62,11 +62,11 @@ export interface SettledNotice {
   readonly dropped?: true;
 }
 
-export type Notice = DoneNotice | HoldNotice | PassNotice | SettledNotice;
+export type PeerMessage = DoneMessage | HoldMessage | PassMessage | SettledMessage;
 
 /** Messages are applied before events. */
 export interface Batch {
-  readonly notices: readonly Notice[];
+  readonly notices: readonly PeerMessage[];
   readonly events: readonly AlertEvent[];
   /**
    * For each event, the sender's previous event of that alert, or `first` if there was none. It is
@@ -94,7 +94,7 @@ function areSame(a: readonly unknown[], b: readonly unknown[]): boolean {
 }
 
 /** Asks for completions changed after `since`, newest first. */
-export interface PullRequest {
+export interface LogSyncRequest {
   /** The peer's process run that `since` belongs to. If it differs, the peer returns everything. */
   readonly boot: string;
   readonly since: number;
@@ -104,7 +104,7 @@ export interface PullRequest {
   readonly digest: string;
 }
 
-export interface PullAnswer {
+export interface LogSyncResponse {
   readonly boot: string;
   /** The caller's next `since`, once it has read the last page. */
   readonly upTo: number;
@@ -112,13 +112,13 @@ export interface PullAnswer {
   /** The `before` for the next page, or 0 on the last page. */
   readonly next: number;
   /** The queues that the responding member is currently sending for. */
-  readonly holds: readonly LaneId[];
+  readonly holds: readonly SendQueueId[];
 }
 
-export function handlerKey({ topic, handler }: Omit<LaneId, "id">): string {
+export function handlerKey({ topic, handler }: Omit<SendQueueId, "id">): string {
   return JSON.stringify([topic, handler]);
 }
 
-export function laneKey(lane: LaneId): string {
-  return JSON.stringify([lane.topic, lane.id, lane.handler]);
+export function sendQueueKey(queue: SendQueueId): string {
+  return JSON.stringify([queue.topic, queue.id, queue.handler]);
 }

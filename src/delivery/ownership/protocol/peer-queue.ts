@@ -12,35 +12,35 @@ import {
   BATCH_BYTES_MAX,
   BATCH_EVENTS_MAX,
   BATCHES_IN_FLIGHT_MAX,
-  HELD_MAX,
-  NOTICE_BATCHES_IN_FLIGHT_MAX,
-  NOTICES_PAUSE_MS,
+  MESSAGE_BATCH_DELAY_MS,
+  MESSAGE_BATCHES_IN_FLIGHT_MAX,
   PAGE_MAX,
   PEER_EVENTS_MAX,
+  PENDING_EVENTS_MAX,
   RESEND_MAX_MS,
   RESEND_MIN_MS,
 } from "../limits.ts";
-import type { Held } from "../pending/pending-event.ts";
-import { type Batch, type HoldNotice, laneKey, type Notice } from "./peer-messages.ts";
+import type { PendingEvent } from "../pending/pending-event.ts";
+import { type Batch, type HoldMessage, type PeerMessage, sendQueueKey } from "./peer-messages.ts";
 
 interface Flight {
   /** All messages except `hold`. */
-  readonly notices: readonly Notice[];
+  readonly notices: readonly PeerMessage[];
   /** The `hold` messages by send queue, without those whose send has ended since. */
-  readonly holds: Map<string, HoldNotice> | undefined;
-  readonly events: readonly Held[];
+  readonly holds: Map<string, HoldMessage> | undefined;
+  readonly events: readonly PendingEvent[];
 }
 
 export class PeerQueue {
-  #notices: Notice[] = [];
+  #messages: PeerMessage[] = [];
   /** The `hold` messages by send queue. Only the latest one of each queue is sent. */
-  readonly #holds = new Map<string, HoldNotice>();
-  #events: Held[] = [];
+  readonly #holds = new Map<string, HoldMessage>();
+  #events: PendingEvent[] = [];
   readonly #flights = new Map<number, Flight>();
   #retryAt = 0;
   #retryMs = RESEND_MIN_MS;
   /** When messages were last sent. */
-  #toldAt = Number.NEGATIVE_INFINITY;
+  #messagesSentAt = Number.NEGATIVE_INFINITY;
   #wakeAt: number | undefined;
   /** The number of items that are still to be sent in batches of one. */
   #singly = 0;
@@ -51,29 +51,30 @@ export class PeerQueue {
   }
 
   get size(): number {
-    return this.#notices.length + this.#events.length;
+    return this.#messages.length + this.#events.length;
   }
 
   /** Returns false if the queue was full and its oldest message was dropped. */
-  addNotice(notice: Notice): boolean {
-    if (notice.kind === "hold") {
-      this.#holds.set(laneKey(notice), notice);
+  addMessage(message: PeerMessage): boolean {
+    if (message.kind === "hold") {
+      this.#holds.set(sendQueueKey(message), message);
       return true;
     }
-    if (notice.kind === "done") this.#endHold(laneKey(notice));
-    if (notice.kind === "pass") {
-      const { topic, id } = notice.event;
-      for (const handler of notice.handlers ?? []) this.#endHold(laneKey({ topic, id, handler }));
+    if (message.kind === "done") this.#endHold(sendQueueKey(message));
+    if (message.kind === "pass") {
+      const { topic, id } = message.event;
+      for (const handler of message.handlers ?? [])
+        this.#endHold(sendQueueKey({ topic, id, handler }));
     }
-    this.#notices.push(notice);
-    if (this.#notices.length <= HELD_MAX) return true;
-    this.#notices.splice(0, this.#notices.length - HELD_MAX);
+    this.#messages.push(message);
+    if (this.#messages.length <= PENDING_EVENTS_MAX) return true;
+    this.#messages.splice(0, this.#messages.length - PENDING_EVENTS_MAX);
     return false;
   }
 
   /** Queues an event. If the queue is full, drops the settled events and returns their number. */
-  addEvent(held: Held): number {
-    const count = this.#events.push(held);
+  addEvent(pending: PendingEvent): number {
+    const count = this.#events.push(pending);
     if (count <= PEER_EVENTS_MAX) return 0;
     this.#events = this.#events.filter(({ settled }) => !settled);
     return count - this.#events.length;
@@ -84,7 +85,7 @@ export class PeerQueue {
    * has not changed.
    */
   wakeAt(now: number): number | undefined {
-    const at = Math.max(this.#retryAt, this.#toldAt + NOTICES_PAUSE_MS);
+    const at = Math.max(this.#retryAt, this.#messagesSentAt + MESSAGE_BATCH_DELAY_MS);
     if (!this.#hasWork() || at <= now || at === this.#wakeAt) return undefined;
     this.#wakeAt = at;
     return at;
@@ -98,7 +99,7 @@ export class PeerQueue {
 
   /** Stops delaying messages for batching. */
   release(): void {
-    this.#toldAt = Number.NEGATIVE_INFINITY;
+    this.#messagesSentAt = Number.NEGATIVE_INFINITY;
   }
 
   /**
@@ -109,25 +110,25 @@ export class PeerQueue {
     // Messages have a higher in-flight limit than events, because a late message can cause a
     // takeover.
     const isFull = this.#flights.size >= BATCHES_IN_FLIGHT_MAX;
-    if (isFull && this.#flights.size >= NOTICE_BATCHES_IN_FLIGHT_MAX) return undefined;
+    if (isFull && this.#flights.size >= MESSAGE_BATCHES_IN_FLIGHT_MAX) return undefined;
     const isAlone = isFull || this.#events.length === 0;
-    if (isAlone && now < this.#toldAt + NOTICES_PAUSE_MS) return undefined;
+    if (isAlone && now < this.#messagesSentAt + MESSAGE_BATCH_DELAY_MS) return undefined;
     const max = this.#singly > 0 ? 1 : PAGE_MAX;
-    const kept = this.#notices.splice(0, max);
+    const kept = this.#messages.splice(0, max);
     const holds = this.#takeHolds(max - kept.length);
     const notices = holds === undefined ? kept : [...kept, ...holds.values()];
     const eventsMax = this.#singly > 0 ? 1 - notices.length : BATCH_EVENTS_MAX;
     const events = isFull ? [] : this.#takeEvents(to, eventsMax);
     if (notices.length === 0 && events.length === 0) return undefined;
-    if (notices.length > 0) this.#toldAt = now;
+    if (notices.length > 0) this.#messagesSentAt = now;
     this.#singly = Math.max(0, this.#singly - 1);
     this.#flights.set(number, { notices: kept, holds, events });
-    const before = events.map((held) => (held.producer ? held.before : undefined));
-    return { notices, events: events.map((held) => held.event), before };
+    const before = events.map((pending) => (pending.producer ? pending.before : undefined));
+    return { notices, events: events.map((pending) => pending.event), before };
   }
 
   /** Handles an acknowledgement, and returns the batch's events. */
-  delivered(number: number): readonly Held[] {
+  delivered(number: number): readonly PendingEvent[] {
     const flight = this.#flights.get(number);
     this.#flights.delete(number);
     this.hurry();
@@ -151,10 +152,10 @@ export class PeerQueue {
       if (size <= 1) return "dropped";
       this.#singly = size;
     }
-    this.#notices = [...flight.notices, ...this.#notices];
+    this.#messages = [...flight.notices, ...this.#messages];
     // Requeue the `hold` messages too, because losing two in a row would cause a takeover.
-    for (const [lane, hold] of flight.holds ?? []) {
-      if (!this.#holds.has(lane)) this.#holds.set(lane, hold);
+    for (const [queue, hold] of flight.holds ?? []) {
+      if (!this.#holds.has(queue)) this.#holds.set(queue, hold);
     }
     this.#events = [...flight.events, ...this.#events];
     // Concurrent failures count as one.
@@ -166,8 +167,8 @@ export class PeerQueue {
 
   /** Empties the queue, including batches in flight. Returns the number of dropped messages. */
   clear(): number {
-    const lost = this.#notices.length;
-    this.#notices = [];
+    const lost = this.#messages.length;
+    this.#messages = [];
     this.#events = [];
     this.#holds.clear();
     this.#flights.clear();
@@ -175,37 +176,37 @@ export class PeerQueue {
   }
 
   #hasWork(): boolean {
-    return this.#notices.length > 0 || this.#events.length > 0 || this.#holds.size > 0;
+    return this.#messages.length > 0 || this.#events.length > 0 || this.#holds.size > 0;
   }
 
-  #takeHolds(max: number): Map<string, HoldNotice> | undefined {
+  #takeHolds(max: number): Map<string, HoldMessage> | undefined {
     if (max <= 0 || this.#holds.size === 0) return undefined;
-    const taken = new Map<string, HoldNotice>();
-    for (const [lane, hold] of this.#holds) {
+    const taken = new Map<string, HoldMessage>();
+    for (const [queue, hold] of this.#holds) {
       if (taken.size >= max) break;
-      this.#holds.delete(lane);
-      taken.set(lane, hold);
+      this.#holds.delete(queue);
+      taken.set(queue, hold);
     }
     return taken;
   }
 
   /** Removes the `hold` of a finished send, so that it is not retried. */
-  #endHold(lane: string): void {
-    this.#holds.delete(lane);
-    for (const { holds } of this.#flights.values()) holds?.delete(lane);
+  #endHold(queue: string): void {
+    this.#holds.delete(queue);
+    for (const { holds } of this.#flights.values()) holds?.delete(queue);
   }
 
   /** Skips events that were dropped in the meantime, or that came from this peer. */
-  #takeEvents(to: MemberId, max: number): Held[] {
-    const taken: Held[] = [];
+  #takeEvents(to: MemberId, max: number): PendingEvent[] {
+    const taken: PendingEvent[] = [];
     let bytes = 0;
     let seen = 0;
-    for (const held of this.#events) {
+    for (const pending of this.#events) {
       if (taken.length >= max || bytes > BATCH_BYTES_MAX) break;
       seen++;
-      if (held.copies.get(to) !== "queued") continue;
-      bytes += roughBytes(held.event);
-      taken.push(held);
+      if (pending.copies.get(to) !== "queued") continue;
+      bytes += roughBytes(pending.event);
+      taken.push(pending);
     }
     this.#events.splice(0, seen);
     return taken;

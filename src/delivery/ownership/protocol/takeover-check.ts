@@ -6,10 +6,10 @@
  */
 
 import type { MemberId } from "#cluster/ports.ts";
-import type { Host } from "../components.ts";
+import type { Deps } from "../components.ts";
 import { GRACE_MS } from "../limits.ts";
 
-type QuestionsHost = Host<"dispatch" | "pulls">;
+type TakeoverCheckDeps = Deps<"dispatch" | "logSync">;
 
 interface Round {
   /** The start of the round, in core time. */
@@ -17,36 +17,36 @@ interface Round {
   readonly waitsFor: Set<MemberId>;
 }
 
-export class Questions {
-  readonly #host: QuestionsHost;
+export class TakeoverCheck {
+  readonly #deps: TakeoverCheckDeps;
   #round: Round | undefined;
   /** The start of the last completed round, in core time. */
   #askedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(host: QuestionsHost) {
-    this.#host = host;
+  constructor(deps: TakeoverCheckDeps) {
+    this.#deps = deps;
   }
 
   /** How long before a takeover a round starts, in ms. It is also the round's timeout. */
   get aheadMs(): number {
-    return Math.min(GRACE_MS, this.#host.delayMs / 4);
+    return Math.min(GRACE_MS, this.#deps.delayMs / 4);
   }
 
   /** True if a round has completed that is recent enough for a takeover at `dueAt`. */
   isAnswered(dueAt: number): boolean {
-    return this.#askedAt >= dueAt - this.#host.delayMs / 2;
+    return this.#askedAt >= dueAt - this.#deps.delayMs / 2;
   }
 
   /** Starts a round, unless one is in progress. */
   ask(): void {
     if (this.#round !== undefined) return;
-    const { counts, now, others, isLinked, pulls, timers } = this.#host;
+    const { counts, now, others, isLinked, logSync, timers } = this.#deps;
     const asked = others().filter(isLinked);
     const round = { begunAt: now(), waitsFor: new Set(asked) };
     this.#round = round;
     counts.add("asked_before_takeover");
     timers.set(now() + this.aheadMs, () => this.#end(round));
-    for (const member of asked) pulls.ask(member);
+    for (const member of asked) logSync.ask(member);
     if (asked.length === 0) this.#end(round);
   }
 
@@ -60,6 +60,6 @@ export class Questions {
     if (this.#round !== round) return;
     this.#round = undefined;
     this.#askedAt = round.begunAt;
-    this.#host.dispatch.runner.runAsked();
+    this.#deps.dispatch.runner.runAsked();
   }
 }

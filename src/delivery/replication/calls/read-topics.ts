@@ -3,7 +3,7 @@
  */
 
 import type { EventState } from "#alert/event.ts";
-import type { AlertStory } from "#alert/history/timeline.ts";
+import type { AlertTimeline } from "#alert/history/timeline.ts";
 import type { Level } from "#alert/level.ts";
 import type { HandlerHealth, OwnerDuties, TopicInfo } from "#alert/ports.ts";
 import { readLevel } from "#alert/replication/calls/wire-level.ts";
@@ -53,7 +53,7 @@ export interface ReadResponse {
   /** Set only for `duties` requests. */
   readonly duties?: OwnerDuties;
   /** Set only for `stories` requests. */
-  readonly stories?: ReadonlyMap<string, AlertStory>;
+  readonly stories?: ReadonlyMap<string, AlertTimeline>;
   /** Set only for `health` requests. */
   readonly health?: readonly HandlerHealth[];
   /** Set only for `inline` requests. */

@@ -3,7 +3,7 @@
  * time in ns]…]]`.
  */
 
-import type { AlertStory, PlannedStep, StoryOutcome } from "#alert/history/timeline.ts";
+import type { AlertTimeline, PlannedStep, TimelineOutcome } from "#alert/history/timeline.ts";
 import { readLevel } from "#alert/replication/calls/wire-level.ts";
 import { wireList, wireText } from "#cluster/rpc/define-call.ts";
 import { type Time, timeFromNanos, timeToNanos } from "#lib/time.ts";
@@ -16,7 +16,7 @@ const readTime = (input: unknown): Time => timeFromNanos(BigInt(wireText(input, 
 
 export function encodeTimeline([id, { changes, handlers }]: readonly [
   string,
-  AlertStory,
+  AlertTimeline,
 ]): unknown {
   return [
     id,
@@ -32,7 +32,7 @@ const STEPS = ["next", "spared"] as const;
  * Encodes planned notifications by event ID. They are sent in separate properties because older
  * releases expect a timeline to have exactly three items.
  */
-export function encodePlanned(timelines: ReadonlyMap<string, AlertStory> | undefined): object {
+export function encodePlanned(timelines: ReadonlyMap<string, AlertTimeline> | undefined): object {
   const planned = STEPS.map((name) => {
     const steps = [...(timelines ?? [])].flatMap(([id, { [name]: of }]) =>
       of === undefined ? [] : [[id, of.map(({ handler, at }) => [handler, nanos(at)])]],
@@ -45,7 +45,7 @@ export function encodePlanned(timelines: ReadonlyMap<string, AlertStory> | undef
 export function withPlanned(
   timelines: readonly unknown[],
   response: Readonly<Record<string, unknown>>,
-): ReadonlyMap<string, AlertStory> {
+): ReadonlyMap<string, AlertTimeline> {
   const found = new Map(timelines.map(readTimeline));
   for (const name of STEPS) {
     const planned = response[name];
@@ -65,7 +65,7 @@ function readStep(input: unknown): PlannedStep {
   return { handler: wireText(handler, "handler"), at: readTime(at) };
 }
 
-function readTimeline(input: unknown): readonly [id: string, story: AlertStory] {
+function readTimeline(input: unknown): readonly [id: string, story: AlertTimeline] {
   const [id, changes, handlers] = wireList(input, "story", 3);
   return [
     wireText(id, "id"),
@@ -79,7 +79,7 @@ function readTimeline(input: unknown): readonly [id: string, story: AlertStory] 
         return {
           handler: wireText(handler, "handler"),
           // An unknown outcome from a newer release is passed through unchanged.
-          outcome: wireText(outcome, "outcome") as StoryOutcome,
+          outcome: wireText(outcome, "outcome") as TimelineOutcome,
           reason: wireText(reason, "reason"),
           at: readTime(at),
         };
