@@ -103,9 +103,12 @@ export class HandlerRouter {
     const { levels, records } = this.#context;
     const known = handler.log.records.get(event.id);
     const isKnownNews = known !== undefined && this.#deps.updater.isNews(known, event);
-    const verdict = isKnownNews
-      ? matchAgainst(known, handler, event)
-      : handler.match(event, previousLevel);
+    // A restart keeps the queue of `keep: all`, but not the record's copy of its newest event.
+    const isQueueAhead = handler.keepsAll && known?.pending !== "no" && known?.event === undefined;
+    const verdict =
+      isKnownNews && !isQueueAhead
+        ? matchAgainst(known, handler, event)
+        : handler.match(event, previousLevel);
     if (verdict.kind !== "matches") {
       if (isKnownNews) this.#observe(known, handler, event, false);
       return this.#rejected(handler, event, verdict);
@@ -221,7 +224,8 @@ export class HandlerRouter {
     if (latest.level === event.level && escalation === record.escalation) return;
     // The first owner's record must not be older than the request that may follow.
     records.save(record, ownership.isFirstOwner(event.topic) ? "now" : "soon");
-    if (!isWanted && record.knownProgress !== undefined) this.#deps.reconciler.wake(record);
+    const mayBeDue = record.knownProgress !== undefined || record.log.formers !== undefined;
+    if (!isWanted && mayBeDue) this.#deps.reconciler.wake(record);
   }
 
   #queue(record: LogRecord, handler: ActiveHandler, event: AlertEvent): void {

@@ -150,3 +150,27 @@ test("keep: all queues only changes for changed(), also while the receiver is do
   });
   expect(history).toMatchObject([{ level: CRITICAL, tick: 0 }]);
 });
+
+test("keep: all queues the first change after a restart for changed()", () => {
+  const history = historyOf({
+    handler: { task: "each", keep: "all", match: "changed() == TRUE" },
+    levels: [CRITICAL, CRITICAL, OK, OK, CRITICAL],
+    disturbances: [
+      { kind: "silence", task: "each", atMs: 500, forMs: 6_000 },
+      { kind: "kill", member: 0, atMs: 3_500, forMs: 700 },
+    ],
+  });
+  expect(history).toMatchObject([{ level: CRITICAL }, { level: OK }, { level: CRITICAL }]);
+});
+
+test("a former receiver that missed a recovery gets one when the alert fires again", () => {
+  const history = historyOf({
+    handler: { match: "level() == CRITICAL" },
+    levels: [CRITICAL, OK, OK, OK, WARNING],
+    disturbances: [{ kind: "move", handler: "h", atMs: 2_100, forMs: 0 }],
+  });
+  expect(history).toMatchObject([
+    { receiver: "h/0", level: CRITICAL },
+    { receiver: "h/0", level: OK },
+  ]);
+});

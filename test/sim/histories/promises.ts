@@ -101,7 +101,8 @@ function* duplicates(history: History): Iterable<string> {
 function* order(history: History): Iterable<string> {
   for (const [before, one] of pairs(history)) {
     if (before.tick === undefined || one.tick === undefined || one.tick >= before.tick) continue;
-    if (!history.had(["kill"], before.atMs - CATCH_UP_MS, one.atMs)) {
+    // A request that got an error does not count as delivered.
+    if (before.fault !== "mute" && !history.had(["kill"], before.atMs - CATCH_UP_MS, one.atMs)) {
       yield `${describe(one)} follows ${describe(before)}`;
     }
   }
