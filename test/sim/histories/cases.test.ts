@@ -174,3 +174,15 @@ test("a former receiver that missed a recovery gets one when the alert fires aga
     { receiver: "h/0", level: OK },
   ]);
 });
+
+test("a member that gets its points late does not repeat them after the alert node is renumbered", () => {
+  const history = historyOf({
+    members: 3,
+    levels: [OK, CRITICAL, OK],
+    disturbances: [
+      { kind: "late", member: 1, atMs: 500, forMs: 4_000 },
+      { kind: "edit", handler: SCRIPT, atMs: 3_100, forMs: 0 },
+    ],
+  });
+  expect(history).toMatchObject([{ level: CRITICAL }, { level: OK }]);
+});

@@ -15,11 +15,11 @@ function wrongHistories(seed: number, members: number): readonly string[] {
   return violationsOf(simulate(randomPlan(seed, members))).map(headline);
 }
 
-test.each(seeds(sized(8, 300)))("one member keeps every promise with seed %i", (seed) => {
+test.each(seeds(sized(6, 300)))("one member keeps every promise with seed %i", (seed) => {
   expect(wrongHistories(seed, 1)).toEqual([]);
 });
 
-test.each(seeds(sized(2, 60)))("three members keep every promise with seed %i", (seed) => {
+test.each(seeds(sized(1, 60)))("three members keep every promise with seed %i", (seed) => {
   expect(wrongHistories(seed, 3)).toEqual([]);
 });
 

@@ -48,8 +48,8 @@ test("one member keeps every promise whichever storage operation it is killed at
   expect(killAtOperations(SCENARIO, 1)).toEqual([]);
 });
 
-const step = sized(97, 1);
+const step = sized(61, 1);
 
-test(`three members keep every promise with a kill at one in ${step} storage operations`, () => {
+test(`three members keep every promise with kills at storage operations ${step} apart`, () => {
   expect(killAtOperations({ ...SCENARIO, members: 3, calmMs: 25_000 }, step)).toEqual([]);
 });
