@@ -36,6 +36,8 @@ export interface Ownership {
    */
   openInline(topic: string, handlers: string): void;
   closeInline(topic: string): void;
+  /** A task with an alert node has stopped on this member. */
+  taskStopped?(task: string): void;
   /** The number of events of a topic for which this member may still have to send notifications. */
   pending(topic: string): number;
   /** True if this member currently owns the topic. */

@@ -315,6 +315,10 @@ export class AlertService implements EventSink, TopicStates {
     };
   }
 
+  taskStopped(task: string): void {
+    this.#ownership?.taskStopped?.(task);
+  }
+
   closeInline(topic: string): void {
     this.handlers.closeInline(topic);
   }

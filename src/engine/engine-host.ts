@@ -614,6 +614,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
       remember: (topic, state) => alerts.remember(topic, state),
       takeInline: (topic) => alerts.takeInline?.(topic) ?? (() => {}),
       closeInline: (topic) => alerts.closeInline(topic),
+      taskStopped: (task) => alerts.taskStopped?.(task),
       settled: () => alerts.settled(),
     };
   }

@@ -226,6 +226,8 @@ export interface AlertPort {
   takeInline?(topic: string): (to: string) => void;
   /** Detaches the inline handlers; the state stays. */
   closeInline(topic: string): void;
+  /** Called by each alert node when its task stops. */
+  taskStopped?(task: string): void;
   /** Resolves when everything published so far is durable. Rejects if the disk write fails. */
   settled(): Promise<void>;
 }

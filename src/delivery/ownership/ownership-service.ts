@@ -226,6 +226,10 @@ export class OwnershipService implements Ownership {
     });
   }
 
+  taskStopped(task: string): void {
+    this.#doubtful?.forgetTask(task);
+  }
+
   repeated(event: AlertEvent): AlertEvent {
     return this.#deps.order?.placed(event) ?? event;
   }

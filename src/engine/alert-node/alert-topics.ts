@@ -30,6 +30,7 @@ export class AlertTopics {
     this.#alerts = alerts;
     this.#own = own;
     this.#named = options.topic;
+    context.onStop(() => alerts.taskStopped?.(task.id));
     // Handlers from an earlier script may still have to send recoveries.
     if (!hasHandlers && alerts.isBlank(this.#ownName)) return;
     alerts.openInline(this.#ownName, options.handlers, options.topic);

@@ -50,6 +50,7 @@ function started(second: number, level: Level) {
       for (const [seconds, of] of raised) publish(event(seconds, of));
     },
     divided: (seconds: number, of: Level) => publish(event(seconds, of, { isDivided: true })),
+    stopTask: () => doubtful.forgetTask(sampleAlert.taskName),
     pass: () => {
       for (const run of timers.splice(0)) run();
     },
@@ -128,4 +129,12 @@ test("after them the order of the ID is known", () => {
   pass();
   raise([45, 3]);
   expect(told()).toEqual([[45, 3]]);
+});
+
+test("an old event is not raised again when its task stops before the newer points arrive", () => {
+  const { raise, stopTask, pass, told } = started(50, 0);
+  raise([30, 3]);
+  stopTask();
+  pass();
+  expect(told()).toEqual([]);
 });

@@ -48,6 +48,13 @@ export class OutOfOrderEvents {
     if (!isKnown) after(REDELIVERY_WINDOW_MS, () => this.#decide(key));
   }
 
+  /** The task has stopped and misses the newer points, so their absence proves nothing. */
+  forgetTask(task: string): void {
+    for (const [key, { event }] of this.#events) {
+      if (event.taskName === task) this.#events.delete(key);
+    }
+  }
+
   #decide(key: string): void {
     const doubtful = this.#events.get(key);
     if (doubtful === undefined) return;
