@@ -373,6 +373,8 @@ export class Reconciler {
   #trace(situation: RecordSituation, record: LogRecord, decision: Decision): void {
     const { clock, trace } = this.#context;
     const step = { ...explain(decision, situation), handler: record.log.id, at: clock.now() };
+    // The dispatcher has already traced a decision that was made in the event's turn.
+    if (trace.lastStep(situation.event, step.handler)?.reason === step.reason) return;
     trace.step(situation.event, step);
   }
 

@@ -1,6 +1,6 @@
 /** Applies to the notification log what happens besides events: merged states, acknowledgements, deletions. */
 
-import type { EventState } from "#alert/event.ts";
+import { BEFORE_ALL, type EventState } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Completion, EventPosition, EventSink } from "#alert/ports.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
@@ -70,7 +70,11 @@ export class LogMaintenance {
   /** An alert node has restored a state. `isUnsent`: the receivers were told that it is resolved. */
   remembered(topic: string, { id }: EventState, isUnsent: boolean): void {
     const { records } = this.#context;
-    for (const log of isUnsent ? records.of(topic) : []) records.openRecord(log, id, OK);
+    for (const log of isUnsent ? records.of(topic) : []) {
+      const record = records.openRecord(log, id, OK);
+      // The state is older than that recovery, so it would not count as a change.
+      if (record.decided.level === OK) record.decided = { time: BEFORE_ALL, level: OK };
+    }
     this.recheck(topic, id);
   }
 

@@ -227,7 +227,7 @@ export class OwnershipService implements Ownership {
   }
 
   taskStopped(task: string): void {
-    this.#doubtful?.forgetTask(task);
+    this.#outOfOrder?.forgetTask(task);
   }
 
   repeated(event: AlertEvent): AlertEvent {
