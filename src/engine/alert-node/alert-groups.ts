@@ -287,6 +287,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const state = known.id === "" ? undefined : this.#events.savedState(known.id);
     if (state !== undefined && isLater(state, known)) {
       known.resumeFrom(state);
+      known.publishedLevel = undefined;
       known.delay = undefined;
     } else if (state?.task === this.#task && this.isDisposable) {
       // Points that were written again after the snapshot may have raised an older event.

@@ -23,6 +23,10 @@ test.each(seeds(sized(1, 60)))("three members keep every promise with seed %i", 
   expect(wrongHistories(seed, 3)).toEqual([]);
 });
 
+test("an alert that was snapshotted while inhibited is resolved after a kill", () => {
+  expect(wrongHistories(280, 1)).toEqual([]);
+});
+
 test.each([
   ["an event that is left out stops counting as waiting", 65, 1],
   ["the sweep does not count what waits for the next tick", 29, 3],
