@@ -171,9 +171,7 @@ describe("inline topics of one member", () => {
     expect([runners.isShared("t"), runners.groupOf("t")]).toEqual([false, [A, B]]);
     expect(runners.open("t", "1", 0)).toBe("again");
     expect(runners.isShared("t")).toBe(true);
-    expect(runners.open("t", "3", 0)).toBe("later");
-    expect(runners.groupOf("t")).toEqual([A, B]);
-    expect(runners.withdraw("t", 0)).toBe("3");
+    expect(runners.open("t", "3", 0)).toBe("started");
     expect([runners.isOpen("t"), runners.groupOf("t")]).toEqual([true, [A]]);
   });
 

@@ -27,6 +27,10 @@ test("an alert that was snapshotted while inhibited is resolved after a kill", (
   expect(wrongHistories(280, 1)).toEqual([]);
 });
 
+test("three members send each event once while their task gets another receiver", () => {
+  expect(wrongHistories(3, 3)).toEqual([]);
+});
+
 test.each([
   ["an event that is left out stops counting as waiting", 65, 1],
   ["the sweep does not count what waits for the next tick", 29, 3],

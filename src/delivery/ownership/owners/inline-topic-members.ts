@@ -14,8 +14,6 @@ interface Own {
   fingerprint: string;
   /** True while the handlers are attached, and false while they drain. */
   open: boolean;
-  /** The fingerprint to use once the current one is withdrawn, or an empty string. */
-  next: string;
   /** No event is sent before this core time. */
   quietUntil: number;
 }
@@ -39,51 +37,30 @@ export class InlineTopicMembers {
 
   /**
    * Registers a topic's handlers. Returns `started` if they must be announced, `again` if they
-   * already are, `later` if the old ones must be withdrawn first, or `full` if the limit is
-   * reached.
+   * already are, or `full` if the limit is reached.
    */
-  open(
-    topic: string,
-    fingerprint: string,
-    quietUntil: number,
-  ): "started" | "again" | "later" | "full" {
+  open(topic: string, fingerprint: string, quietUntil: number): "started" | "again" | "full" {
     const known = this.#own.get(topic);
-    if (known === undefined) {
-      if (this.#own.size >= INLINE_TOPICS_MAX) return "full";
-      this.#own.set(topic, { fingerprint, open: true, next: "", quietUntil });
-      return "started";
-    }
-    if (known.fingerprint === fingerprint) {
+    if (known === undefined && this.#own.size >= INLINE_TOPICS_MAX) return "full";
+    if (known?.fingerprint === fingerprint) {
       known.open = true;
-      known.next = "";
       return "again";
     }
-    known.open = false;
-    known.next = fingerprint;
-    known.quietUntil = quietUntil;
-    return "later";
+    // Changed handlers join their new group at once. Until they do, every member sends by itself.
+    this.#own.set(topic, { fingerprint, open: true, quietUntil });
+    return "started";
   }
 
   /** Marks a topic as closing. Returns true if it must be withdrawn later. */
   close(topic: string): boolean {
     const known = this.#own.get(topic);
-    if (known === undefined) return false;
-    known.open = false;
-    known.next = "";
-    return true;
+    if (known !== undefined) known.open = false;
+    return known !== undefined;
   }
 
-  /**
-   * Removes a drained topic from its group. Returns the topic's next fingerprint, or an empty
-   * string.
-   */
-  withdraw(topic: string, quietUntil: number): string {
-    const known = this.#own.get(topic);
-    if (known === undefined || known.open) return known?.fingerprint ?? "";
+  /** Removes a drained topic from its group. */
+  withdraw(topic: string): void {
     this.#own.delete(topic);
-    if (known.next === "") return "";
-    this.#own.set(topic, { fingerprint: known.next, open: true, next: "", quietUntil });
-    return known.next;
   }
 
   isOpen(topic: string): boolean {

@@ -50,17 +50,14 @@ export class InlineTopicSharing {
     const { inlineMembers } = this.#deps;
     const fingerprint = digestOf(handlers).toString(16);
     const result = inlineMembers.open(topic, fingerprint, this.#deps.now() + INLINE_QUIET_MS);
+    this.#closing.delete(topic);
     if (result === "full") this.#deps.counts.add("inline_not_shared_full");
-    else if (result === "again") this.#closing.delete(topic);
-    else if (result === "later") this.#close(topic);
-    else this.#announce(topic, fingerprint);
+    else if (result === "started") this.#announce(topic, fingerprint);
   }
 
   close(topic: string): void {
-    if (this.#deps.inlineMembers.close(topic)) this.#close(topic);
-  }
+    if (!this.#deps.inlineMembers.close(topic)) return;
 
-  #close(topic: string): void {
     this.#handOver(topic);
     const look = ++this.#looks;
     this.#closing.set(topic, look);
@@ -78,7 +75,8 @@ export class InlineTopicSharing {
     }
     this.#closing.delete(topic);
     this.#letGo(topic);
-    this.#announce(topic, this.#deps.inlineMembers.withdraw(topic, now() + INLINE_QUIET_MS));
+    this.#deps.inlineMembers.withdraw(topic);
+    this.#announce(topic, "");
   }
 
   /** Passes on the topic's unstarted sends. */
