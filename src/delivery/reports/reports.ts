@@ -173,7 +173,7 @@ export class Reports implements DeliveryReports {
       early_events_dropped: earlyEventsDropped,
       topic_store_failures: topicStoreFailures,
       silences: this.#context.silences.size,
-      owed: deferredCounts(this.#context, this.#deps).deferred,
+      owed: this.#context.records.deferred.size + this.#deps.ordered.size,
       owed_given_up: this.#deps.ordered.givenUp + this.#deps.sweeper.givenUp,
       sweep_repairs: this.#deps.sweeper.repaired,
     };
