@@ -1,9 +1,12 @@
 /** Blocks that another program packed, and any bytes. */
 
 import { expect, test } from "bun:test";
-import { snappyCompress } from "hysnappy";
+import { snappyCompressor } from "hysnappy";
 import { unpackBlock, unpackedSize, unpackSteps } from "#lib/formats/snappy.ts";
 import fc from "#test/support/fc.ts";
+
+// One instance: each new WebAssembly memory can cause a full garbage collection.
+const snappyCompress = snappyCompressor();
 
 /** Texts that repeat themselves near and far, and what cannot be packed. */
 const content = fc

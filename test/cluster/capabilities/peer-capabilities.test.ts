@@ -106,6 +106,6 @@ test("a check-up names what a member does not understand", () => {
   expect(others).toEqual([]);
   expect(found).toMatchObject({
     to: "host2:9092",
-    problem: "it does not know handler ntfy (handler t/a, handler t/b)",
+    problem: "it does not support handler ntfy (handler t/a, handler t/b)",
   });
 });

@@ -129,9 +129,13 @@ describe("files", () => {
 
   test.each([
     ["tls-ca", { ca: "/nowhere/ca.pem" }, "open /nowhere/ca.pem: no such file or directory"],
-    ["tls-certificate", { certificate: file("t", "text") }, "holds no certificate in PEM form"],
-    ["tls-ca", { ca: file("t", "text") }, "holds no certificate in PEM form"],
-    ["tls-private-key", { privateKey: file("t", "text") }, "holds no unencrypted private key"],
+    ["tls-certificate", { certificate: file("t", "text") }, "contains no PEM certificate"],
+    ["tls-ca", { ca: file("t", "text") }, "contains no PEM certificate"],
+    [
+      "tls-private-key",
+      { privateKey: file("t", "text") },
+      "contains no unencrypted PEM private key",
+    ],
     [
       "tls-private-key",
       { privateKey: authority.path("elsewhere.key") },

@@ -108,7 +108,7 @@ test("queue shows counters, pending notifications and the last error", async () 
       slowed: 0,
       perSecond: null,
       waits: [
-        { reason: "the receiver could not be reached", events: 1, next: "2020-09-13T12:26:40Z" },
+        { reason: "the receiver could not be reached", events: 1, next: "2020-09-13T12:26:41Z" },
       ],
     },
   });

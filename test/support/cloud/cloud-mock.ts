@@ -18,6 +18,8 @@ export class CloudMock {
   authorization = "";
   readonly #server: Bun.Server<undefined>;
   #version = 7;
+  /** Kubernetes has its own, or an update of a Swarm service would make a request conflict. */
+  readonly #scaleVersion = 7;
 
   constructor() {
     this.#server = Bun.serve({
@@ -64,7 +66,7 @@ export class CloudMock {
       const message = `deployments.apps "${name}" not found`;
       return Response.json({ kind: "Status", status: "Failure", message }, { status: 404 });
     }
-    const metadata = { name, namespace: "default", resourceVersion: String(this.#version) };
+    const metadata = { name, namespace: "default", resourceVersion: String(this.#scaleVersion) };
     if (body !== "") {
       const sent = JSON.parse(body);
       if (sent.metadata.resourceVersion !== metadata.resourceVersion) {
