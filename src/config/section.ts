@@ -57,7 +57,7 @@ export interface Section<N extends string = string, T = unknown, L extends boole
   validate(elements: readonly T[], context: ValidationContext): readonly Problem[];
   /** Names an unsupported feature that these elements enable, if any. */
   unavailable(elements: readonly T[]): string | undefined;
-  /** A line for the log when the file mentions a section that has no effect here. */
+  /** The message to log if the configuration file contains this section and it is ignored. */
   readonly ignored: string | undefined;
   /** Returns the defaults that are implied by the keys in the file. */
   implied(written: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>>;

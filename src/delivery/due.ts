@@ -75,7 +75,10 @@ export type WaitReason =
   | "match"
   | "notified";
 
-/** `known` and `match` finish a pending event without a notification. */
+/**
+ * Why no notification is due. A pending event is dropped if the receiver already has its level
+ * (`known`), or if the handler's `match` rejects it (`match`).
+ */
 export type IdleReason =
   | "up-to-date"
   | "known"

@@ -245,7 +245,7 @@ export class OncallService {
     const handler = handlerOf(method);
     const problem = this.#deps.check(handler);
     if (problem !== undefined) return problem;
-    // Internal handler kinds reject `after`, which makes them easy to detect.
+    // Detect internal handler kinds by validating with `after`, which only they reject.
     const isInside = this.#deps.check({ ...handler, after: "1m" }) !== undefined;
     return isInside
       ? `${kind} is an internal handler; use a kind that sends notifications`

@@ -88,12 +88,12 @@ export class Rankings {
     return this.#epoch;
   }
 
-  /** When the acting owners last changed; core time. */
+  /** When the acting owners last changed; active time. */
   get changedAt(): number {
     return this.#changedAt;
   }
 
-  /** The acting owners of some topics are others from now on; core time. */
+  /** The acting owners of some topics are others from now on; active time. */
   ownersChanged(now: number): void {
     this.#epoch++;
     this.#changedAt = now;

@@ -42,8 +42,8 @@ export interface MergeListeners {
 }
 
 /**
- * Where an ALIVE update came from. `before-worse` is a synced entry whose actual rank is applied
- * next, so the ALIVE is not gossiped.
+ * The source of an ALIVE update. `before-worse` means that a state sync reported the member in
+ * another state. That state is applied next, so the intermediate ALIVE is not gossiped.
  */
 type AliveSource = "gossip" | "table" | "before-worse";
 

@@ -14,7 +14,7 @@ export const alert = defineSection({
     "persist-topics": flag(true, { doc: "Keep topic states across restarts." }),
     "topic-buffer-length": integer(5000, {
       min: 1,
-      doc: "Maximum number of pending events that are queued for a handler at once. The rest are queued as the handler catches up.",
+      doc: "Maximum number of events in a handler's queue. Further events wait, and are added as the handler catches up.",
     }),
     redundancy: integer(0, {
       min: 0,

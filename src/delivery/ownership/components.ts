@@ -39,7 +39,7 @@ import { TakeoverCheck } from "./protocol/takeover-check.ts";
 /** The initial state when the process starts. */
 export interface CoreStart {
   readonly view: ClusterView;
-  /** The current core time: monotonic ms, excluding process stalls. */
+  /** The current active time: monotonic ms, excluding process stalls. */
   readonly now: number;
   /** The completions loaded from disk. */
   readonly completions: Iterable<CompletionEntry>;
@@ -79,7 +79,7 @@ export class CoreComponents {
   readonly outputs = new Outputs();
   readonly timers = new TimerHeap();
   readonly counts = new ReasonCounts();
-  /** Returns the core time: monotonic ms, excluding process stalls. */
+  /** Returns the active time: monotonic ms, excluding process stalls. */
   readonly now: () => number;
   /** True if there is no other member. */
   readonly isAlone = (): boolean => this.topology.isAlone;
@@ -122,7 +122,7 @@ export class CoreComponents {
   readonly handoff: Handoff;
   readonly topology: Topology;
 
-  /** `now` returns the core time. */
+  /** `now` returns the active time. */
   constructor(
     ports: CorePorts,
     random: Random,

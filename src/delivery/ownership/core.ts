@@ -5,7 +5,7 @@
  * the outputs with `flush`. It never waits, reads a clock or uses a socket, so the simulator runs
  * the same code. A standalone server is a cluster of one.
  *
- * All times are *core time*: monotonic ms excluding stalls of this process. A stall therefore
+ * All times are *active time*: monotonic ms excluding stalls of this process. A stall therefore
  * extends every timer automatically.
  */
 

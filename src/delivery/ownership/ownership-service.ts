@@ -4,7 +4,7 @@
  *
  * Inputs are applied immediately, and outputs are performed together at the end of the tick. A
  * thousand events published at once thus need only a few batches and one commit. Process stalls are
- * measured here and subtracted from the core time.
+ * measured here and subtracted from the active time.
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
@@ -270,8 +270,8 @@ export class OwnershipService implements Ownership {
   }
 
   /**
-   * Registers an action that one member performs on behalf of all that run the task. `topic` is
-   * named like an inline topic.
+   * Registers an action that only one of the members that run a task performs. `topic` identifies
+   * the action, and has the format of an inline topic's name.
    */
   shareDuty(topic: string): void {
     this.#input(({ inline }) => inline.open(topic, "duty"));
@@ -440,7 +440,7 @@ export class OwnershipService implements Ownership {
     });
   }
 
-  /** Returns the core time: monotonic ms, excluding process stalls. */
+  /** Returns the active time: monotonic ms, excluding process stalls. */
   #now(): number {
     return this.#deps.clock.monoMs() - this.#stalledMs;
   }

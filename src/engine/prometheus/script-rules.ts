@@ -18,7 +18,7 @@ export interface ScriptRule {
   readonly for: DurationNs;
   readonly keepFiringFor: DurationNs;
   readonly limit: number;
-  /** The topic that the alert names; empty without one. */
+  /** The alert node's topic, or an empty string if none is set. */
   readonly topic: string;
   readonly labels: readonly NamedText[];
   readonly annotations: readonly NamedText[];

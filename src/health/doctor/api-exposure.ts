@@ -34,7 +34,7 @@ export function apiWarnings(
   if (!http["auth-enabled"]) {
     if (isLoopback(splitAddress(http["bind-address"]).host)) return [];
     return [
-      // No full address is suggested: instances that share a file listen on different ports.
+      // Suggest no port, because instances that share a configuration file use different ones.
       `anyone who can reach port ${port} has full access: ` +
         "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address",
     ];

@@ -112,8 +112,8 @@ export class FieldLayout {
 }
 
 /**
- * Splits each key into 8-byte words, where the last may overlap. A key gets none if it is too short
- * or a word fails `isExactWord`.
+ * Splits each key into 8-byte words. The last word may overlap the previous one. A key is skipped
+ * if it is too short, or if one of its words fails `isExactWord`.
  */
 function wordsOf(
   bytes: Uint8Array,

@@ -10,7 +10,7 @@ const DELAY_MS = 10_000;
 const OWNERS = 3;
 const IDS = Array.from({ length: OWNERS + 2 }, (_, i) => memberId(i + 1));
 
-/** When each member takes in as an owner what it raised, if nobody ever acknowledges it; core time. */
+/** When each member takes in as an owner what it raised, if nobody ever acknowledges it; active time. */
 function takenInAt(localId = memberId(1)): number | undefined {
   let now = 0;
   let taken: number | undefined;

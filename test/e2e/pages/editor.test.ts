@@ -201,6 +201,8 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     const proxy = Bun.serve({
       port: 0,
       hostname: "127.0.0.1",
+      // On a busy machine, a backtest takes longer than the default of 10 seconds.
+      idleTimeout: 0,
       fetch: async (request) => {
         const { pathname, search } = new URL(request.url);
         const { method, headers } = request;

@@ -32,7 +32,7 @@ export type Verdict = "take" | "keep" | "drop";
 
 export interface ProducerArbiterDeps {
   readonly delayMs: number;
-  /** Returns the core time. */
+  /** Returns the active time. */
   now(): number;
   /** True if the member is not gone, and is not known to have stopped the task. */
   isActive(member: MemberId, topic: string): boolean;
@@ -43,7 +43,7 @@ export interface ProducerArbiterDeps {
 interface Producer {
   readonly member: MemberId;
   last: Stamp;
-  /** When the producer reported its last event, in core time. */
+  /** When the producer reported its last event, in active time. */
   at: number;
   /**
    * The time between its last two reports of the same level, in ms, or 0 if it has not repeated.

@@ -10,7 +10,7 @@ import type { MemberId } from "#cluster/ports.ts";
 import { CACHED_MAX } from "../limits.ts";
 import type { CompletionEntry, SendQueueId } from "../protocol/peer-messages.ts";
 
-/** The activity of one member's queue for one handler, in core time. */
+/** The activity of one member's queue for one handler, in active time. */
 export interface QueueProgress {
   /** When the owner last reported a hold or a completion. */
   readonly heardAt: number;

@@ -18,7 +18,7 @@ export class Sends {
   readonly #sending = new Map<number, PendingSend>();
   #tickets = 0;
   #hasBeat = false;
-  /** The end of the period that `hurry` starts, in core time. */
+  /** The end of the period that `hurry` starts, in active time. */
   #hurriedUntil = Number.NEGATIVE_INFINITY;
   /** Takeover counts for rank 1, rank 2, and all higher ranks including stand-ins. */
   readonly #takeovers: [number, number, number] = [0, 0, 0];

@@ -19,7 +19,7 @@ type TakeoverDelayDeps = Pick<
 >;
 
 export interface Due {
-  /** The due time, in core time. */
+  /** The due time, in active time. */
   readonly at: number;
   /** The counter to increment if the send starts at that time. */
   readonly why: Reason;
@@ -27,7 +27,7 @@ export interface Due {
 
 export class TakeoverDelay {
   readonly #deps: TakeoverDelayDeps;
-  /** When each member last requested a log sync, in core time. */
+  /** When each member last requested a log sync, in active time. */
   readonly #askedAt = new Map<MemberId, number>();
   readonly progress: PeerProgress;
   /** The total stall time since `#awaySince`, in ms. */

@@ -14,7 +14,7 @@ interface Own {
   fingerprint: string;
   /** True while the handlers are attached, and false while they drain. */
   open: boolean;
-  /** No event is sent before this core time. */
+  /** No event is sent before this active time. */
   quietUntil: number;
 }
 

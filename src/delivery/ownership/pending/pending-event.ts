@@ -32,9 +32,9 @@ export interface PendingEvent {
   role: "owner" | "watcher";
   /** True if no owner acknowledged the event in time, so this producer sends it. */
   excused: boolean;
-  /** When this member received the event, in core time. */
+  /** When this member received the event, in active time. */
   receivedAt: number;
-  /** No send starts before this core time. */
+  /** No send starts before this active time. */
   notBefore: number;
   /** The members that sent us the event and expect a `settled` message. See `addSource`. */
   sources: readonly MemberId[];
@@ -88,7 +88,7 @@ export interface PendingSend {
   isAttempted: boolean;
   passedAt: number;
   ticket: number;
-  /** In a long queue: when the next `hold` for this send is due, in core time. */
+  /** In a long queue: when the next `hold` for this send is due, in active time. */
   holdAt: number;
 }
 
@@ -97,16 +97,16 @@ export interface SendQueue extends SendQueueId {
   readonly sends: PendingSend[];
   /** The other owner that has announced a `hold` for this queue. */
   holder: MemberId | undefined;
-  /** The time of another owner's last activity, in core time. */
+  /** The time of another owner's last activity, in active time. */
   renewedAt: number;
-  /** When a send of this member last ended; core time. */
+  /** When a send of this member last ended; active time. */
   endedAt: number;
   /** The time of the first `hold` since the last progress. */
   heldSince: number | undefined;
   /** True if the holder's request has not started yet, so that it may take a long time. */
   holderQueued: boolean;
   timer: HeapTimer | undefined;
-  /** The end of the pause that the receiver has requested from the holder, in core time. */
+  /** The end of the pause that the receiver has requested from the holder, in active time. */
   pausedUntil: number;
 }
 

@@ -122,7 +122,7 @@ export class Inbox {
     for (const member of acting) if (member !== self) outbox.sendMessage(member, answer);
   }
 
-  /** Drops an event that the first owner has rejected as another producer's duplicate. */
+  /** Drops an event that the first owner rejected, because another member had already raised it. */
   #dropped({ topic, id, stamp }: SettledMessage): void {
     const { events, ports, recent } = this.#deps;
     const key = keyOf(topic, id, stamp);

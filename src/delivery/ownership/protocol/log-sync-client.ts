@@ -60,10 +60,10 @@ export class LogSyncClient {
   #armedFor: number | undefined;
   /** The membership version, incremented on each change. */
   #table = 0;
-  /** Until this core time, disconnected members are waited for too. */
+  /** Until this active time, disconnected members are waited for too. */
   #patientUntil = Number.NEGATIVE_INFINITY;
   /**
-   * Until this core time, members stored as gone are waited for, because they may have returned.
+   * Until this active time, members stored as gone are waited for, because they may have returned.
    */
   #startedUntil = Number.NEGATIVE_INFINITY;
 

@@ -18,7 +18,7 @@ export class LogSyncGate {
     return this.#until !== undefined;
   }
 
-  /** The deadline at which the gate opens, in core time. */
+  /** The deadline at which the gate opens, in active time. */
   get until(): number | undefined {
     return this.#until;
   }

@@ -19,7 +19,7 @@ type OutboxDeps = Deps<"liveness" | "completions" | "events" | "journal">;
 export class Outbox {
   readonly #deps: OutboxDeps;
   readonly #peers = new Map<MemberId, PeerQueue>();
-  /** When each member last disconnected, in core time. */
+  /** When each member last disconnected, in active time. */
   readonly #lostAt = new Map<MemberId, number>();
 
   constructor(deps: OutboxDeps) {
@@ -171,7 +171,7 @@ export class Outbox {
     }
   }
 
-  /** Returns when any of these members last disconnected, in core time. */
+  /** Returns when any of these members last disconnected, in active time. */
   lostAt(members: readonly MemberId[]): number {
     let at = Number.NEGATIVE_INFINITY;
     for (const member of members) at = Math.max(at, this.#lostAt.get(member) ?? at);

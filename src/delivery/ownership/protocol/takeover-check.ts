@@ -12,7 +12,7 @@ import { GRACE_MS } from "../limits.ts";
 type TakeoverCheckDeps = Deps<"dispatch" | "logSync">;
 
 interface Round {
-  /** The start of the round, in core time. */
+  /** The start of the round, in active time. */
   readonly begunAt: number;
   readonly waitsFor: Set<MemberId>;
 }
@@ -20,7 +20,7 @@ interface Round {
 export class TakeoverCheck {
   readonly #deps: TakeoverCheckDeps;
   #round: Round | undefined;
-  /** The start of the last completed round, in core time. */
+  /** The start of the last completed round, in active time. */
   #askedAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: TakeoverCheckDeps) {

@@ -44,8 +44,8 @@ export interface PipelineDeps {
   /** Prefix of anonymous topics: `main`, or the ID of a replay. */
   readonly taskMaster: string;
   /**
-   * True when batches are handed in (`Pipeline.feeds`), as replays do: query nodes do not run their
-   * queries.
+   * True if the caller supplies the batches through `Pipeline.feeds`, as in a replay. Query nodes
+   * then do not run their queries.
    */
   readonly takesBatches: boolean;
   readonly limits: TaskLimits;
