@@ -362,7 +362,7 @@ function withOutgoingEvents(
   const { hasAckButton } = kind;
   return {
     async send(delivery, signal) {
-      // After a kill, the next process must know that this request may have been made.
+      // Commit first, so that after a crash the next process knows that this request may be out.
       const commit = committed();
       if (commit !== undefined) await commit;
       const outcome = await fit.track((misfit) => {

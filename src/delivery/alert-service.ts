@@ -60,23 +60,23 @@ import { TopicMigration } from "./topic-migration.ts";
 import { UNCONNECTED } from "./unconnected-ownership.ts";
 
 export interface AlertServiceOptions {
-  /** `handlers/kinds/registry.ts`. */
+  /** The available handler kinds; see `handlers/kinds/registry.ts`. */
   readonly kinds: readonly HandlerKind[];
-  /** `publish` is added here. */
+  /** The services for handlers. `AlertService` adds `publish` itself. */
   readonly services: Omit<HandlerServices, "publish">;
   readonly store: TopicStore;
-  /** For the notification log and the queues. Absent: they are lost with the process. */
+  /** Stores the notification log and the queues. If absent, they are lost on restart. */
   readonly database?: Store;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Absent: nothing is kept. */
+  /** If absent, no alert history is recorded. */
   readonly history?: HistoryRecorder;
   /** Called once for each event, with the level before it. */
   readonly raised?: (event: AlertEvent, previousLevel: Level) => void;
-  /** Default `DELIVERY_LIMITS`; `[alert] topic-buffer-length` is `waitingMax`. */
+  /** Defaults to `DELIVERY_LIMITS`. `[alert] topic-buffer-length` sets `waitingMax`. */
   readonly limits?: DeliveryLimits;
-  /** Kinds that never send: `-disable-handlers`. */
+  /** The handler kinds that `-disable-handlers` turns off. */
   readonly disabled?: ReadonlySet<string>;
 }
 
@@ -84,7 +84,7 @@ export interface AlertServiceOptions {
 export class AlertService implements EventSink, TopicStates {
   readonly reports: Reports;
   readonly handlers: HandlerManager;
-  /** Notifies people who can be on call of what is no alert. */
+  /** Sends people on call the messages that are not alerts, such as shift reminders. */
   readonly people: PeopleHandlers;
   readonly #options: AlertServiceOptions;
   readonly #kinds: HandlerKinds;
@@ -236,12 +236,12 @@ export class AlertService implements EventSink, TopicStates {
     this.#context.inhibition = inhibition;
   }
 
-  /** Connects what other members know of topics. */
+  /** Sets the source of other members' topic states. */
   setOthers(others: OtherTopics): void {
     this.#others = others;
   }
 
-  /** Connects delivery. Events published before are handed over now. */
+  /** Connects `Ownership`, and passes it the events that were buffered until now. */
   setOwnership(ownership: Ownership): void {
     this.#ownership = ownership;
     this.#context.ownership = ownership;
@@ -253,7 +253,7 @@ export class AlertService implements EventSink, TopicStates {
 
   // The engine's AlertPort.
 
-  /** Takes an event for its topic; returns at once. `behind`: see `AlertPort`. */
+  /** Publishes an event to its topic without blocking. For `behind`, see `AlertPort`. */
   publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
     if (this.#moved.takes(event, scope, behind)) return;
     if (this.#ownership !== undefined) {
@@ -267,7 +267,10 @@ export class AlertService implements EventSink, TopicStates {
     this.#early.push({ event, scope });
   }
 
-  /** Stores the event in a task's own topic, which each member keeps for itself; other topics have it already. */
+  /**
+   * Stores a repeated event's state if its topic is local, because each member keeps its own copy
+   * of such a topic. Cluster topics already have the state.
+   */
   repeated(event: AlertEvent, scope: "cluster" | "local"): void {
     const known = this.#ownership?.repeated(event) ?? event;
     if (scope !== "local") return;
@@ -275,7 +278,7 @@ export class AlertService implements EventSink, TopicStates {
     this.#maintenance.markUpToDate(event.topic, known);
   }
 
-  /** An evaluation that inhibition stopped: nothing is published, but the trace says why. */
+  /** Records an inhibited evaluation in the trace and the history. No event is published. */
   inhibited(event: TracedEvent & Pick<AlertEvent, "category">): void {
     const step = { ...inhibited(event), handler: "", at: this.#options.clock.now() };
     this.#trace.begin(event, this.#topics.event(event.topic, event.id)?.level ?? OK);
@@ -307,7 +310,8 @@ export class AlertService implements EventSink, TopicStates {
     }
     return (to) => {
       for (const state of states) {
-        // A start from an older snapshot repeats the move, and finds the recoveries left above.
+        // A restart from an older snapshot repeats the move, and then finds the OK states that the
+        // first move left in the old topic. They must not overwrite a firing alert.
         const isFiring = (this.#topics.event(to, state.id)?.level ?? OK) !== OK;
         if (state.level !== OK || !isFiring) this.#topics.restore(to, state);
       }
@@ -373,7 +377,7 @@ export class AlertService implements EventSink, TopicStates {
   record(event: AlertEvent): void {
     this.#processor.record(event);
     if (this.#levels.of(event) === event.level) return;
-    // Only owners evaluate the events of a shared inline topic, and not those that are duplicates.
+    // Only owners evaluate the events of a shared inline topic, and they skip duplicates.
     if (this.#context.ownership.isOwner(event.topic))
       this.#maintenance.recheck(event.topic, event.id);
     else this.#maintenance.markUpToDate(event.topic, event);
@@ -473,7 +477,7 @@ export class AlertService implements EventSink, TopicStates {
     return isInlineTopicId(topic) && this.#registry.of(topic).length === 0;
   }
 
-  /** Takes over what another member knows of an ID, if that is newer. */
+  /** Merges another member's state of an alert. Returns true if it is newer than ours. */
   mergeState(topic: string, state: EventState): boolean {
     const before = this.#topics.event(topic, state.id)?.level ?? OK;
     const isNews = this.#topics.merge(topic, state);
@@ -481,7 +485,7 @@ export class AlertService implements EventSink, TopicStates {
     return isNews;
   }
 
-  /** The owners have settled an event that this member raised. */
+  /** Called when the owners have finished an event that this member raised. */
   settledByOwners(event: AlertEvent): void {
     this.mergeState(event.topic, stateShownBy(event));
   }
@@ -495,8 +499,9 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   /**
-   * Drops the topic's states and its events on their way, of a `deletion` in a cluster those that are not later than it; its
-   * handlers stay attached. Handlers of a task that was stopped first notify of what it raised.
+   * Deletes the topic's states and pending events. With a cluster-wide `deletion`, those raised
+   * after it are kept. Handlers stay attached, and those of a stopped task first send their pending
+   * events.
    */
   async delete(topic: string, deletion?: TopicDeletion): Promise<void> {
     const known = isInlineTopicId(topic) ? (this.#topics.events(topic, OK) ?? []) : [];
@@ -510,7 +515,7 @@ export class AlertService implements EventSink, TopicStates {
     await deleted;
   }
 
-  /** A deletion that an earlier start carried out: events stamped up to `before` are discarded. */
+  /** Restores a deletion from before a restart. Events stamped up to `before` are discarded. */
   recallDeletion(topic: string, before: number): void {
     this.#topics.recallDeletion(topic, before);
   }
@@ -520,7 +525,7 @@ export class AlertService implements EventSink, TopicStates {
     return this.#topics.discarded();
   }
 
-  // Ours.
+  // Methods that are not part of a port.
 
   /** The number of the topic's notifications that have to wait. */
   deferredIn(topic: string): number {
@@ -528,7 +533,7 @@ export class AlertService implements EventSink, TopicStates {
     return waiting.filter((one) => one.topic === topic).length;
   }
 
-  /** After a start: what the history knows of an ID belongs to its trace. The oldest first. */
+  /** Restores an alert's trace from its history after a restart. `events` are oldest first. */
   recall(topic: string, id: string, events: readonly HistoryEvent[]): void {
     this.#trace.recall(topic, id, events, this.#options.services.server.serverId);
   }
@@ -539,12 +544,15 @@ export class AlertService implements EventSink, TopicStates {
     this.people.setRoster(roster);
   }
 
-  /** Sets the function that each owner calls when somebody has ended an alert. */
+  /** Sets the function that each owner calls when a user resolves an alert manually. */
   setEnded(ended: (task: string, id: string) => void): void {
     this.#ended = ended;
   }
 
-  /** Sets the function that says why no task ends an open alert, for repeated notifications; its answer is empty when one may. */
+  /**
+   * Sets the function that explains, in repeated notifications, why a firing alert is orphaned. It
+   * returns an empty string if a task can still resolve the alert.
+   */
   setStuck(why: (topic: string, state: EventState) => string): void {
     this.#stuck = why;
   }
@@ -554,7 +562,7 @@ export class AlertService implements EventSink, TopicStates {
     return this.#acks;
   }
 
-  /** Reassigns a firing alert: the handler notifies once, whichever owners are asked. */
+  /** Reassigns a firing alert to a handler. It notifies once, even if several owners are asked. */
   ask(topic: string, id: string, handlerId: string): void {
     this.#maintenance.reassign(topic, id, handlerId);
   }
@@ -569,17 +577,20 @@ export class AlertService implements EventSink, TopicStates {
     }
   }
 
-  /** Filled by `SilenceService`; asked for every event. */
+  /** The silences that every event is checked against. `SilenceService` maintains them. */
   get silences(): Silences {
     return this.#silences;
   }
 
-  /** The process is about to end: what handlers have not summed up yet is for the next start. */
+  /** Called before shutdown. Leaves the events in `aggregate` buffers for the next process. */
   ending(): void {
     this.#gathered.close();
   }
 
-  /** Drains and closes all handlers, each within its drain time, and passes all topic states to the store. */
+  /**
+   * Drains and closes all handlers, each within its drain timeout, and writes all topic states to
+   * the store.
+   */
   async close(): Promise<void> {
     const { ordered, reconciler, sweeper } = this.#parts;
     sweeper.close();
@@ -588,7 +599,7 @@ export class AlertService implements EventSink, TopicStates {
     this.#recovered.close();
     await this.#registry.close();
     this.#records.store.write();
-    // Writes that the disk refuses are logged already.
+    // Failed writes have already been logged.
     await Promise.allSettled([ordered.settled(), this.#gathered.settled()]);
     this.#topics.close();
   }

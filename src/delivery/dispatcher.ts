@@ -1,8 +1,9 @@
 /**
- * Sends notifications when `Ownership` gives this member a turn, and records their outcomes.
+ * Sends notifications when `Ownership` gives this member a *turn*, which is the permission to send
+ * an event to one handler, and records their outcomes.
  *
- * `due` is evaluated immediately before each request leaves. For a plain handler the turn belongs to
- * one event. Otherwise it is only a turn, and the record says what is sent.
+ * `due` is evaluated immediately before each request. A handler without escalation or grouping
+ * sends the event that the turn was given for. In other cases, the record determines what is sent.
  */
 
 import { type AlertEvent, originalOf } from "#alert/event.ts";
@@ -33,17 +34,17 @@ export interface DispatcherDeps {
 }
 
 interface Request extends Pick<Sent, "atMs" | "groupLevel"> {
-  /** What the receiver had accepted, and `Ownership.stalledMs`, when the request began. */
+  /** The values of `LogRecord.sent` and `Ownership.stalledMs` when the request began. */
   readonly before: Sent | undefined;
   readonly stalledMs: number;
 }
 
-/** One turn of this member. */
+/** The notification for one turn of this member. */
 class Send implements Notification {
   readonly id: string;
   readonly level: Level;
   readonly ticket: number;
-  /** The event under whose key the turn was given. */
+  /** The event that the turn was given for. It can differ from the event that is sent. */
   readonly turn: AlertEvent;
   readonly record: LogRecord;
   /** Monotonic, ms. */
@@ -71,7 +72,7 @@ class Send implements Notification {
     this.handler = init.handler;
   }
 
-  /** Is the turn for this very event? */
+  /** True if the turn's own event is sent, rather than the newest event in the record. */
   get isStream(): boolean {
     const { escalation, groups, keepsAll } = this.handler;
     if (escalation !== undefined || groups !== undefined) return false;
@@ -172,7 +173,7 @@ export class Dispatcher {
     };
     send.request = groupLevel === undefined ? request : { ...request, groupLevel };
     if (event.isReminder === true) return;
-    // From now on newer events wait for a turn of their own.
+    // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
     if (record.isSending || event.level === record.sentLevel) return;
     record.isSending = true;
@@ -200,7 +201,7 @@ export class Dispatcher {
     this.#finish(ticket, entry ? { kind: "done", newest: position, entry } : { kind: "done" });
   }
 
-  /** A handler was redefined. The notifications that had not begun continue there. */
+  /** Moves the notifications that have not started to a redefined handler. */
   transfer(handler: ActiveHandler, waiting: readonly Notification[]): void {
     for (const notification of waiting) {
       if (notification instanceof Send) notification.handler = handler;
@@ -230,7 +231,7 @@ export class Dispatcher {
     this.#trace(turn, handler.identity.id, stopped("own", reason));
   }
 
-  /** Another owner has finished the event, perhaps before it was this member's turn. */
+  /** Traces that another owner has sent the event, possibly before this member's turn. */
   sentElsewhere(event: AlertEvent, handler: string): void {
     if (this.#context.trace.lastStep(event, handler)?.verdict === "stopped") return;
     this.#trace(event, handler, stopped("own", SENT_ELSEWHERE));
@@ -298,7 +299,7 @@ export class Dispatcher {
     return new EventSituation(this.#context, record, handler, queued);
   }
 
-  /** Newer events have turns of their own, and a late event must not jump ahead of them. */
+  /** True if a newer event is queued with its own turn, which this late event must not overtake. */
   #isOvertaken({ handler, record, request, turn }: Send): boolean {
     const isPlain = handler.escalation === undefined && !handler.groups && !handler.keepsAll;
     if (!isPlain || turn.owedTo === undefined || request !== undefined) return false;
@@ -325,7 +326,8 @@ export class Dispatcher {
       const { atMs = 0, groupLevel } = request ?? {};
       const worst = record.worstWith(event.level);
       const { level, time } = position;
-      // An older event that was sent last must not be replaced by the newer completion again.
+      // If an older event reached the receiver last, keep the newer key. Otherwise merging the
+      // newer event's completion again would overwrite this outcome.
       const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
       const accepted = { key: lastKey, time, level, worst, atMs, receiver: handler.receiverKey };
       record.accept(groupLevel === undefined ? accepted : { ...accepted, groupLevel });
@@ -335,7 +337,7 @@ export class Dispatcher {
       updater.reconsider(record);
     }
     if (event.takenBy === undefined) updater.planRefresh(record, original, "self");
-    // A repeated level is not worth a write, unless a timer depends on it.
+    // Skip the write if the level is unchanged, unless a timer depends on the record.
     const isChange = record.sentLevel !== sent?.level || record.decided.level !== decided.level;
     if (isChange || isUnsure || rows > 1 || handler.groups !== undefined) {
       this.#context.records.save(record, "soon");
@@ -343,7 +345,7 @@ export class Dispatcher {
     return position;
   }
 
-  /** Nothing is due. A silence or inhibition keeps the event, for all owners. */
+  /** Ends a turn without sending. A silenced or inhibited event is deferred on all owners. */
   #leaveOut(send: Send): SendResult {
     const { decision, event, record } = send;
     const isMuted = decision.reason === "silenced" || decision.reason === "inhibited";
@@ -356,8 +358,9 @@ export class Dispatcher {
   }
 
   /**
-   * If this process was paused during a request, another member may have sent a newer level, and
-   * this request may have reached the receiver last. The other's outcome arrives a moment later.
+   * Marks the record as unsure if this process was paused during a request. Another member may have
+   * sent a newer level meanwhile, and this request may have reached the receiver after it. The
+   * check is delayed so that the other member's outcome can arrive.
    */
   #checkOverlap({ event, record, request, turn }: Send, isCancelled: boolean): void {
     const { clock, ownership } = this.#context;
@@ -372,7 +375,7 @@ export class Dispatcher {
     });
   }
 
-  /** Never within the call of `Ownership` that started the send. */
+  /** Reports the result asynchronously, so that `Ownership` is not reentered. */
   #finish(ticket: number, result: SendResult): void {
     queueMicrotask(() => this.#context.ownership.sendFinished(ticket, result));
   }
@@ -398,7 +401,7 @@ function standingOf(
   { event, previousLevel }: Delivery,
 ): AlertEvent | undefined {
   if (record.refresh !== undefined) return record.refresh.event;
-  // Without a record of it, the alert was sent by a release or by former owners.
+  // If the record shows no notification, an older release or former owners may have sent one.
   const likely = identity.spec === undefined || event.level === OK ? previousLevel : OK;
   const standing = { ...event, level: record.sent?.level ?? likely };
   if (standing.level === OK) return undefined;

@@ -1,5 +1,5 @@
 /**
- * Decides what one handler has to send about one alert. This is the only place that does.
+ * Decides what one handler has to send about one alert. No other code makes this decision.
  *
  * The function is pure. The router calls it when an event arrives, the reconciler when an input
  * changes, and the dispatcher once more immediately before a request leaves.
@@ -26,22 +26,22 @@ export interface Situation {
   /** The level that the receiver last accepted, and the worst one since the alert began. */
   readonly sent: Level;
   readonly worst: Level;
-  /** The receiver may have accepted another level than `sent`. */
+  /** A request's outcome is unknown, so the receiver may have a different level than `sent`. */
   readonly isUnsure: boolean;
   /** The level of the last event that was sent, left out, or rejected by `match`. */
   readonly decided: Level;
-  /** An event passed `match` and is not sent yet. A deferred event stands for all before it. */
+  /** Whether a matching event is still unsent. A deferred event replaces all earlier ones. */
   readonly pending: "no" | "queued" | "deferred";
   /** The alert was sent to a receiver that the handler no longer uses. */
   readonly isReceiverChanged: boolean;
   /** The alert was reassigned to this handler. */
   readonly isReassigned: boolean;
-  /** The last message of its group has the wrong level, and this alert is to correct it. */
+  /** The group's last message has the wrong level, and sending this alert will correct it. */
   readonly isGroupStale: boolean;
   /** The receiver keeps incidents, and does not know of the acknowledgement yet. */
   readonly hasAckToForward: boolean;
 
-  /** The escalation began again, although the receiver knows the alert. */
+  /** The escalation has restarted, although the receiver was already notified of the alert. */
   readonly isRestarted: boolean;
   /** The alert fires again after it was acknowledged, and this handler reaches the assignee. */
   readonly isBackForAssignee: boolean;
@@ -99,7 +99,7 @@ export function due(s: Situation): Decision {
   const news = s.escalates ? escalationDue(s) : eventDue(s);
   if (news.action === "send") return news;
   const isOpen = s.level !== OK && s.sent !== OK;
-  // Nobody is paged by this or by a refresh, so nothing mutes them.
+  // Forwarded acknowledgements and refreshes page nobody, so they are never muted.
   if (isOpen && s.hasAckToForward && s.isAcknowledged) return send("acknowledgement");
   if (s.pending !== "no") return news;
   const isGroupDue = s.isGroupStale && !(s.escalates && s.isAcknowledged) && s.matches;
@@ -113,6 +113,7 @@ function eventDue(s: Situation): Decision {
   if (s.isSilenced) return wait("silenced");
   const mayRepeat = s.pending === "queued" && !(s.isGrouped && s.level === OK);
   const isKnown = !s.isUnsure && s.decided === s.level && s.sent === s.level;
+  // This also drops a grouped alert that was resolved before its group was sent.
   if (isKnown && !mayRepeat) return nothing("known");
   if (!s.matches) return nothing("match");
   return unlessInhibited(s, "event");

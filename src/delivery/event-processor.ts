@@ -1,4 +1,4 @@
-/** Takes an event on an owner: stores the topic's state, starts its trace, and routes it. */
+/** Processes an event on an owner: stores the alert's state, starts the trace, and routes it. */
 
 import { type AlertEvent, type EventState, stateOf, stateShownBy } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
@@ -40,7 +40,7 @@ export class EventProcessor {
     this.#endAck(event);
     if (event.owedTo !== undefined) {
       if (isShared) this.#learnFromLate(event);
-      // A late event is no change of the topic.
+      // A late event does not change the topic's state.
       this.#begin(event, event.level);
       return this.#route(event, otherLevel(event.level), only);
     }
@@ -80,14 +80,16 @@ export class EventProcessor {
     return [];
   }
 
-  /** An event of an inline topic, whose state each member keeps for itself. */
+  /**
+   * Accepts an event of an inline topic without recording it, as each member keeps its own state.
+   */
   #acceptCopy(event: AlertEvent, only?: readonly string[]): readonly string[] {
     const { levels, topics, trace } = this.#context;
     this.#endAck(event);
     const isTraced = trace.previousLevel(event) !== undefined;
     const previousLevel = levels.of(event);
     if (!isTraced) this.#begin(event, previousLevel);
-    // The member that raised it may be gone when the alert recovers.
+    // Only one member raised this event, and that member may be gone when the alert recovers.
     if (event.isDivided === true) topics.merge(event.topic, stateOf(event));
     return this.#route(event, previousLevel, only);
   }

@@ -1,4 +1,4 @@
-/** Puts a decision of `due` into the words of `alert trace`. */
+/** Converts a decision of `due` into the text that `alert trace` shows. */
 
 import type { AlertEvent } from "#alert/event.ts";
 import { SET_ASIDE } from "#alert/silences/silence.ts";

@@ -42,7 +42,10 @@ export class FormerReceiver {
     this.#definition = definition;
   }
 
-  /** Does one of these handlers still notify this receiver? `successor` supplies the credentials. */
+  /**
+   * True if one of `handlers` still notifies this receiver. The comparison uses the credentials of
+   * `successor`, so that new credentials do not count as a new receiver.
+   */
   isReachedBy(
     handlers: readonly ActiveHandler[],
     event: AlertEvent,
@@ -60,7 +63,7 @@ export class FormerReceiver {
   async resolve(alert: AlertEvent): Promise<void> {
     const { clock, log, registry } = this.#context;
     const { id, spec, topic } = this.#definition.identity;
-    // The incident of a group has no alert whose recovery would close it.
+    // A group's incident has the group's ID, so the recovery of one alert would not close it.
     if (spec?.group !== undefined) return;
     const why =
       spec === undefined
@@ -91,7 +94,7 @@ export class FormerReceiver {
     log.warn(what, { topic, handler: id, event: alert.id });
   }
 
-  /** False on the first call, so that it outlives one sweep. */
+  /** Returns false on the first call only, so that an unused receiver survives one sweep. */
   isSwept(): boolean {
     const wasSwept = this.#isSwept;
     this.#isSwept = true;
@@ -120,7 +123,7 @@ export class FormerReceivers {
     this.#updater = updater;
   }
 
-  /** A handler has replaced another one. From now on `due` compares their receivers. */
+  /** Called when `handler` replaces `previous`. From then on, `due` compares their receivers. */
   replaced(previous: ActiveHandler, handler: ActiveHandler): void {
     const { log, receiverKey } = handler;
     void log.formers?.get(receiverKey)?.close();
@@ -136,10 +139,11 @@ export class FormerReceivers {
       const { groupLevel: _, ...ungrouped } = sent;
       const state = this.#context.topics.event(log.topic, record.id);
       const isMoved = state && !former.isReachedBy([handler], eventOf(log.topic, state));
-      // The new receiver has had no message whose level could need a correction.
+      // Drop the group level for a new receiver, which has had no group message to correct.
       record.sent = { ...(isMoved ? ungrouped : sent), receiver: previous.receiverKey };
       if (!isMoved) continue;
-      // A restart forgets the former receiver. The doubt then makes the alert due for the new one.
+      // Former receivers are not stored. After a restart, `isUnsure` ensures that the alert is
+      // still sent to the new receiver.
       if (sent.level !== OK && state.level !== OK) record.isUnsure = true;
       this.#context.records.save(record, "soon");
     }
@@ -167,7 +171,10 @@ export class FormerReceivers {
     records.save(record, "soon");
   }
 
-  /** A script has lost this handler. One of the members that run the task resolves its alerts. */
+  /**
+   * Resolves the alerts of a handler that was removed from its script, because its receiver would
+   * otherwise show them forever. Only one of the members that run the task sends the recoveries.
+   */
   async removed(previous: ActiveHandler, records: readonly LogRecord[]): Promise<void> {
     const { clock, registry, silences, topics } = this.#context;
     const former = this.#formerOf(previous);
@@ -192,14 +199,20 @@ export class FormerReceivers {
     await former.close();
   }
 
-  /** A person on call is the same person. */
+  /**
+   * Returns `undefined` for internal handlers, and for on-call handlers, which still reach the same
+   * person after a change.
+   */
   #formerOf({ checked, escalation, identity }: ActiveHandler): FormerReceiver | undefined {
     if (checked?.kind.external !== true || escalation?.onCall) return undefined;
     return new FormerReceiver(this.#context, { identity, checked });
   }
 }
 
-/** Two lists of addresses with one in common are one receiver. So are all programs or files. */
+/**
+ * True if one of `others` has the same receiver as `handler`. One shared address is enough.
+ * Handlers without addresses, such as programs and files, are compared by kind.
+ */
 function isReached(
   handler: ActiveHandler,
   others: readonly ActiveHandler[],
@@ -213,7 +226,10 @@ function isReached(
   return namesOf(handler).some((name) => reached.has(name));
 }
 
-/** `undefined` when the time is up: a later recovery could close the new receiver's incident. */
+/**
+ * Cancels the send and resolves to `undefined` on timeout, because a recovery that arrives later
+ * could close the new receiver's incident.
+ */
 function sendWithin(
   clock: Clock,
   handler: ActiveHandler,

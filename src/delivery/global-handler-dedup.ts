@@ -26,6 +26,7 @@ export class GlobalHandlerDedup {
    */
   unless(own: string, named: string, id: string): EventMatch {
     return (event, previousLevel) => {
+      // Checked for each event, so that events which the other handler's `match` rejects are sent.
       const handler = this.#registry.findToSend(own, id);
       const left = new Set(handler?.receivers({ event, previousLevel }));
       if (left.size === 0) return MATCHES_ALL(event, previousLevel);

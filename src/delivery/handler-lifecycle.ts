@@ -26,7 +26,7 @@ export interface HandlerLifecycleDeps {
   readonly formers: FormerReceivers;
 }
 
-/** Everything that a log held, on its way to another one. */
+/** The contents of a handler's log while they are moved to another log. */
 interface Taken extends Pick<HandlerLog, "previous" | "formers"> {
   readonly from: HandlerLog;
   readonly records: readonly LogRecord[];
@@ -63,7 +63,7 @@ export class HandlerLifecycle {
     if (handler.checked !== undefined || log.previous === undefined) log.previous = handler;
   }
 
-  /** Its records are kept for a while, because tools redefine a handler by deleting it first. */
+  /** Keeps a deleted handler's records for a while, because tools delete and recreate handlers. */
   deleted({ log, identity: { spec } }: ActiveHandler): void {
     const { clock, records, registry } = this.#context;
     log.deletedAtMs = clock.now().ms;
@@ -73,7 +73,7 @@ export class HandlerLifecycle {
     if (renamed !== undefined) this.#give(this.#take(log), renamed);
   }
 
-  /** A new handler may be a deleted one under another ID. */
+  /** Detects a rename: a new handler inherits the records of an identical deleted handler. */
   defined(handler: ActiveHandler, spec: HandlerSpec): void {
     for (const log of this.#context.records.of(spec.topic)) {
       if (log.handler !== undefined || !areAlike(log.previous?.identity.spec, spec)) continue;
@@ -85,7 +85,9 @@ export class HandlerLifecycle {
     for (const handler of this.#context.registry.of(topic)) this.detached(handler);
   }
 
-  /** True if the topic had handlers before. */
+  /**
+   * Moves records to the new handlers of an inline topic. Returns true if it had handlers before.
+   */
   inlineOpened(topic: string): boolean {
     const { records, registry } = this.#context;
     const handlers = registry.of(topic);
@@ -133,7 +135,7 @@ export class HandlerLifecycle {
     this.#deps.ordered.retry(log.topic, log.id);
   }
 
-  /** A deleted handler has not come back. */
+  /** Removes the log of a deleted handler that was not defined again in time. */
   expire(log: HandlerLog): void {
     this.#discard(log);
     this.#context.records.removeLog(log);

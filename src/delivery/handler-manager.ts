@@ -35,9 +35,9 @@ export interface HandlerManagerDeps {
   readonly switchedOff: DisabledServices;
   readonly globalDedup: GlobalHandlerDedup;
   ownership(): Pick<Ownership, "openInline" | "closeInline"> | undefined;
-  /** A topic exists once it has a handler. */
+  /** Creates the topic if necessary, because a topic with a handler must exist. */
   ensureTopic(topic: string): void;
-  /** The handler continues the notifications that its predecessor had not begun. */
+  /** Gives the handler the notifications that its predecessor had not started. */
   transfer(handler: ActiveHandler, waiting: readonly Notification[]): void;
   /** The people on call for a topic have changed. */
   reconsider(topic: string): void;

@@ -295,7 +295,7 @@ export class HandlerQueue {
 
   #end(job: Job, outcome: Outcome, why: EndReason): void {
     this.#jobs.delete(job.notification);
-    // The next notification of the ID must see this outcome.
+    // Report the outcome first, because the alert's next notification depends on it.
     job.notification.ended(outcome, why);
     this.#leave(job);
   }

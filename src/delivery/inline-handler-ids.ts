@@ -5,7 +5,7 @@
 
 import type { ActiveHandler } from "./active-handler.ts";
 
-/** The most certain test comes first. */
+/** Tests of whether two handlers are the same, from the most to the least reliable. */
 const TESTS: readonly ((a: ActiveHandler, b: ActiveHandler) => boolean)[] = [
   (a, b) => a.receiverKey === b.receiverKey && a.identity.id === b.identity.id,
   (a, b) => a.receiverKey === b.receiverKey,

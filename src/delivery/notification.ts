@@ -9,9 +9,9 @@ export interface Notification {
   /** Notifications with the same ID are sent in order. */
   readonly id: string;
   readonly level: Level;
-  /** Absent for messages that are about no alert of a topic, such as tests. */
+  /** Absent for messages that do not belong to an alert in a topic, such as tests. */
   readonly record?: LogRecord;
-  /** The message as of now; `undefined` if nothing is due any more. */
+  /** Builds the message from the current state. Returns `undefined` if nothing is due any more. */
   delivery(): Delivery | undefined;
   /** Called immediately before each request, with the message that it carries. */
   begun?(delivery: Delivery): void;

@@ -60,7 +60,7 @@ export class Reconciler {
     this.#budget = this.#newBudget();
   }
 
-  /** Handlers are attached, and the events of the last process are queued again. */
+  /** Call once the handlers are attached and the events from before the restart are queued. */
   open(): void {
     this.#openedAt = this.#context.clock.monoMs();
     this.#schedule();
@@ -87,7 +87,7 @@ export class Reconciler {
     this.wake(record);
   }
 
-  /** Processes the wake-ups that are due. True if that has left nothing to do. */
+  /** Processes the wake-ups that are due. Returns true if no record is left to evaluate. */
   drain(): boolean {
     this.#wakeUps.collect();
     return this.#runSlice();
@@ -101,7 +101,7 @@ export class Reconciler {
     return this.retries.mayTry(record);
   }
 
-  /** Is a notification on its way? Its end wakes the record. */
+  /** True if a notification is queued or in flight. The record is woken when it ends. */
   isBusy({ id, log, sends }: LogRecord): boolean {
     const isSending = (one: HandlerLog): boolean =>
       this.#context.ownership.isSending({ topic: one.topic, id }, one.id);
@@ -112,7 +112,7 @@ export class Reconciler {
     for (const moved of noteAttempt(this.#context, record)) this.wake(moved);
   }
 
-  /** The receiver has accepted a request of this member. */
+  /** Resets the backoff after the receiver has accepted a request from this member. */
   succeeded(record: LogRecord): void {
     this.retries.recordSuccess(record);
     const progress = record.knownProgress;
@@ -145,13 +145,13 @@ export class Reconciler {
       const { progress } = record;
       if (isLater(event.time, progress.submitted)) progress.submitted = event.time;
     }
-    // In a storm, the next event is queued already and has a turn of its own.
+    // If a newer event is already queued, as in an alert storm, it has its own turn.
     const isStream = end === "done" && event.owedTo === undefined && record.pending === "queued";
     if (isStream && isLater(record.latest.time, event.time)) return;
     if (end === "failed") record.doubtEvent(event);
-    // The completion may be older than the event's arrival on this member.
+    // The completion may have reached this member before the event did, so apply it again.
     if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);
-    // An event of the same level is finished without a write, but it must not stay deferred.
+    // Finishing an event with an unchanged level writes nothing, so clear its deferred row here.
     if (record.deferredAtMs === 0 && records.deferred.has(record)) records.save(record, "soon");
     const isOrdered = record.log.handler?.keepsAll === true && event.isReminder !== true;
     if (end === "handed over" || (end === "done" && by !== undefined))
@@ -173,13 +173,14 @@ export class Reconciler {
     const { handler } = record.log;
     if (handler === undefined) return;
     const state = this.#deps.updater.missedState(record);
-    // The event of a newer state has a turn of its own, unless it would replace a deferred one.
+    // The event behind a newer state gets its own turn. Catch up now only if it would replace a
+    // deferred event, or if the handler escalates.
     const replaces = record.pending === "deferred" || handler.escalation !== undefined;
     if (state !== undefined && replaces) this.#deps.updater.catchUp(record, handler, state);
     this.#adjust(record, handler);
   }
 
-  /** Evaluates one record. True if that has asked for a notification. */
+  /** Evaluates one record. Returns true if it requested a notification. */
   check(record: LogRecord, isRetry = false): boolean {
     const { handler } = record.log;
     if (handler === undefined || record.isRemoved) {
@@ -207,7 +208,10 @@ export class Reconciler {
     return false;
   }
 
-  /** False while the record waits for an event that the topic's state has got ahead of. */
+  /**
+   * Updates a record that is behind the topic's state. Returns false if it has to wait, for example
+   * because the missing event may still arrive.
+   */
   #catchUp(record: LogRecord, handler: ActiveHandler): boolean {
     const { clock, ownership } = this.#context;
     const state = this.#deps.updater.missedState(record);
@@ -249,7 +253,7 @@ export class Reconciler {
     const { log, progress, topic } = record;
     if (!this.#maySubmit(record, reason, isRetry)) return false;
     const event = situation.eventFor(reason);
-    // The time under a silence does not count towards giving up.
+    // Time spent silenced does not count towards the age at which a notification is dropped.
     if (progress.retry === undefined && record.deferredAtMs > 0)
       record.deferredAtMs = clock.now().ms;
     if (log.handler?.keepsAll === true && event.isReminder !== true) {
@@ -264,7 +268,7 @@ export class Reconciler {
     const pauseMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** progress.idleRounds++);
     progress.notBefore = clock.monoMs() + pauseMs;
     this.#later(record, pauseMs);
-    // Owners agree on the start of an alert, but not on its newest event.
+    // Key an escalation by the alert's start, because owners may differ on its newest event.
     const state = record.escalation && topics.event(topic, record.id);
     const since = state ? firingSince(state) : event.time;
     const unsureAfter = record.sent?.key ?? BEFORE_ALL;
@@ -278,13 +282,14 @@ export class Reconciler {
     const { clock, ownership } = this.#context;
     const { log, progress, topic } = record;
     if (progress.retry !== undefined && !isRetry) return false;
-    // Any member passes a pending event to the owners. Everything else needs their knowledge.
+    // Any member may pass a pending event to the owners. Other reasons depend on earlier
+    // notifications, which only the regular owners know.
     if (reason !== "event" && !ownership.isHomeOwner(topic)) {
       this.retries.forget(record);
       this.#wakeUps.on(record, "owners");
       return false;
     }
-    // After a start or a pause, the alert may be over without this member knowing.
+    // After a restart or a process pause, this member may not know yet that the alert is resolved.
     const isStarting = clock.monoMs() - (this.#openedAt ?? 0) < CATCH_UP_MS;
     const isPaused = reason !== "event" && this.#clockJumps.isBehind;
     if (isPaused || !ownership.isReady(topic) || (isStarting && ownership.isShared(topic))) {
@@ -314,7 +319,7 @@ export class Reconciler {
       const { until } = situation.ack ?? {};
       if (until !== undefined) wakeUps.at(record, until.ms + 1);
     }
-    // A match that has accepted the event before depends on the time.
+    // If `match` accepted this event earlier, it must depend on the time, so check it every tick.
     const isTimed = reason === "match" && record.event?.level === situation.level;
     if (isTimed || reason === "on-call-order") wakeUps.on(record, "tick");
     const isMuted = reason === "silenced" || reason === "inhibited";
@@ -333,7 +338,7 @@ export class Reconciler {
     if (record.pending !== "no") {
       this.#trace(situation, record, decision);
       record.skip(record.latest);
-      // The level of its group may be out of date now.
+      // Evaluate the record again, because its group's level may now be out of date.
       this.wake(record);
     }
     record.deferredAtMs = 0;
@@ -352,7 +357,7 @@ export class Reconciler {
     this.#context.records.save(record, "soon");
   }
 
-  /** Nearly every event of a plain handler ends with nothing left to evaluate. */
+  /** Skips the evaluation when nothing can be due, as after most events of a simple handler. */
   #wakeUnlessIdle(record: LogRecord): void {
     const { handler, formers } = record.log;
     const isPlain = handler?.escalation === undefined && handler?.groups === undefined;

@@ -54,7 +54,9 @@ export class HandlerRouter {
     this.#deps = deps;
   }
 
-  /** Returns the IDs of the external handlers that get a turn. `only`: see `EventSink.accept`. */
+  /**
+   * Returns the IDs of the external handlers that get a turn. See `EventSink.accept` for `only`.
+   */
   route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
     if (event.owedTo !== undefined) return this.#routeLate(event, event.owedTo);
@@ -118,9 +120,9 @@ export class HandlerRouter {
       return false;
     const record = known ?? records.openRecord(handler.log, event.id, previousLevel);
     const isNews = known === undefined ? this.#deps.updater.isNews(record, event) : isKnownNews;
-    // An earlier process has sent it, and was killed before it removed the pending event.
+    // The previous process sent this event, but crashed before it removed it from the pending ones.
     if (!isNews && levels.mayBeSent(event) && record.hasSent(event.level, event.time)) return false;
-    // Under its new name, the handler has no completion that would stop an older event.
+    // Completions are kept under a renamed handler's old ID, so they cannot stop an older event.
     const sentAt = handler.log.movedFrom && record.sent?.time;
     if (!isNews && sentAt !== undefined && !isLater(event.time, sentAt)) return false;
     if (isNews) this.#observe(record, handler, event, true);
@@ -134,7 +136,7 @@ export class HandlerRouter {
     return state !== undefined && state.level !== event.level && isLater(state.time, event.time);
   }
 
-  /** Does nothing keep the event from being sent now? Otherwise it is deferred. */
+  /** Returns true if the event can be sent now. Otherwise defers it. */
   #isFree(
     record: LogRecord,
     handler: ActiveHandler,
@@ -176,7 +178,10 @@ export class HandlerRouter {
     return false;
   }
 
-  /** Only a new level gets a turn of its own. Timers and retries are the reconciler's. */
+  /**
+   * Routes an event to a handler with escalation. Only a level change gets its own turn, because
+   * the reconciler handles timers and retries.
+   */
   #escalates(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
     const { levels, ownership, records } = this.#context;
     const { reconciler, updater } = this.#deps;
@@ -219,10 +224,10 @@ export class HandlerRouter {
     const { levels, ownership, records } = this.#context;
     const { escalation, latest, rows } = record;
     this.#deps.updater.observe(record, handler, event, isWanted);
-    // Other owners had the event, or a release that did not record its requests.
+    // Other owners, or an older release that did not record requests, may have sent the event.
     if (rows === 0 && levels.mayBeSent(event)) record.doubtEvent(event);
     if (latest.level === event.level && escalation === record.escalation) return;
-    // The first owner's record must not be older than the request that may follow.
+    // The first owner may send immediately, so its record must be written before the request.
     records.save(record, ownership.isFirstOwner(event.topic) ? "now" : "soon");
     const mayBeDue = record.knownProgress !== undefined || record.log.formers !== undefined;
     if (!isWanted && mayBeDue) this.#deps.reconciler.wake(record);
@@ -232,7 +237,7 @@ export class HandlerRouter {
     handler.expect(record);
     if (handler.escalation !== undefined) this.#deps.reconciler.noteAttempt(record);
     if (handler.groups !== undefined || event.level === record.sentLevel) return;
-    // Marked now, so that the request needs no second write.
+    // Mark the record as sending now, which saves a second write before the request.
     if (this.#context.ownership.isFirstOwner(event.topic)) {
       record.isSending = true;
       this.#context.records.save(record, "now");
@@ -244,7 +249,7 @@ export class HandlerRouter {
     else this.#deps.ordered.forget(event, id);
   }
 
-  /** A deleted handler may be defined again. Its record then shows that the level has changed. */
+  /** Records the previous level for deleted handlers, so that a recreated one sees the change. */
   #noteForDeleted(event: AlertEvent, previousLevel: Level): void {
     const { records } = this.#context;
     for (const log of records.of(event.topic)) {
@@ -284,8 +289,8 @@ export class HandlerRouter {
 }
 
 /**
- * `changed()` compares with the last event that the handler evaluated. An event that would replace
- * a waiting one may also differ from what the receiver has.
+ * Evaluates `match`, with `changed()` comparing to the last event that the handler evaluated. An
+ * event that would replace a waiting one also matches if it is a change for the receiver.
  */
 function matchAgainst(record: LogRecord, handler: ActiveHandler, event: AlertEvent): MatchVerdict {
   if (event.level === OK && record.reassigned === "sent") return MATCHES;

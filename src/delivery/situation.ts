@@ -14,12 +14,12 @@ import { type LogRecord, otherLevel } from "./log/record.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** The situation of a record: what its receiver should know by now. */
+/** The inputs of `due` for a record, based on the alert's newest event. */
 export class RecordSituation implements Situation {
   protected readonly context: DeliveryContext;
   protected readonly record: LogRecord;
   protected readonly handler: ActiveHandler;
-  /** The late event that gave this member its turn. Its timers are believed. */
+  /** The late event that gave this member its turn. The timers of its sender are trusted. */
   readonly #late: AlertEvent | undefined;
   #event: AlertEvent | undefined;
 
@@ -168,12 +168,18 @@ export class RecordSituation implements Situation {
     return isRequested ? 0 : (this.record.refresh?.atMs ?? NEVER);
   }
 
-  /** The event has passed once, so an error only means that a topic state lacks its fields. */
+  /**
+   * Evaluates `match` again. An error counts as a match, because the event matched before, and an
+   * event that was rebuilt from a topic state has no fields.
+   */
   protected passes(previousLevel: Level): boolean {
     return this.handler.match(this.event, previousLevel).kind !== "differs";
   }
 
-  /** A member that learned of the alert late starts its timer late. */
+  /**
+   * True if the late event shows that the escalation is due on the member that raised it. This
+   * member's timer can be behind if it learned of the alert later.
+   */
   #isDueAtPeer(): boolean {
     const late = this.#late;
     if (late === undefined || late.isReminder === true || late.level !== this.level) return false;
@@ -188,7 +194,7 @@ export class RecordSituation implements Situation {
     if (event?.level === level) return event;
     const state = this.context.topics.event(topic, id);
     if (state?.level === level) return eventOf(topic, state);
-    // The level came with another member's completion.
+    // Only another member's completion reported this level, so build an event for it.
     const known = state ?? { id, level, time, tags, message: id, details: "", duration: 0 };
     return eventOf(topic, {
       ...known,
@@ -204,11 +210,11 @@ export interface QueuedEvent {
   readonly event: AlertEvent;
   readonly previousLevel: Level;
   readonly waitedMs: number;
-  /** It has waited in the queue of `keep: all`. */
+  /** True if the event has waited in the `keep: all` queue. */
   readonly isDeferred?: boolean;
 }
 
-/** The situation of one event of Kapacitor's event stream, which no newer event replaces. */
+/** The inputs of `due` for one specific event, which is sent even if a newer one exists. */
 export class EventSituation extends RecordSituation {
   readonly #queued: QueuedEvent;
 
@@ -242,13 +248,16 @@ export class EventSituation extends RecordSituation {
     return "queued";
   }
 
-  /** The alert node has checked inhibition a moment ago, and `keep: all` wants every event. */
+  /**
+   * Inhibition is checked again only after a long wait, because the alert node has just checked it.
+   * Handlers with `keep: all` get every event.
+   */
   override get isInhibited(): boolean {
     const isOld = this.#queued.waitedMs >= INHIBIT_QUEUED_AFTER_MS;
     return isOld && !this.handler.keepsAll && super.isInhibited;
   }
 
-  /** A fresh event has passed `match`. Only an acknowledgement or a duplicate changes that. */
+  /** A new event has already matched, so recheck it only if it is acknowledged or a duplicate. */
   override get matches(): boolean {
     const { level, record } = this;
     const { isDeferred = false, previousLevel } = this.#queued;

@@ -25,7 +25,7 @@ import type { Reconciler } from "./reconciler.ts";
 export interface SweeperDeps {
   readonly updater: RecordUpdater;
   readonly reconciler: Reconciler;
-  /** Removes the log of a handler that has not come back. */
+  /** Removes the log of a deleted handler that was not defined again. */
   expire(log: HandlerLog): void;
 }
 
@@ -37,7 +37,7 @@ export interface SweepResult {
 }
 
 export class Sweeper {
-  /** Counted since the start. */
+  /** The totals since the process started. */
   repaired = 0;
   givenUp = 0;
   readonly #context: DeliveryContext;
@@ -98,7 +98,7 @@ export class Sweeper {
 
   /** True when all work is done. */
   #runSlice(): boolean {
-    // What a wake-up is about to find is no repair.
+    // Process wake-ups first, so that the sweep does not count their work as repairs.
     const isDrained = this.#deps.reconciler.drain();
     for (let left = RECONCILE_SLICE; left > 0; left--) {
       if (this.#scan === undefined && this.#requested.size > 0) this.#scan = this.#scanRequested();
@@ -143,7 +143,10 @@ export class Sweeper {
     for (const resolve of this.#waiters.splice(0)) resolve(result);
   }
 
-  /** The log's records, and those that it lacks. `undefined` stands for an alert that needs none. */
+  /**
+   * Yields the log's records, then creates the missing ones for firing alerts. Yields `undefined`
+   * for an alert that needs no record, so that the caller can still pause.
+   */
   *#recordsOf(log: HandlerLog): Generator<LogRecord | undefined> {
     const { ownership, topics } = this.#context;
     yield* log.records.values();
@@ -156,7 +159,7 @@ export class Sweeper {
     }
   }
 
-  /** Gives up what has waited for too long, and removes records that say nothing any more. */
+  /** Drops a notification that has waited too long, and removes the record if it is obsolete. */
   #prune(record: LogRecord): void {
     const { clock, records, topics, trace } = this.#context;
     if (record.deferredAtMs > 0 && this.#isOutdated(record)) {
@@ -173,7 +176,8 @@ export class Sweeper {
     const { topic, id } = record;
     const state = topics.event(topic, id);
     if (state !== undefined && (state.level !== OK || record.decided.level !== OK)) return;
-    // Timers wait for a state that was not stored, and an incident may continue after a recovery.
+    // Keep the record for a while. Its timers may be waiting for a state that was lost in a
+    // restart, and a resolved alert may fire again as part of the same incident.
     const hasTimer = record.escalation !== undefined || record.refresh !== undefined;
     const since = state === undefined ? this.#openedAt : topics.recoveredSince(topic, id);
     const keptMs = state ? INCIDENT_RETURNS_MS : hasTimer ? STATELESS_RECORD_KEPT_MS : 0;
@@ -182,7 +186,10 @@ export class Sweeper {
     if (isDone && !this.#deps.reconciler.isBusy(record)) records.remove(record);
   }
 
-  /** A firing alert is news however long it has waited. Recoveries and shift notices are not. */
+  /**
+   * True if a deferred notification is too old to send. Recoveries and shift reminders expire, but
+   * firing alerts do not while their handler exists.
+   */
   #isOutdated({ deferredAtMs, knownProgress, latest, log }: LogRecord): boolean {
     if (this.#context.clock.now().ms - deferredAtMs < DEFERRED_AGE_MAX_MS) return false;
     if (log.handler === undefined || log.topic === PEOPLE_TOPIC) return true;
@@ -195,7 +202,7 @@ export class Sweeper {
       this.#forgetFormers(log);
       return;
     }
-    // The handlers of a stopped task come back with it.
+    // Keep the records of a stopped task, because its handlers return when it starts again.
     if (isInlineTopicId(log.topic) && registry.of(log.topic).length === 0) {
       if (log.previous === undefined && log.records.size === 0) records.removeLog(log);
       return;
@@ -221,7 +228,7 @@ export class Sweeper {
   }
 }
 
-/** Does the handler need a record for each firing alert, even without having seen its events? */
+/** True if the handler needs a record for every firing alert, even if it missed the events. */
 function adoptsAlerts({ handler }: HandlerLog): boolean {
   return handler?.escalation !== undefined || handler?.groups !== undefined;
 }

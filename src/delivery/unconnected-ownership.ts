@@ -1,4 +1,4 @@
-/** Stands in for `Ownership` while the server starts. Handlers are attached then, but nothing is sent. */
+/** Replaces `Ownership` during startup, when handlers are attached but nothing is sent yet. */
 
 import type { Ownership } from "#alert/ports.ts";
 

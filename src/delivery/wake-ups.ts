@@ -39,7 +39,7 @@ export class WakeUps {
     return this.#timers.nextAt() === undefined && this.#all.every(({ records }) => !records.size);
   }
 
-  /** `atMs` is by the wall clock. An earlier timer stays, because waking too early does no harm. */
+  /** `atMs` is wall-clock time. An earlier timer is kept, because waking too early is harmless. */
   at(record: LogRecord, atMs: number): void {
     const { progress } = record;
     const known: HeapTimer | undefined = progress.timer;

@@ -46,7 +46,7 @@ export function startEscalation(
   };
 }
 
-/** An alert got worse, which ended its acknowledgement. The handler `first` notifies at once. */
+/** Restarts escalations when a worse level ends an acknowledgement. `first` has no delay. */
 export function restartEscalations(
   { clock, records }: DeliveryContext,
   event: AlertEvent,
@@ -85,7 +85,7 @@ export function followSilence(context: DeliveryContext, record: LogRecord): void
   }
 }
 
-/** Is another person overdue too, whose turn comes first? */
+/** True if an earlier person in the escalation is also overdue, and must be notified first. */
 export function isBehindOthers(context: DeliveryContext, record: LogRecord): boolean {
   if (record.log.handler?.escalation?.onCall === undefined) return false;
   const dueMs = escalateAtMs(context, record);
@@ -100,8 +100,8 @@ export function isBehindOthers(context: DeliveryContext, record: LogRecord): boo
 }
 
 /**
- * Records the first attempt to notify a person. If it is late, the next people still get their
- * time. Returns the records whose timers have moved.
+ * Records the first attempt to notify a person. If it is late, the next people are delayed by the
+ * same amount, so that this person has time to respond. Returns the records whose timers moved.
  */
 export function noteAttempt(context: DeliveryContext, record: LogRecord): readonly LogRecord[] {
   const { escalation, log } = record;
@@ -123,7 +123,7 @@ export function noteAttempt(context: DeliveryContext, record: LogRecord): readon
   return behind;
 }
 
-/** The assignee was told of the recovery, and the alert has come back since. */
+/** True if the assignee was sent the recovery, and the alert has fired again since. */
 export function isBackForAssignee(
   context: DeliveryContext,
   { id, log, sent, topic }: LogRecord,
@@ -133,7 +133,7 @@ export function isBackForAssignee(
   if (back === undefined || since === undefined || sent?.level !== OK) return false;
   if (isLater(since, sent.time) || !isLater(back, seen)) return false;
   if (via !== undefined) return via === log.id;
-  // If no handler is known to reach the assignee, each one may.
+  // If no handler is known to reach the assignee, any handler might, so all of them send.
   const reaches = (handler: ActiveHandler | undefined): boolean =>
     handler?.escalation?.onCall?.person === who;
   return reaches(log.handler) || !context.registry.of(topic).some(reaches);
@@ -156,13 +156,20 @@ function incidentStart({ topics }: DeliveryContext, { topic, id, time }: AlertEv
   return topics.event(topic, id)?.incident?.since ?? time;
 }
 
-/** When the incident began, equal on all members: by its data, unless the data is far too old. */
+/**
+ * Returns the start of the incident. It uses the data timestamp, which is the same on all members,
+ * unless that is too far from `countedMs`.
+ */
 function beganMs(context: DeliveryContext, event: AlertEvent, countedMs: number): number {
   const { ms } = incidentStart(context, event);
   return Math.abs(ms - countedMs) < DATA_DELAY_MAX_MS ? ms : countedMs;
 }
 
-/** People on call count from the first event of the incident that one of them was sent. */
+/**
+ * Returns the time from which the delay counts. For people on call, that is the first event of the
+ * incident that was sent to one of them. Otherwise an alert that only matches after a long time
+ * would page the whole rota at once.
+ */
 function lineStart(
   context: DeliveryContext,
   record: LogRecord,
@@ -173,7 +180,7 @@ function lineStart(
   let began = event.time;
   for (const { sent } of lineOf(context, record)) {
     if (sent === undefined || isLater(since, sent.time)) continue;
-    // The alert has come back, and they were notified before that.
+    // This person was already notified in this incident, before the alert recovered and refired.
     if (sent.level === OK) return since;
     if (isLater(began, sent.time)) began = sent.time;
   }

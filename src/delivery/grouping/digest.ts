@@ -1,8 +1,9 @@
 /**
- * A digest: an event that stands for several others, so that a handler sends them in one message.
+ * Builds a digest: one event that combines several, so that a handler sends them in one message.
  *
- * Its ID is the group's. Its level is the worst in the group once the message is read, also of alerts that were sent earlier and
- * are not over: so a service that keeps incidents has one for the group, which ends when all is well.
+ * The digest has the group's ID and the worst level in the group, including alerts that were sent
+ * earlier and are still firing. A receiver that tracks incidents therefore has one incident for the
+ * group, which is resolved when all of its alerts are.
  */
 
 import type { DigestTexts } from "#alert/digest-texts.ts";
@@ -14,15 +15,17 @@ import { compareTime, type Time } from "#lib/time.ts";
 export interface DigestParts {
   readonly topic: string;
   readonly id: string;
-  /** For people. */
+  /** The group's display name. */
   readonly name: string;
   /** At least one, the worst first. */
   readonly parts: readonly Delivery[];
-  /** The address of the page that shows the topic's alerts; empty where people cannot reach it. */
+  /** The URL of the topic's page. Empty if no public URL is configured. */
   readonly url: string;
-  /** The address of the page that answers all alerts of the group that had begun by then; empty: there is none. */
+  /**
+   * Returns the URL that acknowledges the group's alerts that began by `until`, or an empty string.
+   */
   answerUrl(until: Time): string;
-  /** Alerts of the group that were sent earlier and are not over. */
+  /** The group's alerts that were sent earlier and are still firing. */
   readonly others: { readonly count: number; readonly level: Level };
 }
 
@@ -69,7 +72,7 @@ function isLater({ time: a }: AlertEvent, { time: b }: AlertEvent): boolean {
   return compareTime(a.ms, a.ns, b.ms, b.ns) > 0;
 }
 
-/** The value that all events have, else nothing. */
+/** Returns the value that all events share, or an empty string if they differ. */
 function common(
   events: readonly AlertEvent[],
   key: "name" | "taskName" | "category" | "group",

@@ -69,7 +69,7 @@ export class Grouper {
     this.#groups.set(key, group);
     this.#groupOf.set(record, group);
     group.update(record, clock.monoMs(), clock.now().ms);
-    // An expected record is tracked again when its turn has ended.
+    // While turns are expected, skip this check. It runs again when each turn ends.
     const stale = group.expected.size === 0 ? group.staleRecord : undefined;
     if (stale !== undefined) wake(stale);
     return group;
@@ -83,7 +83,7 @@ export class Grouper {
     if (group.isEmpty) this.#groups.delete(group.key);
   }
 
-  /** The record gets a turn, on this owner or another one. The group's `wait` counts from now. */
+  /** Notes that some owner will get a turn for the record. This starts the group's `wait`. */
   expect(record: LogRecord): NotificationGroup {
     const group = this.track(record);
     if (!group.expected.has(record)) group.expected.set(record, this.#deps.clock.monoMs());
@@ -111,7 +111,7 @@ export class Grouper {
     return Math.min(Math.max(firingAtMs, sentAtMs), sentAtMs + repeatMs) + repeatMs;
   }
 
-  /** The record is repeated. The others of its group stay due until they are sent too. */
+  /** Starts a round of reminders. The group's other records stay due until they are sent too. */
   beginReminders(record: LogRecord): void {
     const { clock, repeatMs = 0 } = this.#deps;
     const group = this.#groupOf.get(record);
@@ -126,7 +126,7 @@ export class Grouper {
     this.#arm(group);
   }
 
-  /** A message that has no notification left is cancelled too. */
+  /** Cancels a notification, and also its group message if that becomes empty. */
   cancel(notification: Notification): void {
     const place = this.#places.get(notification);
     this.#places.delete(notification);
@@ -170,7 +170,7 @@ export class Grouper {
       }));
   }
 
-  /** Gives up the notifications whose request has not begun, oldest first. */
+  /** Removes and returns the notifications whose request has not started, oldest first. */
   release(): readonly Notification[] {
     const waiting = [...this.#places.keys()].filter((one) => this.isWaiting(one));
     for (const notification of waiting.toReversed()) this.cancel(notification);

@@ -30,9 +30,12 @@ export class NotificationGroup {
   readonly #counts: [number, number, number, number] = [0, 0, 0, 0];
   #open = 0;
 
-  /** Records that will get a turn on some owner, oldest first, and since when. Monotonic, ms. */
+  /**
+   * Maps the records that await a turn on some owner to the start of their wait, in monotonic ms.
+   * The oldest is first.
+   */
   readonly expected = new Map<LogRecord, number>();
-  /** The turns of this member that are in no message yet. */
+  /** This member's notifications that are not part of a message yet. */
   readonly waiting = new Set<Notification>();
   /** When the last message left. Monotonic, ms. */
   sentAt = Number.NEGATIVE_INFINITY;
@@ -63,7 +66,10 @@ export class NotificationGroup {
     return this.#members.size + this.waiting.size === 0;
   }
 
-  /** An owner that takes over gets the turns one by one, and waits for the rest once more. */
+  /**
+   * True if the message can be sent. After a takeover, turns arrive one at a time, so the group
+   * waits up to one more `wait` period for the rest.
+   */
   isGathered(now: number): boolean {
     if (now < this.dueAt && this.expected.size > 0) return false;
     if (this.waiting.size >= this.expected.size) return true;
@@ -71,7 +77,7 @@ export class NotificationGroup {
     return now >= this.gatherUntil;
   }
 
-  /** Counts a record anew. `now` is monotonic and `nowMs` by the wall clock. */
+  /** Recounts a record. `now` is monotonic time, and `nowMs` is wall-clock time. */
   update(record: LogRecord, now: number, nowMs: number): void {
     const { sent } = record;
     const before = this.#members.get(record)?.sent;
@@ -101,7 +107,7 @@ export class NotificationGroup {
     this.expected.delete(record);
   }
 
-  /** The firing alerts that the receiver knows, other than these. */
+  /** Returns the count and worst level of the firing alerts sent so far, excluding `records`. */
   othersThan(records: readonly LogRecord[]): { readonly count: number; readonly level: Level } {
     const counts = [...this.#counts];
     for (const record of records) (counts[this.#members.get(record)?.level ?? OK] as number)--;
@@ -113,8 +119,9 @@ export class NotificationGroup {
   }
 
   /**
-   * The record to send again if the last message has the wrong level and no other will correct it:
-   * two members sent at the same time, or an alert came back before its recovery was sent.
+   * The record to resend if the last message has the wrong level and no pending message will
+   * correct it. This happens if two members send at the same time, or if an alert fires again
+   * before its recovery is sent.
    */
   get staleRecord(): LogRecord | undefined {
     const { last } = this;

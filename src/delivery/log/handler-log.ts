@@ -20,8 +20,8 @@ export class HandlerLog {
   movedTo: HandlerLog | undefined = undefined;
 
   /**
-   * When a topic handler was defined, by the wall clock. It does not send changes from before that.
-   * `undefined` for handlers in scripts.
+   * The wall-clock time at which a topic handler was defined. It does not send earlier changes.
+   * `undefined` for inline handlers.
    */
   sinceMs: number | undefined = undefined;
   deletedAtMs: number | undefined = undefined;

@@ -1,4 +1,7 @@
-/** Applies to the notification log what happens besides events: merged states, acknowledgements, deletions. */
+/**
+ * Updates the notification log for changes other than events, such as merged states,
+ * acknowledgements and deletions.
+ */
 
 import { BEFORE_ALL, type EventState } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
@@ -16,7 +19,10 @@ export class LogMaintenance {
     this.#parts = parts;
   }
 
-  /** States may be missing after a start: `persist-topics` is off, or a crash came first. */
+  /**
+   * Reconciles the loaded log with the topic states. States can be missing if `persist-topics` is
+   * off, or if the process crashed before it wrote them.
+   */
   afterLoad(): void {
     const { records, topics } = this.#context;
     const deferred = [...records.deferred].flatMap(({ event }) => event ?? []);
@@ -41,7 +47,8 @@ export class LogMaintenance {
       this.#parts.reconciler.learned(known, completion, isLive);
       return;
     }
-    // Other records are opened by their events. These two need the alert without one.
+    // Normally an event creates the record. Handlers that group or refresh alerts need one even if
+    // this member has only the completion.
     const isNeeded = log?.handler?.groups !== undefined || log?.handler?.remindMs !== undefined;
     if (log === undefined || !isNeeded || completion.level === OK) return;
     if (!ownership.isOwner(key.topic)) return;
@@ -67,7 +74,10 @@ export class LogMaintenance {
     }
   }
 
-  /** An alert node has restored a state. `isUnsent`: the receivers were told that it is resolved. */
+  /**
+   * Called when an alert node restores a state. `isUnsent` means that the receivers were sent a
+   * recovery, so the alert must be sent again.
+   */
   remembered(topic: string, { id }: EventState, isUnsent: boolean): void {
     const { records } = this.#context;
     for (const log of isUnsent ? records.of(topic) : []) {
@@ -112,7 +122,7 @@ export class LogMaintenance {
     }
   }
 
-  /** This member leaves its cluster, whose other members refresh the alerts of named topics. */
+  /** Stops refreshes for topic handlers when this member is removed. The cluster continues them. */
   stopRefreshes(): void {
     const { records } = this.#context;
     for (const record of records.allRecords()) {
@@ -122,7 +132,7 @@ export class LogMaintenance {
     }
   }
 
-  /** Other members have sent all of it. */
+  /** Drops all deferred notifications on joining a cluster, whose members have sent them. */
   dropDeferred(): void {
     const { records } = this.#context;
     const { ordered } = this.#parts;
@@ -136,7 +146,7 @@ export class LogMaintenance {
     }
   }
 
-  /** The topic was deleted, except for what is stamped after `before`. */
+  /** Removes the records and queued events of a deleted topic, unless stamped after `before`. */
   forgetTopic(topic: string, before = Number.POSITIVE_INFINITY): void {
     const { records, topics } = this.#context;
     this.#parts.ordered.forgetTopic(topic, before);

@@ -20,7 +20,7 @@ import { LogRecord, positionOf } from "./record.ts";
 interface RecordRow {
   entry: unknown;
   unsure?: boolean;
-  /** An event was pending. Unless it is stored too, the topic's state takes its place. */
+  /** An event was pending. If that event is not stored, it is rebuilt from the topic's state. */
   queued?: boolean;
   restarted?: boolean;
   reassigned?: "due" | "sent";
@@ -125,7 +125,7 @@ function refreshRow({ refresh, log }: LogRecord): DeferredEvent | undefined {
   return refresh && { event: refresh.event, handler: log.id, told: refresh.event.level, since: 0 };
 }
 
-/** Reads the log. Events without a row in `notification_log` were stored by a release. */
+/** Reads the log. Events without a row in `notification_log` were stored by an older release. */
 export function loadLog(store: Store, open: (topic: string, handler: string) => HandlerLog): void {
   const recordOf = (
     topic: string,
@@ -168,13 +168,13 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
   for (const { escalation } of restarted) if (escalation) escalation.isRestarted = true;
 }
 
-/** Does the record have its own row? Otherwise the older tables are all there is. */
+/** True if the record has a row in `notification_log`, and not only in the older tables. */
 function hasRow(record: LogRecord): boolean {
   return (record.rows & 1) !== 0;
 }
 
 function readRefresh(record: LogRecord, { event }: DeferredEvent): void {
-  // The receiver may have been restarted too.
+  // Refresh immediately, because the receiver may have been restarted too.
   record.refresh = { event, atMs: 0 };
   if (hasRow(record)) return;
   record.decided = positionOf(event);
@@ -189,7 +189,7 @@ function readEscalation(record: LogRecord, row: DeferredEvent): void {
   if (event.level !== OK) {
     record.escalation = { sinceMs: since, lateMs, isRestarted, isBegun: false, isSuspended: false };
   }
-  // After a rollback, the release has written this row last.
+  // After a rollback, the older release has updated this row but not `notification_log`.
   if (isRestarted || (toldAt !== undefined && toldAt > (record.sent?.atMs ?? -1))) {
     const key = last?.time ?? event.time;
     record.sent = { ...sentOf(last?.level ?? told, toldAt ?? 0), worst: told, key, time: key };

@@ -1,4 +1,4 @@
-/** Writes the notification log to the database, with all changes of one turn in one commit. */
+/** Writes the notification log to the database, with one commit per event loop iteration. */
 
 import { DISK_RETRY_MS, LOG_WRITE_DELAY_MS } from "#alert/limits.ts";
 import { type Cancel, type Clock, untilBoundary } from "#lib/clock.ts";
@@ -14,22 +14,22 @@ import type { LogRecord } from "./record.ts";
 export interface LogStoreDeps {
   readonly clock: Clock;
   readonly log: Log;
-  /** Absent: the log is lost with the process. */
+  /** If absent, the log is lost on restart. */
   readonly database: Store | undefined;
-  /** Does another live member own the topic too? */
+  /** True if another live member also owns the topic. */
   isShared(topic: string): boolean;
-  /** Passes the topic states that wait for their commit to the database. */
+  /** Passes the buffered topic states to the database. */
   flushStates(): void;
 }
 
 export class LogStore {
   readonly #deps: LogStoreDeps;
   readonly #changed = new Set<LogRecord>();
-  /** Writes that do not depend on a record any more, and those that the disk refused, by row. */
+  /** Prepared writes, such as deletions, and failed writes that will be retried, by row. */
   readonly #writes = new Map<string, Write>();
   /** The newest commit that writes each row, while that commit is in progress. */
   readonly #committing = new Map<string, readonly Write[]>();
-  /** Topics with a change that is not durable yet, and that writers wait for. */
+  /** Topics with a change that must be durable before data writes are acknowledged. */
   #urgent = new Set<string>();
   #durable: Promise<void> = Promise.resolve();
   #refusal: { readonly error: unknown; readonly topics: ReadonlySet<string> } | undefined;
@@ -50,7 +50,7 @@ export class LogStore {
     this.#changed.add(record);
     if (when === "now") this.#writeThisTurn(record.topic);
     else if (this.#cancelTimer === undefined) {
-      // Other owners have the same records, so these can wait for the write of shared states.
+      // Other owners have the same records, so this write can wait to be batched with topic states.
       const { clock, isShared } = this.#deps;
       this.#writeAfter(
         isShared(record.topic) ? untilBoundary(clock, SHARED_STATES_STEP_MS) : LOG_WRITE_DELAY_MS,
@@ -74,8 +74,9 @@ export class LogStore {
   }
 
   /**
-   * Resolves when the changes saved for `now` survive a kill, together with the topic states and
-   * everything else of this turn. It does not wait for the disk. `undefined` if they do already.
+   * Commits the changes saved with `now`, together with the topic states and all other pending
+   * writes. The commit survives a process crash, but does not wait for a disk flush. Returns
+   * `undefined` if these changes are already committed.
    */
   committed(): Promise<void> | undefined {
     if (!this.#isUncommitted) return undefined;
@@ -137,7 +138,7 @@ export class LogStore {
     this.#writeAfter(DISK_RETRY_MS);
   }
 
-  /** Ends the commit of a row. False if a later commit has written the row too. */
+  /** Stops tracking a row's commit. Returns false if a later commit has also written the row. */
   #isNewest(write: Write, commit: readonly Write[]): boolean {
     const row = rowOf(write);
     return this.#committing.get(row) === commit && this.#committing.delete(row);
@@ -149,7 +150,7 @@ export class LogStore {
     this.#writeAfter(LOG_WRITE_DELAY_MS);
   }
 
-  /** This microtask runs before that of the topic states, so no state is ahead of the log. */
+  /** Writes in a microtask that runs before topic states are written, so the log is never older. */
   #writeThisTurn(topic: string): void {
     this.#isUncommitted = true;
     if (this.#urgent.size === 0) queueMicrotask(() => this.#urgent.size > 0 && this.write());

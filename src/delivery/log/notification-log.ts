@@ -66,7 +66,7 @@ export class NotificationLog {
     return log?.records.get(id) ?? (log?.handler ? undefined : log?.movedTo?.records.get(id));
   }
 
-  /** A new record starts from the alert's earlier level, and from what the completions say. */
+  /** Finds or creates a record. A new one starts from `levelBefore` and the known completion. */
   openRecord(log: HandlerLog, id: string, levelBefore: Level): LogRecord {
     const known = log.records.get(id);
     if (known !== undefined) return known;
@@ -91,15 +91,16 @@ export class NotificationLog {
     const isNewSend = sent !== undefined && (own === undefined || isLater(sent.key, own.key));
     if (isNewSend) record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent);
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
-      // The same notification, as its sender describes it.
+      // This is the same notification, so prefer the details that its sender recorded.
       record.sent = { ...sent, atMs: own.atMs || sent.atMs };
     }
-    // The sender left the event out, but did not know of this member's doubt.
+    // The sender skipped the event without knowing that this member's request has no outcome.
     const staysDue = wasUnsure && !isNewSend && decided.level === record.latest.level;
-    // Events that `match` rejects leave no completion, so an old one may be of an earlier alert.
+    // Events that `match` rejects have no completion, so an old completion may belong to an earlier
+    // firing of the alert.
     const state = source === "live" ? undefined : this.#deps.stateOf(record.topic, record.id);
     const isEarlier = state && state.level !== OK && isLater(firingSince(state), decided.time);
-    // This member has sent an older event since.
+    // This member sent an older event afterwards, so the receiver no longer has that level.
     const isUndone =
       !isNewSend && sent && own && own.level !== sent.level && isLater(sent.time, own.time);
     const isChange = !staysDue && !isEarlier && !isUndone && record.finish(decided);
@@ -115,7 +116,7 @@ export class NotificationLog {
     else this.#track(record);
   }
 
-  /** `now`: before the next request leaves, and before writes are acknowledged. */
+  /** With `now`, the record is written before the next request or data write acknowledgement. */
   save(record: LogRecord, when: "now" | "soon"): void {
     if (record.isRemoved) return;
     this.#track(record);
@@ -186,7 +187,7 @@ export class NotificationLog {
     return { decided: { time, level }, sent };
   }
 
-  /** Timers must not depend on a sender whose clock is wrong. */
+  /** Uses this member's clock for the send time if the sender's clock is skewed. */
   #byOwnClock(sent: Sent, completion: Completion): Sent {
     const atMs = this.#deps.clock.now().ms;
     const isJustSent = !isLater(completion.time, sent.key);

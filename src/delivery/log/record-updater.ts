@@ -1,4 +1,4 @@
-/** Brings records up to date with an alert's events, its state, and the outcomes of notifications. */
+/** Updates records from an alert's events, its state, and the outcomes of notifications. */
 
 import { type AlertEvent, BEFORE_ALL, type EventState, eventOf, originalOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
@@ -14,7 +14,10 @@ import type { HandlerLog } from "./handler-log.ts";
 import { sentOf } from "./log-rows.ts";
 import { type LogRecord, otherLevel, positionOf } from "./record.ts";
 
-/** Other owners wait this much longer before a refresh than the one that sent last. */
+/**
+ * The owner that sent last refreshes first. Other owners multiply the interval by this factor, so
+ * they refresh only if that owner fails.
+ */
 const PEER_REFRESH_FACTOR = 1.5;
 
 export class RecordUpdater {
@@ -24,19 +27,22 @@ export class RecordUpdater {
     this.#context = context;
   }
 
-  /** Is the event news for the record? Its completion may have arrived first. */
+  /** True if the event is new to the record. The event's completion may have arrived before it. */
   isNews(record: LogRecord, event: AlertEvent): boolean {
     const { level, time } = record.latest;
     if (isLater(event.time, time)) return true;
     const { levels, ownership, topics } = this.#context;
-    // A member that sends alone takes events in the order in which they are raised.
+    // A sole owner orders events by when they were raised, not by their timestamps.
     const isRaised = !levels.mayBeSent(event) && !ownership.isShared(event.topic);
     if (isRaised && topics.isNewest(event)) return true;
     if (isLater(time, event.time)) return false;
     return event.level > level || (event.level === level && record.pending !== "no");
   }
 
-  /** Takes the alert's newest event. `isWanted`: it passed `match`, and the handler is ever due. */
+  /**
+   * Applies the alert's newest event. `isWanted` means that it passed `match` and, for an on-call
+   * handler, that the person is on call for it.
+   */
   observe(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
     record.tags = event.tags;
     if (event.level === OK && record.reassigned === "due") record.reassigned = "no";
@@ -54,7 +60,7 @@ export class RecordUpdater {
     }
   }
 
-  /** Takes a late event. The member that raised it may know more than this one. */
+  /** Applies a late event. The member that raised it may know more than this one. */
   observeLate(record: LogRecord, handler: ActiveHandler, late: AlertEvent): void {
     if (late.isReminder === true) return;
     const event = originalOf(late);
@@ -72,14 +78,14 @@ export class RecordUpdater {
     } else if (!handler.keepsAll) record.reopen(event, this.#context.clock.now().ms);
   }
 
-  /** Does the handler escalate this firing alert? */
+  /** True if the handler escalates this firing alert. */
   escalates(handler: ActiveHandler, event: AlertEvent): boolean {
     const { escalation, match } = handler;
     if (escalation === undefined || match(event, OK).kind !== "matches") return false;
     return isEverDue(this.#context, event, escalation);
   }
 
-  /** The topic's state, if the record has missed the event that brought it. */
+  /** Returns the alert's state in the topic if the record has missed the event behind it. */
   missedState(record: LogRecord): EventState | undefined {
     const state = this.#context.topics.event(record.topic, record.id);
     if (state === undefined) return undefined;
@@ -90,7 +96,7 @@ export class RecordUpdater {
     return isInDoubt && record.log.handler?.escalation === undefined ? state : undefined;
   }
 
-  /** Takes a state in place of its event. */
+  /** Updates the record from the topic's state, in place of the event that it missed. */
   catchUp(record: LogRecord, handler: ActiveHandler, state: EventState): void {
     const event = eventOf(record.topic, state);
     const before = record.latest.level;
@@ -98,7 +104,7 @@ export class RecordUpdater {
       this.observe(record, handler, event, this.escalates(handler, event));
     } else {
       const { kind } = handler.match(event, before === event.level ? otherLevel(before) : before);
-      // The event that was lost with the last process had passed `match`.
+      // The pending event was lost in a restart, but it had passed `match`, so ignore the error.
       const hadPassed = record.pending !== "no" && record.event === undefined && kind === "error";
       const isAsked = event.level === OK && record.reassigned === "sent";
       this.observe(record, handler, event, kind === "matches" || hadPassed || isAsked);
@@ -107,7 +113,7 @@ export class RecordUpdater {
     if (before !== event.level) this.#context.records.save(record, "soon");
   }
 
-  /** Fits a record to its handler, which may have gained or lost its escalation. */
+  /** Adapts a record to its handler, whose escalation may have been added or removed. */
   normalize(record: LogRecord, handler: ActiveHandler): void {
     const { event, escalation, latest } = record;
     if (handler.escalation === undefined) {
@@ -151,8 +157,8 @@ export class RecordUpdater {
   }
 
   /**
-   * The record of a firing alert, for a receiver that may know it. Handlers in scripts have no
-   * completions, so without a record they are assumed to have sent what they match.
+   * Returns the record of a firing alert that the receiver may have been sent. Inline handlers have
+   * no completions, so without a record they are assumed to have sent every matching alert.
    */
   assumeSent(log: HandlerLog, handler: ActiveHandler, state: EventState): LogRecord | undefined {
     const known = log.records.get(state.id);
@@ -170,8 +176,9 @@ export class RecordUpdater {
   }
 
   /**
-   * The alert's level changed without an event on this member. Returns the record, if the change
-   * may be due. The receiver counts as up to date where this member cannot know better.
+   * Handles a level change for which this member got no event. Returns the record if a notification
+   * may be due. If this member cannot tell what was sent, it assumes that the receiver is up to
+   * date.
    */
   stateChanged(log: HandlerLog, state: EventState, before: Level): LogRecord | undefined {
     const { ownership, records } = this.#context;
@@ -181,7 +188,8 @@ export class RecordUpdater {
     if (handler?.escalation !== undefined) {
       return record ?? (isOwner && state.level !== OK ? this.adopt(handler, state) : undefined);
     }
-    // Released members leave events out without a trace, and each owner runs internal handlers.
+    // This member cannot tell what was sent if a peer runs an older release, which does not report
+    // skipped events, or if the handler is internal and so runs on every owner.
     const isKnowable =
       ownership.isHomeOwner(log.topic) && handler?.external !== false && ownership.peersKeepLog();
     if (record !== undefined) {
@@ -211,7 +219,10 @@ export class RecordUpdater {
     if (held !== undefined) this.planRefresh(record, held, "peer");
   }
 
-  /** Call after a notification. A later decision did not know of it, so it is made again. */
+  /**
+   * Call after a notification was sent. If a newer event was skipped before that outcome was known,
+   * the event is evaluated again.
+   */
   reconsider(record: LogRecord): void {
     const { decided, id, log, pending, sent, topic } = record;
     if (pending !== "no" || sent === undefined || sent.level === decided.level) return;
@@ -224,7 +235,7 @@ export class RecordUpdater {
     this.#context.records.save(record, "soon");
   }
 
-  /** The receiver has the event. If it expires alerts, it needs the event again in time. */
+  /** Schedules the next refresh of a sent event, if the receiver expires alerts. */
   planRefresh(record: LogRecord, event: AlertEvent, sender: "self" | "peer"): void {
     const everyMs = record.log.handler?.remindMs?.();
     if (everyMs === undefined || event.level === OK) return;
@@ -237,7 +248,7 @@ export class RecordUpdater {
     if (before?.level !== event.level) this.#context.records.save(record, "soon");
   }
 
-  /** Takes an event of the current level without moving `decided` back. */
+  /** Applies an event of the current level without moving `decided` back in time. */
   #take(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
     const { decided } = record;
     this.observe(record, handler, event, isWanted);

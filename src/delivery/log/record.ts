@@ -14,13 +14,13 @@ import type { HandlerLog } from "./handler-log.ts";
 export interface Escalation {
   /** When the `after` delay began, by the wall clock; `AT_ONCE` skips the delay. */
   sinceMs: number;
-  /** By how much the people before this one were notified late. */
+  /** The extra delay, in ms, because earlier people in the escalation were notified late. */
   lateMs: number;
   /** See `Situation`. */
   isRestarted: boolean;
   /** The first notification was attempted. */
   isBegun: boolean;
-  /** A silence keeps the on-call timers from starting. */
+  /** True while a silence prevents the on-call timers from starting. */
   isSuspended: boolean;
 }
 
@@ -32,11 +32,14 @@ export interface Progress {
   timer: HeapTimer | undefined;
   /** Nothing is submitted before this monotonic time. */
   notBefore: number;
-  /** Submissions in a row that changed nothing, for example because the sender disagreed. */
+  /**
+   * The number of consecutive late events that changed nothing, for example because the sending
+   * member found nothing due.
+   */
   idleRounds: number;
   /** The time in the key of the last submission. The next key must be later. */
   submitted: Time;
-  /** Since when the topic's state is ahead of the record. Monotonic, ms. */
+  /** When the record was first found to be behind the topic's state. Monotonic, ms. */
   behindSince: number | undefined;
   /** Requests of this member that were accepted. */
   successes: number;
@@ -53,9 +56,11 @@ export class LogRecord {
   /** The newest event that is finished: sent, left out, or rejected by `match`. */
   decided = NOTHING_DECIDED;
   sent: Sent | undefined = undefined;
-  /** See `Situation`. Only a successful notification ends the doubt. */
+  /** See `Situation`. A successful notification clears it. */
   isUnsure = false;
-  /** A request may leave this member. It is stored as doubt, because a crash hides the outcome. */
+  /**
+   * A request may be in flight. This is stored as `isUnsure`, as a crash would lose the outcome.
+   */
   isSending = false;
 
   /** The newest event that passed `match`, while it is pending or its alert escalates. */
@@ -71,9 +76,9 @@ export class LogRecord {
   /** For receivers that expire alerts: the event that they hold, and when to send it again. */
   refresh: { readonly event: AlertEvent; readonly atMs: number } | undefined = undefined;
 
-  /** The turns of this member that have not ended. */
+  /** The number of this member's turns that have not ended. */
   sends = 0;
-  /** The tables that hold a row of this record; see `log-rows.ts`. */
+  /** A bit mask of the tables that have a row for this record; see `log-rows.ts`. */
   rows = 0;
   #progress: Progress | undefined = undefined;
 
@@ -99,7 +104,7 @@ export class LogRecord {
     return this.log.records.get(this.id) !== this;
   }
 
-  /** The receiver has the alert, and its escalation has not begun again since. */
+  /** True if the receiver was notified of the alert, and the escalation has not restarted since. */
   get isNotified(): boolean {
     return this.sentLevel !== OK && this.escalation?.isRestarted !== true;
   }
@@ -144,7 +149,7 @@ export class LogRecord {
     return this.sent?.level === level && !isLater(since, this.sent.time);
   }
 
-  /** Takes the alert's newest event for a handler without escalation. */
+  /** Applies the alert's newest event for a handler without escalation. */
   observe(event: AlertEvent, matches: boolean): void {
     if (matches) {
       this.event = event;
@@ -175,7 +180,7 @@ export class LogRecord {
     this.deferredAtMs ||= nowMs;
   }
 
-  /** An event is finished, with or without a notification. Returns true if the level changed. */
+  /** Marks an event as finished, whether or not it was sent. Returns true if the level changed. */
   finish(position: EventPosition): boolean {
     const { decided, event } = this;
     if (this.pending !== "no" && event !== undefined) {
@@ -194,7 +199,10 @@ export class LogRecord {
     this.deferredAtMs = 0;
   }
 
-  /** A request may have reached the receiver, with this event or the newest one. */
+  /**
+   * Sets `isUnsure` if a request with an unknown outcome may have changed the receiver's level.
+   * With grouping or escalation, the request may have carried the newest event instead of this one.
+   */
   doubtEvent({ level, isReminder }: AlertEvent): void {
     const { latest, log, sentLevel } = this;
     const sendsNewest = log.handler?.groups !== undefined || log.handler?.escalation !== undefined;
@@ -225,7 +233,7 @@ export class LogRecord {
     if (this.event?.level === OK && this.pending === "no") this.event = undefined;
   }
 
-  /** From now on the receiver counts as knowing no alert. The key stays, so no older entry wins. */
+  /** Treats the alert as resolved at the receiver. Keeps the key, so that no older entry wins. */
   forgetSent(): void {
     if (this.sent !== undefined) this.accept({ ...this.sent, level: OK, worst: OK });
     this.isUnsure = false;
@@ -241,7 +249,7 @@ export function positionOf({ time, level }: EventPosition): EventPosition {
   return { time, level };
 }
 
-/** A level after which `level` is a change. */
+/** Returns a previous level that makes `level` count as a change. */
 export function otherLevel(level: Level): Level {
   return level === OK ? CRITICAL : OK;
 }

@@ -63,7 +63,7 @@ export function* waitsOf(
   }
 }
 
-/** The notifications that follow unless the alert is acknowledged, the next one first. */
+/** Returns the notifications that will be sent unless the alert is acknowledged, earliest first. */
 export function plannedOf(context: DeliveryContext, topic: string, id: string): PlannedStep[] {
   const planned = context.registry.of(topic).flatMap((handler) => {
     const record = handler.log.records.get(id);

@@ -1,8 +1,8 @@
 /**
  * The queue of handlers with `keep: all`, which get every event in order.
  *
- * While an event waits here, newer ones of its ID wait behind it. An event that the receiver rejects
- * while it accepts the next one is given up and counted, like events beyond the limit.
+ * While an event waits here, newer events of the same alert wait behind it. An event is dropped and
+ * counted if the receiver rejects it but accepts the next one, or if the queue is full.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -40,7 +40,7 @@ export interface OrderedQueueDeps {
   decide(event: AlertEvent, handler: string, previousLevel: Level): Decision | undefined;
   send(event: AlertEvent, handler: string): void;
   isSending(event: AlertEvent, handler: string): boolean;
-  /** Does another live member keep the same queue? */
+  /** True if another live member keeps the same queue. */
   isShared(event: AlertEvent): boolean;
   freeCapacity(topic: string, handler: string): number;
   dropped(event: AlertEvent, handler: string, why: "unwanted" | "given up"): void;
@@ -59,7 +59,9 @@ interface Entry extends DeferredEvent, Retry, Sendable {
   obstacle: Obstacle;
   /** It waits only because a request failed. */
   isRetried: boolean;
-  /** The event was sent late, which may end as before: the next ones wait for that. */
+  /**
+   * The event was released from this queue. It may fail again, so later events await its outcome.
+   */
   isReleased: boolean;
   /** The number of times that the receiver refused the event. */
   refusals: number;
@@ -68,7 +70,7 @@ interface Entry extends DeferredEvent, Retry, Sendable {
 /** The reason why an event waits: a silence, a failed attempt, or older events of its ID. */
 export type Obstacle = "silenced" | "refused" | "behind others";
 
-/** Entries of one event ID for one handler, the oldest first: refused ones, those under way, and those that wait. */
+/** The entries of one alert and handler, oldest first: refused, in flight, and then waiting. */
 type Lane = Entry[];
 
 export class OrderedRetryQueue {
@@ -152,29 +154,29 @@ export class OrderedRetryQueue {
     return this.#table.settled((event) => this.#deps.isShared(event));
   }
 
-  /** Must the event wait here, because older ones of its ID do? */
+  /** True if the event must wait because older events of the same alert are waiting. */
   isBehind(event: AlertEvent, handler: string): boolean {
     const lane = this.#laneOf(event, handler);
     let last = placeAfter(lane, event) - 1;
-    // It may be kept itself.
+    // The event itself may already be in the queue, so skip it.
     while (last > 0 && !isBefore((lane[last] as Entry).event, event)) last--;
     return [lane[0], lane[last]].some(
       (one) => one !== undefined && !this.#isUnderWay(one) && isBefore(one.event, event),
     );
   }
 
-  /** Keeps an event that cannot be sent now. `told`: the level of its ID before it. */
+  /** Queues an event that cannot be sent now. `told` is the alert's level before the event. */
   keep(event: AlertEvent, handler: string, told: Level, obstacle: Obstacle): void {
     const entry = this.#find(event, handler) ?? this.#add(event, handler, told);
     this.#rests(entry, obstacle);
   }
 
-  /** The level of its ID before an event that is kept here. */
+  /** Returns the alert's level before a queued event. */
   levelBefore(event: AlertEvent, handler: string): Level | undefined {
     return this.#find(event, handler)?.told;
   }
 
-  /** The event goes to the handler; nothing happens when it is not kept here. */
+  /** Marks the event as passed to its handler. Does nothing if the event is not in this queue. */
   markInFlight(event: AlertEvent, handler: string): void {
     const entry = this.#find(event, handler);
     if (entry === undefined) return;
@@ -212,8 +214,8 @@ export class OrderedRetryQueue {
   }
 
   /**
-   * Offers all events to the other owners. One that was away would otherwise send a newer event
-   * first, which supersedes these. Events that still have to wait come back to every queue.
+   * Offers all events to the other owners. An owner that was down would otherwise send a newer
+   * event first, which would supersede them. Events that must still wait return to every queue.
    */
   share(): void {
     for (const lane of [...this.#lanes.values()]) {
@@ -237,7 +239,7 @@ export class OrderedRetryQueue {
     this.#silenceVersion = Number.NaN;
   }
 
-  /** Called on every owner when a notification has ended. `told`: the level of its ID before the event. */
+  /** Called on every owner when a notification ends. `told` is the alert's previous level. */
   ended(event: AlertEvent, handler: string, end: SendEnd, told: Level): void {
     const known = this.#find(event, handler);
     if (end === "done") {
@@ -260,7 +262,7 @@ export class OrderedRetryQueue {
       if (known === undefined) {
         entry.isRetried = end === "failed" || this.#laneOf(event, handler)[0]?.isRetried === true;
       }
-      // An event that is sent late once more must be later than this time.
+      // Keep this attempt's timestamp, because the next attempt needs a later one.
       if (isBefore(entry.event, event)) this.#replace(entry, event);
       this.#rests(entry, end === "deferred" ? "behind others" : "refused");
       if (end === "deferred") return;
@@ -270,7 +272,7 @@ export class OrderedRetryQueue {
   }
 
   #laneOf({ topic, id }: AlertEvent, handler: string): Lane {
-    // As nearly always, for every event.
+    // This runs for every event, and the queue is almost always empty.
     if (this.#lanes.size === 0) return [];
     return this.#lanes.get(laneKey(topic, id, handler)) ?? [];
   }
@@ -280,7 +282,8 @@ export class OrderedRetryQueue {
     if (lane.length === 0) return undefined;
     const known = this.#table.get(rowOf(event, handler));
     if (known !== undefined || event.resend !== undefined) return known;
-    // A late event of a released member only shows that it is a moment later than its original.
+    // Older releases do not include the original time in a late event, which is only slightly later
+    // than its original. Look for the closest earlier entry with the same level.
     for (let at = placeAfter(lane, event) - 1; at >= 0; at--) {
       const entry = lane[at];
       if (entry === undefined) break;
@@ -361,7 +364,7 @@ export class OrderedRetryQueue {
     return new RetryBudget((topic, handler) => this.#deps.freeCapacity(topic, handler));
   }
 
-  /** Sends events that nothing holds up any more, and tries a handler that failed with a few IDs. */
+  /** Sends the events that are no longer blocked, and probes each failing handler with a few. */
   #tick(): void {
     const tried = new Map<string, number>();
     const failing = new Set<string>();
@@ -376,7 +379,7 @@ export class OrderedRetryQueue {
       const key = troubleKey(event.topic, handler);
       if (tries > 0) failing.add(key);
       if (this.#isUnderWay(first) && this.#deps.isSending(event, handler)) continue;
-      // Its outcome has not reached this member.
+      // If the event was in flight, its outcome never reached this member, so it may be sent again.
       first.inFlightUntil = 0;
       const isBack = !isSuspect(first) && this.#backoff.hasRecovered(event.topic, handler);
       if (obstacle !== "refused" || isBack) {
@@ -387,7 +390,8 @@ export class OrderedRetryQueue {
       if (count >= this.#backoff.probeCount(key) || this.#backoff.isBackingOff(first)) continue;
       if (!this.#backoff.mayTry(event.topic, handler)) continue;
       tried.set(key, count + 1);
-      // Where the next one is taken, this one never will be.
+      // After repeated refusals, send the next event too. If that one is accepted, this one is
+      // dropped.
       this.#release(lane, budget, first.refusals < SUSPECT_TRIES ? 1 : 2);
     }
     if (mayBeFree && budget.full.size > 0) this.#silenceVersion = Number.NaN;
@@ -395,8 +399,8 @@ export class OrderedRetryQueue {
   }
 
   /**
-   * Sends the first event; the next one follows when it was accepted. A receiver that comes back between the two would seem to
-   * refuse the first one alone.
+   * Sends up to `most` events of a lane. Normally the next event waits until the first is accepted.
+   * If both were sent while the receiver was recovering, it could seem to reject only the first.
    */
   #release(lane: readonly Entry[], budget: RetryBudget, most = 1): void {
     let left = most;
@@ -405,14 +409,14 @@ export class OrderedRetryQueue {
       const { event, handler, told } = entry;
       const action = this.#deps.decide(event, handler, told ?? OK)?.action;
       const now = this.#deps.clock.now().ms;
-      // Another owner may know of nothing before the event, and be sending it just now.
+      // Wait one tick, because an owner that has no older event may be sending this one now.
       if (entry.obstacle === "behind others" && now - entry.since < RECONCILE_TICK_MS) return;
       if (action === "wait") {
         for (const one of lane) if (one.obstacle === "behind others") one.obstacle = "silenced";
         entry.obstacle = "silenced";
         return;
       }
-      // The time of a silence does not count.
+      // Time spent silenced does not count towards the age limit.
       if (action === "send" && entry.obstacle === "silenced") entry.since = now;
       if (now - entry.since >= DEFERRED_AGE_MAX_MS) this.#giveUp(entry);
       else if (action === undefined) return;
@@ -437,7 +441,7 @@ const NEW = {
   isRetried: false,
 };
 
-/** Behind all that are not later: lanes may be long. */
+/** Returns the index after all entries that are not later than `event`, using binary search. */
 function placeAfter(lane: Lane, event: AlertEvent): number {
   let [low, high] = [0, lane.length];
   while (low < high) {
@@ -449,7 +453,7 @@ function placeAfter(lane: Lane, event: AlertEvent): number {
   return low;
 }
 
-/** Each attempt moves the time of an event. The row keeps the time at which it was raised. */
+/** Returns the row key. It uses the event's original time, which retries do not change. */
 function rowOf(event: AlertEvent, handler: string): string {
   const { topic, id, level, resend } = event;
   const { time } = resend ?? event;

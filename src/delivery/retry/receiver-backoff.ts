@@ -117,7 +117,7 @@ export class ReceiverBackoff {
     return this.#clock.monoMs() >= nextAt;
   }
 
-  /** Returns how many events to retry for a handler in this round. For `key`, see `keyOf`. */
+  /** Returns how many events to retry for a handler in this round. For `key`, see `handlerKey`. */
   probeCount(key: string): number {
     return Math.max(1, 2 * (this.#handlers.get(key)?.cleared ?? 0));
   }

@@ -41,7 +41,9 @@ export class RetryScheduler {
     if (this.#records.delete(record)) record.progress.retry = undefined;
   }
 
-  /** A new event need not wait, unless the receiver is unreachable and its backoff is running. */
+  /**
+   * True if a new event may be sent now: it waits only during an unreachable receiver's backoff.
+   */
   mayTry({ knownProgress, log }: LogRecord): boolean {
     const retry = knownProgress?.retry;
     return retry === undefined || retry.isRefused || this.#backoff.mayTry(log.topic, log.id);
@@ -62,8 +64,8 @@ export class RetryScheduler {
   }
 
   /**
-   * Probes each failing handler with a few records, and releases all of a handler that has
-   * recovered. `full`: handlers whose queues had no room for everything that was released.
+   * Probes each failing handler with a few records, and releases all records of a handler that has
+   * recovered. `full` has the handlers whose queues had no room for all released records.
    */
   runRound(
     isBusy: (record: LogRecord) => boolean,

@@ -60,7 +60,7 @@ export class RowWriter {
     }
   }
 
-  /** It does not wait for earlier commits: the rows belong in one commit with the topic states. */
+  /** Does not wait for earlier commits, so that the rows share a commit with the topic states. */
   async #writeChanged(): Promise<void> {
     await Promise.resolve();
     this.#isScheduled = false;
