@@ -122,6 +122,7 @@ function eventDue(s: Situation): Decision {
 /** Handlers with escalation send an alert's state, for as long as nobody has acknowledged it. */
 function escalationDue(s: Situation): Decision {
   if (s.level === OK) {
+    // Hosts that share an alert ID are one alert, so only the first of their recoveries is sent.
     return s.sent !== OK || s.isUnsure ? unlessMuted(s, "recovery") : nothing("never-notified");
   }
   const isNotified = s.sent !== OK && !s.isUnsure && !s.isRestarted;

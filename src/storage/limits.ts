@@ -72,7 +72,7 @@ export const TOPIC_STATES_PER_COMMIT = 1_000;
 
 /**
  * Replicated topic states are written in batches at this interval, which matches the cluster's
- * `SHARED_TICK_MS`.
+ * `SHARED_TICK_MS`. Other members have these states too, so they are not worth a write per event.
  */
 export const SHARED_STATES_STEP_MS = 250;
 

@@ -9,7 +9,7 @@ export type InjectedAlertBug =
   | "no-order"
   /** Completions from other owners are ignored. */
   | "ignores-done"
-  /** A long send is not announced to the waiting owners, also when they ask. */
+  /** A slow send is never announced to the waiting owners, not even in a log sync. */
   | "no-hold"
   /** A batch that was not delivered is not sent again. */
   | "forgets-batches"

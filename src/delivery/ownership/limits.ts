@@ -35,7 +35,10 @@ export const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 export const BATCHES_IN_FLIGHT_MAX = 4;
 /** The same limit for batches that contain no events. */
 export const MESSAGE_BATCHES_IN_FLIGHT_MAX = 16;
-/** The minimum time between batches without events, so that peer messages are sent together. */
+/**
+ * The minimum time between batches without events. Each batch wakes the peer's process, so messages
+ * are collected and sent together.
+ */
 export const MESSAGE_BATCH_DELAY_MS = 5;
 /**
  * The backoff range for a failed batch. The first retry falls within the next owner's grace period.

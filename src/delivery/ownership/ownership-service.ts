@@ -344,7 +344,7 @@ export class OwnershipService implements Ownership {
     this.#input(({ dispatch }) => dispatch.sendFinished(ticket, result));
   }
 
-  /** Rejects with `StorageError` when the disk did not take what had to be written. */
+  /** Rejects with `StorageError` if a required write fails. */
   settled(): Promise<void> {
     const { journal } = this.#core.parts;
     const generation = journal.closeGeneration();

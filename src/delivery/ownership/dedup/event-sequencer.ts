@@ -81,8 +81,8 @@ export class EventSequencer {
   }
 
   /**
-   * The variant for a standalone member. The predecessor is the topic's state, and a repeated point
-   * counts as a new event.
+   * The variant for a standalone member. The predecessor is the topic's state, which needs no extra
+   * memory and survives a restart. A repeated point counts as a new event.
    */
   placedAlone(event: AlertEvent): AlertEvent {
     // Drop the cached predecessor, which would be outdated when other members join.

@@ -48,7 +48,7 @@ export class OutOfOrderEvents {
     if (!isKnown) after(REDELIVERY_WINDOW_MS, () => this.#decide(key));
   }
 
-  /** The task has stopped and misses the newer points, so their absence proves nothing. */
+  /** Drops a stopped task's events. It gets no newer points, so their absence proves nothing. */
   forgetTask(task: string): void {
     for (const [key, { event }] of this.#events) {
       if (event.taskName === task) this.#events.delete(key);

@@ -117,7 +117,8 @@ export class Dispatch {
     const queue = this.queues.open(id);
     const isQueued = how !== "sending";
     this.takeoverDelay.progress.recordHold(id, from, isQueued, pausedMs);
-    // A started send never becomes queued again, but a log sync does not report the difference.
+    // Restart the timer when a queued send starts, but not the reverse: a log sync reports every
+    // send as queued, even one that has started.
     const isOther = queue.holder !== from || (queue.holderQueued && !isQueued);
     // An owner that waits for its group is not hung.
     if (isOther || queue.heldSince === undefined || how === "grouped") {

@@ -46,7 +46,7 @@ export class Failures {
 
   /** Other members could not send the event for this handler. */
   failedElsewhere(send: PendingSend, { failed, never = failed }: PassMessage): void {
-    // An owner that defers an event names all owners as failed.
+    // A deferral lists all owners as failed, including this one, and does not count as an attempt.
     if (!failed.includes(this.#deps.self)) send.isAttempted = true;
     send.never = withAll(send.never, never);
     send.failed = withAll(send.failed, failed);

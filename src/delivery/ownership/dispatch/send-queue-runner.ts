@@ -146,7 +146,10 @@ export class SendQueueRunner {
     } else queue.timer = timers.setFor(queue, until, this.#rerun);
   }
 
-  /** After a start, other members may turn out to run the same task and to have sent the event. */
+  /**
+   * Blocks inline sends until the log sync ends, because another member may run the same task and
+   * may already have sent the event.
+   */
   #mayClaimLocal({ queue }: PendingSend): "yes" | "held" {
     const isUnknown = this.#deps.isInline(queue.topic) && this.mayClaim() === "held";
     return isUnknown ? "held" : "yes";

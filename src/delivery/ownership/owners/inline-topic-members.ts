@@ -46,7 +46,7 @@ export class InlineTopicMembers {
       known.open = true;
       return "again";
     }
-    // Changed handlers join their new group at once. Until they do, every member sends by itself.
+    // Join the new handlers' group immediately, because members outside a group all send.
     this.#own.set(topic, { fingerprint, open: true, quietUntil });
     return "started";
   }

@@ -219,7 +219,7 @@ export class SendQueues {
     pending.sends = left.length === 0 ? NO_SENDS : left;
   }
 
-  /** Removes an empty queue and its timer, unless another owner still holds it. */
+  /** Removes a queue and its timer if the queue is empty. */
   prune(queue: SendQueue): void {
     if (queue.sends.length > 0) return;
     if (queue.timer !== undefined) queue.timer.live = false;

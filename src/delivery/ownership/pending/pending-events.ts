@@ -114,6 +114,7 @@ export class PendingEvents {
     this.#events.delete(pendingEvent.key);
     journal.markSafe(pendingEvent);
     journal.removePending(pendingEvent);
+    // A sent event is still forwarded, or the other owners would notify again after a takeover.
     if (!isHistory(pendingEvent, reason)) pendingEvent.copies.forgetQueued();
     if (pendingEvent.solo) this.#rememberOwn(pendingEvent);
     // A handed-off event is not marked as settled, because its new owner could still lose it.

@@ -146,7 +146,7 @@ export class Persistence {
    * True if it is this member's turn for one of the event's sends, but the request has not started.
    */
   #hasToWait({ event, sends }: PendingEvent): boolean {
-    // If all members die, the first one back must not skip a change of level that was waiting.
+    // Store a queued level change, so that it is still sent if all members crash.
     const isBehind = sends.some((send) => send.queue.sends[0] !== send);
     if (isBehind && this.#deps.ports.levelBefore(event) !== event.level) return true;
     return sends.some((send) => this.#isWaiting(send));

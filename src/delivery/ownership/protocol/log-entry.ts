@@ -10,7 +10,8 @@ import { positionAt, stampOf } from "../stamp.ts";
 const ITEMS_MAX = 16;
 
 /**
- * `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?]`. The key has the worst level.
+ * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?]`. The
+ * level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): unknown {
   const first = encodeStamp(stampOf(decided));

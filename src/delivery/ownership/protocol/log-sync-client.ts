@@ -117,8 +117,8 @@ export class LogSyncClient {
   }
 
   /**
-   * Syncs with every member until it responds with the same member list. After that, it starts no
-   * send that now belongs to this member.
+   * Blocks sends until every member responds with the same member list. From then on, no other
+   * member starts a send that now belongs to this one.
    */
   tableChanged(): void {
     const until = this.#deps.now() + SETTLE_WAIT_MAX_MS;

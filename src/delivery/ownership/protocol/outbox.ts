@@ -95,7 +95,7 @@ export class Outbox {
    */
   sendSettled(member: MemberId, event: AlertEvent, done: readonly string[]): void {
     const { topic, id } = event;
-    // Without its log entry, an event that was left out would count as sent.
+    // Send the log entries first, because without one a skipped event would count as sent.
     for (const handler of done) {
       const message = this.#doneMessage(event, handler);
       if (message.entry !== undefined) this.sendMessage(member, message);
