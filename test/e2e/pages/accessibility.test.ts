@@ -139,7 +139,10 @@ describe.skipIf(missing !== undefined)(`loading and accessibility ${missing ?? "
 
   test("new critical alerts are announced on every page, as a count if there are many", async () => {
     const { page } = await openPage(browser, daemon.url);
+    // The page does not announce the alerts of its first response.
+    const first = page.waitForResponse(/min-level=CRITICAL/);
     await page.goto(`${daemon.url}/#tasks`);
+    await (await first).finished();
     await page.getByRole("link", { name: "disk" }).waitFor();
     const said = page.locator("p.unseen[role=status]");
     await write(Array.from({ length: 20 }, (_, i) => `disk,host=storm${i} v=97`));
