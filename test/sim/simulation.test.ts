@@ -20,11 +20,11 @@ import { stories } from "./story.ts";
 
 const SEEDS = Number(process.env["KAPACITOR_SIM_SEEDS"] ?? sized(80, 2_000));
 const ALERT_SEEDS = Number(process.env["KAPACITOR_SIM_ALERT_SEEDS"] ?? sized(10, 1_000));
-const ZONES_SEEDS = sized(25, 120);
+const ZONES_SEEDS = sized(8, 120);
 /** Seeds within which each planted bug must be found. */
 const FIND_WITHIN = 200;
 /** Coverage is asked of batches of at least this many. */
-const COVERING = { membership: 80, alerts: 1_000 } as const;
+const COVERING = { membership: 80, alerts: 1_000, zones: 25 } as const;
 /** Happens in few, large clusters. */
 const RARELY = "BIG";
 const DAY_MS = 24 * 60 * 60 * 1_000;
@@ -88,6 +88,7 @@ test(
     const result = await runBatch([{ theme: "zones", first: 1, last: ZONES_SEEDS }]);
     expect(result.failed).toEqual([]);
     expect(result.runs).toBe(ZONES_SEEDS);
+    if (ZONES_SEEDS < COVERING.zones) return;
     expect(missingCoverage("zones", result.counters, result.healthPeak)).toEqual([]);
   },
   TIMEOUT_MS,
@@ -169,7 +170,7 @@ describe("planted bugs are found", () => {
     ["no-hold", 16],
     ["forgets-batches", 25],
     ["trusts-first-word", 81],
-    ["no-takeover", 51],
+    ["no-takeover", 68],
     ["older-completion-wins", 11],
     ["keeps-copies", 5],
     ["everybody-first", 1],

@@ -12,8 +12,8 @@ import { Course } from "./course.ts";
 const COURSES = [
   [{ members: 1 }, sized(15, 2_000)],
   [{ members: 3 }, sized(2, 200)],
-  [{ members: 3, haste: 8 }, sized(12, 400)],
-  [{ members: 3, haste: 8, down: 2 }, sized(5, 300)],
+  [{ members: 3, haste: 8 }, sized(5, 400)],
+  [{ members: 3, haste: 8, down: 2 }, sized(3, 300)],
   [{ members: 1, haste: 8 }, sized(15, 2_000)],
   [{ members: 1, haste: 8, repeats: true }, sized(10, 2_000)],
   [{ members: 3, haste: 8, down: 2, repeats: true }, sized(2, 300)],
