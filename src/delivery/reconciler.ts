@@ -256,7 +256,9 @@ export class Reconciler {
     // Time spent silenced does not count towards the age at which a notification is dropped.
     if (progress.retry === undefined && record.deferredAtMs > 0)
       record.deferredAtMs = clock.now().ms;
-    if (log.handler?.keepsAll === true && event.isReminder !== true) {
+    // A cluster skips a queued event that the handler has already sent, even to a former receiver.
+    const isRepeat = event.isReminder === true || reason === "receiver-changed";
+    if (log.handler?.keepsAll === true && !isRepeat) {
       const { ordered } = this.#deps;
       ordered.keep(event, log.id, record.levelBefore(event.level), "behind others");
       if (record.pending !== "no") Object.assign(record, { pending: "queued", deferredAtMs: 0 });

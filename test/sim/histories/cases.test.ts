@@ -101,18 +101,32 @@ test("one of three members moves an alert to the new receiver of a script", () =
   ]);
 });
 
-test("the new receiver of a handler with keep: all gets a firing alert once", () => {
-  const history = historyOf({
-    handler: { keep: "all" },
-    levels: [CRITICAL],
-    disturbances: [{ kind: "move", handler: "h", atMs: 3_100, forMs: 0 }],
-  });
-  expect(history).toMatchObject([
-    { receiver: "h/0", level: CRITICAL },
-    { receiver: "h/0", level: OK },
-    { receiver: "h/1", level: CRITICAL },
-  ]);
-});
+test.each([
+  [1, 0],
+  [3, 0],
+  [1, 8_000],
+  [3, 8_000],
+])(
+  "with keep: all, %i members and %i ms of errors, a new receiver gets an alert once",
+  (members, forMs) => {
+    const errors = { kind: "receiver", handler: "h", fault: "down", atMs: 3_000, forMs } as const;
+    const history = historyOf({
+      handler: { keep: "all" },
+      levels: [CRITICAL],
+      disturbances: [
+        ...(forMs > 0 ? [errors] : []),
+        { kind: "move", handler: "h", atMs: 3_100, forMs: 0 },
+      ],
+      members,
+    });
+    expect(history).toMatchObject([
+      { receiver: "h/0", level: CRITICAL },
+      // The recovery for a former receiver is given up after a few seconds.
+      ...(forMs > 0 ? [] : [{ receiver: "h/0", level: OK }]),
+      { receiver: "h/1", level: CRITICAL },
+    ]);
+  },
+);
 
 test("a new receiver gets a silenced alert although the server restarts during the silence", () => {
   const history = historyOf({
