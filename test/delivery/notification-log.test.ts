@@ -129,3 +129,19 @@ test("a log entry survives its encoding, and a damaged one is rejected", () => {
     expect(() => readLogEntry(wire.with(random.below(wire.length), {}))).toThrow();
   }
 });
+
+test("an alert that is sent again after a recovery in doubt reports a worse level", async () => {
+  const { fake, pass, raise } = start({ after: "2s" });
+  raise(CRITICAL);
+  expect(await pass(3)).toEqual([CRITICAL]);
+  const { answer } = fake;
+  fake.answer = async () => ({ kind: "retry", error: "connection reset" });
+  raise(OK);
+  await pass(1);
+  raise(WARNING);
+  await pass(10);
+  fake.answer = answer;
+  expect((await pass(60)).at(-1)).toBe(WARNING);
+  raise(CRITICAL);
+  expect(await pass(1)).toEqual([CRITICAL]);
+});

@@ -212,7 +212,8 @@ export class LogRecord {
 
   /** The worst level of the alert once `level` is sent. */
   worstWith(level: Level): Level {
-    const isNew = level === OK || this.escalation?.isRestarted === true || this.sentLevel === OK;
+    // After a request in doubt, which may have been a recovery, the alert is sent as a new one.
+    const isNew = level === OK || !this.isNotified || this.isUnsure;
     const worst = this.sent?.worst ?? OK;
     return isNew || level > worst ? level : worst;
   }
