@@ -83,14 +83,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** Folders and single files that may import more than the rest of their module. */
 const MAY_ALSO_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "alert/replication/": ["storage", "cluster"],
-  // These imports point the wrong way. Do not add to them.
-
-  "alert/handler.ts": ["type:oncall"],
-
-  "alert/ports.ts": ["type:delivery"],
-
-  "oncall/notifications/people-handlers.ts": ["delivery"],
-  "oncall/oncall-handlers.ts": ["delivery"],
 };
 
 /** Folders whose `registry.ts` must import every other file. */

@@ -23,7 +23,7 @@ export interface AlertEvent {
   /** The data timestamp, which orders the events of an alert. */
   readonly time: Time;
   /** The original data timestamp, if `time` was moved forward to order a late point. */
-  readonly toldTime?: Time;
+  readonly dataTime?: Time;
   readonly duration: DurationNs;
   readonly level: Level;
   /** Measurement. */
@@ -57,8 +57,8 @@ export interface AlertEvent {
    */
   readonly isDivided?: boolean;
   /** Set on a late event: the ID of the only handler that sends it. */
-  readonly owedTo?: string;
-  /** Set with `owedTo`, except by members of release 1.0.0 and older. */
+  readonly resendTo?: string;
+  /** Set with `resendTo`, except by members of release 1.0.0 and older. */
   readonly resend?: Resend;
   /** True if the event only refreshes an alert that the receiver would otherwise expire. */
   readonly isReminder?: boolean;
@@ -95,7 +95,7 @@ export interface EventState {
   readonly details: string;
   readonly time: Time;
   /** See `AlertEvent`. Absent in states from older releases. */
-  readonly toldTime?: Time;
+  readonly dataTime?: Time;
   readonly duration: DurationNs;
   readonly level: Level;
   /** The event's hybrid clock timestamp, if it has one. */
@@ -127,7 +127,7 @@ export function hasNoRecoveries({ recoverable, taskName }: AlertEvent): boolean 
 
 export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   const { id, message, details, time, duration, level, raisedAt, raisedBy } = event;
-  const { tags, taskName: task, name, shownIn, toldTime } = event;
+  const { tags, taskName: task, name, shownIn, dataTime } = event;
   // Properties are assigned one by one, because this runs for every event and spreads are slower.
   const state: { -readonly [K in keyof EventState]: EventState[K] } = {
     id,
@@ -142,7 +142,7 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   };
   if (shownIn !== undefined) state.shownIn = shownIn;
   if (event.category !== "") state.category = event.category;
-  if (toldTime !== undefined) state.toldTime = toldTime;
+  if (dataTime !== undefined) state.dataTime = dataTime;
   if (hasNoRecoveries(event)) state.noRecoveries = true;
   if (raisedAt !== undefined && raisedBy !== undefined) {
     state.raisedAt = raisedAt;
@@ -167,18 +167,18 @@ export function firingSince({ incident, time }: EventState): Time {
 }
 
 /** The event that a late event repeats. */
-export function originalOf({ owedTo: _, resend, ...event }: AlertEvent): AlertEvent {
+export function originalOf({ resendTo: _, resend, ...event }: AlertEvent): AlertEvent {
   return { ...event, time: resend?.time ?? dataTimeOf(event) };
 }
 
 /** Like `stateOf`, but a late event gets its original time. */
 export function stateShownBy(event: AlertEvent): EventState {
-  return stateOf(event.owedTo === undefined ? event : { ...event, time: dataTimeOf(event) });
+  return stateOf(event.resendTo === undefined ? event : { ...event, time: dataTimeOf(event) });
 }
 
 /** Returns the original data timestamp, which is the time shown to users. */
-export function dataTimeOf({ time, toldTime = time }: Pick<EventState, "time" | "toldTime">): Time {
-  return toldTime;
+export function dataTimeOf({ time, dataTime = time }: Pick<EventState, "time" | "dataTime">): Time {
+  return dataTime;
 }
 
 /** Returns the deduplication key: topic, ID, data timestamp and level. */
@@ -199,10 +199,18 @@ const unbig = (value: unknown): unknown =>
 type NonFiniteFields = Readonly<Record<string, string>>;
 
 export function encodeEvent(event: AlertEvent): EncodedEvent {
-  const { time, toldTime, duration, fields, series } = event;
+  const { time, dataTime, resendTo, duration, fields, series } = event;
   const encoded: Record<string, unknown> = { ...event };
   encoded["time"] = nanosText(time.ms, time.ns);
-  if (toldTime !== undefined) encoded["toldTime"] = nanosText(toldTime.ms, toldTime.ns);
+  // Stored rows and older members use other names for these two properties.
+  if (dataTime !== undefined) {
+    delete encoded["dataTime"];
+    encoded["toldTime"] = nanosText(dataTime.ms, dataTime.ns);
+  }
+  if (resendTo !== undefined) {
+    delete encoded["resendTo"];
+    encoded["owedTo"] = resendTo;
+  }
   encoded["duration"] = big(duration);
   // Non-finite numbers are rare, so the fields are copied only if they contain one.
   if (!fitJson(fields)) {
@@ -252,16 +260,15 @@ function bigCells(row: Row): unknown {
 
 /** The inverse of `encodeEvent`. Throws if the input is malformed. */
 export function decodeEvent(input: EncodedEvent): AlertEvent {
-  const raw = input as Record<string, never> & EncodedEvent;
+  const { toldTime, owedTo, ...raw } = input as Record<string, never> & EncodedEvent;
   if (typeof raw["topic"] !== "string" || typeof raw["id"] !== "string") {
     throw new Error("encoded event without topic or id");
   }
   return {
     ...(raw as unknown as AlertEvent),
     time: timeFromNanos(BigInt(String(raw["time"]))),
-    ...(raw["toldTime"] === undefined
-      ? {}
-      : { toldTime: timeFromNanos(BigInt(String(raw["toldTime"]))) }),
+    ...(toldTime === undefined ? {} : { dataTime: timeFromNanos(BigInt(String(toldTime))) }),
+    ...(owedTo === undefined ? {} : { resendTo: String(owedTo) }),
     duration: unbig(raw["duration"]) as Int64,
     fields: decodeFields(raw["fields"] ?? {}, raw["wordless"]),
     series: decodeRows(raw["series"]),

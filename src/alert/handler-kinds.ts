@@ -16,7 +16,7 @@ import { type EscalationPolicy, readEscalation } from "./escalation-policy.ts";
 import { splitEscalation, withEscalation, withRecoveries } from "./escalation-properties.ts";
 import { type GroupPolicy, readGroup } from "./group-policy.ts";
 import type { HandlerKind, HandlerServices, HandlerSpec } from "./handler.ts";
-import { templateFlaws, templateProblem } from "./handler-templates.ts";
+import { templateErrors, templateProblem } from "./handler-templates.ts";
 import { compileEventMatch, type EventMatch, type IsAcknowledged, MATCHES_ALL } from "./match.ts";
 import { decodeOptions } from "./options.ts";
 
@@ -50,7 +50,7 @@ export interface HandlerKindsOptions {
 }
 
 /** Reports URLs without a scheme, such as `example.com/hook`, which is a common mistake. */
-function addressFlaws(options: unknown): readonly string[] {
+function addressErrors(options: unknown): readonly string[] {
   const url: unknown = Object(options)["url"];
   if (typeof url !== "string" || !/^[\w-]+(\.[\w-]+)*(:\d+)?(\/|$)/.test(url)) return [];
   return [`url: ${JSON.stringify(redactUrl(url))} is no address; write https://… or http://…`];
@@ -80,28 +80,28 @@ export class HandlerKinds {
     return [...this.#byProperty.values()].flatMap((kind) => {
       const { tick } = kind;
       if (tick === undefined) return [];
-      const flaws = (call: PropertyCall) =>
-        this.#flawsOfCall(kind, tick.optionsOf(splitEscalation(call).rest));
-      return [{ ...(kind.external ? withEscalation(tick.property) : tick.property), flaws }];
+      const staticErrors = (call: PropertyCall) =>
+        this.#staticErrorsOfCall(kind, tick.optionsOf(splitEscalation(call).rest));
+      return [{ ...(kind.external ? withEscalation(tick.property) : tick.property), staticErrors }];
     });
   }
 
-  /** Returns warnings about options that can never work. See `HandlerKind.flaws`. */
-  flaws({ kind, options }: Pick<CheckedHandler, "kind" | "options">): readonly string[] {
+  /** Returns warnings about options that can never work. See `HandlerKind.staticErrors`. */
+  staticErrors({ kind, options }: Pick<CheckedHandler, "kind" | "options">): readonly string[] {
     const { services = { section: () => undefined } } = this.#options;
-    const own = kind.flaws?.(options, services) ?? [];
+    const own = kind.staticErrors?.(options, services) ?? [];
     const disabled = this.#isDisabled(kind) ? [`-disable-handlers turns ${kind.kind} off`] : [];
     return [
       ...disabled,
-      ...addressFlaws(options),
-      ...templateFlaws(kind.templates?.(options) ?? {}),
+      ...addressErrors(options),
+      ...templateErrors(kind.templates?.(options) ?? {}),
       ...own,
     ];
   }
 
-  #flawsOfCall(kind: HandlerKind, given: unknown): readonly string[] {
+  #staticErrorsOfCall(kind: HandlerKind, given: unknown): readonly string[] {
     const options = checkOptions(kind, given);
-    return options.ok ? this.flaws({ kind, options: options.value }) : [options.error];
+    return options.ok ? this.staticErrors({ kind, options: options.value }) : [options.error];
   }
 
   /** Returns the kinds that are not disabled. */

@@ -38,7 +38,7 @@ export function templateProblem(templates: HandlerTemplates): string | undefined
 }
 
 /** Returns the errors that would occur for every event. The handler then sends its default text. */
-export function templateFlaws(templates: HandlerTemplates): readonly string[] {
+export function templateErrors(templates: HandlerTemplates): readonly string[] {
   return Object.entries(templates).flatMap(([name, given]) => {
     const { text = "", sees = OPTION_SAMPLE, functions = {} } = otherOf(given);
     return staticTemplateErrors(text, sees, { name, functions }).map((error) => error.message);

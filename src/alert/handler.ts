@@ -8,7 +8,6 @@
 import type { TSchema } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import type { OnCall } from "#oncall/oncall-handlers.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { AckTarget } from "./acks/ack-url.ts";
 import type { AlertEvent } from "./event.ts";
@@ -48,6 +47,15 @@ export function sendingOf(definition: Sending): Sending {
   return Object.fromEntries(given.map((key) => [key, definition[key]]));
 }
 
+/** The options of an `oncall` handler. */
+export interface OnCall {
+  readonly rota: string;
+  /** The escalation delay from one person to the next, in ms. `undefined` disables escalation. */
+  readonly nextMs: number | undefined;
+  /** The ID of a fallback handler on the same topic, used when nobody is left. May be empty. */
+  readonly otherwise: string;
+}
+
 /** An event to send, with the alert's previous level, which is OK for a new alert. */
 export interface Delivery {
   readonly event: AlertEvent;
@@ -55,7 +63,7 @@ export interface Delivery {
   /** For handlers with `remindMs`: the alert that is currently firing at the receiver, if any. */
   readonly standing?: AlertEvent;
   /** Reports that a template failed for this event, and that a fallback text is sent instead. */
-  misfit?(problem: string): void;
+  onTemplateError?(problem: string): void;
 }
 
 /** A running handler. It lives until its definition is changed or removed. */
@@ -106,7 +114,7 @@ export interface HandlerServices {
   /** Raises an event in another topic (publish, aggregate). */
   publish(event: AlertEvent): void;
   /** Stores the events that `aggregate` has buffered. If absent, they are lost on restart. */
-  readonly gathered?: Gathered;
+  readonly aggregated?: AggregateStore;
   /** Increments a kind-specific counter that upstream has in `debug/vars`. */
   count?(name: string, tags: Readonly<Record<string, string>>, counter: string): void;
   /**
@@ -115,13 +123,13 @@ export interface HandlerServices {
    */
   ackUrl?(alert: AckTarget, handler: string, person?: string): string;
   /** Returns why the alert is orphaned, or an empty string. */
-  stuck?(event: AlertEvent): string;
+  orphanReason?(event: AlertEvent): string;
   /** True if `-blacklist-cidrs` forbids requests to this IP address. */
   isBlocked?(address: string): boolean;
 }
 
 /** The persistent buffer of events that a handler has not aggregated yet. */
-export interface Gathered {
+export interface AggregateStore {
   /** Returns the events that were buffered before the last restart. Call it once. */
   left(): readonly AlertEvent[];
   /** Buffers an event. Returns false if it was already buffered before the last restart. */
@@ -208,7 +216,7 @@ export interface HandlerKind<Options = unknown> {
    * Returns warnings about options or configuration that can never work. The handler is accepted
    * and still sends what it can, but is shown as broken.
    */
-  flaws?(options: Options, services: Pick<HandlerServices, "section">): readonly string[];
+  staticErrors?(options: Options, services: Pick<HandlerServices, "section">): readonly string[];
   /**
    * Validates the handler against this member's configuration when it is defined here. A handler
    * that is replicated or loaded from disk skips this check, and its sends fail instead.

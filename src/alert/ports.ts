@@ -7,16 +7,15 @@
  * stand-alone server is a cluster of one and takes the same path.
  */
 
-import type { HandlerCondition, HandlerReport } from "#delivery/active-handler.ts";
-import type { Wait } from "#delivery/reports/waits.ts";
 import type { Time } from "#lib/time.ts";
 import type { AlertEvent, EventState } from "./event.ts";
 import type { HandlerSpec } from "./handler.ts";
+import type { HandlerCondition, HandlerReport } from "./handler-report.ts";
 import type { AlertTimeline } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
-
 import type { Silence, SilenceDraft } from "./silences/silence.ts";
 import type { TraceEvaluation } from "./trace.ts";
+import type { Wait } from "./waits.ts";
 
 /** Decides which member sends each notification. Implemented in `delivery/ownership/`. */
 export interface Ownership {
@@ -334,7 +333,7 @@ export interface TopicReads {
    * Fetches the timelines of a topic's alerts from an owner, by event ID. Returns `undefined` if
    * this member is an owner, or no owner responds.
    */
-  stories(topic: string, id?: string): Promise<ReadonlyMap<string, AlertTimeline> | undefined>;
+  timelines(topic: string, id?: string): Promise<ReadonlyMap<string, AlertTimeline> | undefined>;
   /** Returns every member that may own the topic, in rank order. */
   owners(topic: string): Promise<readonly OwnerReport[]>;
   /**
@@ -443,7 +442,7 @@ export interface DeliveryReports {
    * Returns a summary of the trace with the pending escalation steps, or `undefined` if there is no
    * trace.
    */
-  story(topic: string, id: string): AlertTimeline | undefined;
+  timeline(topic: string, id: string): AlertTimeline | undefined;
   /** All attached handlers, inline ones too, or those of one topic. */
   handlerReports(topic?: string): readonly HandlerReport[];
   /** The reasons why events of a handler wait, with the number of events for each. */
@@ -460,9 +459,11 @@ export interface DeliveryReports {
    * Returns the disabled configuration sections that a task or handler needs. `task` is the prefix
    * of the task's inline topics.
    */
-  switchedOff(of: { readonly task: string } | { readonly spec: HandlerSpec }): readonly string[];
+  disabledServices(
+    of: { readonly task: string } | { readonly spec: HandlerSpec },
+  ): readonly string[];
   /** Returns warnings about templates in the handler or the configuration that can never work. */
-  flaws(spec: HandlerSpec): readonly string[];
+  staticErrors(spec: HandlerSpec): readonly string[];
   /**
    * Sends a test notification, with a timeout. Resolves to the error, an empty string on success,
    * or `undefined` if the handler does not exist.
@@ -504,7 +505,7 @@ export interface DeferredEvent {
   readonly event: AlertEvent;
   readonly handler: string;
   /** The last level that the handler sent, or `undefined` if that is uncertain. */
-  readonly told: Level | undefined;
+  readonly lastSentLevel: Level | undefined;
   /** Wall-clock time, ms. */
   readonly since: number;
   /** The row key, for a handler with `keep: all`. */
@@ -513,7 +514,7 @@ export interface DeferredEvent {
    * For a handler with `after` or `repeat`: the wall-clock time of its last notification, ms, and
    * the event that it sent.
    */
-  readonly toldAt?: number | undefined;
+  readonly lastSentAt?: number | undefined;
   readonly last?: EventPosition | undefined;
   /** For a person on call: how late the previous people were notified, in ms. */
   readonly lateMs?: number;
@@ -524,6 +525,6 @@ export interface DeferredStore {
   load(): Iterable<DeferredEvent>;
   /** Writes the rows, and deletes those without a value. Resolves when they are on disk. */
   write(
-    rows: readonly { readonly key: string; readonly owed: DeferredEvent | undefined }[],
+    rows: readonly { readonly key: string; readonly value: DeferredEvent | undefined }[],
   ): Promise<void>;
 }

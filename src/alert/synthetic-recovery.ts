@@ -21,7 +21,7 @@ export function recoveryOf(topic: string, state: EventState, { at, why }: Ending
   // The recovery must be newer than the last event, even if the data source's clock is ahead.
   const isLater = compareTime(at.ms, at.ns, last.ms, last.ns) > 0;
   const time = isLater ? at : { ms: last.ms + 1, ns: last.ns };
-  const { noRecoveries, raisedAt: _, raisedBy: _by, toldTime: _told, ...known } = state;
+  const { noRecoveries, raisedAt: _, raisedBy: _by, dataTime: _told, ...known } = state;
   const columns = ["time"];
   return {
     ...eventOf(topic, known),
@@ -41,7 +41,7 @@ export function recoveryOf(topic: string, state: EventState, { at, why }: Ending
  */
 export function sharedRecoveryOf(topic: string, state: EventState, ending: Ending): AlertEvent {
   const event = recoveryOf(topic, state, ending);
-  return { ...event, time: { ms: state.time.ms + 1, ns: state.time.ns }, toldTime: event.time };
+  return { ...event, time: { ms: state.time.ms + 1, ns: state.time.ns }, dataTime: event.time };
 }
 
 /** True for a synthetic recovery that changes the topic's state but that no receiver may get. */

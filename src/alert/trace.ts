@@ -53,7 +53,7 @@ export interface TraceEvaluation {
 /** The values that distinguish one evaluation from others. */
 export type TracedEvent = Pick<
   AlertEvent,
-  "topic" | "shownIn" | "id" | "time" | "level" | "toldTime" | "owedTo" | "isReminder"
+  "topic" | "shownIn" | "id" | "time" | "level" | "dataTime" | "resendTo" | "isReminder"
 >;
 
 /** The text of a step, without its time. */
@@ -266,7 +266,7 @@ export class Trace {
    */
   #twin(event: TracedEvent, topic: string): Evaluation | undefined {
     const same = this.#find({ ...event, topic });
-    if (same !== undefined || event.owedTo === undefined) return same;
+    if (same !== undefined || event.resendTo === undefined) return same;
     const evaluations = this.#topics.get(topic)?.get(event.id)?.evaluations;
     return evaluations?.findLast(({ level }) => level === event.level);
   }

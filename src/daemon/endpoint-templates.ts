@@ -2,7 +2,7 @@
  * Checks the templates of `[[httppost]]` endpoints, so that an error shows before the first alert.
  */
 
-import { BODY_SAMPLE, templateFlaws } from "#alert/handler-templates.ts";
+import { BODY_SAMPLE, templateErrors } from "#alert/handler-templates.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { HttppostConfig } from "#config/sections/transports.ts";
 import { rowTemplateErrors } from "#engine/nodes/http-post.ts";
@@ -13,7 +13,7 @@ import { readTemplate } from "./adapters/outside-posts.ts";
 
 const CHECKS = {
   "alert-template": (name: string, text: string): readonly string[] =>
-    templateFlaws({ [name]: { text, sees: BODY_SAMPLE, functions: JSON_FUNCTIONS } }),
+    templateErrors({ [name]: { text, sees: BODY_SAMPLE, functions: JSON_FUNCTIONS } }),
   "row-template": rowTemplateErrors,
 } as const;
 

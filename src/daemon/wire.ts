@@ -89,7 +89,7 @@ export async function wire(
         mistakes,
         silent: subscribing.subscriptions.silent,
         lacksAdmin: trustsLocalRequests(config, usersState(config, base.store)),
-        isAside: cluster.aside.isSo,
+        isSuspended: cluster.aside.isSuspended,
         contested: subscribing.subscriptions.contested,
         behind: inputs?.behind?.() ?? [],
         receivers: alerting.alerts.reports.receivers(HEALTH_TOPIC),
@@ -131,7 +131,7 @@ export async function wire(
     log,
     memberId,
     engine: engine.engine,
-    takesPart: () => !cluster.aside.isSo,
+    takesPart: () => !cluster.aside.isSuspended,
   };
   inputs = await openPointInputs(config, inputParts, closers);
   const scrapers = await openScrapers(base.overrides, inputParts, closers);

@@ -16,52 +16,28 @@ import type {
   HandlerSpec,
 } from "#alert/handler.ts";
 import { type CheckedHandler, HANDLER_DISABLED } from "#alert/handler-kinds.ts";
+import type {
+  DeliveryCounters,
+  HandlerCondition,
+  HandlerReport,
+  StopReason,
+} from "#alert/handler-report.ts";
 
 import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
+import type { WaitReason } from "#alert/waits.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { withoutAckTokens } from "#lib/http/ack-path.ts";
-import { Grouper, type OpenGroup } from "./grouping/grouper.ts";
-import { type DeliveryCounters, HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
+import { Grouper } from "./grouping/grouper.ts";
+import { HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { Notification } from "./notification.ts";
 import { type Addresses, outgoingEvent, withLink, withReason } from "./outgoing-event.ts";
-import type { WaitReason } from "./reports/waits.ts";
 import { TemplateStatus } from "./template-status.ts";
-
-/** Why an event was not sent when it arrived. */
-export type StopReason = "matchFalse" | "matchError" | "silenced";
-
-/** A handler's statistics, as the API shows them. */
-export interface HandlerReport extends Readonly<DeliveryCounters> {
-  readonly topic: string;
-  readonly id: string;
-  readonly kind: string;
-  /** Events that a stage stopped before sending, by reason. */
-  readonly stopped: Readonly<Record<StopReason, number>>;
-  /** The reason why the handler cannot run here; empty when it can. */
-  readonly broken: string;
-  readonly health: HandlerCondition;
-  /**
-   * The time between requests that the receiver's rate limit requires, in ms, or 0 for no limit.
-   */
-  readonly gapMs: number;
-  /** The groups that are waiting to be sent. Absent if the handler does not group. */
-  readonly groups?: readonly OpenGroup[];
-}
-
-/**
- * `unused`: nothing was sent yet. `slow`: events are waiting because of a rate limit. `failing`:
- * the last attempt failed. `broken`: the handler cannot run on this member.
- */
-export type HandlerCondition = (typeof HANDLER_CONDITIONS)[number];
-
-/** Ordered from best to worst. */
-export const HANDLER_CONDITIONS = ["unused", "ok", "slow", "broken", "failing"] as const;
 
 /** Identifies a handler. `spec` is undefined for inline handlers. */
 export interface HandlerIdentity {
@@ -82,7 +58,7 @@ export interface ActiveHandlerDeps extends Omit<HandlerQueueDeps, "handler"> {
   /** True if this member owns the handler's topic. */
   isOwner(): boolean;
   /** Returns warnings about options that can never work. */
-  flaws(checked: CheckedHandler): readonly string[];
+  staticErrors(checked: CheckedHandler): readonly string[];
 }
 
 /** The state of a handler that is not broken. */
@@ -146,12 +122,12 @@ export class ActiveHandler {
       return ActiveHandler.broken(identity, records, HANDLER_DISABLED, checked);
     try {
       const opened = kind.open(checked.options, services);
-      const fit = new TemplateStatus(() => options.flaws(checked));
+      const fit = new TemplateStatus(() => options.staticErrors(checked));
       const addresses: Addresses = {
         publicUrl: services.server.publicUrl ?? "",
         ackUrl: (event) =>
           kind.isLog ? "" : (services.ackUrl?.(event, identity.id, person) ?? ""),
-        stuck: (event) => services.stuck?.(event) ?? "",
+        orphanReason: (event) => services.orphanReason?.(event) ?? "",
       };
       const handler = kind.external
         ? withOutgoingEvents(opened, { fit, addresses, kind, committed })
@@ -232,28 +208,28 @@ export class ActiveHandler {
     const { groups, queue } = this.#running ?? {};
     if (!queue?.isWaiting(notification) && !groups?.isWaiting(notification)) return undefined;
     const dueMs = groups?.dueMs(notification);
-    return dueMs === undefined ? this.pace() : { pausedMs: 0, gapMs: 0, dueMs };
+    return dueMs === undefined ? this.rate() : { pausedMs: 0, gapMs: 0, dueMs };
   }
 
   /** Yields the reason and the remaining time, in ms, for each waiting notification. */
   *waits(): Iterable<{ readonly reason: WaitReason; readonly nextMs?: number | undefined }> {
     const { groups, queue } = this.#running ?? {};
-    const { pausedMs } = this.pace();
+    const { pausedMs } = this.rate();
     const reason = queue?.receiverQueue.isThrottled === true ? "pace" : "turn";
     for (const _ of queue?.waiting() ?? []) yield { reason, nextMs: pausedMs };
     for (const nextMs of groups?.dues() ?? []) yield { reason: "group", nextMs };
   }
 
   /** Returns the receiver's current rate limit. */
-  pace(): ReceiverRate {
+  rate(): ReceiverRate {
     const queue = this.#running?.queue.receiverQueue;
     if (queue?.isThrottled !== true) return { pausedMs: 0, gapMs: 0 };
     return { pausedMs: queue.pausedMs(), gapMs: queue.gapMs };
   }
 
   /** Adopts the rate limit that another owner has learned. */
-  adoptRate(pace: ReceiverRate): void {
-    this.#running?.queue.receiverQueue.adoptRate(pace);
+  adoptRate(rate: ReceiverRate): void {
+    this.#running?.queue.receiverQueue.adoptRate(rate);
   }
 
   /** The number of deferred notifications that the queue has room for. */
@@ -365,10 +341,10 @@ function withOutgoingEvents(
       // Commit first, so that after a crash the next process knows that this request may be out.
       const commit = committed();
       if (commit !== undefined) await commit;
-      const outcome = await fit.track((misfit) => {
+      const outcome = await fit.track((onTemplateError) => {
         const known = withLink(outgoingEvent(delivery.event, addresses), hasAckButton);
         const event = withReason(known, addresses);
-        const outgoing = { ...delivery, event, misfit };
+        const outgoing = { ...delivery, event, onTemplateError };
         return handler.send(outgoing, signal);
       });
       return withoutTokens(outcome);

@@ -36,8 +36,7 @@ import { Trace, type TracedEvent } from "#alert/trace.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import type { Roster } from "#oncall/directory.ts";
-import { PeopleHandlers } from "#oncall/notifications/people-handlers.ts";
+import type { Directory } from "#oncall/directory.ts";
 import type { Store } from "#storage/store.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import { createComponents, type DeliveryComponents } from "./components.ts";
@@ -50,7 +49,8 @@ import { HandlerManager } from "./handler-manager.ts";
 import { HandlerRegistry } from "./handler-registry.ts";
 import { LogMaintenance } from "./log/log-maintenance.ts";
 import { NotificationLog } from "./log/notification-log.ts";
-import { gatheredEvents } from "./ownership/tables.ts";
+import { PeopleHandlers } from "./oncall/people-handlers.ts";
+import { aggregatedEvents } from "./ownership/tables.ts";
 import { PreviousLevels } from "./previous-levels.ts";
 import { KindCounts } from "./reports/kind-counts.ts";
 import { Reports } from "./reports/reports.ts";
@@ -92,16 +92,16 @@ export class AlertService implements EventSink, TopicStates {
   readonly #topics: TopicTable;
   readonly #silences = new Silences();
   readonly #trace: Trace;
-  readonly #switchedOff: DisabledServices;
+  readonly #disabledServices: DisabledServices;
   readonly #levels: PreviousLevels;
   readonly #counts = new KindCounts();
   readonly #context: DeliveryContext;
-  readonly #parts: DeliveryComponents;
+  readonly #components: DeliveryComponents;
   readonly #registry: HandlerRegistry;
   readonly #records: NotificationLog;
   readonly #maintenance: LogMaintenance;
   readonly #left = new DeletedTaskAlerts();
-  readonly #gathered: AggregateBuffer;
+  readonly #aggregated: AggregateBuffer;
   readonly #acks: Acknowledgements;
   readonly #processor: EventProcessor;
   readonly #recovered: RecoveredEvents;
@@ -112,7 +112,7 @@ export class AlertService implements EventSink, TopicStates {
   #earlyDropped = 0;
   #isRecovered = false;
 
-  #stuck: (topic: string, state: EventState) => string = () => "";
+  #orphanReason: (topic: string, state: EventState) => string = () => "";
   #ended: (task: string, id: string) => void = () => {};
 
   constructor(options: AlertServiceOptions) {
@@ -128,12 +128,12 @@ export class AlertService implements EventSink, TopicStates {
       ...options.services,
       publish: (event) => this.publish(event, "cluster"),
       count: (name, tags, counter) => this.#counts.add(name, tags, counter),
-      stuck: ({ topic, id }) => {
+      orphanReason: ({ topic, id }) => {
         const state = this.#topics.event(topic, id);
-        return state === undefined ? "" : this.#stuck(topic, state);
+        return state === undefined ? "" : this.#orphanReason(topic, state);
       },
     };
-    this.#switchedOff = new DisabledServices(this.#services);
+    this.#disabledServices = new DisabledServices(this.#services);
     this.#topics = new TopicTable(options.store, log, () => clock.monoMs());
     this.#recovered = new RecoveredEvents({
       clock,
@@ -149,8 +149,8 @@ export class AlertService implements EventSink, TopicStates {
     this.#trace = new Trace({ onStep: (event, step) => options.history?.step(event, step) });
     this.#levels = new PreviousLevels(this.#topics, this.#trace);
     const isShared = (topic: string): boolean => this.#ownership?.isShared(topic) === true;
-    const gathered = database && new StoredDeferredEvents(database, gatheredEvents);
-    this.#gathered = new AggregateBuffer({ log, store: gathered, isShared });
+    const aggregated = database && new StoredDeferredEvents(database, aggregatedEvents);
+    this.#aggregated = new AggregateBuffer({ log, store: aggregated, isShared });
     const stateOf = (topic: string, id: string): EventState | undefined => this.event(topic, id);
     this.#acks = new Acknowledgements({ now: () => clock.now(), stateOf });
     this.#records = new NotificationLog({
@@ -168,10 +168,10 @@ export class AlertService implements EventSink, TopicStates {
       limits,
       services: this.#services,
       records: this.#records,
-      gathered: (topic, handler) => this.#gathered.of(topic, handler),
-      wake: (record) => this.#parts.reconciler.wake(record),
+      aggregated: (topic, handler) => this.#aggregated.of(topic, handler),
+      wake: (record) => this.#components.reconciler.wake(record),
       isOwner: (topic) => this.#ownership?.isOwner(topic) ?? true,
-      flaws: (checked) => this.#kinds.flaws(checked),
+      staticErrors: (checked) => this.#kinds.staticErrors(checked),
       pending: (topic) => this.#ownership?.pending(topic) ?? 0,
     });
     this.#context = {
@@ -187,8 +187,8 @@ export class AlertService implements EventSink, TopicStates {
       ownership: UNCONNECTED,
       inhibition: NO_INHIBITION,
     };
-    this.#parts = createComponents(this.#context, database);
-    this.#maintenance = new LogMaintenance(this.#context, this.#parts);
+    this.#components = createComponents(this.#context, database);
+    this.#maintenance = new LogMaintenance(this.#context, this.#components);
     this.#maintenance.afterLoad();
     this.handlers = this.#createHandlerManager();
     this.people = new PeopleHandlers({
@@ -197,23 +197,23 @@ export class AlertService implements EventSink, TopicStates {
       isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
     });
     this.#processor = new EventProcessor(this.#context, {
-      router: this.#parts.router,
+      router: this.#components.router,
       history: options.history,
       mergeState: (topic, state) => this.mergeState(topic, state),
       raised: options.raised,
     });
     this.reports = new Reports(this.#context, {
-      ...this.#parts,
+      ...this.#components,
       kinds: this.#kinds,
       counts: this.#counts,
-      switchedOff: this.#switchedOff,
+      disabledServices: this.#disabledServices,
       earlyDropped: () => this.#earlyDropped,
     });
   }
 
   #createHandlerManager(): HandlerManager {
     const { clock, log } = this.#options;
-    const { dispatcher, lifecycle, sweeper } = this.#parts;
+    const { dispatcher, lifecycle, sweeper } = this.#components;
     return new HandlerManager({
       clock,
       log,
@@ -221,7 +221,7 @@ export class AlertService implements EventSink, TopicStates {
       kinds: this.#kinds,
       services: this.#services,
       registry: this.#registry,
-      switchedOff: this.#switchedOff,
+      disabledServices: this.#disabledServices,
       globalDedup: new GlobalHandlerDedup(this.#registry, clock),
       ownership: () => this.#ownership,
       ensureTopic: (topic) => this.#topics.ensure(topic),
@@ -304,7 +304,7 @@ export class AlertService implements EventSink, TopicStates {
 
   takeInline(from: string): (to: string) => void {
     const states = this.#topics.events(from, OK) ?? [];
-    const putRecords = this.#parts.lifecycle.takeInline(from);
+    const putRecords = this.#components.lifecycle.takeInline(from);
     for (const state of states) {
       if (state.level !== OK) this.#topics.restore(from, { ...state, level: OK });
     }
@@ -336,8 +336,8 @@ export class AlertService implements EventSink, TopicStates {
     await this.#ownership?.settled();
     await this.#topics.settled();
     await this.#records.store.settled();
-    await this.#parts.ordered.settled();
-    await this.#gathered.settled();
+    await this.#components.ordered.settled();
+    await this.#aggregated.settled();
   }
 
   /** Stores a state on this member only, without an event. */
@@ -384,11 +384,11 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   send(ticket: number, event: AlertEvent, handlerId: string, mayBeSent = false): void {
-    this.#parts.dispatcher.send(ticket, event, handlerId, mayBeSent);
+    this.#components.dispatcher.send(ticket, event, handlerId, mayBeSent);
   }
 
   ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void {
-    const { dispatcher, ordered, reconciler } = this.#parts;
+    const { dispatcher, ordered, reconciler } = this.#components;
     const log = this.#records.logOf(event.topic, handlerId);
     const handler = log?.handler ?? log?.previous;
     if (handler?.keepsAll === true && event.isReminder !== true) {
@@ -418,41 +418,41 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   recovered(): void {
-    const { ordered, reconciler, sweeper } = this.#parts;
+    const { ordered, reconciler, sweeper } = this.#components;
     this.#isRecovered = true;
     this.#levels.recovered();
     reconciler.open();
     sweeper.open();
     ordered.open();
-    this.#gathered.open();
+    this.#aggregated.open();
     this.#recovered.open();
     this.people.open();
   }
 
   ownersChanged(): void {
-    this.#parts.sweeper.scanAll();
-    if (this.#isRecovered) this.#parts.ordered.share();
+    this.#components.sweeper.scanAll();
+    if (this.#isRecovered) this.#components.ordered.share();
   }
 
   waitOf(ticket: number): ReceiverRate | undefined {
-    return this.#parts.dispatcher.waitOf(ticket);
+    return this.#components.dispatcher.waitOf(ticket);
   }
 
-  adoptRate(topic: string, handlerId: string, pace: ReceiverRate): void {
-    this.#registry.find(topic, handlerId)?.adoptRate(pace);
+  adoptRate(topic: string, handlerId: string, rate: ReceiverRate): void {
+    this.#registry.find(topic, handlerId)?.adoptRate(rate);
   }
 
   cancel(ticket: number): void {
-    this.#parts.dispatcher.cancel(ticket);
+    this.#components.dispatcher.cancel(ticket);
   }
 
   /**
    * A member that was removed from its cluster defers everything. It sends these notifications if it
    * continues alone, and drops them if it joins a cluster, which has sent them.
    */
-  setAside(isSetAside: boolean, why: "joined" | "asked" | "removed"): void {
+  setSuspended(isSuspended: boolean, why: "joined" | "asked" | "removed"): void {
     if (why === "joined") this.#maintenance.dropDeferred();
-    this.#silences.setAside(isSetAside);
+    this.#silences.setSuspended(isSuspended);
   }
 
   // Topics.
@@ -529,7 +529,7 @@ export class AlertService implements EventSink, TopicStates {
 
   /** The number of the topic's notifications that have to wait. */
   deferredIn(topic: string): number {
-    const waiting = [...this.#records.deferred, ...this.#parts.ordered.events()];
+    const waiting = [...this.#records.deferred, ...this.#components.ordered.events()];
     return waiting.filter((one) => one.topic === topic).length;
   }
 
@@ -539,9 +539,9 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   /** The rotas, for handlers that ask who is on call. */
-  setRoster(roster: Roster): void {
-    this.handlers.setRoster(roster);
-    this.people.setRoster(roster);
+  setDirectory(roster: Directory): void {
+    this.handlers.setDirectory(roster);
+    this.people.setDirectory(roster);
   }
 
   /** Sets the function that each owner calls when a user resolves an alert manually. */
@@ -553,8 +553,8 @@ export class AlertService implements EventSink, TopicStates {
    * Sets the function that explains, in repeated notifications, why a firing alert is orphaned. It
    * returns an empty string if a task can still resolve the alert.
    */
-  setStuck(why: (topic: string, state: EventState) => string): void {
-    this.#stuck = why;
+  setOrphanReason(why: (topic: string, state: EventState) => string): void {
+    this.#orphanReason = why;
   }
 
   /** The acknowledgements of alerts; filled by `AckService`. */
@@ -584,7 +584,7 @@ export class AlertService implements EventSink, TopicStates {
 
   /** Called before shutdown. Leaves the events in `aggregate` buffers for the next process. */
   ending(): void {
-    this.#gathered.close();
+    this.#aggregated.close();
   }
 
   /**
@@ -592,7 +592,7 @@ export class AlertService implements EventSink, TopicStates {
    * the store.
    */
   async close(): Promise<void> {
-    const { ordered, reconciler, sweeper } = this.#parts;
+    const { ordered, reconciler, sweeper } = this.#components;
     sweeper.close();
     reconciler.close();
     ordered.close();
@@ -600,7 +600,7 @@ export class AlertService implements EventSink, TopicStates {
     await this.#registry.close();
     this.#records.store.write();
     // Failed writes have already been logged.
-    await Promise.allSettled([ordered.settled(), this.#gathered.settled()]);
+    await Promise.allSettled([ordered.settled(), this.#aggregated.settled()]);
     this.#topics.close();
   }
 }

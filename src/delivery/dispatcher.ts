@@ -45,7 +45,7 @@ class Send implements Notification {
   readonly level: Level;
   readonly ticket: number;
   /** The event that the turn was given for. It can differ from the event that is sent. */
-  readonly turn: AlertEvent;
+  readonly trigger: AlertEvent;
   readonly record: LogRecord;
   /** Monotonic, ms. */
   readonly startedAt: number;
@@ -59,14 +59,14 @@ class Send implements Notification {
 
   constructor(
     dispatcher: Dispatcher,
-    init: Pick<Send, "ticket" | "turn" | "record" | "startedAt" | "handler">,
+    init: Pick<Send, "ticket" | "trigger" | "record" | "startedAt" | "handler">,
   ) {
     this.#dispatcher = dispatcher;
-    this.id = init.turn.id;
-    this.level = init.turn.level;
+    this.id = init.trigger.id;
+    this.level = init.trigger.level;
     this.ticket = init.ticket;
-    this.turn = init.turn;
-    this.event = init.turn;
+    this.trigger = init.trigger;
+    this.event = init.trigger;
     this.record = init.record;
     this.startedAt = init.startedAt;
     this.handler = init.handler;
@@ -76,7 +76,7 @@ class Send implements Notification {
   get isStream(): boolean {
     const { escalation, groups, keepsAll } = this.handler;
     if (escalation !== undefined || groups !== undefined) return false;
-    return this.turn.owedTo === undefined || (keepsAll && this.turn.isReminder !== true);
+    return this.trigger.resendTo === undefined || (keepsAll && this.trigger.isReminder !== true);
   }
 
   delivery(): Delivery | undefined {
@@ -103,39 +103,43 @@ export class Dispatcher {
   }
 
   /** See `EventSink`. */
-  send(ticket: number, turn: AlertEvent, handlerId: string, mayBeSent: boolean): void {
+  send(ticket: number, trigger: AlertEvent, handlerId: string, mayBeSent: boolean): void {
     const { levels, registry } = this.#context;
     const { formers, ordered } = this.#deps;
-    const handler = registry.findToSend(turn.topic, handlerId);
+    const handler = registry.findToSend(trigger.topic, handlerId);
     if (handler === undefined) {
       this.#finish(ticket, { kind: "refused" });
       return;
     }
     // After a crash, older events may be in the queue although this one was never attempted.
-    if (handler.keepsAll && turn.owedTo === undefined && ordered.isBehind(turn, handlerId)) {
-      ordered.keep(turn, handlerId, levels.of(turn), "behind others");
-      this.#trace(turn, handlerId, BEHIND);
+    if (
+      handler.keepsAll &&
+      trigger.resendTo === undefined &&
+      ordered.isBehind(trigger, handlerId)
+    ) {
+      ordered.keep(trigger, handlerId, levels.of(trigger), "behind others");
+      this.#trace(trigger, handlerId, BEHIND);
       this.#finish(ticket, { kind: "deferred" });
       return;
     }
-    const send = this.#open(ticket, turn, handler);
+    const send = this.#open(ticket, trigger, handler);
     const { record } = send;
     this.#sends.set(ticket, send);
     record.sends++;
-    if (mayBeSent) record.doubtEvent(turn);
+    if (mayBeSent) record.markUnsure(trigger);
     if (record.log.formers === undefined || this.#evaluate(send).reason !== "receiver-changed") {
       this.#enqueue(send);
       return;
     }
-    const alert = send.event.owedTo === undefined ? send.event : originalOf(send.event);
-    void formers.resolve(record, handler, alert, turn.time).then(() => {
+    const alert = send.event.resendTo === undefined ? send.event : originalOf(send.event);
+    void formers.resolve(record, handler, alert, trigger.time).then(() => {
       if (this.#sends.has(ticket)) this.#enqueue(send);
     });
   }
 
   /** Internal handlers run on every owner and cannot fail, so the outcome is recorded at once. */
-  sendInternal(handler: ActiveHandler, turn: AlertEvent): void {
-    const send = this.#open(0, turn, handler);
+  sendInternal(handler: ActiveHandler, trigger: AlertEvent): void {
+    const send = this.#open(0, trigger, handler);
     const delivery = this.deliveryOf(send);
     if (delivery === undefined) {
       this.#deps.reconciler.defer(send.record);
@@ -144,9 +148,9 @@ export class Dispatcher {
     send.request = { atMs: this.#context.clock.now().ms, before: undefined, stalledMs: 0 };
     this.#recordSent(send);
     this.#deps.reconciler.wake(send.record);
-    const { owedTo: _, resend: __, ...event } = delivery.event;
+    const { resendTo: _, resend: __, ...event } = delivery.event;
     const trace = (outcome: Outcome, why: EndReason): void =>
-      this.#trace(turn, handler.identity.id, explainEnd(outcome, why));
+      this.#trace(trigger, handler.identity.id, explainEnd(outcome, why));
     handler.enqueue(notificationOf({ ...delivery, event }, trace));
   }
 
@@ -154,10 +158,13 @@ export class Dispatcher {
   deliveryOf(send: Send): Delivery | undefined {
     const decision = this.#evaluate(send);
     if (decision.action !== "send" || decision.reason === "receiver-changed") return undefined;
-    const { event, handler, record, turn } = send;
+    const { event, handler, record, trigger } = send;
     const previousLevel = send.isStream ? this.#levelBefore(send) : record.levelBefore(event.level);
-    const isLate = !send.isStream && turn.owedTo !== undefined;
-    const delivery = { event: isLate ? { ...event, owedTo: turn.owedTo } : event, previousLevel };
+    const isLate = !send.isStream && trigger.resendTo !== undefined;
+    const delivery = {
+      event: isLate ? { ...event, resendTo: trigger.resendTo } : event,
+      previousLevel,
+    };
     if (handler.remindMs === undefined) return delivery;
     const standing = standingOf(record, handler, delivery);
     return standing === undefined ? delivery : { ...delivery, standing };
@@ -181,16 +188,16 @@ export class Dispatcher {
   }
 
   ended(send: Send, outcome: Outcome, why: EndReason): void {
-    const { record, ticket, turn } = send;
+    const { record, ticket, trigger } = send;
     this.#close(send);
     if (why === "left out") {
       this.#finish(ticket, this.#leaveOut(send));
       return;
     }
-    this.#trace(turn, send.handler.identity.id, explainEnd(outcome, why));
+    this.#trace(trigger, send.handler.identity.id, explainEnd(outcome, why));
     if (outcome.kind !== "sent") {
       const isRefused = outcome.kind === "rejected";
-      if (send.request !== undefined && !isRefused) record.doubtEvent(send.event);
+      if (send.request !== undefined && !isRefused) record.markUnsure(send.event);
       this.#finish(ticket, { kind: isRefused ? "refused" : "failed" });
       return;
     }
@@ -219,16 +226,16 @@ export class Dispatcher {
   cancel(ticket: number): void {
     const send = this.#sends.get(ticket);
     if (send === undefined) return;
-    const { handler, record, turn } = send;
+    const { handler, record, trigger } = send;
     const isBegun = handler.waitOf(send) === undefined;
     handler.cancel(send);
     this.#close(send);
     if (isBegun && send.request !== undefined) {
-      record.doubtEvent(send.event);
+      record.markUnsure(send.event);
       this.#checkOverlap(send, true);
     }
     const reason = isBegun ? SENT_ELSEWHERE : `${ANOTHER_OWNER} is sending it`;
-    this.#trace(turn, handler.identity.id, stopped("own", reason));
+    this.#trace(trigger, handler.identity.id, stopped("own", reason));
   }
 
   /** Traces that another owner has sent the event, possibly before this member's turn. */
@@ -245,11 +252,11 @@ export class Dispatcher {
     );
   }
 
-  #open(ticket: number, turn: AlertEvent, handler: ActiveHandler): Send {
+  #open(ticket: number, trigger: AlertEvent, handler: ActiveHandler): Send {
     const { clock, records } = this.#context;
     // The topic may have been deleted since. Its last events are still sent.
-    const record = records.find(handler.log, turn.id) ?? new LogRecord(handler.log, turn.id);
-    return new Send(this, { ticket, turn, record, handler, startedAt: clock.monoMs() });
+    const record = records.find(handler.log, trigger.id) ?? new LogRecord(handler.log, trigger.id);
+    return new Send(this, { ticket, trigger, record, handler, startedAt: clock.monoMs() });
   }
 
   #close({ record, ticket }: Send): void {
@@ -261,20 +268,20 @@ export class Dispatcher {
   }
 
   #enqueue(send: Send): void {
-    const { handler, turn } = send;
+    const { handler, trigger } = send;
     if (!send.isStream) {
       const decision = this.#evaluate(send);
       if (decision.action !== "send") {
         this.ended(send, SENT, "left out");
         return;
       }
-      if (turn.owedTo !== undefined) this.#traceDecision(send);
+      if (trigger.resendTo !== undefined) this.#traceDecision(send);
     }
     handler.enqueue(send);
     const dueMs = handler.groups?.dueMs(send);
     if (dueMs === undefined) return;
     const reason = `waits for others of its group, sent in ${Math.ceil(dueMs / 1000)} s`;
-    this.#trace(turn, handler.identity.id, { stage: "send", verdict: "passed", reason });
+    this.#trace(trigger, handler.identity.id, { stage: "send", verdict: "passed", reason });
   }
 
   #evaluate(send: Send): Decision {
@@ -291,35 +298,35 @@ export class Dispatcher {
   }
 
   #situationOf(send: Send): RecordSituation {
-    const { handler, record, turn } = send;
-    if (!send.isStream) return new RecordSituation(this.#context, record, handler, turn);
+    const { handler, record, trigger } = send;
+    if (!send.isStream) return new RecordSituation(this.#context, record, handler, trigger);
     const waitedMs = this.#context.clock.monoMs() - send.startedAt;
-    const isDeferred = turn.owedTo !== undefined;
-    const queued = { event: turn, previousLevel: this.#levelBefore(send), waitedMs, isDeferred };
+    const isDeferred = trigger.resendTo !== undefined;
+    const queued = { event: trigger, previousLevel: this.#levelBefore(send), waitedMs, isDeferred };
     return new EventSituation(this.#context, record, handler, queued);
   }
 
   /** True if a newer event is queued with its own turn, which this late event must not overtake. */
-  #isOvertaken({ handler, record, request, turn }: Send): boolean {
+  #isOvertaken({ handler, record, request, trigger }: Send): boolean {
     const isPlain = handler.escalation === undefined && !handler.groups && !handler.keepsAll;
-    if (!isPlain || turn.owedTo === undefined || request !== undefined) return false;
-    return record.pending === "queued" && isLater(record.latest.time, originalOf(turn).time);
+    if (!isPlain || trigger.resendTo === undefined || request !== undefined) return false;
+    return record.pending === "queued" && isLater(record.latest.time, originalOf(trigger).time);
   }
 
-  #levelBefore({ handler, record, turn }: Send): Level {
-    if (turn.owedTo === undefined) return this.#context.levels.of(turn);
-    const queued = this.#deps.ordered.levelBefore(turn, handler.identity.id);
-    return queued ?? record.levelBefore(turn.level);
+  #levelBefore({ handler, record, trigger }: Send): Level {
+    if (trigger.resendTo === undefined) return this.#context.levels.of(trigger);
+    const queued = this.#deps.ordered.levelBefore(trigger, handler.identity.id);
+    return queued ?? record.levelBefore(trigger.level);
   }
 
-  #recordSent({ event, handler, record, request, turn }: Send): EventPosition {
+  #recordSent({ event, handler, record, request, trigger }: Send): EventPosition {
     const { reconciler, updater } = this.#deps;
-    const original = event.owedTo === undefined ? event : originalOf(event);
+    const original = event.resendTo === undefined ? event : originalOf(event);
     const position = positionOf(original);
     reconciler.succeeded(record);
     if (event.takenBy !== undefined) record.ackBy = undefined;
     const { decided, isUnsure, rows, sent } = record;
-    const key = isLater(position.time, turn.time) ? position.time : turn.time;
+    const key = isLater(position.time, trigger.time) ? position.time : trigger.time;
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
     if (event.isReminder !== true && isNewest) {
@@ -352,7 +359,7 @@ export class Dispatcher {
     this.#traceDecision(send);
     if (isMuted || decision.action === "send") return { kind: "deferred" };
     if (this.#isOvertaken(send)) return { kind: "done", entry: record.entry() };
-    const newest = positionOf(event.owedTo === undefined ? event : originalOf(event));
+    const newest = positionOf(event.resendTo === undefined ? event : originalOf(event));
     if (record.finish(newest) || record.rows > 1) this.#context.records.save(record, "soon");
     return { kind: "done", newest, entry: record.entry() };
   }
@@ -362,10 +369,10 @@ export class Dispatcher {
    * sent a newer level meanwhile, and this request may have reached the receiver after it. The
    * check is delayed so that the other member's outcome can arrive.
    */
-  #checkOverlap({ event, record, request, turn }: Send, isCancelled: boolean): void {
+  #checkOverlap({ event, record, request, trigger }: Send, isCancelled: boolean): void {
     const { clock, ownership } = this.#context;
     if (request === undefined || clock.now().ms - request.atMs < OVERLAP_MIN_MS) return;
-    if (event.isReminder === true || !ownership.isShared(turn.topic)) return;
+    if (event.isReminder === true || !ownership.isShared(trigger.topic)) return;
     const requests = record.progress.successes + (isCancelled ? 0 : 1);
     clock.after(OVERLAP_CHECK_MS, () => {
       if (ownership.stalledMs - request.stalledMs < OVERLAP_MIN_MS) return;
@@ -382,7 +389,7 @@ export class Dispatcher {
 
   #traceDecision(send: Send): void {
     this.#trace(
-      send.turn,
+      send.trigger,
       send.handler.identity.id,
       explain(send.decision, this.#situationOf(send)),
     );

@@ -88,7 +88,7 @@ export class DrainingHandlers {
     const { ageMaxMs, clock, drainMs } = this.#deps;
     const pending = this.#deps.pending(topic);
     const now = clock.monoMs();
-    const isPaused = draining.handlers.some((handler) => handler.pace().pausedMs > 0);
+    const isPaused = draining.handlers.some((handler) => handler.rate().pausedMs > 0);
     if (pending < draining.least || (isPaused && now - draining.began < ageMaxMs)) {
       draining.least = pending;
       draining.since = now;

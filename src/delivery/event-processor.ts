@@ -38,7 +38,7 @@ export class EventProcessor {
     if (order === "own") return this.#acceptCopy(event, only);
     if (topics.isDiscarded(event.topic, event.raisedAt)) return this.#discard(event);
     this.#endAck(event);
-    if (event.owedTo !== undefined) {
+    if (event.resendTo !== undefined) {
       if (isShared) this.#learnFromLate(event);
       // A late event does not change the topic's state.
       this.#begin(event, event.level);

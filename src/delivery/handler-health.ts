@@ -25,7 +25,7 @@ export class HandlerHealth {
   /** The number of failures since the last log line. */
   #failures = 0;
   #lastError = "";
-  #cancelLine: Cancel | undefined;
+  #cancelLog: Cancel | undefined;
   /** When throttling was last logged. */
   #slowedAt = Number.NEGATIVE_INFINITY;
 
@@ -75,23 +75,23 @@ export class HandlerHealth {
     this.#tried.add(event);
     this.#isOwnFailure = false;
     this.#lastError = error;
-    if (this.#cancelLine === undefined) {
+    if (this.#cancelLog === undefined) {
       this.#log.error(`failed to deliver event, ${next}`, { event: event.id, err: error });
-      this.#armLine();
+      this.#scheduleLog();
       return;
     }
     this.#failures++;
   }
 
   close(): void {
-    this.#cancelLine?.();
+    this.#cancelLog?.();
     this.#logFailures();
   }
 
-  #armLine(): void {
-    this.#cancelLine = this.#clock.after(FAILURES_LOG_MS, () => {
-      this.#cancelLine = undefined;
-      if (this.#logFailures()) this.#armLine();
+  #scheduleLog(): void {
+    this.#cancelLog = this.#clock.after(FAILURES_LOG_MS, () => {
+      this.#cancelLog = undefined;
+      if (this.#logFailures()) this.#scheduleLog();
     });
   }
 

@@ -148,8 +148,10 @@ export class HandlerLifecycle {
     log.handler = handler;
     if (log.previous !== undefined) formers.replaced(log.previous, handler);
     // Without `keep: all`, the newest event of each alert replaces the others.
-    for (const { event, told } of handler.keepsAll ? [] : ordered.take(log.topic, log.id)) {
-      const record = records.openRecord(log, event.id, told ?? event.level);
+    for (const { event, lastSentLevel } of handler.keepsAll
+      ? []
+      : ordered.take(log.topic, log.id)) {
+      const record = records.openRecord(log, event.id, lastSentLevel ?? event.level);
       if (record.latest.time.ms <= event.time.ms) record.observe(event, true);
       record.defer(clock.now().ms);
       records.save(record, "now");

@@ -14,9 +14,7 @@ import { tinyDuration } from "#alert/options.ts";
 import type { HandlerTable, Ownership } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import type { Roster } from "#oncall/directory.ts";
-import type { OnCallHost } from "#oncall/oncall-handlers.ts";
-import { OnCallHandlers } from "#oncall/oncall-handlers.ts";
+import type { Directory } from "#oncall/directory.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
@@ -24,6 +22,8 @@ import type { HandlerLifecycle } from "./handler-lifecycle.ts";
 import type { HandlerRegistry } from "./handler-registry.ts";
 import { inlineId } from "./inline-handler-ids.ts";
 import type { Notification } from "./notification.ts";
+import type { OnCallHandlersDeps } from "./oncall/oncall-handlers.ts";
+import { OnCallHandlers } from "./oncall/oncall-handlers.ts";
 
 export interface HandlerManagerDeps {
   readonly clock: Clock;
@@ -32,7 +32,7 @@ export interface HandlerManagerDeps {
   readonly services: HandlerServices;
   readonly registry: HandlerRegistry;
   readonly lifecycle: HandlerLifecycle;
-  readonly switchedOff: DisabledServices;
+  readonly disabledServices: DisabledServices;
   readonly globalDedup: GlobalHandlerDedup;
   ownership(): Pick<Ownership, "openInline" | "closeInline"> | undefined;
   /** Creates the topic if necessary, because a topic with a handler must exist. */
@@ -45,7 +45,7 @@ export interface HandlerManagerDeps {
 
 export class HandlerManager implements HandlerTable {
   /** The functions that attach handlers without a definition, such as those of people on call. */
-  readonly attaching: Omit<OnCallHost, "reconsider">;
+  readonly attaching: Omit<OnCallHandlersDeps, "reconsider">;
   readonly #deps: HandlerManagerDeps;
   readonly #onCall: OnCallHandlers;
   #isLenient = false;
@@ -66,8 +66,8 @@ export class HandlerManager implements HandlerTable {
   }
 
   /** Sets the people and rotas that on-call handlers use. */
-  setRoster(roster: Roster): void {
-    this.#onCall.setRoster(roster);
+  setDirectory(roster: Directory): void {
+    this.#onCall.setDirectory(roster);
   }
 
   check(spec: HandlerSpec, force = false): string | undefined {
@@ -152,7 +152,7 @@ export class HandlerManager implements HandlerTable {
    * `Error` for invalid options.
    */
   openInline(topic: string, calls: readonly PropertyCall[], named: string): void {
-    const { registry, kinds, services, lifecycle, switchedOff, globalDedup } = this.#deps;
+    const { registry, kinds, services, lifecycle, disabledServices, globalDedup } = this.#deps;
     const checked = calls.map((call) => kinds.inline(call));
     const globals = globalHandlers(kinds, services, calls);
     for (const kind of globals.kinds) {
@@ -162,7 +162,7 @@ export class HandlerManager implements HandlerTable {
       checked.push({ ...handler, match });
     }
     this.#checkHere(topic, checked);
-    switchedOff.opened(
+    disabledServices.opened(
       topic,
       checked.map(({ kind }) => kind),
     );
@@ -186,8 +186,8 @@ export class HandlerManager implements HandlerTable {
 
   /** Shared events are passed to other members. Local events are sent before the handlers close. */
   closeInline(topic: string): void {
-    const { registry, lifecycle, switchedOff } = this.#deps;
-    switchedOff.closed(topic);
+    const { registry, lifecycle, disabledServices } = this.#deps;
+    disabledServices.closed(topic);
     lifecycle.inlineClosing(topic);
     this.#deps.ownership()?.closeInline(topic);
     registry.closeInline(topic);

@@ -9,6 +9,7 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { Handler } from "#alert/handler.ts";
+import type { DeliveryCounters } from "#alert/handler-report.ts";
 import type { Level } from "#alert/level.ts";
 import { CONSECUTIVE_FAILURES, type DeliveryLimits } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
@@ -24,24 +25,6 @@ import type { ReceiverQueue, ReceiverQueues } from "./queue/receiver-queue.ts";
  * A handler's counters since it was attached. All but `waiting`, `inFlight` and `lastError` only
  * grow.
  */
-export interface DeliveryCounters {
-  sent: number;
-  /** Notifications that the receiver rejected permanently. */
-  failed: number;
-  /** Notifications that failed temporarily, and are passed to another owner or deferred. */
-  retried: number;
-  /** Attempts that the receiver throttled. */
-  slowed: number;
-  /** Notifications that were still queued when the handler was removed. */
-  dropped: number;
-  /** Notifications that are currently queued. */
-  waiting: number;
-  /** Attempts that are currently in flight. */
-  inFlight: number;
-  /** The reason of the last attempt that failed, without secrets; empty when none did. */
-  lastError: string;
-}
-
 export interface HandlerQueueDeps {
   readonly handler: Handler;
   readonly clock: Clock;

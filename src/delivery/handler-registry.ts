@@ -6,7 +6,7 @@
  * `draining-handlers.ts`.
  */
 
-import type { Gathered, HandlerServices, HandlerSpec } from "#alert/handler.ts";
+import type { AggregateStore, HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 
 import type { DeliveryLimits } from "#alert/limits.ts";
@@ -28,13 +28,13 @@ export interface HandlerRegistryDeps {
   readonly limits: DeliveryLimits;
   readonly services: HandlerServices;
   /** See `HandlerServices`. */
-  gathered(topic: string, handlerId: string): Gathered;
+  aggregated(topic: string, handlerId: string): AggregateStore;
   readonly records: NotificationLog;
   wake(record: LogRecord): void;
   /** True if this member owns the topic. */
   isOwner(topic: string): boolean;
   /** See `HandlerKinds`. */
-  flaws(checked: CheckedHandler): readonly string[];
+  staticErrors(checked: CheckedHandler): readonly string[];
   /** Returns the number of the topic's events that may still have to be sent. */
   pending(topic: string): number;
 }
@@ -167,7 +167,7 @@ export class HandlerRegistry {
     const services = {
       ...this.#deps.services,
       log: this.log(identity),
-      gathered: this.#deps.gathered(identity.topic, identity.id),
+      aggregated: this.#deps.aggregated(identity.topic, identity.id),
     };
     const records = this.#deps.records.open(identity.topic, identity.id);
     return ActiveHandler.open(identity, checked, services, this.#optionsOf(identity, records));
@@ -189,7 +189,7 @@ export class HandlerRegistry {
       committed: () => this.#deps.records.store.committed(),
       wake: (record) => this.#deps.wake(record),
       isOwner: () => this.#deps.isOwner(handler.topic),
-      flaws: (checked) => this.#deps.flaws(checked),
+      staticErrors: (checked) => this.#deps.staticErrors(checked),
     };
   }
 

@@ -12,12 +12,12 @@ export interface Addresses {
   /** Returns the acknowledgement link, or an empty string if links are not available. */
   ackUrl(alert: AckTarget): string;
   /** Returns why the alert is orphaned, or an empty string. */
-  stuck(event: AlertEvent): string;
+  orphanReason(event: AlertEvent): string;
 }
 
 /** Returns the event with its original data timestamp and, if there is a public URL, its links. */
 export function outgoingEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresses): AlertEvent {
-  const outgoing = event.toldTime === undefined ? event : { ...event, time: event.toldTime };
+  const outgoing = event.dataTime === undefined ? event : { ...event, time: event.dataTime };
   if (publicUrl === "" || outgoing.url !== undefined) return outgoing;
   // Link to the named topic, because that is where the alert is listed and acknowledged.
   const { topic, shownIn = topic, id } = event;
@@ -50,15 +50,15 @@ export function withLink(event: AlertEvent, hasButton = false): AlertEvent {
   return isDefault ? { ...event, message: `${message} ${ackUrl}` } : event;
 }
 
-function isLate({ level, owedTo, isReminder }: AlertEvent): boolean {
-  return level !== OK && owedTo !== undefined && isReminder !== true;
+function isLate({ level, resendTo, isReminder }: AlertEvent): boolean {
+  return level !== OK && resendTo !== undefined && isReminder !== true;
 }
 
 /** Adds a note to a late or repeated notification if its alert is orphaned. */
-export function withReason(event: AlertEvent, { stuck }: Addresses): AlertEvent {
+export function withReason(event: AlertEvent, { orphanReason }: Addresses): AlertEvent {
   if (event.parts === undefined && !isLate(event)) return event;
   const late = (event.parts?.map((part) => part.event) ?? [event]).filter(isLate);
-  const reasons = new Set(late.map(stuck).filter((reason) => reason !== ""));
+  const reasons = new Set(late.map(orphanReason).filter((reason) => reason !== ""));
   if (reasons.size === 0) return event;
   const end = "nothing ends the alert until somebody does";
   return { ...event, message: `${event.message}\n(${[...reasons].join(", ")}: ${end})` };

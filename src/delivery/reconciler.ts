@@ -141,14 +141,14 @@ export class Reconciler {
       records.save(record, "soon");
     }
     record.log.handler?.groups?.unexpect(record);
-    if (event.owedTo !== undefined) {
+    if (event.resendTo !== undefined) {
       const { progress } = record;
       if (isLater(event.time, progress.submitted)) progress.submitted = event.time;
     }
     // If a newer event is already queued, as in an alert storm, it has its own turn.
-    const isStream = end === "done" && event.owedTo === undefined && record.pending === "queued";
+    const isStream = end === "done" && event.resendTo === undefined && record.pending === "queued";
     if (isStream && isLater(record.latest.time, event.time)) return;
-    if (end === "failed") record.doubtEvent(event);
+    if (end === "failed") record.markUnsure(event);
     // The completion may have reached this member before the event did, so apply it again.
     if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);
     // Finishing an event with an unchanged level writes nothing, so clear its deferred row here.
@@ -325,9 +325,9 @@ export class Reconciler {
     const isTimed = reason === "match" && record.event?.level === situation.level;
     if (isTimed || reason === "on-call-order") wakeUps.on(record, "tick");
     const isMuted = reason === "silenced" || reason === "inhibited";
-    const isOwed = isMuted && (record.pending !== "no" || situation.level === OK);
-    if (isOwed ? record.pending === "queued" || !record.deferredAtMs : record.deferredAtMs > 0) {
-      if (isOwed) record.defer(this.#context.clock.now().ms);
+    const mustDefer = isMuted && (record.pending !== "no" || situation.level === OK);
+    if (mustDefer ? record.pending === "queued" || !record.deferredAtMs : record.deferredAtMs > 0) {
+      if (mustDefer) record.defer(this.#context.clock.now().ms);
       else record.deferredAtMs = 0;
       this.#context.records.save(record, "soon");
     }
@@ -353,7 +353,7 @@ export class Reconciler {
     else if (event.isReminder === true) {
       this.#deps.updater.planRefresh(record, originalOf(event), "peer");
     } else if (end === "handed over") {
-      record.finish(event.owedTo === undefined ? event : originalOf(event));
+      record.finish(event.resendTo === undefined ? event : originalOf(event));
       if (record.pending === "no") record.isUnsure = false;
     } else return;
     this.#context.records.save(record, "soon");

@@ -59,7 +59,7 @@ export class HandlerRouter {
    */
   route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
-    if (event.owedTo !== undefined) return this.#routeLate(event, event.owedTo);
+    if (event.resendTo !== undefined) return this.#routeLate(event, event.resendTo);
     const external: string[] = [];
     let internal: ActiveHandler[] | undefined;
     for (const handler of this.#context.registry.of(event.topic)) {
@@ -225,7 +225,7 @@ export class HandlerRouter {
     const { escalation, latest, rows } = record;
     this.#deps.updater.observe(record, handler, event, isWanted);
     // Other owners, or an older release that did not record requests, may have sent the event.
-    if (rows === 0 && levels.mayBeSent(event)) record.doubtEvent(event);
+    if (rows === 0 && levels.mayBeSent(event)) record.markUnsure(event);
     if (latest.level === event.level && escalation === record.escalation) return;
     // The first owner may send immediately, so its record must be written before the request.
     records.save(record, ownership.isFirstOwner(event.topic) ? "now" : "soon");

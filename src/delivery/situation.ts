@@ -27,12 +27,12 @@ export class RecordSituation implements Situation {
     context: DeliveryContext,
     record: LogRecord,
     handler: ActiveHandler,
-    turn?: AlertEvent,
+    trigger?: AlertEvent,
   ) {
     this.context = context;
     this.record = record;
     this.handler = handler;
-    this.#late = turn?.owedTo === undefined ? undefined : turn;
+    this.#late = trigger?.resendTo === undefined ? undefined : trigger;
   }
 
   /** The newest event of the alert, as far as this member has it. */
@@ -200,7 +200,7 @@ export class RecordSituation implements Situation {
       ...known,
       level,
       time,
-      toldTime: time,
+      dataTime: time,
       message: messageWithLevel(known, level),
     });
   }

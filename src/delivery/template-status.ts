@@ -6,22 +6,24 @@
 import type { Outcome } from "#alert/outcome.ts";
 
 export class TemplateStatus {
-  readonly #flaws: () => readonly string[];
+  readonly #staticErrors: () => readonly string[];
   /** `undefined` until it is first computed. */
   #problem: string | undefined;
 
-  /** `flaws` returns the errors that occur for every event. */
-  constructor(flaws: () => readonly string[]) {
-    this.#flaws = flaws;
+  /** `staticErrors` returns the errors that occur for every event. */
+  constructor(staticErrors: () => readonly string[]) {
+    this.#staticErrors = staticErrors;
   }
 
   /** The template error, or an empty string. */
   get problem(): string {
-    this.#problem ??= this.#flaws().join("; ");
+    this.#problem ??= this.#staticErrors().join("; ");
     return this.#problem;
   }
 
-  async track(send: (misfit: (problem: string) => void) => Promise<Outcome>): Promise<Outcome> {
+  async track(
+    send: (onTemplateError: (problem: string) => void) => Promise<Outcome>,
+  ): Promise<Outcome> {
     let misfits: Set<string> | undefined;
     const outcome = await send((problem) => {
       misfits ??= new Set();

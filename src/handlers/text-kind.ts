@@ -6,7 +6,7 @@
 import { handlerTemplateData } from "#alert/data.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import { type Delivery, defineHandler, type HandlerKind } from "#alert/handler.ts";
-import { templateFlaws } from "#alert/handler-templates.ts";
+import { templateErrors } from "#alert/handler-templates.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
 import { optionTemplate, renderOption, renderOr } from "./options/option-template.ts";
 import { SectionReader, sectionElements } from "./options/section-reader.ts";
@@ -94,10 +94,10 @@ export function textKind(what: TextKind): HandlerKind {
       optionsOf: (call) => textOptions(call, properties),
     },
     templates: (given) => given,
-    flaws(given, services) {
+    staticErrors(given, services) {
       const [section] = sectionElements(services, kind);
       const own = options.filter(([name]) => firstText(given[name]) === "");
-      return templateFlaws(
+      return templateErrors(
         Object.fromEntries(own.map(([name]) => [`[${kind}] ${name}`, section?.text(name)])),
       );
     },

@@ -214,7 +214,7 @@ export interface HttpServices {
   readonly backtests: Pick<BacktestService, "run" | "progressOf">;
   readonly membership: Membership;
   /** Whether notifications are suspended because this member was removed from its cluster. */
-  readonly aside: { readonly isSo: boolean; resume(): Promise<void> };
+  readonly aside: { readonly isSuspended: boolean; resume(): Promise<void> };
   readonly joinTokens: Pick<JoinTokens, "issue" | "revokeIssuedTo">;
   readonly doctor: ClusterDoctor;
   /** Shows the encryption keys that are configured, and those that were in use during the last minute. */

@@ -6,7 +6,7 @@
 import { headerText, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import type { HttpServices } from "./services.ts";
 
-type ServiceUser = Parameters<HttpServices["delivery"]["switchedOff"]>[0];
+type ServiceUser = Parameters<HttpServices["delivery"]["disabledServices"]>[0];
 
 /** Adds a warning for each disabled service that the handlers need, plus those in `more`. */
 export function withWarnings(
@@ -15,7 +15,7 @@ export function withWarnings(
   of: ServiceUser,
   more: readonly string[] = [],
 ): Response {
-  const disabled = delivery.switchedOff(of).map((name) => `[${name}]`);
+  const disabled = delivery.disabledServices(of).map((name) => `[${name}]`);
   const texts = [...(disabled.length === 0 ? [] : [disabledServicesWarning(disabled)]), ...more];
   if (texts.length > 0) response.headers.set(WARNING_HEADER, headerText(texts.join("; ")));
   return response;

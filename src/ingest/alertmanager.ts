@@ -177,7 +177,7 @@ export class ReceivedAlerts {
     if (starts.ms <= endedMs && !this.#isRepeated(alert.id)) return;
     const isLater = compareTime(starts.ms, starts.ns, last.time.ms, last.time.ns) > 0;
     const time = isLater ? starts : { ms: last.time.ms + 1, ns: last.time.ns };
-    publish({ ...eventOf(alert, time), ...(isLater ? {} : { toldTime: starts }) }, "cluster");
+    publish({ ...eventOf(alert, time), ...(isLater ? {} : { dataTime: starts }) }, "cluster");
   }
 
   /**

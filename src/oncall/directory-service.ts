@@ -1,7 +1,7 @@
 /** Resolves who is on call from the replicated people, rotas and swaps. */
 
 import type { SharedTable } from "#lib/shared-records.ts";
-import type { Person, Roster } from "./directory.ts";
+import type { Directory, Person } from "./directory.ts";
 import { contactMethodOf } from "./person.ts";
 import {
   type PersonRecord,
@@ -35,7 +35,7 @@ interface KnownDuty extends Duty {
   readonly from: number;
 }
 
-export class DirectoryService implements Roster, ScheduleRecords {
+export class DirectoryService implements Directory, ScheduleRecords {
   readonly #tables: OncallTables;
   readonly #people = new Map<string, Revisions<PersonState>>();
   readonly #rotas = new Map<string, Revisions<RotaState>>();

@@ -24,7 +24,7 @@ export interface Person {
 }
 
 /** Provides people and the escalation order of rotas. */
-export interface Roster {
+export interface Directory {
   /** Returns all people, or those who can be on call for a rota, sorted by ID. */
   people(rota?: string): readonly Person[];
   has(rota: string): boolean;

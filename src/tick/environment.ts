@@ -73,7 +73,7 @@ export interface PropertySpec {
    * Finds errors that do not prevent the task from running but make this call useless, such as
    * invalid templates.
    */
-  flaws?(call: PropertyCall): readonly string[];
+  staticErrors?(call: PropertyCall): readonly string[];
 }
 
 export interface ObjectSpec {

@@ -117,7 +117,7 @@ test("an event survives the wire with exact integers and times", () => {
   const sent = event({
     duration: 9223372036854775807n,
     fields: { n: -9223372036854775808n },
-    toldTime: { ms: 1_500_000_000_123, ns: 456_789 },
+    dataTime: { ms: 1_500_000_000_123, ns: 456_789 },
   });
   expect(decodeEvent(JSON.parse(JSON.stringify(encodeEvent(sent))))).toEqual(sent);
 });

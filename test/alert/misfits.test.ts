@@ -9,8 +9,8 @@ test("the trace says so, and the handler is broken until a template fits", async
   const { service } = bench([fake.kind()]);
   service.handlers.set(spec());
   const told = async (problem?: string) => {
-    fake.answer = async ({ misfit }) => {
-      if (problem !== undefined) misfit?.(problem);
+    fake.answer = async ({ onTemplateError }) => {
+      if (problem !== undefined) onTemplateError?.(problem);
       return SENT;
     };
     service.publish(event({ time: { ms: 1_000_000 + fake.sent.length, ns: 0 } }), "cluster");
@@ -33,7 +33,7 @@ test("what can never fit shows before the first alert, and is told to who define
   const { service } = bench([kind]);
   const flawed = spec({ options: { to: "{{ .Nmae }}" } });
   expect(service.handlers.check(flawed)).toBeUndefined();
-  expect(service.reports.flaws(flawed)).toEqual([
+  expect(service.reports.staticErrors(flawed)).toEqual([
     expect.stringContaining("can't evaluate field Nmae"),
   ]);
   service.handlers.set(flawed);

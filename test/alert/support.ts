@@ -11,9 +11,9 @@ import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { Completion, Ownership, SendResult, TopicStore } from "#alert/ports.ts";
 import { AlertService } from "#delivery/alert-service.ts";
 import {
+  aggregatedEvents,
   alertSteps,
   deferredEvents,
-  gatheredEvents,
   reminders,
 } from "#delivery/ownership/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -99,7 +99,7 @@ export class MemoryTopicStore implements TopicStore {
 export class MemoryDatabase extends MemoryStore {
   /** The stored events: deferred, escalating, refreshed or gathered. */
   get rows() {
-    const tables = [deferredEvents, alertSteps, reminders, gatheredEvents];
+    const tables = [deferredEvents, alertSteps, reminders, aggregatedEvents];
     return new Map(
       tables.flatMap((table) =>
         this.table(table)
@@ -148,7 +148,7 @@ export class LocalOwnership implements Ownership {
     if (owed.isReminder === true) this.reminded++;
     const time = { ms: owed.time.ms, ns: owed.time.ns + 1 };
     this.publish(
-      { ...owed, time, toldTime: owed.toldTime ?? owed.time, owedTo: handler },
+      { ...owed, time, dataTime: owed.dataTime ?? owed.time, resendTo: handler },
       "cluster",
     );
   }
@@ -156,7 +156,7 @@ export class LocalOwnership implements Ownership {
   resend(known: AlertEvent, handler: string, since: Time): void {
     const last = this.lastSent(known, handler)?.time ?? since;
     const time = compareTime(last.ms, last.ns, since.ms, since.ns) > 0 ? last : since;
-    this.sendDeferred({ ...known, time, toldTime: known.toldTime ?? known.time }, handler);
+    this.sendDeferred({ ...known, time, dataTime: known.dataTime ?? known.time }, handler);
   }
 
   lastSent(

@@ -14,17 +14,17 @@ const SECTIONS: Readonly<Record<string, unknown>> = {
   kafka: [],
 };
 
-const switchedOff = () => new DisabledServices({ section: (name) => SECTIONS[name] });
+const disabledServices = () => new DisabledServices({ section: (name) => SECTIONS[name] });
 
 test("a section is off when none of its elements is enabled", () => {
-  expect(switchedOff().of(kinds("slack", "smtp", "kafka", "log", "exec", "post"))).toEqual([
+  expect(disabledServices().of(kinds("slack", "smtp", "kafka", "log", "exec", "post"))).toEqual([
     "kafka",
     "smtp",
   ]);
 });
 
 test("what a task lacks is known while its topics are open", () => {
-  const off = switchedOff();
+  const off = disabledServices();
   off.opened("main:cpu:alert2", kinds("smtp"));
   off.opened("main:cpu:alert4", kinds("smtp", "pagerduty2"));
   off.opened("main:mem:alert2", kinds("slack"));

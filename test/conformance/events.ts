@@ -17,7 +17,7 @@ const DIGEST = digestOf(
     name: "t:dc=eu",
     others: { count: 3, level: CRITICAL },
     url: "https://kapacitor.example/#alerts?q=topic%3Dt",
-    answerUrl: () => "https://kapacitor.example/ack/1",
+    ackUrlUntil: () => "https://kapacitor.example/ack/1",
     parts: Array.from({ length: 200 }, (_, i) => ({
       event: event({ id: `web${i}`, message: `web${i} ${MARKS} is full`, tags: { host: MARKS } }),
       previousLevel: OK,

@@ -65,7 +65,7 @@ for (const one of HTTP_KINDS) {
       const kinds = new HandlerKinds(HANDLER_KINDS, { services: using });
       const spec = { id: "h", topic: "t", match: "", kind: one.kind, options: one.options };
       const checked = kinds.check(spec);
-      expect(checked.ok && kinds.flaws(checked.handler)).toEqual([]);
+      expect(checked.ok && kinds.staticErrors(checked.handler)).toEqual([]);
     });
 
     test.each([200, 201, 202, 204, 299])("status %d is sent", async (status) => {

@@ -177,7 +177,7 @@ describe("delivery", () => {
     const { service } = bench([outside.kind("out"), inside.kind("in", false)]);
     service.handlers.set(spec({ id: "a", kind: "out" }));
     service.handlers.set(spec({ id: "b", kind: "in" }));
-    const late = event({ time: at(20), toldTime: at(15) });
+    const late = event({ time: at(20), dataTime: at(15) });
     service.publish(late, "cluster");
     await quiet();
     expect(outside.sent.map((one) => one.event.time)).toEqual([at(15)]);
@@ -553,8 +553,8 @@ describe("trace", () => {
     told("now", 20);
     told("before", 10);
     service.mergeState("t", stateOf(event({ id: "i", level: CRITICAL, time: at(20) })));
-    const story = service.reports.story("t", "i");
-    expect(story?.handlers.map(({ handler, outcome }) => [handler, outcome])).toEqual([
+    const timeline = service.reports.timeline("t", "i");
+    expect(timeline?.handlers.map(({ handler, outcome }) => [handler, outcome])).toEqual([
       ["now", "told"],
     ]);
   });
@@ -582,7 +582,7 @@ describe("disabled kinds", () => {
     expect(service.handlers.check(spec({ options: { strange: 1 } }))).toContain(
       "invalid keys: strange",
     );
-    expect(service.reports.flaws(spec())).toEqual(["-disable-handlers turns fake off"]);
+    expect(service.reports.staticErrors(spec())).toEqual(["-disable-handlers turns fake off"]);
     expect(service.globals([]).kinds).toEqual([]);
   });
 

@@ -260,15 +260,15 @@ describe("repeat", () => {
     await raise(CRITICAL);
     expect(told()).toEqual([CRITICAL]);
     await pass(30);
-    const toldTime = clock.now();
-    const time = { ...toldTime, ns: 1 };
-    const late = event({ id: "i", level: OK, time, toldTime, owedTo: "h1" });
+    const dataTime = clock.now();
+    const time = { ...dataTime, ns: 1 };
+    const late = event({ id: "i", level: OK, time, dataTime, resendTo: "h1" });
     expect(service.accept(late, "data time", true)).toEqual(["h1"]);
     service.learned({ topic: "t", id: "i", handler: "h1" }, late, true);
     service.ended(late, "h1", "done", "the other owner");
     await pass(2 * MINUTE);
     expect(told()).toEqual([]);
-    expect(service.event("t", "i")).toMatchObject({ level: OK, time: toldTime });
+    expect(service.event("t", "i")).toMatchObject({ level: OK, time: dataTime });
   });
 
   test("the recovery follows an alert that was sent after another owner had seen its end", async () => {
@@ -288,7 +288,7 @@ describe("repeat", () => {
     for (const more of [{}, { group: { by: "topic", wait: "5s", interval: "5s" } }]) {
       const { service, raise, pass, fake } = begin({ repeat: "10m", ...more });
       let why = "";
-      service.setStuck((topic, { id }) => (why === "" ? "" : `${why} of ${topic}/${id}`));
+      service.setOrphanReason((topic, { id }) => (why === "" ? "" : `${why} of ${topic}/${id}`));
       await raise(CRITICAL);
       await pass(11 * MINUTE);
       why = "task cpu is gone";

@@ -131,10 +131,10 @@ describe("a group", () => {
     const begin = event({ id: "a", tags: { host: "a" } });
     // Another owner is to send it.
     expect(service.accept(begin, "raised")).toEqual(["h1"]);
-    service.setAside(true, "removed");
+    service.setSuspended(true, "removed");
     told = CRITICAL;
     await pass(20);
-    service.setAside(false, "joined");
+    service.setSuspended(false, "joined");
     raise("a", OK);
     await pass(10);
     expect(named()).toHaveLength(1);

@@ -68,8 +68,8 @@ test("the history has the alert once, with the handler of the script", async () 
     ...ends.map((end) => `${end.handler} ${outcomeOf(end)}`),
   ]);
   expect(shown).toEqual([["cpu", "fake0 told"]]);
-  const story = service.reports.story("cpu", "i");
-  expect(story?.handlers.map(({ handler, outcome }) => [handler, outcome])).toEqual([
+  const timeline = service.reports.timeline("cpu", "i");
+  expect(timeline?.handlers.map(({ handler, outcome }) => [handler, outcome])).toEqual([
     ["fake0", "told"],
   ]);
 });
@@ -87,7 +87,7 @@ test("a silence of the named topic holds back the handler of the script, until i
   silence({});
   await raise(CRITICAL);
   expect(told()).toEqual([]);
-  const handlers = service.reports.story("cpu", "i")?.handlers ?? [];
+  const handlers = service.reports.timeline("cpu", "i")?.handlers ?? [];
   expect(handlers.map(({ outcome }) => outcome)).toEqual(["silenced"]);
   for (let i = 0; i < 15; i++) {
     clock.advance(1_000);

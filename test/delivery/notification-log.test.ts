@@ -79,7 +79,7 @@ test("an escalation continues from the tables of release 1.0.0 alone", async () 
   expect(await first.pass(12)).toEqual([CRITICAL]);
   const { database } = first.disk;
   expect(database.table(alertSteps).entries()).toMatchObject([
-    [expect.any(String), { told: CRITICAL }],
+    [expect.any(String), { lastSentLevel: CRITICAL }],
   ]);
   for (const table of [notificationLog, notificationHandlers]) {
     await database.commit(

@@ -207,9 +207,11 @@ describe("post", () => {
   ])("the event's JSON is sent in place of a template that %s", async (_name, more) => {
     const handler = open("post", { endpoint: "e" }, services(endpoint(more)));
     const misfits: string[] = [];
-    const misfit = (problem: string) => misfits.push(problem);
+    const onTemplateError = (problem: string) => misfits.push(problem);
     const { signal } = new AbortController();
-    expect(await handler.send({ ...delivery(), misfit }, signal)).toEqual({ kind: "sent" });
+    expect(await handler.send({ ...delivery(), onTemplateError }, signal)).toEqual({
+      kind: "sent",
+    });
     expect(body()).toMatchObject({ id: "cpu:host=h1", level: "CRITICAL" });
     expect(misfits.length).toBe(1);
   });
@@ -222,7 +224,7 @@ describe("post", () => {
       const kinds = new HandlerKinds(HANDLER_KINDS, { services: services(endpoint(more)) });
       const options = { endpoint: "e" };
       const checked = kinds.check({ id: "h", topic: "t", match: "", kind: "post", options });
-      return checked.ok ? kinds.flaws(checked.handler) : [checked.error];
+      return checked.ok ? kinds.staticErrors(checked.handler) : [checked.error];
     };
     try {
       expect(flawsOf({ "alert-template": "{{ json . }}{{ .ID }}" })).toEqual([]);

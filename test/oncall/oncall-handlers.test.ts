@@ -15,7 +15,7 @@ test("the acknowledgement URL identifies the person notified", async () => {
       return "";
     },
   });
-  made.service.setRoster({
+  made.service.setDirectory({
     people: () => [person("anna", 0)],
     has: () => true,
     line: () => ["anna"],
@@ -94,7 +94,7 @@ describe("on call", () => {
     expect(await service.reports.test("t", "night")).toBe("");
     expect(heard()).toEqual(["anna-0 3", "anna-0 0"]);
     await raise(CRITICAL);
-    const planned = service.reports.story("t", "i")?.next?.map(({ handler }) => handler);
+    const planned = service.reports.timeline("t", "i")?.next?.map(({ handler }) => handler);
     expect(planned).toEqual(["night:anna:2", "night:ben"]);
   });
 

@@ -2,7 +2,7 @@
 
 import type { Level } from "#alert/level.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
-import type { Person, Roster } from "#oncall/directory.ts";
+import type { Directory, Person } from "#oncall/directory.ts";
 import {
   bench,
   event,
@@ -60,14 +60,14 @@ export function begin(
     lineAt: (_atMs: number): readonly string[] => roster.line,
   };
   const listeners: (() => void)[] = [];
-  const asked: Roster = {
+  const asked: Directory = {
     people: () => roster.people,
     has: (rota) => rota === "storage",
     line: (rota, atMs) => (rota === "storage" ? roster.lineAt(atMs) : []),
     takenOverAt: () => 0,
     onChange: (listener) => void listeners.push(listener),
   };
-  service.setRoster(asked);
+  service.setDirectory(asked);
   service.handlers.set(spec({ id: "ops", match: "FALSE" }));
   service.handlers.set(
     spec({ id: "night", kind: "oncall", match: "level() == CRITICAL", options: { ...options } }),

@@ -24,7 +24,7 @@ function at(
     level,
     previousLevel,
     time,
-    toldTime: time,
+    dataTime: time,
     atMs: time.ms,
     message: "db1 is full",
     tags: {},

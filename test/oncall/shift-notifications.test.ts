@@ -184,7 +184,7 @@ describe("delivery", () => {
   const made = (fake: FakeKind, options: Parameters<typeof bench>[1] = {}) => {
     const one = bench([fake.kind()], options);
     const ways = [{ kind: "fake", options: null, afterMs: 0 }];
-    one.service.setRoster({
+    one.service.setDirectory({
       people: () => [{ id: "anna", name: "Anna", ways }],
       has: () => true,
       line: () => [],

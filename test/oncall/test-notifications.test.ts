@@ -39,7 +39,7 @@ test("each contact method of each person is tested once, with its error", async 
     { id: "dana", zone, ways: [chat("dana")] },
   ];
   for (const one of people) await site.service.savePerson(one);
-  service.setRoster(site.roster);
+  service.setDirectory(site.roster);
   const rota = { id: "storage", zone, people: ["anna", "ben", "chris"], turn: "daily" };
   await site.service.saveRota(rota);
   const rehearsals = new TestNotifier({
@@ -76,7 +76,7 @@ test("the internal handlers follow the people records, and ignore other events o
   const site = oncallSite("2027-03-15T09:00");
   const ways = [{ kind: "fake", options: { to: "a" } }];
   await site.service.savePerson({ id: "anna", zone, ways });
-  service.setRoster(site.roster);
+  service.setDirectory(site.roster);
   clock.advance(1);
   const listed = () => service.reports.handlerReports("kapacitor:oncall").map(({ id }) => id);
   expect(listed()).toEqual(["anna"]);
@@ -99,7 +99,7 @@ test("thousands of handlers are attached in slices, and one that is needed immed
   const { service, clock } = bench([fake.kind()]);
   const ways = [{ kind: "fake", options: null, afterMs: 0 }];
   const people = Array.from({ length: 1_000 }, (_, i) => ({ id: `p${i}`, name: "", ways }));
-  service.setRoster({
+  service.setDirectory({
     people: () => people,
     has: () => true,
     line: () => [],

@@ -1,14 +1,14 @@
 /** Mistakes of templates that show with every event are found before the first one. */
 
 import { expect, test } from "bun:test";
-import { BODY_SAMPLE, templateFlaws } from "#alert/handler-templates.ts";
+import { BODY_SAMPLE, templateErrors } from "#alert/handler-templates.ts";
 import { ALERT_PROPERTIES } from "#engine/alert-node/alert-options.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 
 function flawsOf(name: string, text: string): readonly string[] {
   const property = ALERT_PROPERTIES.find((one) => one.name === name);
   const call = { name, args: [{ kind: "string", value: text } as const], calls: [] };
-  return property?.flaws?.({ ...call, position: { line: 1, char: 1 } }) ?? ["no property"];
+  return property?.staticErrors?.({ ...call, position: { line: 1, char: 1 } }) ?? ["no property"];
 }
 
 test.each([
@@ -48,5 +48,5 @@ test.each([
   ["{{ range .Data.Series }}{{ .Host }}{{ end }}", 1],
 ])("the body %j has %d mistakes", (text, count) => {
   const body = { text, sees: BODY_SAMPLE, functions: JSON_FUNCTIONS };
-  expect(templateFlaws({ body }).length).toBe(count);
+  expect(templateErrors({ body }).length).toBe(count);
 });

@@ -30,7 +30,7 @@ export interface HistoryEvent
   /** The ordering time: the data timestamp, or slightly later for a late point. */
   readonly time: Time;
   /** The data time that notifications contain. */
-  readonly toldTime: Time;
+  readonly dataTime: Time;
   /** When this member accepted the event, in wall-clock ms. */
   readonly atMs: number;
   /** Equals `level` for the first event that is recorded after a restart. */
@@ -63,7 +63,7 @@ interface OfEvent {
   readonly topic: string;
   readonly id: string;
   readonly level: Level;
-  readonly toldTime: Time;
+  readonly dataTime: Time;
   /** Not earlier than the event's `time`. */
   readonly time: Time;
 }
@@ -94,9 +94,9 @@ export function encodeEntry(entry: HistoryEntry): string {
   if (entry.kind === "end") return encodeEnd(entry.end);
   if (entry.kind === "holder") return encodeAssignee(entry.holder);
   const { event } = entry;
-  const { topic, id, time, toldTime, atMs, level, previousLevel, duration, name, taskName } = event;
+  const { topic, id, time, dataTime, atMs, level, previousLevel, duration, name, taskName } = event;
   const tags = JSON.stringify(event.tags).length > HISTORY_TAGS_MAX ? {} : event.tags;
-  const told = toldTime === time ? 0 : nanosOf(toldTime);
+  const told = dataTime === time ? 0 : nanosOf(dataTime);
   return JSON.stringify([
     EVENT,
     topic,
@@ -132,10 +132,10 @@ function headOf({
   id,
   level,
   time,
-  toldTime,
+  dataTime,
   atMs,
 }: EndOf | AssigneeOf): readonly unknown[] {
-  return [topic, id, nanosOf(time), nanosOf(toldTime), atMs, level];
+  return [topic, id, nanosOf(time), nanosOf(dataTime), atMs, level];
 }
 
 /** Returns the event's fields in the form that the history stores. */
@@ -170,7 +170,7 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
   const [kind] = row;
   if (kind !== EVENT && kind !== END && kind !== HOLDER) return undefined;
   const time = timeIn(row, 3);
-  const toldTime = row[4] === 0 ? time : timeIn(row, 4);
+  const dataTime = row[4] === 0 ? time : timeIn(row, 4);
   const atMs: unknown = row[5];
   if (typeof atMs !== "number" || !Number.isSafeInteger(atMs)) throw notOurs();
   const of = {
@@ -178,7 +178,7 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
     id: textIn(row, 2),
     level: levelIn(row, 6),
     time,
-    toldTime,
+    dataTime,
     atMs,
   };
   if (kind === END) {
@@ -258,9 +258,9 @@ export function mergeAssignees(all: readonly HistoryAssignee[]): readonly Histor
 }
 
 /** Returns the key that links an event to its outcomes. It is equal on all members. */
-export function historyKey(of: Pick<EndOf, "topic" | "id" | "level" | "toldTime">): string {
-  const { topic, id, level, toldTime } = of;
-  return `${toldTime.ms}.${toldTime.ns} ${level} ${topic.length} ${topic}${id}`;
+export function historyKey(of: Pick<EndOf, "topic" | "id" | "level" | "dataTime">): string {
+  const { topic, id, level, dataTime } = of;
+  return `${dataTime.ms}.${dataTime.ns} ${level} ${topic.length} ${topic}${id}`;
 }
 
 /** A position in the history, which is valid on all members. */

@@ -30,7 +30,7 @@ export interface RecorderDeps {
 interface Change {
   readonly level: Level;
   readonly time: Time;
-  readonly toldTime: Time;
+  readonly dataTime: Time;
   /** When the event was accepted, in wall-clock ms. */
   readonly atMs: number;
   /** Each handler's last outcome, as a string for comparison. */
@@ -75,14 +75,14 @@ export class HistoryRecorder {
    * already recorded.
    */
   recordEvent(event: AlertEvent, previousLevel: Level): void {
-    const { topic, id, level, time, toldTime = time } = event;
-    if (event.owedTo !== undefined) return;
+    const { topic, id, level, time, dataTime = time } = event;
+    if (event.resendTo !== undefined) return;
     if (level === previousLevel) {
       // Record the first repeat after a restart, so that its outcomes have an event to attach to.
       if (level === OK || this.#find(topic, id)?.level === level) return;
     }
     const atMs = this.#deps.clock.now().ms;
-    this.#remember(topic, id, { level, time, toldTime, atMs, ends: new Ends() });
+    this.#remember(topic, id, { level, time, dataTime, atMs, ends: new Ends() });
     const { message, tags, name, taskName, duration } = event;
     this.#deps.add({
       kind: "event",
@@ -90,7 +90,7 @@ export class HistoryRecorder {
         topic,
         id,
         time,
-        toldTime,
+        dataTime,
         atMs,
         level,
         previousLevel,
@@ -129,11 +129,11 @@ export class HistoryRecorder {
     const change = this.#find(topic, id);
     const outcomeKey = `inhibited ${level}`;
     if (change?.ends.get("") === outcomeKey) return;
-    const { time, toldTime = time } = event;
-    const known = change ?? { level: OK, time, toldTime, atMs, ends: new Ends() };
+    const { time, dataTime = time } = event;
+    const known = change ?? { level: OK, time, dataTime, atMs, ends: new Ends() };
     if (change === undefined) this.#remember(topic, id, known);
     known.ends.set("", outcomeKey);
-    const of = { topic, id, level, time, toldTime, atMs };
+    const of = { topic, id, level, time, dataTime, atMs };
     this.#deps.add({
       kind: "event",
       event: {
@@ -161,8 +161,8 @@ export class HistoryRecorder {
     const change = this.#find(topic, id);
     // Members that do not own the topic have no level change to attach it to.
     if (change === undefined || change.level === OK) return;
-    const { level, time, toldTime } = change;
-    const of = { topic, id, level, time, toldTime };
+    const { level, time, dataTime } = change;
+    const of = { topic, id, level, time, dataTime };
     this.#deps.add({ kind: "holder", holder: { ...of, who, comment, atMs: Math.round(at.ms) } });
   }
 
@@ -172,14 +172,14 @@ export class HistoryRecorder {
 
   #end(event: TracedEvent, step: TraceStep, by: string): void {
     const { stage, handler, verdict, reason, at } = step;
-    const { topic, id, level, time, toldTime = time, shownIn = topic } = event;
+    const { topic, id, level, time, dataTime = time, shownIn = topic } = event;
     const known = this.#find(topic, id);
     // Handler tests and refreshes are not recorded.
-    const isNews = event.owedTo !== undefined && event.isReminder !== true;
+    const isNews = event.resendTo !== undefined && event.isReminder !== true;
     if (known === undefined && !isNews) return;
     const atMs = at.ms;
     const change =
-      known?.level === level ? known : { level, time, toldTime, atMs, ends: new Ends() };
+      known?.level === level ? known : { level, time, dataTime, atMs, ends: new Ends() };
     const outcomeKey = verdict === "sent" ? "sent" : `${verdict} ${reason}`;
     const before = change.ends.get(handler);
     // A repeat that the handler skips does not replace the outcome "sent".
@@ -194,7 +194,7 @@ export class HistoryRecorder {
         id,
         level,
         time: change.time,
-        toldTime: change.toldTime,
+        dataTime: change.dataTime,
         stage,
         handler,
         verdict,

@@ -26,7 +26,7 @@ export interface Noise {
   readonly taskName: string;
   readonly alerts: number;
   /** The total firing time, in ms. */
-  readonly troubleMs: number;
+  readonly firingMs: number;
   readonly worst: Level;
   /** The message of the latest alert. */
   readonly message: string;
@@ -122,7 +122,7 @@ export class HistorySummarizer {
     }
     const top = (all: Map<string, Sum>): readonly Noise[] =>
       [...all.values()]
-        .sort((a, b) => b.alerts - a.alerts || b.troubleMs - a.troubleMs)
+        .sort((a, b) => b.alerts - a.alerts || b.firingMs - a.firingMs)
         .slice(0, most);
     return {
       alerts: this.#alerts,
@@ -148,9 +148,9 @@ export class HistorySummarizer {
     this.#note(track, lasted, 1);
   }
 
-  #note(track: Track & Pick<Noise, "topic" | "id">, troubleMs: number, alerts: number): void {
+  #note(track: Track & Pick<Noise, "topic" | "id">, firingMs: number, alerts: number): void {
     const { topic, id, taskName, worst, message } = track;
-    const own = { topic, id, taskName, worst, message, alerts, troubleMs };
+    const own = { topic, id, taskName, worst, message, alerts, firingMs };
     add(this.#events, JSON.stringify([topic, id]), own);
     if (taskName !== "") add(this.#tasks, taskName, { ...own, topic: "", id: "", message: "" });
   }
@@ -163,6 +163,6 @@ function add(all: Map<string, Sum>, key: string, one: Noise): void {
     return;
   }
   known.alerts += one.alerts;
-  known.troubleMs += one.troubleMs;
+  known.firingMs += one.firingMs;
   if (one.worst > known.worst) known.worst = one.worst;
 }

@@ -27,8 +27,8 @@ export function joinEvaluations(
 }
 
 function evaluationOf(event: HistoryEvent, self: string): TraceEvaluation {
-  const { toldTime, level, previousLevel, ends } = event;
-  return { time: toldTime, level, previousLevel, steps: ends.map((end) => stepOf(end, self)) };
+  const { dataTime, level, previousLevel, ends } = event;
+  return { time: dataTime, level, previousLevel, steps: ends.map((end) => stepOf(end, self)) };
 }
 
 function stepOf({ atMs, by, ...step }: HistoryEnd, self: string): TraceStep {

@@ -162,13 +162,13 @@ export class Silences {
   #validFromMs = 0;
   #validToMs = Number.POSITIVE_INFINITY;
   #rebuilds = 0;
-  #isSetAside = false;
+  #isSuspended = false;
 
   /**
    * A member that was removed from its cluster mutes all notifications, as if they were silenced.
    */
-  setAside(isSetAside: boolean): void {
-    this.#isSetAside = isSetAside;
+  setSuspended(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended;
     this.#validToMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -248,7 +248,7 @@ export class Silences {
   /** The ID of a silence in force that covers the event, or `SET_ASIDE`, or `undefined`. */
   covering(event: AlertEvent, now: Time): string | undefined {
     // Events from a partitioned source are still sent, because no other member has them.
-    if (this.#isSetAside && event.isDivided !== true) return SET_ASIDE;
+    if (this.#isSuspended && event.isDivided !== true) return SET_ASIDE;
     if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#rebuildCache(now.ms);
     for (const { silence, tests } of this.#near) {
       if (silenceStatus(silence, now) !== "active") continue;

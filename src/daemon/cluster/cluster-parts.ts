@@ -147,12 +147,12 @@ export function makeParts(
     check: (handler) => alerts.handlers.check(handler),
     send: (...args) => alerts.people.try(...args),
     whyMute(spec) {
-      const [section] = alerts.reports.switchedOff({ spec });
+      const [section] = alerts.reports.disabledServices({ spec });
       return section === undefined ? undefined : `[${section}] is not enabled`;
     },
   });
   closers.push(() => oncall.close());
-  alerts.setRoster(oncall.roster);
+  alerts.setDirectory(oncall.roster);
   const shiftNotifications = new ShiftNotificationService({
     ...services,
     oncall,
@@ -269,7 +269,7 @@ function makeOwnership(parts: Stamped, settings: ClusterSettings): OwnershipServ
       receiver: alerts,
       peersKeepLog: () => isKnownToAll(membership, "notification log"),
       order: new EventSequencer({
-        leavesRoom: () => isKnownToAll(membership, "room after late notifications"),
+        leavesGap: () => isKnownToAll(membership, "room after late notifications"),
         stateOf: ({ topic, id }) => alerts.event(topic, id),
         now: () => clock.now(),
       }),
@@ -298,7 +298,7 @@ function makeTopicReads(parts: Stamped, ownership: OwnershipService): ClusterTop
       handlers: alerts.reports.handlerReports(topic).length,
     }),
     health: () => alerts.reports.handlerHealth(),
-    stories: (topic, id) => alerts.reports.stories(topic, id),
+    timelines: (topic, id) => alerts.reports.timelines(topic, id),
     isShared,
   });
 }

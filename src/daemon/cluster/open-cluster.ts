@@ -29,7 +29,7 @@ import { type KeyReport, mergeReports } from "#cluster/swim/packets/key-ring.ts"
 import type { ClusterSettings, LiveClusterSettings } from "#config/cluster-settings.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import { LOG_KINDS } from "#delivery/log/log-rows.ts";
-import { Suspension, setAsideKind } from "#delivery/ownership/suspension.ts";
+import { Suspension, suspensionTable } from "#delivery/ownership/suspension.ts";
 import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
 import { exposureWarnings, rpcAddressProblem } from "#health/doctor/cluster-exposure.ts";
@@ -65,7 +65,7 @@ export const CLUSTER_KINDS: readonly AnyTableCodec[] = [
   ...OWNERSHIP_KINDS,
   ...LOG_KINDS,
   ...REPLICATION_KINDS,
-  setAsideKind,
+  suspensionTable,
 ] as readonly AnyTableCodec[];
 
 export interface OpenClusterOptions {
@@ -233,8 +233,8 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
  * an operator resumes it.
  */
 function followSuspension(aside: Suspension, membership: Cluster, alerts: AlertService): void {
-  alerts.setAside(aside.isSo, "removed");
-  aside.onChange((isSo, why) => alerts.setAside(isSo, why));
+  alerts.setSuspended(aside.isSuspended, "removed");
+  aside.onChange((isSuspended, why) => alerts.setSuspended(isSuspended, why));
   const check = (): void => {
     if (!membership.isAlone) aside.joined();
   };
@@ -412,7 +412,7 @@ function facadeOf(
     duties: {
       share: (topic) => ownership.shareDuty(topic),
       end: (topic) => ownership.closeInline(topic),
-      actingFor: (topic) => (more.aside.isSo ? "other" : ownership.actingFor(topic)),
+      actingFor: (topic) => (more.aside.isSuspended ? "other" : ownership.actingFor(topic)),
       done: (topic, what, at) => dutyTimes.done(topic, what, at),
       times: (topic) => dutyTimes.read(topic),
     },

@@ -51,7 +51,7 @@ export function openSubscriptions(
       const { members, localId } = membership.view();
       return members.filter(({ id }) => id !== localId);
     },
-    takesPoints: () => !aside.isSo,
+    takesPoints: () => !aside.isSuspended,
     write: (chunk) => engine.write(chunk),
   });
   const current = (influxdb = overrides.current().influxdb) => ({ http: config.http, influxdb });

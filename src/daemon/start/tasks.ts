@@ -147,11 +147,11 @@ export function openTasks(
   });
   alerts.setInhibition(engine.inhibitors);
   alerts.setEnded((task, id) => engine.forgetAlert(task, id));
-  alerts.setStuck((topic, state) => stuck.why({ topic, state }));
+  alerts.setOrphanReason((topic, state) => stuck.why({ topic, state }));
   const handlers = withResolveOnDelete({
     handlers: cluster.handlers,
     reads: cluster.topicReads,
-    story: (topic, id) => alerts.reports.story(topic, id),
+    timeline: (topic, id) => alerts.reports.timeline(topic, id),
     openAlerts,
     stuck,
 

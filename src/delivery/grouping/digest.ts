@@ -24,13 +24,13 @@ export interface DigestParts {
   /**
    * Returns the URL that acknowledges the group's alerts that began by `until`, or an empty string.
    */
-  answerUrl(until: Time): string;
+  ackUrlUntil(until: Time): string;
   /** The group's alerts that were sent earlier and are still firing. */
   readonly others: { readonly count: number; readonly level: Level };
 }
 
 export function digestOf(
-  { topic, id, name, parts, others, url: all, answerUrl }: DigestParts,
+  { topic, id, name, parts, others, url: all, ackUrlUntil }: DigestParts,
   texts: DigestTexts,
   problem: (error: string) => void,
 ): AlertEvent {
@@ -40,7 +40,7 @@ export function digestOf(
   const tags = commonTags(events);
   const [only] = events;
   const url = events.length === 1 ? (only?.url ?? all) : all;
-  const ackUrl = events.length === 1 ? only?.ackUrl : level === OK ? "" : answerUrl(latest.time);
+  const ackUrl = events.length === 1 ? only?.ackUrl : level === OK ? "" : ackUrlUntil(latest.time);
   const addresses = { url, ackUrl: ackUrl || url };
   const subject = { group: name, level, tags, others: others.count, parts, ...addresses };
   const rows = events.flatMap(({ series }) => series ?? []);

@@ -7,6 +7,7 @@
 
 import type { GroupPolicy } from "#alert/group-policy.ts";
 import type { Delivery } from "#alert/handler.ts";
+import type { OpenGroup } from "#alert/handler-report.ts";
 import { OK } from "#alert/level.ts";
 import { GROUP_GATHER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
@@ -31,15 +32,6 @@ export interface GrouperDeps {
   wake(record: LogRecord): void;
 }
 
-/** A group with alerts that wait for its next message. */
-export interface OpenGroup {
-  /** The topic, with the values of the `by` tags. */
-  readonly name: string;
-  readonly count: number;
-  /** The time until the message is due, ms. */
-  readonly dueMs: number;
-}
-
 /** One message of a group. */
 interface Digest extends Notification {
   readonly group: NotificationGroup;
@@ -53,7 +45,7 @@ export class Grouper {
   readonly #queue: HandlerQueue;
   readonly #groups = new Map<string, NotificationGroup>();
   readonly #groupOf = new Map<LogRecord, NotificationGroup>();
-  readonly #places = new Map<Notification, NotificationGroup | Digest>();
+  readonly #sources = new Map<Notification, NotificationGroup | Digest>();
 
   constructor(deps: GrouperDeps, queue: HandlerQueue) {
     this.#deps = deps;
@@ -122,14 +114,14 @@ export class Grouper {
   enqueue(notification: Notification, record: LogRecord): void {
     const group = this.expect(record);
     group.waiting.add(notification);
-    this.#places.set(notification, group);
+    this.#sources.set(notification, group);
     this.#arm(group);
   }
 
   /** Cancels a notification, and also its group message if that becomes empty. */
   cancel(notification: Notification): void {
-    const place = this.#places.get(notification);
-    this.#places.delete(notification);
+    const place = this.#sources.get(notification);
+    this.#sources.delete(notification);
     if (place instanceof NotificationGroup) place.waiting.delete(notification);
     else if (place?.parts.delete(notification) && place.parts.size === 0) this.#queue.cancel(place);
   }
@@ -137,12 +129,12 @@ export class Grouper {
   /** The number of notifications whose request has not begun. */
   get waiting(): number {
     let waiting = 0;
-    for (const notification of this.#places.keys()) if (this.isWaiting(notification)) waiting++;
+    for (const notification of this.#sources.keys()) if (this.isWaiting(notification)) waiting++;
     return waiting;
   }
 
   isWaiting(notification: Notification): boolean {
-    const place = this.#places.get(notification);
+    const place = this.#sources.get(notification);
     return (
       place !== undefined && (place instanceof NotificationGroup || this.#queue.isWaiting(place))
     );
@@ -150,12 +142,12 @@ export class Grouper {
 
   /** The time until its message is due, ms; `undefined` once the message is queued. */
   dueMs(notification: Notification): number | undefined {
-    const place = this.#places.get(notification);
+    const place = this.#sources.get(notification);
     return place instanceof NotificationGroup ? this.#dueMs(place) : undefined;
   }
 
   *dues(): Iterable<number> {
-    for (const place of this.#places.values()) {
+    for (const place of this.#sources.values()) {
       if (place instanceof NotificationGroup) yield this.#dueMs(place);
     }
   }
@@ -172,7 +164,7 @@ export class Grouper {
 
   /** Removes and returns the notifications whose request has not started, oldest first. */
   release(): readonly Notification[] {
-    const waiting = [...this.#places.keys()].filter((one) => this.isWaiting(one));
+    const waiting = [...this.#sources.keys()].filter((one) => this.isWaiting(one));
     for (const notification of waiting.toReversed()) this.cancel(notification);
     return [...this.#queue.release(), ...waiting];
   }
@@ -190,7 +182,7 @@ export class Grouper {
     const { clock } = this.#deps;
     group.cancelTimer ??= clock.after(Math.max(GROUP_GATHER_MS, this.#dueMs(group)), () => {
       group.cancelTimer = undefined;
-      if (group.waiting.size === 0 || group.isGathered(clock.monoMs())) this.#flush(group);
+      if (group.waiting.size === 0 || group.isComplete(clock.monoMs())) this.#flush(group);
       else this.#arm(group);
     });
   }
@@ -219,7 +211,7 @@ export class Grouper {
         },
         ended: (outcome, why) => this.#ended(digest, outcome, why),
       };
-      for (const part of digest.parts) this.#places.set(part, digest);
+      for (const part of digest.parts) this.#sources.set(part, digest);
       this.#queue.enqueue(digest);
     }
   }
@@ -230,7 +222,7 @@ export class Grouper {
       const delivery = notification.delivery();
       if (delivery !== undefined) return [[notification, delivery] as const];
       notifications.delete(notification);
-      this.#places.delete(notification);
+      this.#sources.delete(notification);
       notification.ended(SENT, "left out");
       return [];
     });
@@ -254,7 +246,7 @@ export class Grouper {
         url: topicPageUrl(addresses.publicUrl, topic),
         parts,
         others: group.othersThan(due.flatMap(([{ record }]) => record ?? [])),
-        answerUrl: (time) => addresses.ackUrl({ topic, id: "", time, shared }),
+        ackUrlUntil: (time) => addresses.ackUrl({ topic, id: "", time, shared }),
       },
       policy.texts,
       (err) => log.error("group template failed, using the default", { group: group.id, err }),
@@ -270,7 +262,7 @@ export class Grouper {
       ? { ...outcome, note: `in a message with ${parts.size - 1} others` }
       : outcome;
     for (const part of parts) {
-      this.#places.delete(part);
+      this.#sources.delete(part);
       part.ended(end, why);
     }
   }

@@ -12,7 +12,7 @@ import type { LogRecord } from "../log/record.ts";
 import type { Notification } from "../notification.ts";
 
 /** What a record contributed when it was last counted. */
-interface Member {
+interface GroupEntry {
   /** The alert's level if the receiver knows of the alert, otherwise OK. */
   readonly level: Level;
   /** The alert fires, or its recovery is still to be sent. */
@@ -26,7 +26,7 @@ export class NotificationGroup {
   /** The alert ID of its messages. */
   readonly id: string;
   readonly name: string;
-  readonly #members = new Map<LogRecord, Member>();
+  readonly #entries = new Map<LogRecord, GroupEntry>();
   readonly #counts: [number, number, number, number] = [0, 0, 0, 0];
   #open = 0;
 
@@ -63,14 +63,14 @@ export class NotificationGroup {
   }
 
   get isEmpty(): boolean {
-    return this.#members.size + this.waiting.size === 0;
+    return this.#entries.size + this.waiting.size === 0;
   }
 
   /**
    * True if the message can be sent. After a takeover, turns arrive one at a time, so the group
    * waits up to one more `wait` period for the rest.
    */
-  isGathered(now: number): boolean {
+  isComplete(now: number): boolean {
     if (now < this.dueAt && this.expected.size > 0) return false;
     if (this.waiting.size >= this.expected.size) return true;
     this.gatherUntil ??= now + this.#policy.waitMs;
@@ -80,13 +80,13 @@ export class NotificationGroup {
   /** Recounts a record. `now` is monotonic time, and `nowMs` is wall-clock time. */
   update(record: LogRecord, now: number, nowMs: number): void {
     const { sent } = record;
-    const before = this.#members.get(record)?.sent;
+    const before = this.#entries.get(record)?.sent;
     this.#uncount(record);
     const isKnown = record.sentLevel !== OK || record.isUnsure;
     const level = isKnown ? record.latest.level : OK;
     const owesRecovery = record.pending !== "no" || record.log.handler?.escalation !== undefined;
     const isOpen = level !== OK || (isKnown && owesRecovery);
-    this.#members.set(record, { level, isOpen, sent });
+    this.#entries.set(record, { level, isOpen, sent });
     this.#counts[level]++;
     if (isOpen) this.#open++;
     // Another member's clock may be ahead, or this one's was set back.
@@ -103,14 +103,14 @@ export class NotificationGroup {
 
   remove(record: LogRecord): void {
     this.#uncount(record);
-    this.#members.delete(record);
+    this.#entries.delete(record);
     this.expected.delete(record);
   }
 
   /** Returns the count and worst level of the firing alerts sent so far, excluding `records`. */
   othersThan(records: readonly LogRecord[]): { readonly count: number; readonly level: Level } {
     const counts = [...this.#counts];
-    for (const record of records) (counts[this.#members.get(record)?.level ?? OK] as number)--;
+    for (const record of records) (counts[this.#entries.get(record)?.level ?? OK] as number)--;
     const levels = [CRITICAL, WARNING, INFO].filter((level) => (counts[level] ?? 0) > 0);
     return {
       count: levels.reduce((sum: number, level) => sum + (counts[level] ?? 0), 0),
@@ -129,13 +129,13 @@ export class NotificationGroup {
     if (last.level !== OK) {
       return this.#open === 0 && last.record.sentLevel === OK ? last.record : undefined;
     }
-    if (this.#counts[OK] === this.#members.size) return undefined;
-    for (const [record, { level }] of this.#members) if (level !== OK) return record;
+    if (this.#counts[OK] === this.#entries.size) return undefined;
+    for (const [record, { level }] of this.#entries) if (level !== OK) return record;
     return undefined;
   }
 
   #uncount(record: LogRecord): void {
-    const member = this.#members.get(record);
+    const member = this.#entries.get(record);
     if (member === undefined) return;
     this.#counts[member.level]--;
     if (member.isOpen) this.#open--;

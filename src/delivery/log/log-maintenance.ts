@@ -12,11 +12,11 @@ import type { DeliveryContext } from "../context.ts";
 
 export class LogMaintenance {
   readonly #context: DeliveryContext;
-  readonly #parts: DeliveryComponents;
+  readonly #components: DeliveryComponents;
 
   constructor(context: DeliveryContext, parts: DeliveryComponents) {
     this.#context = context;
-    this.#parts = parts;
+    this.#components = parts;
   }
 
   /**
@@ -27,7 +27,7 @@ export class LogMaintenance {
     const { records, topics } = this.#context;
     const deferred = [...records.deferred].flatMap(({ event }) => event ?? []);
     // Without the state, the alert's recovery would not be a change.
-    for (const event of [...deferred, ...this.#parts.ordered.events()]) {
+    for (const event of [...deferred, ...this.#components.ordered.events()]) {
       const { topic, id, raisedAt } = event;
       if (topic === PEOPLE_TOPIC || topics.event(topic, id) !== undefined) continue;
       if (!topics.isDiscarded(topic, raisedAt)) topics.record(event, "data time");
@@ -44,7 +44,7 @@ export class LogMaintenance {
     const log = records.logOf(key.topic, key.handler);
     const known = records.find(log, key.id);
     if (known !== undefined) {
-      this.#parts.reconciler.learned(known, completion, isLive);
+      this.#components.reconciler.learned(known, completion, isLive);
       return;
     }
     // Normally an event creates the record. Handlers that group or refresh alerts need one even if
@@ -54,12 +54,12 @@ export class LogMaintenance {
     if (!ownership.isOwner(key.topic)) return;
     const record = records.openRecord(log, key.id, OK);
     record.sent = undefined;
-    this.#parts.reconciler.learned(record, completion, isLive);
+    this.#components.reconciler.learned(record, completion, isLive);
   }
 
   /** Another member's state has changed an alert's level. */
   stateChanged(topic: string, state: EventState, before: Level): void {
-    const { reconciler, updater } = this.#parts;
+    const { reconciler, updater } = this.#components;
     for (const log of this.#context.records.of(topic)) {
       const record = updater.stateChanged(log, state, before);
       if (record !== undefined) reconciler.wake(record);
@@ -70,7 +70,7 @@ export class LogMaintenance {
   recheck(topic: string, id: string): void {
     for (const log of this.#context.records.of(topic)) {
       const record = log.records.get(id);
-      if (record !== undefined) this.#parts.reconciler.wake(record);
+      if (record !== undefined) this.#components.reconciler.wake(record);
     }
   }
 
@@ -105,7 +105,7 @@ export class LogMaintenance {
     const record = records.openRecord(handler.log, id, state.level);
     record.reassigned = "due";
     records.save(record, "now");
-    this.#parts.reconciler.wake(record);
+    this.#components.reconciler.wake(record);
   }
 
   forwardAck(topic: string, id: string, who: string): void {
@@ -114,11 +114,11 @@ export class LogMaintenance {
     if (state === undefined || state.level === OK || !ownership.isOwner(topic)) return;
     for (const handler of registry.of(topic)) {
       if (!handler.forwardsAcks) continue;
-      const record = this.#parts.updater.assumeSent(handler.log, handler, state);
+      const record = this.#components.updater.assumeSent(handler.log, handler, state);
       if (record === undefined || record.sentLevel === OK) continue;
       record.ackBy = who;
       records.save(record, "soon");
-      this.#parts.reconciler.wake(record);
+      this.#components.reconciler.wake(record);
     }
   }
 
@@ -135,7 +135,7 @@ export class LogMaintenance {
   /** Drops all deferred notifications on joining a cluster, whose members have sent them. */
   dropDeferred(): void {
     const { records } = this.#context;
-    const { ordered } = this.#parts;
+    const { ordered } = this.#components;
     for (const { topic } of ordered.events()) ordered.forgetTopic(topic);
     for (const record of records.allRecords()) {
       if (record.pending === "no" && record.deferredAtMs === 0) continue;
@@ -149,13 +149,14 @@ export class LogMaintenance {
   /** Removes the records and queued events of a deleted topic, unless stamped after `before`. */
   forgetTopic(topic: string, before = Number.POSITIVE_INFINITY): void {
     const { records, topics } = this.#context;
-    this.#parts.ordered.forgetTopic(topic, before);
+    this.#components.ordered.forgetTopic(topic, before);
     for (const log of records.of(topic)) {
       for (const record of log.records.values()) {
         const { raisedAt = 0 } = record.event ?? topics.event(topic, record.id) ?? {};
         if (raisedAt <= before) records.remove(record);
       }
-      if (log.handler === undefined && log.records.size === 0) this.#parts.lifecycle.expire(log);
+      if (log.handler === undefined && log.records.size === 0)
+        this.#components.lifecycle.expire(log);
     }
   }
 }

@@ -101,7 +101,12 @@ function deferredRow(record: LogRecord): DeferredEvent | undefined {
   const isRecovery = pending === "no" && event.level === OK && since > 0;
   if (pending !== "deferred" && !isRecovery) return undefined;
   const isSure = !record.isUnsure && !record.isSending && !isRecovery;
-  return { event, handler: log.id, told: isSure ? record.decided.level : undefined, since };
+  return {
+    event,
+    handler: log.id,
+    lastSentLevel: isSure ? record.decided.level : undefined,
+    since,
+  };
 }
 
 function escalationRow(record: LogRecord): DeferredEvent | undefined {
@@ -113,16 +118,23 @@ function escalationRow(record: LogRecord): DeferredEvent | undefined {
   return {
     event,
     handler: record.log.id,
-    told: isNotified ? sent.worst : doubt,
+    lastSentLevel: isNotified ? sent.worst : doubt,
     since: Math.max(0, Math.round(escalation.sinceMs)),
-    toldAt: isNotified && !escalation.isRestarted ? sent.atMs : undefined,
+    lastSentAt: isNotified && !escalation.isRestarted ? sent.atMs : undefined,
     last: isNotified ? { time: sent.key, level: sent.level } : undefined,
     lateMs: escalation.lateMs,
   };
 }
 
 function refreshRow({ refresh, log }: LogRecord): DeferredEvent | undefined {
-  return refresh && { event: refresh.event, handler: log.id, told: refresh.event.level, since: 0 };
+  return (
+    refresh && {
+      event: refresh.event,
+      handler: log.id,
+      lastSentLevel: refresh.event.level,
+      since: 0,
+    }
+  );
 }
 
 /** Reads the log. Events without a row in `notification_log` were stored by an older release. */
@@ -182,21 +194,26 @@ function readRefresh(record: LogRecord, { event }: DeferredEvent): void {
 }
 
 function readEscalation(record: LogRecord, row: DeferredEvent): void {
-  const { event, since, told = OK, toldAt, last, lateMs = 0 } = row;
+  const { event, since, lastSentLevel = OK, lastSentAt, last, lateMs = 0 } = row;
   record.event = event;
   if (!isLater(record.decided.time, event.time)) record.decided = positionOf(event);
-  const isRestarted = !hasRow(record) && toldAt === undefined && told > INFO;
+  const isRestarted = !hasRow(record) && lastSentAt === undefined && lastSentLevel > INFO;
   if (event.level !== OK) {
     record.escalation = { sinceMs: since, lateMs, isRestarted, isBegun: false, isSuspended: false };
   }
   // After a rollback, the older release has updated this row but not `notification_log`.
-  if (isRestarted || (toldAt !== undefined && toldAt > (record.sent?.atMs ?? -1))) {
+  if (isRestarted || (lastSentAt !== undefined && lastSentAt > (record.sent?.atMs ?? -1))) {
     const key = last?.time ?? event.time;
-    record.sent = { ...sentOf(last?.level ?? told, toldAt ?? 0), worst: told, key, time: key };
-  } else if (!hasRow(record) && told !== OK) record.isUnsure = true;
+    record.sent = {
+      ...sentOf(last?.level ?? lastSentLevel, lastSentAt ?? 0),
+      worst: lastSentLevel,
+      key,
+      time: key,
+    };
+  } else if (!hasRow(record) && lastSentLevel !== OK) record.isUnsure = true;
 }
 
-function readDeferred(record: LogRecord, { event, told, since }: DeferredEvent): void {
+function readDeferred(record: LogRecord, { event, lastSentLevel, since }: DeferredEvent): void {
   if (event.isReminder === true) {
     record.ackBy = event.takenBy;
     return;
@@ -205,10 +222,10 @@ function readDeferred(record: LogRecord, { event, told, since }: DeferredEvent):
   record.pending = "deferred";
   record.deferredAtMs = since;
   if (hasRow(record)) return;
-  if (told === undefined) record.isUnsure = true;
+  if (lastSentLevel === undefined) record.isUnsure = true;
   else {
-    record.decided = { time: BEFORE_ALL, level: told };
-    record.sent ??= sentOf(told, 0);
+    record.decided = { time: BEFORE_ALL, level: lastSentLevel };
+    record.sent ??= sentOf(lastSentLevel, 0);
   }
 }
 

@@ -203,7 +203,7 @@ export class LogRecord {
    * Sets `isUnsure` if a request with an unknown outcome may have changed the receiver's level.
    * With grouping or escalation, the request may have carried the newest event instead of this one.
    */
-  doubtEvent({ level, isReminder }: AlertEvent): void {
+  markUnsure({ level, isReminder }: AlertEvent): void {
     const { latest, log, sentLevel } = this;
     const sendsNewest = log.handler?.groups !== undefined || log.handler?.escalation !== undefined;
     const isOther = level !== sentLevel || (sendsNewest && latest.level !== sentLevel);

@@ -147,12 +147,12 @@ export const RAISED_AT_ONCE_MAX = 1_000;
 export const REDELIVERY_WINDOW_MS = 15_000;
 
 /** The gap between a reordered event and its predecessor, which leaves room for late events. */
-export const LATE_ROOM_MS = 1;
+export const LATE_GAP_MS = 1;
 /**
  * A level change that goes back in time by this much gets a larger gap, with room for 500 repeats.
  */
 export const CLOCK_BACK_MS = 1_000;
-export const REPEATS_ROOM_MS = 100;
+export const REPEATS_GAP_MS = 100;
 
 /** Maximum alerts whose producers are tracked. The table is cleared when it is full. */
 export const LEAD_IDS_MAX = 100_000;
@@ -162,7 +162,7 @@ export const LEAD_IDS_MAX = 100_000;
  */
 export const DISPUTE_DELAY_SHARE = 0.8;
 /** The lead's next repeat is awaited for this multiple of its usual repeat interval. */
-export const REPEAT_PATIENCE = 1.5;
+export const REPEAT_WAIT_FACTOR = 1.5;
 
 /** How far ahead hybrid clock timestamps are reserved on disk. */
 export const HLC_RESERVE_MS = 5_000;

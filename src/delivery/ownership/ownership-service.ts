@@ -103,7 +103,7 @@ export class OwnershipService implements Ownership {
   #later: ((parts: CoreComponents) => void)[] = [];
   #running = false;
   #flushSet = false;
-  #beatAt: number;
+  #tickAt: number;
   #stalledMs = 0;
   /** The last batch encoded in the current flush. */
   #lastSent: { readonly batch: Batch; readonly payload: EncodedPayload } | undefined;
@@ -113,7 +113,7 @@ export class OwnershipService implements Ownership {
   readonly #outOfOrder: OutOfOrderEvents | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #cancelTimer: Cancel = () => {};
-  #cancelBeat: Cancel = () => {};
+  #cancelTick: Cancel = () => {};
   #epochSeen = 0;
   #closed = false;
 
@@ -122,7 +122,7 @@ export class OwnershipService implements Ownership {
     this.#deps = deps;
     this.#options = options;
     const { clock, membership, random, receiver, store, settledByOwners } = deps;
-    this.#beatAt = clock.monoMs();
+    this.#tickAt = clock.monoMs();
     this.#core = new OwnershipCore(
       {
         accept: (...event) => receiver.accept(...event),
@@ -132,14 +132,14 @@ export class OwnershipService implements Ownership {
         levelBefore: (event) => receiver.levelBefore(event),
         waitOf: (ticket) => receiver.waitOf(ticket),
         cancel: (ticket) => receiver.cancel(ticket),
-        adoptRate: (...pace) => receiver.adoptRate(...pace),
+        adoptRate: (...rate) => receiver.adoptRate(...rate),
         ended: (...end) => receiver.ended(...end),
         learned: (...completion) => receiver.learned(...completion),
         settledByOwners: (...settled) => settledByOwners?.(...settled),
       },
       random,
       { ...options, boot: options.boot.toString(16) },
-      { view: membership.view(), now: this.#beatAt, completions: storedCompletions(store) },
+      { view: membership.view(), now: this.#tickAt, completions: storedCompletions(store) },
     );
     const { log, order } = deps;
     this.#outOfOrder =
@@ -166,11 +166,11 @@ export class OwnershipService implements Ownership {
     });
     serve(rpc, pullCompletions, (from, request) =>
       encodeLogSyncResponse(
-        this.#answer(({ logSyncServer }) => logSyncServer.respond(from, request)),
+        this.#respond(({ logSyncServer }) => logSyncServer.respond(from, request)),
       ),
     );
     serve(rpc, announceInline, (from, announcement) =>
-      this.#answer(({ inline }) => inline.announcements.received(from, announcement)),
+      this.#respond(({ inline }) => inline.announcements.received(from, announcement)),
     );
     rpc.onConnectionChange((member, state) => {
       // The member may have restarted before anybody noticed that it was gone.
@@ -178,8 +178,8 @@ export class OwnershipService implements Ownership {
       this.#input(({ topology }) => topology.link(member, state));
     });
     membership.onChange((view) => this.#input(({ topology }) => topology.setView(view)));
-    this.#beatAt = clock.monoMs();
-    this.#cancelBeat = everyAligned(clock, SHARED_TICK_MS, () => this.#beat());
+    this.#tickAt = clock.monoMs();
+    this.#cancelTick = everyAligned(clock, SHARED_TICK_MS, () => this.#tick());
     this.#input(({ topology }) => topology.setView(membership.view()));
   }
 
@@ -405,7 +405,7 @@ export class OwnershipService implements Ownership {
     this.#core.closing();
     this.#flush();
     this.#closed = true;
-    this.#cancelBeat();
+    this.#cancelTick();
     this.#cancelTimer();
     for (const { resolve } of this.#waiters) resolve();
     this.#waiters = [];
@@ -445,17 +445,17 @@ export class OwnershipService implements Ownership {
     return this.#deps.clock.monoMs() - this.#stalledMs;
   }
 
-  #beat(): void {
+  #tick(): void {
     this.#checkStall();
-    this.#beatAt = this.#deps.clock.monoMs();
+    this.#tickAt = this.#deps.clock.monoMs();
   }
 
   /** Detects a stall from a late heartbeat, and reports it to the core before any other input. */
   #checkStall(): void {
     const mono = this.#deps.clock.monoMs();
-    const late = mono - this.#beatAt - SHARED_TICK_MS;
+    const late = mono - this.#tickAt - SHARED_TICK_MS;
     if (late <= STALL_MIN_MS || this.#options.injectedBugs?.has("no-stall") === true) return;
-    this.#beatAt = mono;
+    this.#tickAt = mono;
     this.#stalledMs += late;
     this.#deps.log.warn("the process did not run for a while", { duration_ms: Math.round(late) });
     this.#core.at(this.#now()).dispatch.wokeUp(late);
@@ -564,7 +564,7 @@ export class OwnershipService implements Ownership {
    * Applies an input and returns its result, even during shutdown. It is never called from within
    * the core.
    */
-  #answer<T>(run: (parts: CoreComponents) => T): T {
+  #respond<T>(run: (parts: CoreComponents) => T): T {
     const answers: T[] = [];
     this.#input((parts) => answers.push(run(parts)));
     const [answer = run(this.#core.at(this.#now()))] = answers;

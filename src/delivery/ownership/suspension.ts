@@ -11,7 +11,7 @@ import type { Log } from "#lib/log.ts";
 import { jsonCodec, put, remove, StorageError, type Store } from "#storage/store.ts";
 
 /** Has one row while the member is suspended. */
-export const setAsideKind = jsonCodec("set_aside", (input) => {
+export const suspensionTable = jsonCodec("set_aside", (input) => {
   const sinceMs: unknown = Object(input).sinceMs;
   if (typeof sinceMs === "number") return { sinceMs };
   throw new StorageError("stored removal of an unknown form");
@@ -19,7 +19,7 @@ export const setAsideKind = jsonCodec("set_aside", (input) => {
 
 const ROW = "state";
 
-type Listener = (isSo: boolean, why: "joined" | "asked" | "removed") => void;
+type Listener = (isSuspended: boolean, why: "joined" | "asked" | "removed") => void;
 
 export interface SuspensionDeps {
   readonly store: Store;
@@ -30,16 +30,16 @@ export interface SuspensionDeps {
 export class Suspension {
   readonly #deps: SuspensionDeps;
   readonly #listeners: Listener[] = [];
-  #isSo: boolean;
+  #isSuspended: boolean;
 
   constructor(deps: SuspensionDeps) {
     this.#deps = deps;
-    this.#isSo = deps.store.table(setAsideKind).has(ROW);
-    if (this.#isSo) deps.log.warn(RUNS_ON);
+    this.#isSuspended = deps.store.table(suspensionTable).has(ROW);
+    if (this.#isSuspended) deps.log.warn(SUSPENDED_MESSAGE);
   }
 
-  get isSo(): boolean {
-    return this.#isSo;
+  get isSuspended(): boolean {
+    return this.#isSuspended;
   }
 
   onChange(listener: Listener): void {
@@ -48,12 +48,12 @@ export class Suspension {
 
   /** Suspends this member after its removal from the cluster. */
   begin(): void {
-    if (this.#isSo) return;
+    if (this.#isSuspended) return;
     const { store, clock, log } = this.#deps;
-    log.warn(RUNS_ON);
+    log.warn(SUSPENDED_MESSAGE);
     this.#apply(true, "removed");
     store
-      .commit([put(setAsideKind, ROW, { sinceMs: clock.now().ms })])
+      .commit([put(suspensionTable, ROW, { sinceMs: clock.now().ms })])
       .catch((error: unknown) => log.error("removal not saved", { err: errorMessage(error) }));
   }
 
@@ -70,18 +70,18 @@ export class Suspension {
   }
 
   async #end(why: "joined" | "asked"): Promise<void> {
-    if (!this.#isSo) return;
+    if (!this.#isSuspended) return;
     this.#deps.log.info("this member sends alerts again");
     this.#apply(false, why);
-    await this.#deps.store.commit([remove(setAsideKind, ROW)]);
+    await this.#deps.store.commit([remove(suspensionTable, ROW)]);
   }
 
-  #apply(isSo: boolean, why: "joined" | "asked" | "removed"): void {
-    this.#isSo = isSo;
-    for (const listener of this.#listeners) listener(isSo, why);
+  #apply(isSuspended: boolean, why: "joined" | "asked" | "removed"): void {
+    this.#isSuspended = isSuspended;
+    for (const listener of this.#listeners) listener(isSuspended, why);
   }
 }
 
-const RUNS_ON =
+const SUSPENDED_MESSAGE =
   "this member was removed from its cluster and sends no alerts: the others do; stop it, or run `kapacitorctl member resume` " +
   "against it to have it go on by itself";

@@ -87,7 +87,7 @@ export const deferredEvents = ofHandlers("owed_events");
 export const reminders = ofHandlers("reminders");
 
 /** Events that `aggregate` handlers have buffered, keyed by handler and event. */
-export const gatheredEvents = ofHandlers("gathered_events");
+export const aggregatedEvents = ofHandlers("gathered_events");
 
 /** Escalation timers of firing alerts, keyed by topic, handler and event ID. */
 export const alertSteps = ofHandlers("alert_steps");
@@ -99,10 +99,10 @@ function ofHandlers(name: string): TableCodec<DeferredEvent> {
       JSON.stringify({
         event: encodeAlert(event),
         handler: rest.handler,
-        told: rest.told,
+        told: rest.lastSentLevel,
         since: rest.since,
         row: rest.row,
-        toldAt: rest.toldAt,
+        toldAt: rest.lastSentAt,
         late: rest.lateMs || undefined,
         last: last && encodeStamp({ ...last.time, level: last.level }),
       }),
@@ -112,10 +112,10 @@ function ofHandlers(name: string): TableCodec<DeferredEvent> {
       return {
         event: readAlert(event),
         handler: wireText(handler, "handler"),
-        told: told === undefined ? undefined : readLevel(told),
+        lastSentLevel: told === undefined ? undefined : readLevel(told),
         since: wireCount(since, "since"),
         ...(row === undefined ? {} : { row: wireText(row, "row") }),
-        ...(toldAt === undefined ? {} : { toldAt: wireCount(toldAt, "toldAt") }),
+        ...(toldAt === undefined ? {} : { lastSentAt: wireCount(toldAt, "toldAt") }),
         ...(last === undefined ? {} : { last: positionAt(readStamp(last)) }),
         ...(late === undefined ? {} : { lateMs: wireCount(late, "late") }),
       };
@@ -141,6 +141,6 @@ export const OWNERSHIP_KINDS = [
   hybridClock,
   deferredEvents,
   reminders,
-  gatheredEvents,
+  aggregatedEvents,
   alertSteps,
 ] as const;

@@ -22,30 +22,30 @@ export interface QueueEntry {
 const COMPACT_AT = 1024;
 
 class LevelQueue {
-  #turns: QueueEntry[] = [];
+  #entries: QueueEntry[] = [];
   #head = 0;
 
   first(): QueueEntry | undefined {
-    while (this.#head < this.#turns.length) {
-      const entry = this.#turns[this.#head] as QueueEntry;
+    while (this.#head < this.#entries.length) {
+      const entry = this.#entries[this.#head] as QueueEntry;
       if (!entry.isOver) return entry;
       this.#head++;
-      if (this.#head < COMPACT_AT && this.#head < this.#turns.length) continue;
-      this.#turns = this.#turns.slice(this.#head);
+      if (this.#head < COMPACT_AT && this.#head < this.#entries.length) continue;
+      this.#entries = this.#entries.slice(this.#head);
       this.#head = 0;
     }
     return undefined;
   }
 
   add(entry: QueueEntry): void {
-    this.#turns.push(entry);
+    this.#entries.push(entry);
   }
 
   /** Reinserts an entry in arrival order. The search is short, because it was just at the front. */
   putBack(entry: QueueEntry): void {
     let at = this.#head;
-    while ((this.#turns[at]?.number ?? Number.POSITIVE_INFINITY) < entry.number) at++;
-    this.#turns.splice(at, 0, entry);
+    while ((this.#entries[at]?.number ?? Number.POSITIVE_INFINITY) < entry.number) at++;
+    this.#entries.splice(at, 0, entry);
   }
 }
 

@@ -7,6 +7,7 @@
  */
 
 import type { EventState } from "#alert/event.ts";
+import { HANDLER_CONDITIONS } from "#alert/handler-report.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type {
@@ -24,7 +25,6 @@ import { shownStatus } from "#cluster/shown-status.ts";
 import type { Clock } from "#lib/clock.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
-import { HANDLER_CONDITIONS } from "../active-handler.ts";
 import {
   encodeReadResponse,
   type ReadRequest,
@@ -55,7 +55,7 @@ export interface ClusterTopicsDeps {
   /** Returns the health of the local handlers. If absent, responses omit it. */
   readonly health?: () => readonly HandlerHealth[];
   /** Returns the timelines of a topic's alerts by event ID. If absent, responses omit them. */
-  readonly stories?: (topic: string, id?: string) => ReadonlyMap<string, AlertTimeline>;
+  readonly timelines?: (topic: string, id?: string) => ReadonlyMap<string, AlertTimeline>;
 }
 
 export class ClusterTopics implements TopicReads {
@@ -124,7 +124,7 @@ export class ClusterTopics implements TopicReads {
     return response?.states[0] ?? this.#deps.local.event(topic, id);
   }
 
-  async stories(
+  async timelines(
     topic: string,
     id?: string,
   ): Promise<ReadonlyMap<string, AlertTimeline> | undefined> {
@@ -230,8 +230,8 @@ export class ClusterTopics implements TopicReads {
       return duties === undefined ? nothing : { ...nothing, known: true, duties };
     }
     if (request.what === "stories") {
-      const stories = this.#deps.stories?.(topic, request.id);
-      return stories === undefined ? nothing : { ...nothing, known: true, stories };
+      const timelines = this.#deps.timelines?.(topic, request.id);
+      return timelines === undefined ? nothing : { ...nothing, known: true, stories: timelines };
     }
     if (request.what === "topic") {
       const known = local.get(topic);

@@ -2,6 +2,7 @@
 
 import type { PlannedStep } from "#alert/history/timeline.ts";
 import { OK } from "#alert/level.ts";
+import type { Waiting } from "#alert/waits.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../due.ts";
@@ -9,7 +10,6 @@ import type { HandlerLog } from "../log/handler-log.ts";
 import type { Reconciler } from "../reconciler.ts";
 import { handlerKey } from "../retry/receiver-backoff.ts";
 import { RecordSituation } from "../situation.ts";
-import type { Waiting } from "./waits.ts";
 
 export interface DeferredCounts {
   /** Notifications that wait for anything but an unreachable receiver. */
@@ -23,18 +23,18 @@ export function deferredCounts(
   { records }: DeliveryContext,
   { ordered, reconciler }: Pick<DeliveryComponents, "ordered" | "reconciler">,
 ): DeferredCounts {
-  const heldUp = [...ordered.heldUp()];
+  const blockedByReceiver = [...ordered.blockedByReceiver()];
   for (const record of records.deferred) {
     if (record.knownProgress?.retry?.isRefused !== false) continue;
     const key = handlerKey(record.topic, record.log.id);
-    heldUp.push({ key, isSending: reconciler.isBusy(record) });
+    blockedByReceiver.push({ key, isSending: reconciler.isBusy(record) });
   }
   const retried = new Map<string, number>();
-  for (const { key, isSending } of heldUp) {
+  for (const { key, isSending } of blockedByReceiver) {
     if (!isSending) retried.set(key, (retried.get(key) ?? 0) + 1);
   }
-  const deferred = records.deferred.size + ordered.size - heldUp.length;
-  return { deferred, unreachable: heldUp.length, retried };
+  const deferred = records.deferred.size + ordered.size - blockedByReceiver.length;
+  return { deferred, unreachable: blockedByReceiver.length, retried };
 }
 
 /** Yields the current reason from `due` for each waiting record of a handler. */

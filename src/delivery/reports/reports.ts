@@ -4,21 +4,21 @@ import type { DisabledServices } from "#alert/disabled-services.ts";
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
+import type { HandlerReport } from "#alert/handler-report.ts";
 import { type AlertTimeline, type HandlerEnd, timelineOf } from "#alert/history/timeline.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryAudit, DeliveryReports, HandlerHealth, HandlerIssue } from "#alert/ports.ts";
 import type { TraceEvaluation } from "#alert/trace.ts";
 import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
+import { countWaits, type Wait } from "#alert/waits.ts";
 import { compareTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
-import type { HandlerReport } from "../active-handler.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import { handlerKey } from "../retry/receiver-backoff.ts";
 import { testHandler } from "./handler-tests.ts";
 import type { KindCounts } from "./kind-counts.ts";
 import { deferredCounts, plannedOf, waitsOf } from "./record-reports.ts";
-import { countWaits, type Wait } from "./waits.ts";
 
 /** Counters in the shape of `debug/vars`. */
 export interface AlertStatistic {
@@ -31,7 +31,7 @@ export interface ReportsDeps
   extends Pick<DeliveryComponents, "ordered" | "reconciler" | "sweeper"> {
   readonly kinds: HandlerKinds;
   readonly counts: KindCounts;
-  readonly switchedOff: DisabledServices;
+  readonly disabledServices: DisabledServices;
   /** Returns the number of events dropped because the startup buffer was full. */
   earlyDropped(): number;
 }
@@ -93,15 +93,17 @@ export class Reports implements DeliveryReports {
     }
   }
 
-  switchedOff(of: { readonly task: string } | { readonly spec: HandlerSpec }): readonly string[] {
-    if ("task" in of) return this.#deps.switchedOff.ofTask(of.task);
+  disabledServices(
+    of: { readonly task: string } | { readonly spec: HandlerSpec },
+  ): readonly string[] {
+    if ("task" in of) return this.#deps.disabledServices.ofTask(of.task);
     const checked = this.#deps.kinds.check(of.spec);
-    return checked.ok ? this.#deps.switchedOff.of([checked.handler.kind]) : [];
+    return checked.ok ? this.#deps.disabledServices.of([checked.handler.kind]) : [];
   }
 
-  flaws(spec: HandlerSpec): readonly string[] {
+  staticErrors(spec: HandlerSpec): readonly string[] {
     const checked = this.#deps.kinds.check(spec);
-    return checked.ok ? this.#deps.kinds.flaws(checked.handler) : [];
+    return checked.ok ? this.#deps.kinds.staticErrors(checked.handler) : [];
   }
 
   async test(topic: string, id: string): Promise<string | undefined> {
@@ -110,26 +112,26 @@ export class Reports implements DeliveryReports {
   }
 
   /** Returns the timelines of the topic's traced alerts by event ID. `only` selects one alert. */
-  stories(topic: string, only?: string): ReadonlyMap<string, AlertTimeline> {
-    const stories = new Map<string, AlertTimeline>();
+  timelines(topic: string, only?: string): ReadonlyMap<string, AlertTimeline> {
+    const timelines = new Map<string, AlertTimeline>();
     if (only !== undefined) {
-      const story = this.story(topic, only);
-      return story === undefined ? stories : stories.set(only, story);
+      const timeline = this.timeline(topic, only);
+      return timeline === undefined ? timelines : timelines.set(only, timeline);
     }
     for (const { id } of this.#context.topics.events(topic, OK) ?? []) {
-      const story = this.story(topic, id);
-      if (story !== undefined) stories.set(id, story);
+      const timeline = this.timeline(topic, id);
+      if (timeline !== undefined) timelines.set(id, timeline);
     }
-    return stories;
+    return timelines;
   }
 
-  story(topic: string, id: string): AlertTimeline | undefined {
-    const story = this.#withOthers(topic, id, timelineOf(this.#context.trace.of(topic, id)));
+  timeline(topic: string, id: string): AlertTimeline | undefined {
+    const timeline = this.#withOthers(topic, id, timelineOf(this.#context.trace.of(topic, id)));
     const planned = plannedOf(this.#context, topic, id);
-    if (planned.length === 0) return story;
+    if (planned.length === 0) return timeline;
     const isTaken = this.#context.acks.of(topic, id) !== undefined;
     const steps = isTaken ? { spared: planned } : { next: planned };
-    return { ...(story ?? { changes: [], handlers: [] }), ...steps };
+    return { ...(timeline ?? { changes: [], handlers: [] }), ...steps };
   }
 
   /**
@@ -138,14 +140,14 @@ export class Reports implements DeliveryReports {
   #withOthers(
     topic: string,
     id: string,
-    story: AlertTimeline | undefined,
+    timeline: AlertTimeline | undefined,
   ): AlertTimeline | undefined {
     const { registry, topics } = this.#context;
     const state = topics.event(topic, id);
-    if (state === undefined || state.level === OK) return story;
+    if (state === undefined || state.level === OK) return timeline;
     const { since } = state.incident ?? { since: state.time };
     // A handler that skipped a repeat may have sent the alert earlier.
-    const known = (story?.handlers ?? []).filter(({ outcome }) => outcome !== "unwanted");
+    const known = (timeline?.handlers ?? []).filter(({ outcome }) => outcome !== "unwanted");
     const names = new Set(known.map(({ handler }) => handler));
     const ends = registry.of(topic).flatMap(({ log }): HandlerEnd[] => {
       const last = this.#context.ownership.lastSent({ topic, id }, log.id);
@@ -155,10 +157,10 @@ export class Reports implements DeliveryReports {
         return [];
       return [{ handler: log.id, outcome: "told", reason: SENT_ELSEWHERE, at: sent.time }];
     });
-    if (ends.length === 0) return story;
-    const told = new Set(ends.map(({ handler }) => handler));
-    const others = (story?.handlers ?? []).filter(({ handler }) => !told.has(handler));
-    return { changes: [], ...story, handlers: [...others, ...ends] };
+    if (ends.length === 0) return timeline;
+    const sentBy = new Set(ends.map(({ handler }) => handler));
+    const others = (timeline?.handlers ?? []).filter(({ handler }) => !sentBy.has(handler));
+    return { changes: [], ...timeline, handlers: [...others, ...ends] };
   }
 
   /** Returns the recent evaluations of an alert, oldest first. */
@@ -178,7 +180,7 @@ export class Reports implements DeliveryReports {
       sweep_repairs: this.#deps.sweeper.repaired,
     };
     const whole = { name: "alert_delivery", tags: {}, values };
-    const off = new Set(this.#deps.switchedOff.kinds(this.#deps.kinds.kinds()));
+    const off = new Set(this.#deps.disabledServices.kinds(this.#deps.kinds.kinds()));
     const handlers = this.handlerReports().map((report) =>
       handlerStatistic(report, off.has(report.kind)),
     );

@@ -4,7 +4,7 @@
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
-import type { Gathered } from "#alert/handler.ts";
+import type { AggregateStore } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
 import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
 import type { Log } from "#lib/log.ts";
@@ -38,7 +38,7 @@ export class AggregateBuffer {
   }
 
   /** Returns the buffer of one handler. */
-  of(topic: string, handler: string): Gathered {
+  of(topic: string, handler: string): AggregateStore {
     /** Buffered events from before the restart may also be resumed as pending events. */
     const earlier = new Set<string>();
     return {
@@ -56,7 +56,7 @@ export class AggregateBuffer {
       take: (event) => {
         const key = keyOf(event, handler);
         if (earlier.has(key)) return false;
-        this.#entries.set(key, { event, handler, told: OK, since: event.time.ms });
+        this.#entries.set(key, { event, handler, lastSentLevel: OK, since: event.time.ms });
         this.#rows.write(key);
         return true;
       },

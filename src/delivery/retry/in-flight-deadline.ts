@@ -3,15 +3,15 @@
 import { IN_FLIGHT_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 
-export interface Sendable {
+export interface InFlightState {
   /** The deadline for the outcome, in monotonic ms. */
   inFlightUntil: number;
 }
 
-export function sendOff(entry: Sendable, clock: Clock): void {
+export function markInFlight(entry: InFlightState, clock: Clock): void {
   entry.inFlightUntil = clock.monoMs() + IN_FLIGHT_MAX_MS;
 }
 
-export function isInFlight({ inFlightUntil }: Sendable, clock: Clock): boolean {
+export function isInFlight({ inFlightUntil }: InFlightState, clock: Clock): boolean {
   return clock.monoMs() < inFlightUntil;
 }

@@ -14,13 +14,13 @@ import {
   SUSPECT_TRIES,
 } from "#alert/limits.ts";
 import type { DeferredEvent, DeferredStore, SendEnd } from "#alert/ports.ts";
+import type { Waiting } from "#alert/waits.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime } from "#lib/time.ts";
 import type { Decision } from "../due.ts";
 import type { Explanation } from "../explain.ts";
-import type { Waiting } from "../reports/waits.ts";
-import { isInFlight, type Sendable, sendOff } from "./in-flight-deadline.ts";
+import { type InFlightState, isInFlight, markInFlight } from "./in-flight-deadline.ts";
 import { PersistentEventTable } from "./persistent-event-table.ts";
 import {
   isSuspect,
@@ -52,7 +52,7 @@ export const BEHIND: Explanation = {
   reason: "waits until earlier events of its ID are sent",
 };
 
-interface Entry extends DeferredEvent, Retry, Sendable {
+interface Entry extends DeferredEvent, Retry, InFlightState {
   event: AlertEvent;
   since: number;
   readonly row: string;
@@ -71,11 +71,11 @@ interface Entry extends DeferredEvent, Retry, Sendable {
 export type Obstacle = "silenced" | "refused" | "behind others";
 
 /** The entries of one alert and handler, oldest first: refused, in flight, and then waiting. */
-type Lane = Entry[];
+type AlertQueue = Entry[];
 
 export class OrderedRetryQueue {
   readonly #deps: OrderedQueueDeps;
-  readonly #lanes = new Map<string, Lane>();
+  readonly #queues = new Map<string, AlertQueue>();
   /** By row. */
   readonly #table: PersistentEventTable<Entry>;
   readonly #backoff: ReceiverBackoff;
@@ -90,9 +90,9 @@ export class OrderedRetryQueue {
       tickMs: RECONCILE_TICK_MS,
       tick: () => this.#tick(),
     });
-    this.#table.load(({ row, ...owed }) => {
+    this.#table.load(({ row, ...stored }) => {
       if (row === undefined) return undefined;
-      const entry = { ...owed, row, ...NEW };
+      const entry = { ...stored, row, ...NEW };
       this.#join(entry);
       return { key: row, entry };
     });
@@ -103,7 +103,7 @@ export class OrderedRetryQueue {
   }
 
   has({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
-    return this.#lanes.size > 0 && this.#lanes.has(laneKey(topic, id, handler));
+    return this.#queues.size > 0 && this.#queues.has(queueKey(topic, id, handler));
   }
 
   get size(): number {
@@ -112,7 +112,7 @@ export class OrderedRetryQueue {
 
   *waits(topic: string, handler: string): Iterable<Waiting> {
     const nextMs = this.#backoff.waitMs(topic, handler);
-    for (const [first, ...behind] of this.#lanes.values()) {
+    for (const [first, ...behind] of this.#queues.values()) {
       if (first === undefined || first.event.topic !== topic || first.handler !== handler) continue;
       if (first.obstacle === "silenced") yield { reason: "silence" };
       else if (first.obstacle === "refused") {
@@ -123,12 +123,12 @@ export class OrderedRetryQueue {
   }
 
   /** Events that wait only because their receiver is unreachable. */
-  *heldUp(): Iterable<{ readonly key: string; readonly isSending: boolean }> {
+  *blockedByReceiver(): Iterable<{ readonly key: string; readonly isSending: boolean }> {
     for (const entry of this.#table.all()) {
       if (!entry.isRetried || entry.refusals > 0) continue;
       yield {
         key: troubleKey(entry.event.topic, entry.handler),
-        isSending: this.#isUnderWay(entry),
+        isSending: this.#isInFlight(entry),
       };
     }
   }
@@ -156,32 +156,32 @@ export class OrderedRetryQueue {
 
   /** True if the event must wait because older events of the same alert are waiting. */
   isBehind(event: AlertEvent, handler: string): boolean {
-    const lane = this.#laneOf(event, handler);
-    let last = placeAfter(lane, event) - 1;
+    const queue = this.#queueOf(event, handler);
+    let last = indexAfter(queue, event) - 1;
     // The event itself may already be in the queue, so skip it.
-    while (last > 0 && !isBefore((lane[last] as Entry).event, event)) last--;
-    return [lane[0], lane[last]].some(
-      (one) => one !== undefined && !this.#isUnderWay(one) && isBefore(one.event, event),
+    while (last > 0 && !isBefore((queue[last] as Entry).event, event)) last--;
+    return [queue[0], queue[last]].some(
+      (one) => one !== undefined && !this.#isInFlight(one) && isBefore(one.event, event),
     );
   }
 
-  /** Queues an event that cannot be sent now. `told` is the alert's level before the event. */
-  keep(event: AlertEvent, handler: string, told: Level, obstacle: Obstacle): void {
-    const entry = this.#find(event, handler) ?? this.#add(event, handler, told);
-    this.#rests(entry, obstacle);
+  /** Queues an event that cannot be sent now. `lastSentLevel` is the alert's level before the event. */
+  keep(event: AlertEvent, handler: string, lastSentLevel: Level, obstacle: Obstacle): void {
+    const entry = this.#find(event, handler) ?? this.#add(event, handler, lastSentLevel);
+    this.#recordObstacle(entry, obstacle);
   }
 
   /** Returns the alert's level before a queued event. */
   levelBefore(event: AlertEvent, handler: string): Level | undefined {
-    return this.#find(event, handler)?.told;
+    return this.#find(event, handler)?.lastSentLevel;
   }
 
   /** Marks the event as passed to its handler. Does nothing if the event is not in this queue. */
   markInFlight(event: AlertEvent, handler: string): void {
     const entry = this.#find(event, handler);
     if (entry === undefined) return;
-    sendOff(entry, this.#deps.clock);
-    entry.isReleased = event.owedTo !== undefined;
+    markInFlight(entry, this.#deps.clock);
+    entry.isReleased = event.resendTo !== undefined;
   }
 
   forget(event: AlertEvent, handler: string): void {
@@ -208,8 +208,8 @@ export class OrderedRetryQueue {
   }
 
   put(taken: readonly DeferredEvent[], topic: string, handler: string): void {
-    for (const { event, told = OK, since } of taken) {
-      this.#add({ ...event, topic }, handler, told).since = since;
+    for (const { event, lastSentLevel = OK, since } of taken) {
+      this.#add({ ...event, topic }, handler, lastSentLevel).since = since;
     }
   }
 
@@ -218,11 +218,11 @@ export class OrderedRetryQueue {
    * event first, which would supersede them. Events that must still wait return to every queue.
    */
   share(): void {
-    for (const lane of [...this.#lanes.values()]) {
-      const [first] = lane;
+    for (const queue of [...this.#queues.values()]) {
+      const [first] = queue;
       if (first === undefined || first.refusals > 0 || !this.#deps.isShared(first.event)) continue;
-      for (const entry of [...lane]) {
-        if (this.#isUnderWay(entry)) continue;
+      for (const entry of [...queue]) {
+        if (this.#isInFlight(entry)) continue;
 
         this.#send(entry);
       }
@@ -239,61 +239,61 @@ export class OrderedRetryQueue {
     this.#silenceVersion = Number.NaN;
   }
 
-  /** Called on every owner when a notification ends. `told` is the alert's previous level. */
-  ended(event: AlertEvent, handler: string, end: SendEnd, told: Level): void {
+  /** Called on every owner when a notification ends. `lastSentLevel` is the alert's previous level. */
+  ended(event: AlertEvent, handler: string, end: SendEnd, lastSentLevel: Level): void {
     const known = this.#find(event, handler);
     if (end === "done") {
       this.#backoff.recordSuccess(event.topic, handler, known);
       if (known !== undefined) this.#remove(known);
-      const lane = this.#laneOf(event, handler);
-      for (let first = lane[0]; first?.obstacle === "refused"; first = lane[0]) {
+      const queue = this.#queueOf(event, handler);
+      for (let first = queue[0]; first?.obstacle === "refused"; first = queue[0]) {
         if (!isBefore(first.event, event)) break;
         this.#giveUp(first);
       }
-      if (known?.isReleased) this.#release(lane, this.#budget());
+      if (known?.isReleased) this.#release(queue, this.#budget());
       if (this.size === 0) this.#backoff.clear();
     } else if (end === "superseded" || end === "handed over") {
       if (known === undefined) return;
       if (end === "superseded") this.#giveUp(known);
       else this.#remove(known);
-      if (known.isReleased) this.#release(this.#laneOf(event, handler), this.#budget());
+      if (known.isReleased) this.#release(this.#queueOf(event, handler), this.#budget());
     } else {
-      const entry = known ?? this.#add(event, handler, told);
+      const entry = known ?? this.#add(event, handler, lastSentLevel);
       if (known === undefined) {
-        entry.isRetried = end === "failed" || this.#laneOf(event, handler)[0]?.isRetried === true;
+        entry.isRetried = end === "failed" || this.#queueOf(event, handler)[0]?.isRetried === true;
       }
       // Keep this attempt's timestamp, because the next attempt needs a later one.
       if (isBefore(entry.event, event)) this.#replace(entry, event);
-      this.#rests(entry, end === "deferred" ? "behind others" : "refused");
+      this.#recordObstacle(entry, end === "deferred" ? "behind others" : "refused");
       if (end === "deferred") return;
       if (end === "refused") entry.refusals++;
       this.#backoff.recordFailure(entry);
     }
   }
 
-  #laneOf({ topic, id }: AlertEvent, handler: string): Lane {
+  #queueOf({ topic, id }: AlertEvent, handler: string): AlertQueue {
     // This runs for every event, and the queue is almost always empty.
-    if (this.#lanes.size === 0) return [];
-    return this.#lanes.get(laneKey(topic, id, handler)) ?? [];
+    if (this.#queues.size === 0) return [];
+    return this.#queues.get(queueKey(topic, id, handler)) ?? [];
   }
 
   #find(event: AlertEvent, handler: string): Entry | undefined {
-    const lane = this.#laneOf(event, handler);
-    if (lane.length === 0) return undefined;
+    const queue = this.#queueOf(event, handler);
+    if (queue.length === 0) return undefined;
     const known = this.#table.get(rowOf(event, handler));
     if (known !== undefined || event.resend !== undefined) return known;
     // Older releases do not include the original time in a late event, which is only slightly later
     // than its original. Look for the closest earlier entry with the same level.
-    for (let at = placeAfter(lane, event) - 1; at >= 0; at--) {
-      const entry = lane[at];
+    for (let at = indexAfter(queue, event) - 1; at >= 0; at--) {
+      const entry = queue[at];
       if (entry === undefined) break;
-      if (event.owedTo === undefined && isBefore(entry.event, event)) break;
+      if (event.resendTo === undefined && isBefore(entry.event, event)) break;
       if (entry.event.level === event.level) return entry;
     }
     return undefined;
   }
 
-  #add(given: AlertEvent, handler: string, told: Level): Entry {
+  #add(given: AlertEvent, handler: string, lastSentLevel: Level): Entry {
     if (this.size >= ORDERED_EVENTS_MAX) {
       const [oldest] = this.#table.all();
       if (oldest !== undefined) this.#giveUp(oldest);
@@ -304,7 +304,7 @@ export class OrderedRetryQueue {
     const entry: Entry = {
       event,
       handler,
-      told,
+      lastSentLevel,
       since,
       row,
       ...NEW,
@@ -317,10 +317,10 @@ export class OrderedRetryQueue {
 
   #join(entry: Entry): void {
     const { event, handler } = entry;
-    const key = laneKey(event.topic, event.id, handler);
-    const lane = this.#lanes.get(key) ?? [];
-    this.#lanes.set(key, lane);
-    lane.splice(placeAfter(lane, event), 0, entry);
+    const key = queueKey(event.topic, event.id, handler);
+    const queue = this.#queues.get(key) ?? [];
+    this.#queues.set(key, queue);
+    queue.splice(indexAfter(queue, event), 0, entry);
   }
 
   #replace(entry: Entry, event: AlertEvent): void {
@@ -329,10 +329,10 @@ export class OrderedRetryQueue {
   }
 
   #remove({ event, handler, row }: Entry): void {
-    const lane = this.#laneOf(event, handler);
-    const at = lane.findIndex((other) => other.row === row);
-    if (at >= 0) lane.splice(at, 1);
-    if (lane.length === 0) this.#lanes.delete(laneKey(event.topic, event.id, handler));
+    const queue = this.#queueOf(event, handler);
+    const at = queue.findIndex((other) => other.row === row);
+    if (at >= 0) queue.splice(at, 1);
+    if (queue.length === 0) this.#queues.delete(queueKey(event.topic, event.id, handler));
     this.#table.forget(row);
   }
 
@@ -342,20 +342,20 @@ export class OrderedRetryQueue {
     this.#deps.dropped(entry.event, entry.handler, "given up");
   }
 
-  #rests(entry: Entry, obstacle: Obstacle): void {
+  #recordObstacle(entry: Entry, obstacle: Obstacle): void {
     entry.inFlightUntil = 0;
     entry.isReleased = false;
     entry.obstacle = obstacle;
   }
 
-  #isUnderWay(entry: Entry): boolean {
+  #isInFlight(entry: Entry): boolean {
     return isInFlight(entry, this.#deps.clock);
   }
 
   #send(entry: Entry): void {
     const { event, handler, row } = entry;
     const [, , , ms, ns] = JSON.parse(row) as [string, string, string, number, number];
-    sendOff(entry, this.#deps.clock);
+    markInFlight(entry, this.#deps.clock);
     entry.isReleased = true;
     this.#deps.send({ ...event, resend: { time: { ms, ns } } }, handler);
   }
@@ -372,18 +372,18 @@ export class OrderedRetryQueue {
     const mayBeFree = changedAt !== this.#silenceVersion;
     this.#silenceVersion = changedAt;
     const budget = this.#budget();
-    for (const lane of [...this.#lanes.values()]) {
-      const [first] = lane;
+    for (const queue of [...this.#queues.values()]) {
+      const [first] = queue;
       if (first === undefined) continue;
       const { event, handler, obstacle, tries } = first;
       const key = troubleKey(event.topic, handler);
       if (tries > 0) failing.add(key);
-      if (this.#isUnderWay(first) && this.#deps.isSending(event, handler)) continue;
+      if (this.#isInFlight(first) && this.#deps.isSending(event, handler)) continue;
       // If the event was in flight, its outcome never reached this member, so it may be sent again.
       first.inFlightUntil = 0;
       const isBack = !isSuspect(first) && this.#backoff.hasRecovered(event.topic, handler);
       if (obstacle !== "refused" || isBack) {
-        if (mayBeFree || obstacle !== "silenced") this.#release(lane, budget);
+        if (mayBeFree || obstacle !== "silenced") this.#release(queue, budget);
         continue;
       }
       const count = tried.get(key) ?? 0;
@@ -392,7 +392,7 @@ export class OrderedRetryQueue {
       tried.set(key, count + 1);
       // After repeated refusals, send the next event too. If that one is accepted, this one is
       // dropped.
-      this.#release(lane, budget, first.refusals < SUSPECT_TRIES ? 1 : 2);
+      this.#release(queue, budget, first.refusals < SUSPECT_TRIES ? 1 : 2);
     }
     if (mayBeFree && budget.full.size > 0) this.#silenceVersion = Number.NaN;
     this.#backoff.endRound(failing, budget.full);
@@ -402,17 +402,17 @@ export class OrderedRetryQueue {
    * Sends up to `most` events of a lane. Normally the next event waits until the first is accepted.
    * If both were sent while the receiver was recovering, it could seem to reject only the first.
    */
-  #release(lane: readonly Entry[], budget: RetryBudget, most = 1): void {
+  #release(queue: readonly Entry[], budget: RetryBudget, most = 1): void {
     let left = most;
-    for (const entry of [...lane]) {
-      if (left === 0 || this.#isUnderWay(entry)) return;
-      const { event, handler, told } = entry;
-      const action = this.#deps.decide(event, handler, told ?? OK)?.action;
+    for (const entry of [...queue]) {
+      if (left === 0 || this.#isInFlight(entry)) return;
+      const { event, handler, lastSentLevel } = entry;
+      const action = this.#deps.decide(event, handler, lastSentLevel ?? OK)?.action;
       const now = this.#deps.clock.now().ms;
       // Wait one tick, because an owner that has no older event may be sending this one now.
       if (entry.obstacle === "behind others" && now - entry.since < RECONCILE_TICK_MS) return;
       if (action === "wait") {
-        for (const one of lane) if (one.obstacle === "behind others") one.obstacle = "silenced";
+        for (const one of queue) if (one.obstacle === "behind others") one.obstacle = "silenced";
         entry.obstacle = "silenced";
         return;
       }
@@ -442,11 +442,11 @@ const NEW = {
 };
 
 /** Returns the index after all entries that are not later than `event`, using binary search. */
-function placeAfter(lane: Lane, event: AlertEvent): number {
-  let [low, high] = [0, lane.length];
+function indexAfter(queue: AlertQueue, event: AlertEvent): number {
+  let [low, high] = [0, queue.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    const entry = lane[middle];
+    const entry = queue[middle];
     if (entry !== undefined && isBefore(event, entry.event)) high = middle;
     else low = middle + 1;
   }
@@ -460,11 +460,11 @@ function rowOf(event: AlertEvent, handler: string): string {
   return JSON.stringify([topic, handler, id, time.ms, time.ns, level]);
 }
 
-function laneKey(topic: string, id: string, handler: string): string {
+function queueKey(topic: string, id: string, handler: string): string {
   return JSON.stringify([topic, handler, id]);
 }
 
-function plain({ owedTo: _, ...event }: AlertEvent): AlertEvent {
+function plain({ resendTo: _, ...event }: AlertEvent): AlertEvent {
   return event;
 }
 

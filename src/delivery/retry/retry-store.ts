@@ -67,7 +67,7 @@ export class RowWriter {
     const keys = [...this.#changed];
     this.#changed.clear();
     try {
-      await this.#store.write(keys.map((key) => ({ key, owed: this.#rowOf(key) })));
+      await this.#store.write(keys.map((key) => ({ key, value: this.#rowOf(key) })));
     } catch (error) {
       for (const key of keys) this.#refused.add(key);
       this.#refusal = error;

@@ -22,7 +22,7 @@ export class StoredDeferredEvents implements DeferredStore {
   async write(rows: Parameters<DeferredStore["write"]>[0]): Promise<void> {
     const writes = rows
       .filter(({ key }) => isStorableKey(key))
-      .map(({ key, owed: deferred }) =>
+      .map(({ key, value: deferred }) =>
         deferred === undefined ? remove(this.#kind, key) : put(this.#kind, key, deferred),
       );
     if (writes.length > 0) await this.#store.commit(writes);

@@ -281,7 +281,7 @@ export class AlertEvents {
       known.behind = undefined;
       known.isInlineNotified = false;
       this.#topics.publish(
-        movedAt === undefined ? event : { ...event, time: movedAt, toldTime: event.time },
+        movedAt === undefined ? event : { ...event, time: movedAt, dataTime: event.time },
         { behind, isInlineNotified },
       );
     }

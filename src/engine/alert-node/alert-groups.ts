@@ -309,9 +309,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
  * An event with an out-of-order timestamp looks newer than the snapshot even if the snapshot
  * includes it, so it counts as newer only if its level differs.
  */
-function isLater({ level, time, toldTime }: EventState, known: AlertGroup): boolean {
+function isLater({ level, time, dataTime }: EventState, known: AlertGroup): boolean {
   if (compareTime(time.ms, time.ns, known.lastMs, known.lastNs) <= 0) return false;
-  return toldTime === undefined || level !== known.level;
+  return dataTime === undefined || level !== known.level;
 }
 
 function hasIdPerGroup(template: string, { definition }: NodeContext): boolean {

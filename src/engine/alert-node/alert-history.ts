@@ -124,7 +124,7 @@ export class AlertGroup {
   }
 
   /** Resumes from the state stored in a topic. */
-  resumeFrom(state: Pick<EventState, "level" | "time" | "toldTime">): void {
+  resumeFrom(state: Pick<EventState, "level" | "time" | "dataTime">): void {
     const { ms, ns } = dataTimeOf(state);
     this.push(state.level);
     this.lastMs = ms;

@@ -64,7 +64,7 @@ export const ALERT_PROPERTIES: readonly PropertySpec[] = [
     ] as const
   ).map(([name, doc]) => ({
     ...value(name, "string", doc),
-    flaws: ({ args }: PropertyCall) =>
+    staticErrors: ({ args }: PropertyCall) =>
       strings(args).flatMap((text) => templateDiagnostics(name, text)),
   })),
   value("info", "lambda", "Condition for INFO."),

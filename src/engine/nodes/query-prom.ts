@@ -99,9 +99,9 @@ function runnerOf(options: Options, context: NodeContext): BatchRunner {
 function templated(name: string, doc: string): PropertySpec {
   return {
     ...method(name, ["string", "string"], doc),
-    flaws: ({ args }) => {
-      const flaw = labelTemplateError(argument(args, 1, "string").value);
-      return flaw === undefined ? [] : [flaw];
+    staticErrors: ({ args }) => {
+      const message = labelTemplateError(argument(args, 1, "string").value);
+      return message === undefined ? [] : [message];
     },
   };
 }

@@ -76,7 +76,7 @@ class AggregateHandler implements Handler {
     this.#topic = given.topic ?? "";
     this.#id = given.id ?? "";
     this.#message = optionTemplate("message", given.message ?? DEFAULT_MESSAGE);
-    for (const event of services.gathered?.left() ?? []) this.#add(event);
+    for (const event of services.aggregated?.left() ?? []) this.#add(event);
   }
 
   async send({ event }: Delivery): Promise<Outcome> {
@@ -87,7 +87,7 @@ class AggregateHandler implements Handler {
       };
     }
     const isKept = this.#events.length < AGGREGATE_EVENTS_MAX;
-    if (isKept && this.#services.gathered?.take(event) === false) return SENT;
+    if (isKept && this.#services.aggregated?.take(event) === false) return SENT;
     this.#add(event);
     return SENT;
   }
@@ -118,7 +118,7 @@ class AggregateHandler implements Handler {
     this.#count = 0;
     const [first] = events;
     if (first === undefined) return;
-    const { gathered, log, publish } = this.#services;
+    const { aggregated, log, publish } = this.#services;
     const publishSummary = (): void => {
       try {
         publish(this.#summary(first, events, count));
@@ -126,8 +126,8 @@ class AggregateHandler implements Handler {
         log.error("failed to aggregate events", { err: errorMessage(error) });
       }
     };
-    if (gathered === undefined) publishSummary();
-    else gathered.flush(events, publishSummary);
+    if (aggregated === undefined) publishSummary();
+    else aggregated.flush(events, publishSummary);
   }
 
   #summary(first: AlertEvent, events: readonly AlertEvent[], count: number): AlertEvent {
@@ -145,10 +145,10 @@ class AggregateHandler implements Handler {
     const { publicUrl = "" } = this.#services.server;
     const url = alertPageUrl(publicUrl, this.#topic, this.#id);
     const data = dataOf(count, this.#interval, url);
-    const misfit = (err: string): void =>
+    const onTemplateError = (err: string): void =>
       this.#services.log.error("template failed, using the default message instead", { err });
     const plain = optionTemplate("message", DEFAULT_MESSAGE).render(data);
-    const summed = { event: first, previousLevel: OK, misfit };
+    const summed = { event: first, previousLevel: OK, onTemplateError };
     return {
       topic: this.#topic,
       id: this.#id,

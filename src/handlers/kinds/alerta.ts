@@ -9,7 +9,7 @@ import {
   type Handler,
   type HandlerServices,
 } from "#alert/handler.ts";
-import { SAMPLE_DELIVERY, templateFlaws } from "#alert/handler-templates.ts";
+import { SAMPLE_DELIVERY, templateErrors } from "#alert/handler-templates.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import {
   durationOption,
@@ -148,13 +148,13 @@ export const alerta = defineHandler<AlertaOptions>({
       ...Object.fromEntries(correlate.map((text, i) => [`correlate ${i}`, text])),
     };
   },
-  flaws: ({ attributes = {} }, services) => {
+  staticErrors: ({ attributes = {} }, services) => {
     const [section] = sectionElements(services, "alerta");
     const { environment, origin } = {
       environment: section?.text("environment"),
       origin: section?.text("origin"),
     };
-    return templateFlaws({
+    return templateErrors({
       ...textsIn(attributes),
       "[alerta] environment": environment,
       "[alerta] origin": origin,

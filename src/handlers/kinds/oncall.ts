@@ -1,6 +1,6 @@
 /**
  * `oncall`: notifies the person on call and escalates to the next one; see
- * `oncall/oncall-handlers.ts`.
+ * `delivery/oncall/oncall-handlers.ts`.
  */
 
 import { defineHandler } from "#alert/handler.ts";

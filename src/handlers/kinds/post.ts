@@ -15,7 +15,7 @@ import {
   type Handler,
   type HandlerServices,
 } from "#alert/handler.ts";
-import { BODY_SAMPLE, type HandlerTemplates, templateFlaws } from "#alert/handler-templates.ts";
+import { BODY_SAMPLE, type HandlerTemplates, templateErrors } from "#alert/handler-templates.ts";
 import {
   durationOption,
   flagOption,
@@ -111,8 +111,8 @@ export const post = defineHandler<PostOptions>({
     );
     return forbidden === undefined ? undefined : "cannot set 'authenticate' header";
   },
-  flaws: (given, services) => [
-    ...templateFlaws(templatesOf(given, endpointOf(given, services))),
+  staticErrors: (given, services) => [
+    ...templateErrors(templatesOf(given, endpointOf(given, services))),
     ...Object.keys(given.headers ?? {}).flatMap((name) => headerProblem(name) ?? []),
   ],
   // Offline commands have no configuration, so they cannot check endpoints.
@@ -220,7 +220,7 @@ class PostHandler implements Handler {
       const source = await bodyTemplate(endpoint);
       return source === undefined ? undefined : { body: this.#render(source, delivery), source };
     } catch (error) {
-      delivery.misfit?.(errorMessage(error));
+      delivery.onTemplateError?.(errorMessage(error));
       return undefined;
     }
   }

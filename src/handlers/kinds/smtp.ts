@@ -11,7 +11,11 @@ import type { Static } from "@sinclair/typebox";
 import { templateFields } from "#alert/data.ts";
 import { type AlertEvent, eventKey } from "#alert/event.ts";
 import { type Delivery, defineHandler } from "#alert/handler.ts";
-import { type HandlerTemplates, SAMPLE_DELIVERY, templateFlaws } from "#alert/handler-templates.ts";
+import {
+  type HandlerTemplates,
+  SAMPLE_DELIVERY,
+  templateErrors,
+} from "#alert/handler-templates.ts";
 import { optionsSchema, textsOption } from "#alert/options.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { OauthSettings } from "#clients/oauth-token.ts";
@@ -91,9 +95,9 @@ export const smtp = defineHandler<SmtpOptions>({
     optionsOf: inlineOptions,
   },
   templates: (given) => toTemplates(given["to-field"] ?? [], "to-field"),
-  flaws(_given, services) {
+  staticErrors(_given, services) {
     const [section] = sectionElements(services, "smtp");
-    return templateFlaws(toTemplates(section?.texts("toTemplates") ?? [], "[smtp] to-templates"));
+    return templateErrors(toTemplates(section?.texts("toTemplates") ?? [], "[smtp] to-templates"));
   },
   open(given, services) {
     const lease = clients.lease(services);

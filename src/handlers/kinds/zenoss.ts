@@ -2,7 +2,7 @@
 
 import type { Static } from "@sinclair/typebox";
 import { type Delivery, defineHandler } from "#alert/handler.ts";
-import { templateFlaws } from "#alert/handler-templates.ts";
+import { templateErrors } from "#alert/handler-templates.ts";
 import type { Level } from "#alert/level.ts";
 import { intOption, mapOption, optionsSchema, textOption } from "#alert/options.ts";
 import { Calls } from "#engine/calls.ts";
@@ -118,7 +118,7 @@ export const zenoss = defineHandler<ZenossOptions>({
     eventclass,
     message,
   }),
-  flaws: ({ customField = {} }) => templateFlaws(textsIn(customField)),
+  staticErrors: ({ customField = {} }) => templateErrors(textsIn(customField)),
   open: (given, services) =>
     serviceHandler(
       services,

@@ -41,14 +41,14 @@ export function renderOption(template: Template, delivery: Delivery, fallback = 
 export function renderOr<Otherwise>(
   template: Template,
   data: unknown,
-  { misfit }: Delivery,
+  { onTemplateError }: Delivery,
   fallback: Otherwise,
 ): string | Otherwise {
   try {
     return template.render(data);
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
-    misfit?.(error.message);
+    onTemplateError?.(error.message);
     return fallback;
   }
 }

@@ -32,7 +32,7 @@ export interface InventoryDeps {
   /** Authentication is on, and there is no administrator yet. */
   readonly lacksAdmin: boolean;
   /** It was removed from its cluster and sends no alerts. */
-  readonly isAside: boolean;
+  readonly isSuspended: boolean;
   /** InfluxDB servers whose single subscription several members compete for. */
   readonly contested: readonly string[];
   /** Sources on which this member is lagging. */
@@ -53,7 +53,7 @@ export function inventoryOf({
   mistakes,
   silent,
   lacksAdmin,
-  isAside,
+  isSuspended,
   contested,
   behind,
   receivers,
@@ -78,7 +78,7 @@ export function inventoryOf({
     ...(silent.length === 0 ? {} : { silent: silent.slice(0, INVENTORY_MAX) }),
     ...(mismatches.length === 0 ? {} : { protocolMismatches: mismatches }),
     ...(lacksAdmin ? { lacksAdmin: true as const } : {}),
-    ...(isAside ? { aside: true as const } : {}),
+    ...(isSuspended ? { aside: true as const } : {}),
     ...(contested.length === 0 ? {} : { contested: contested.slice(0, INVENTORY_MAX) }),
     ...(receivers === 1 ? { oneReceiver: true as const } : {}),
     ...(http["public-url"] === "" || http["auth-enabled"] ? {} : { isOpen: true as const }),

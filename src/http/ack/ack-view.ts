@@ -87,7 +87,7 @@ async function loadFiringAlert(
 ): Promise<FiringAlertView> {
   const { acks, delivery, topicReads } = services;
   const { topic, id } = claim;
-  const timeline = (await topicReads.stories(topic, id))?.get(id) ?? delivery.story(topic, id);
+  const timeline = (await topicReads.timelines(topic, id))?.get(id) ?? delivery.timeline(topic, id);
   const ack = acks.of(claim, state);
   const last = acks.last(claim);
   const hasEnded = last?.ended === "worse" && isOfIncident(last, state);

@@ -24,9 +24,9 @@ export async function loadGroupAlerts(
 ): Promise<readonly GroupAlert[]> {
   const { topic, tags: shared = {}, time, handler } = claim;
   const states = (await topicReads.events(topic, INFO)) ?? [];
-  const timelines = await topicReads.stories(topic);
+  const timelines = await topicReads.timelines(topic);
   const wasSent = (id: string): boolean => {
-    const { handlers = [] } = timelines?.get(id) ?? delivery.story(topic, id) ?? {};
+    const { handlers = [] } = timelines?.get(id) ?? delivery.timeline(topic, id) ?? {};
     return handlers.some((end) => end.handler === handler && end.outcome === "told");
   };
   return states

@@ -78,7 +78,7 @@ function showCluster(_call: RouteRequest, services: HttpServices): Response {
     id: view.clusterId,
     state: view.initialized ? "initialized" : "uninitialized",
     "local-member-id": view.localId,
-    ...(services.aside.isSo ? { "sends-alerts": false } : {}),
+    ...(services.aside.isSuspended ? { "sends-alerts": false } : {}),
     members: view.members.filter((member) => member.status !== "removed").map(memberJson),
     encryption: keysJson(services.keyReport()),
   });

@@ -7,14 +7,13 @@
 
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
+import type { HandlerReport, OpenGroup } from "#alert/handler-report.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
 import { levelName } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
-import type { HandlerReport } from "#delivery/active-handler.ts";
-import type { OpenGroup } from "#delivery/grouping/grouper.ts";
-import { WAIT_REASONS } from "#delivery/reports/waits.ts";
+import { WAIT_REASONS } from "#alert/waits.ts";
 import { formatTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { badRequest, unknown } from "../errors.ts";

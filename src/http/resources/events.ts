@@ -133,7 +133,7 @@ async function timelinesOf(
   { topicReads }: HttpServices,
 ): Promise<ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>> {
   const read = async (topic: string) =>
-    [topic, (await topicReads.stories(topic)) ?? new Map()] as const;
+    [topic, (await topicReads.timelines(topic)) ?? new Map()] as const;
   return new Map(await Promise.all([...topics].map(read)));
 }
 
@@ -172,7 +172,7 @@ function presenter(
   return ({ topic, nodes, state }) => {
     const { id, level, message, duration, tags } = state;
     const time = dataTimeOf(state);
-    const timeline = timelines.get(topic)?.get(id) ?? delivery.story(topic, id);
+    const timeline = timelines.get(topic)?.get(id) ?? delivery.timeline(topic, id);
     const ack = acks.of({ topic, id }, state);
     const own = state.shownIn === undefined ? {} : { shownIn: state.shownIn };
     const matched = { topic, id, level, tags: tags ?? {}, ...own };
@@ -181,7 +181,7 @@ function presenter(
     const known = new Set(timeline?.handlers.map(({ handler }) => handler));
     const others = nodes.flatMap(
       (node) =>
-        (timelines.get(node)?.get(id) ?? delivery.story(node, id))?.handlers
+        (timelines.get(node)?.get(id) ?? delivery.timeline(node, id))?.handlers
           .filter(({ handler }) => !known.has(handler))
           .map((end) => handlerEnd(end, healthIn(node))) ?? [],
     );

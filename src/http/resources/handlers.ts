@@ -184,7 +184,7 @@ function savedResponse(
   const hints = [misspeltTopicHint(spec.topic, services), matchHint(spec.match, services.clock)];
   const more = [
     ...hints.filter((hint) => hint !== undefined),
-    ...services.delivery.flaws(spec).map((flaw) => `handler ${spec.id}: ${flaw}`),
+    ...services.delivery.staticErrors(spec).map((message) => `handler ${spec.id}: ${message}`),
   ];
   return withWarnings(jsonResponse(handlerJson(user, spec)), services, { spec }, more);
 }

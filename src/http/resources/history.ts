@@ -39,7 +39,7 @@ const HISTORY_QUERY = {
 const FIELDS: Readonly<Record<string, (event: HistoryEvent) => unknown>> = {
   topic: ({ topic }) => topic,
   id: ({ id }) => id,
-  time: ({ toldTime }) => formatTime(toldTime.ms, toldTime.ns),
+  time: ({ dataTime }) => formatTime(dataTime.ms, dataTime.ns),
   at: ({ atMs }) => formatTime(atMs, 0),
   level: ({ level }) => levelName(level),
   previousLevel: ({ previousLevel }) => levelName(previousLevel),
@@ -245,10 +245,10 @@ function summaryJson(
   { fromMs, toMs, stepMs }: Omit<SummaryOptions, "isCounted">,
 ): unknown {
   const { alerts, recoveries, meanRecoveryMs, steps, events, tasks } = summary;
-  const noise = ({ taskName, alerts: count, troubleMs, worst }: Noise) => ({
+  const noise = ({ taskName, alerts: count, firingMs, worst }: Noise) => ({
     task: taskName,
     alerts: count,
-    trouble: duration(troubleMs),
+    trouble: duration(firingMs),
     level: levelName(worst),
   });
   return {

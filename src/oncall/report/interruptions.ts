@@ -73,7 +73,7 @@ export class InterruptionReader {
   }
 
   add(event: HistoryEvent): void {
-    const { topic, id, level, previousLevel, toldTime, taskName } = event;
+    const { topic, id, level, previousLevel, dataTime, taskName } = event;
     // An inhibited event has changed nothing.
     if (event.ends.some(({ stage }) => stage === "inhibit")) return;
     const key = JSON.stringify([topic, id]);
@@ -83,19 +83,19 @@ export class InterruptionReader {
       level: OK,
       message: "",
       taskName,
-      beganMs: toldTime.ms,
+      beganMs: dataTime.ms,
       notices: [],
       holders: [],
       wasSent: false,
     };
     if (level === OK) {
       this.#end(key);
-      this.#tracks.set(key, { ...begun, overMs: toldTime.ms });
+      this.#tracks.set(key, { ...begun, overMs: dataTime.ms });
       return;
     }
     const track = this.#tracks.get(key) ?? begun;
     this.#tracks.set(key, track);
-    track.beganMs = toldTime.ms;
+    track.beganMs = dataTime.ms;
     if (level > track.level) track.level = level;
     if (taskName !== "") track.taskName = taskName;
     const notices = this.#notificationsOf(event);

@@ -26,7 +26,7 @@ export const topicEvents: TableCodec<TopicEvent> = {
       message: state.message,
       details: state.details,
       time: nanosText(state.time.ms, state.time.ns),
-      toldTime: state.toldTime && nanosText(state.toldTime.ms, state.toldTime.ns),
+      toldTime: state.dataTime && nanosText(state.dataTime.ms, state.dataTime.ns),
       duration: String(state.duration),
       level: state.level,
       // Absent in rows from standalone members and older releases.
@@ -57,7 +57,7 @@ export const topicEvents: TableCodec<TopicEvent> = {
         time: timeFromNanos(BigInt(String(row["time"]))),
         duration: fromBigInt(BigInt(String(row["duration"]))),
         level: level as Level,
-        ...toldTimeIn(row),
+        ...dataTimeIn(row),
         ...stampOf(row),
         ...tagsOf(row),
         ...textOf(row, "task"),
@@ -71,8 +71,8 @@ export const topicEvents: TableCodec<TopicEvent> = {
   },
 };
 
-function toldTimeIn({ toldTime }: Record<string, unknown>): Pick<EventState, "toldTime"> {
-  return toldTime === undefined ? {} : { toldTime: timeFromNanos(BigInt(String(toldTime))) };
+function dataTimeIn({ toldTime: dataTime }: Record<string, unknown>): Pick<EventState, "dataTime"> {
+  return dataTime === undefined ? {} : { dataTime: timeFromNanos(BigInt(String(dataTime))) };
 }
 
 function stampOf({ raisedAt, raisedBy }: Record<string, unknown>): Partial<EventState> {

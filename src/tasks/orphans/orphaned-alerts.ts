@@ -139,11 +139,11 @@ export class OrphanedAlerts {
     if (tasks.get(id) !== undefined) return false;
     const pace = new Pace(clock);
     for (const rows of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
-      const isSo = rows.some(
+      const isSuspended = rows.some(
         ({ script, status, vars }) =>
           status === "enabled" && script === before.script && Bun.deepEquals(vars, before.vars),
       );
-      if (isSo) return true;
+      if (isSuspended) return true;
       await pace.yieldIfDue();
     }
     return false;

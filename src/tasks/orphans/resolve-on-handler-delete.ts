@@ -15,9 +15,9 @@ import type { OrphanedAlerts } from "./orphaned-alerts.ts";
 
 export interface ResolveOnDeleteDeps {
   readonly handlers: HandlerDefinitions;
-  readonly reads: Pick<TopicReads, "event" | "events" | "owners" | "stories">;
+  readonly reads: Pick<TopicReads, "event" | "events" | "owners" | "timelines">;
   /** Returns an alert's timeline on this member, or `undefined` if it has none. */
-  readonly story: (topic: string, id: string) => AlertTimeline | undefined;
+  readonly timeline: (topic: string, id: string) => AlertTimeline | undefined;
   readonly openAlerts: Pick<OpenAlerts, "end" | "whole">;
   readonly stuck: Pick<OrphanedAlerts, "learn" | "whyLeft">;
 
@@ -46,14 +46,14 @@ export function withResolveOnDelete(deps: ResolveOnDeleteDeps): HandlerDefinitio
 async function orphanedAlerts(
   topic: string,
   handler: string,
-  { handlers, openAlerts, reads, story, stuck }: ResolveOnDeleteDeps,
+  { handlers, openAlerts, reads, timeline, stuck }: ResolveOnDeleteDeps,
 ): Promise<readonly OpenAlert[]> {
   const states = (await reads.events(topic, INFO)) ?? [];
   if (states.length === 0) return [];
-  const stories = await reads.stories(topic);
+  const timelines = await reads.timelines(topic);
   const ids = new Set(["", ...handlers.list(topic).map(({ id }) => id)]);
   const outcomeAt = ({ state: { id } }: OpenAlert): TimelineOutcome | undefined => {
-    const known = stories?.get(id) ?? story(topic, id);
+    const known = timelines?.get(id) ?? timeline(topic, id);
     // Without a timeline, assume that the handler has sent the alert.
     if (known === undefined) return "told";
     const own = known.handlers.find((one) => one.handler === handler)?.outcome;

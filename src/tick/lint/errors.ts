@@ -2,7 +2,7 @@
  * Finds errors that do not prevent a task from running but break part of it, such as invalid
  * templates or a string used as a regex.
  *
- * They are reported as warnings. Each property checks its own calls through `PropertySpec.flaws`.
+ * They are reported as warnings. Each property checks its own calls through `PropertySpec.staticErrors`.
  */
 
 import { TickError } from "../diagnostic.ts";
@@ -51,7 +51,8 @@ function* lintCalls(
     const spec = specs.find(({ name }) => name === call.name);
     const { position } = call;
     yield* lintPatterns(script, call.args);
-    for (const flaw of spec?.flaws?.(call) ?? []) yield new TickError(flaw, { script, position });
+    for (const message of spec?.staticErrors?.(call) ?? [])
+      yield new TickError(message, { script, position });
     if (spec?.opens !== undefined) yield* lintCalls(script, call.calls, spec.opens.properties);
   }
 }

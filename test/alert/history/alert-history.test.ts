@@ -185,7 +185,7 @@ describe("bounds", () => {
       fields: {},
       ends: [],
     };
-    const line = encodeEntry({ kind: "event", event: { ...history, toldTime: history.time } });
+    const line = encodeEntry({ kind: "event", event: { ...history, dataTime: history.time } });
     const read = decodeEntry(line);
     const message = read?.kind === "event" ? read.event.message : "";
     expect(message).toBe(`${"é".repeat(HISTORY_TEXT_MAX)}…`);
@@ -270,7 +270,7 @@ test("entries are read as they were written, whatever the names", () => {
     name: texts,
     taskName: texts,
     time: times,
-    toldTime: times,
+    dataTime: times,
     atMs: fc.nat(),
     level: levels,
     previousLevel: levels,

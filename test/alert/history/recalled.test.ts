@@ -17,7 +17,7 @@ test("a notification that another member sent stands there once, with that membe
     level: CRITICAL,
     previousLevel: OK,
     time,
-    toldTime: time,
+    dataTime: time,
     atMs: 1000,
     message: "",
     tags: {},

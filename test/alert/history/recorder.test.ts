@@ -66,7 +66,7 @@ test("changes of level are kept with what became of each handler, repeats are no
     taskName: "cpu_alert",
     tags: { host: "h1" },
     fields: { i: 3, s: "x", value: 95.5 },
-    toldTime: { ms: 1_001_000, ns: 0 },
+    dataTime: { ms: 1_001_000, ns: 0 },
     atMs: 1_600_000_000_000,
   });
   expect(first?.ends.map(({ handler, by }) => [handler, by])).toEqual([
@@ -80,7 +80,7 @@ test("a handler that wants changes alone has notified, however often the level i
   service.handlers.set(spec({ match: "changed() == TRUE" }));
   for (let i = 0; i < 40; i++) await raise(CRITICAL);
   expect(await told()).toEqual(["OK→CRITICAL h1:told"]);
-  expect(service.reports.stories("t").get("cpu:host=h1")).toMatchObject({
+  expect(service.reports.timelines("t").get("cpu:host=h1")).toMatchObject({
     changes: [{ level: CRITICAL }],
     handlers: [{ handler: "h1", outcome: "told" }],
   });

@@ -20,7 +20,7 @@ const change = (
   fields: {},
   ends: [],
   time: { ms: at, ns: 0 },
-  toldTime: { ms: at, ns: 0 },
+  dataTime: { ms: at, ns: 0 },
   atMs: at,
   message: `${at}`,
   name: "cpu",
@@ -56,7 +56,7 @@ test("an alert counts where it began, with its worst level, however often that c
       taskName: "task",
       message: "90",
       alerts: 3,
-      troubleMs: 60,
+      firingMs: 60,
       worst: CRITICAL,
     },
   ]);
@@ -81,7 +81,7 @@ test("what had begun before is trouble, but no new alert", () => {
     change(40, WARNING, CRITICAL, { id: "b", taskName: "other" }),
   );
   expect(summary).toMatchObject({ alerts: 0, recoveries: 0, meanRecoveryMs: undefined });
-  const found = summary.events.map(({ id, troubleMs, worst }) => [id, troubleMs, worst]);
+  const found = summary.events.map(({ id, firingMs, worst }) => [id, firingMs, worst]);
   expect(found).toEqual([
     ["b", 100, CRITICAL],
     ["a", 30, CRITICAL],
@@ -112,12 +112,12 @@ test("tasks gather their events, the noisiest first; what was inhibited does not
 
 test("a late point with a time before the alert's beginning makes it no longer", () => {
   const late = summaryOf(change(60, CRITICAL, WARNING), change(90, OK, CRITICAL));
-  expect(late).toMatchObject({ alerts: 1, events: [{ alerts: 1, troubleMs: 10 }] });
+  expect(late).toMatchObject({ alerts: 1, events: [{ alerts: 1, firingMs: 10 }] });
   const after = summaryOf(
     change(20, WARNING, CRITICAL),
     change(40, CRITICAL, OK),
     change(60, CRITICAL, WARNING),
     change(90, OK, CRITICAL),
   );
-  expect(after).toMatchObject({ alerts: 1, events: [{ alerts: 1, troubleMs: 50 }] });
+  expect(after).toMatchObject({ alerts: 1, events: [{ alerts: 1, firingMs: 50 }] });
 });

@@ -14,21 +14,21 @@ function open(store = new MemoryStore()) {
   const log = logTo((entry) => logged.push(entry));
   const aside = new Suspension({ store, clock: new VirtualClock(), log });
   const told: string[] = [];
-  aside.onChange((isSo, why) => told.push(`${isSo} ${why}`));
+  aside.onChange((isSuspended, why) => told.push(`${isSuspended} ${why}`));
   return { store, logged, aside, told };
 }
 
 test("the suspension survives a restart", async () => {
   const { store, aside, logged, told } = open();
-  expect(aside.isSo).toBe(false);
+  expect(aside.isSuspended).toBe(false);
   aside.begin();
-  expect(aside.isSo).toBe(true);
+  expect(aside.isSuspended).toBe(true);
   expect(logged[0]?.message).toContain("kapacitorctl member resume");
   const again = open(store);
-  expect(again.aside.isSo).toBe(true);
+  expect(again.aside.isSuspended).toBe(true);
   expect(again.logged.length).toBe(1);
   await again.aside.resume();
-  expect(open(store).aside.isSo).toBe(false);
+  expect(open(store).aside.isSuspended).toBe(false);
   expect([...told, ...again.told]).toEqual(["true removed", "false asked"]);
 });
 

@@ -78,11 +78,11 @@ const NOTICES: readonly (readonly [PeerMessage, string])[] = [
   [{ kind: "hold", ...lane }, '["hold","t","i","h"]'],
   [{ kind: "hold", ...lane, queued: true }, '["hold","t","i","h",true]'],
   [
-    { kind: "hold", ...lane, queued: true, pace: { pausedMs: 9, gapMs: 2 } },
+    { kind: "hold", ...lane, queued: true, rate: { pausedMs: 9, gapMs: 2 } },
     '["hold","t","i","h",true,[9,2]]',
   ],
   [
-    { kind: "hold", ...lane, queued: true, pace: { pausedMs: 0, gapMs: 0, dueMs: 30_000 } },
+    { kind: "hold", ...lane, queued: true, rate: { pausedMs: 0, gapMs: 0, dueMs: 30_000 } },
     '["hold","t","i","h",true,[0,0,30000]]',
   ],
   [

@@ -27,7 +27,7 @@ function started(second: number, level: Level) {
   /** The events that other members accept as new. */
   const news: AlertEvent[] = [];
   const order = new EventSequencer({
-    leavesRoom: () => true,
+    leavesGap: () => true,
     stateOf: () => state,
     now: () => ({ ms: NOW_MS, ns: 0 }),
   });
@@ -54,7 +54,7 @@ function started(second: number, level: Level) {
     pass: () => {
       for (const run of timers.splice(0)) run();
     },
-    told: () => news.map(({ time, toldTime = time, level: of }) => [toldTime.ms / 1000, of]),
+    told: () => news.map(({ time, dataTime = time, level: of }) => [dataTime.ms / 1000, of]),
   };
 }
 

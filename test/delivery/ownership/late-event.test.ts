@@ -27,7 +27,7 @@ test("an owed event is no news for who was told it, after any number of attempts
     const late = tries(event, handler, 1 + random.below(6));
     expect(isNewsAfter(event, late)).toBe(false);
     expect(beforeLate(late, handler).time).toEqual(time);
-    expect(late.toldTime).toEqual(time);
+    expect(late.dataTime).toEqual(time);
     expect(isNewsAfter({ ...event, time: { ms: time.ms - 1, ns: 0 } }, late)).toBe(true);
   }
 });

@@ -12,7 +12,7 @@ function raised(second: number, level: Level, more: Partial<AlertEvent> = {}): A
 }
 
 const ALL_NEW = {
-  leavesRoom: () => true,
+  leavesGap: () => true,
   stateOf: () => undefined,
   now: () => ({ ms: 100_000, ns: 0 }),
 };
@@ -38,7 +38,7 @@ describe("the order of what a member raises", () => {
       const [before, now] = [all[i - 1], all[i]] as [AlertEvent, AlertEvent];
       expect(compareStamps(stampOf(before), stampOf(now))).toBeLessThan(0);
     }
-    const told = all.map(({ time, toldTime = time }) => toldTime.ms / 1000);
+    const told = all.map(({ time, dataTime = time }) => dataTime.ms / 1000);
     expect(told).toEqual([20, 15, 20, 17, 21]);
   });
 
@@ -76,7 +76,7 @@ describe("the order of what a member raises", () => {
   });
 
   test("beside members of earlier releases it is a nanosecond later, as there", () => {
-    const order = new EventSequencer({ ...ALL_NEW, leavesRoom: () => false });
+    const order = new EventSequencer({ ...ALL_NEW, leavesGap: () => false });
     order.placed(raised(20, 3));
     expect(order.placed(raised(15, 0)).time).toEqual({ ms: 20_000, ns: 1 });
   });
@@ -90,7 +90,7 @@ describe("the order of what a member raises", () => {
     const hosts = ["a", "b", "c"].map((host) => raised(1, 3, { tags: { host } }));
     const all = placed([...hosts, ...hosts]);
     expect(all.map(({ time }) => time.ms - 1_000)).toEqual([0, 1, 2, 0, 1, 2]);
-    expect(all.map(({ toldTime = all[0]?.time }) => toldTime?.ms)).toEqual(all.map(() => 1_000));
+    expect(all.map(({ dataTime = all[0]?.time }) => dataTime?.ms)).toEqual(all.map(() => 1_000));
   });
 
   test("the same late event again is the same event", () => {
@@ -112,8 +112,8 @@ describe("the order of what a member raises", () => {
     const order = new EventSequencer(ALL_NEW);
     const of = (i: number, second: number) => raised(second, 0, { id: `id${i}` });
     for (let i = 0; i <= RAISED_IDS_MAX; i++) order.placed(of(i, 20));
-    expect(order.placed(of(0, 15)).toldTime).toBeUndefined();
-    expect(order.placed(of(RAISED_IDS_MAX, 15)).toldTime).toEqual({ ms: 15_000, ns: 0 });
+    expect(order.placed(of(0, 15)).dataTime).toBeUndefined();
+    expect(order.placed(of(RAISED_IDS_MAX, 15)).dataTime).toEqual({ ms: 15_000, ns: 0 });
   });
 
   test("a member that is alone places all after the topic's last event, the same point twice, too", () => {
@@ -126,7 +126,7 @@ describe("the order of what a member raises", () => {
       return alone;
     });
     expect(all.map(({ time }) => time.ms)).toEqual([20_000, 20_100, 20_101, 20_102, 21_000]);
-    expect(all.map(({ toldTime, time }) => (toldTime ?? time).ms / 1000)).toEqual([
+    expect(all.map(({ dataTime, time }) => (dataTime ?? time).ms / 1000)).toEqual([
       20, 15, 15, 20, 21,
     ]);
   });

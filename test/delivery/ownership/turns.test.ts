@@ -79,7 +79,7 @@ function dues(
 const heldBy = (rank: number, at: number) => (lane: SendQueue) => {
   lane.holder = OWNERS[rank] as MemberId;
   lane.renewedAt = at;
-  lane.heldSince = at;
+  lane.holdSince = at;
 };
 
 /** Of those that wait for the holder. */

@@ -63,17 +63,17 @@ function pair(owners: readonly number[] = [1, 2]) {
       stamps,
     });
     const acting = () => owners.map(memberId);
-    const stories = new Map<string, AlertTimeline>();
+    const timelines = new Map<string, AlertTimeline>();
     const reads = new ClusterTopics({
       ...parts,
       local: states,
       acting,
       isShared,
-      stories: () => stories,
+      timelines: () => timelines,
     });
     sync.open();
     reads.open();
-    return { member, states, closed, sync, reads, stamps, stories };
+    return { member, states, closed, sync, reads, stamps, timelines };
   };
   return { a: site(members[0]), b: site(members[1]), clock, network };
 }
@@ -84,13 +84,13 @@ const sorted = (states: readonly EventState[] | undefined) =>
 test("a member that does not own a topic asks an owner what became of its alerts", async () => {
   const { a, b } = pair([2]);
   const time = { ms: 5, ns: 7 };
-  const story: AlertTimeline = {
+  const timeline: AlertTimeline = {
     changes: [{ time, level: CRITICAL }],
     handlers: [{ handler: "slack", outcome: "told", reason: "sent", at: time }],
   };
-  b.stories.set("disk", story);
-  expect(await a.reads.stories("t")).toEqual(new Map([["disk", story]]));
-  expect(await b.reads.stories("t")).toBeUndefined();
+  b.timelines.set("disk", timeline);
+  expect(await a.reads.timelines("t")).toEqual(new Map([["disk", timeline]]));
+  expect(await b.reads.timelines("t")).toBeUndefined();
 });
 
 describe("alerts of a script", () => {
@@ -100,12 +100,12 @@ describe("alerts of a script", () => {
     const { a, b } = pair();
     b.states.mergeState(topic, { ...state("x", 9), details: "all of it", tags: { host: "h" } });
     const time = { ms: 5, ns: 7 };
-    b.stories.set("x", { changes: [{ time, level: CRITICAL }], handlers: [] });
+    b.timelines.set("x", { changes: [{ time, level: CRITICAL }], handlers: [] });
     expect(await a.reads.list("", OK)).toMatchObject([{ id: topic, level: 2 }]);
     expect(await a.reads.get(topic)).toMatchObject({ id: topic, level: 2 });
     expect(await a.reads.events(topic, OK)).toMatchObject([{ id: "x", tags: { host: "h" } }]);
     expect(await a.reads.event(topic, "x")).toMatchObject({ details: "all of it" });
-    expect([...((await a.reads.stories(topic)) ?? [])]).toHaveLength(1);
+    expect([...((await a.reads.timelines(topic)) ?? [])]).toHaveLength(1);
     expect(await a.reads.event(topic, "y")).toBeUndefined();
     expect(await a.reads.events("main:other:alert2", OK)).toBeUndefined();
   });

@@ -9,7 +9,7 @@ import { event } from "../../alert/support.ts";
 
 const tagged = stateOf(event({ id: "a", tags: { host: "h1", __proto__x: "é" } }));
 const { tags: _, task: _task, name: _name, ...untagged } = stateOf(event({ id: "b" }));
-const late = stateOf(event({ id: "c", toldTime: { ms: 900_000, ns: 1 } }));
+const late = stateOf(event({ id: "c", dataTime: { ms: 900_000, ns: 1 } }));
 const states = [tagged, untagged, late];
 const wire = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 

@@ -399,23 +399,23 @@ describe("a member that was removed from its cluster", () => {
   test("sends nothing, and tells what is not as it was known when it goes on by itself", async () => {
     const { service, raise, pass, told } = begin();
     await raise(WARNING);
-    service.setAside(true, "removed");
+    service.setSuspended(true, "removed");
     await raise(CRITICAL);
     await pass(HOUR_MS);
     expect(told()).toEqual([WARNING]);
     const [step] = service.reports.trace("t", event().id).at(-1)?.steps ?? [];
     expect(step).toMatchObject({ verdict: "stopped" });
     expect(step?.reason).toBe("the member was removed from its cluster, whose others send");
-    service.setAside(false, "asked");
+    service.setSuspended(false, "asked");
     await pass(1_000);
     expect(told()).toEqual([WARNING, CRITICAL]);
   });
 
   test("tells nothing of that time when it joins a cluster, which has told it", async () => {
     const { service, raise, pass, told } = begin();
-    service.setAside(true, "removed");
+    service.setSuspended(true, "removed");
     await raise(CRITICAL);
-    service.setAside(false, "joined");
+    service.setSuspended(false, "joined");
     await pass(HOUR_MS);
     expect(told()).toEqual([]);
     await raise(WARNING);
@@ -424,7 +424,7 @@ describe("a member that was removed from its cluster", () => {
 
   test("goes on with what members divide among them, which nobody else has seen", async () => {
     const { service, fake } = begin();
-    service.setAside(true, "removed");
+    service.setSuspended(true, "removed");
     service.publish(event({ isDivided: true }), "cluster");
     await quiet();
     expect(fake.sent.length).toBe(1);

@@ -376,7 +376,7 @@ describe("a script that is changed while an alert is firing", () => {
         for (const [key, state] of before.alerts.states) t.alerts.states.set(key, state);
         t.start("a", script("host-", "old"));
         await t.write(`m,h=x v=2 ${second}000000000\n`);
-        return t.alerts.events.map((event) => [eventKey(event), event.toldTime?.ms]);
+        return t.alerts.events.map((event) => [eventKey(event), event.dataTime?.ms]);
       }),
     );
     expect(first?.map(([key]) => key)).toEqual(second?.map(([key]) => key) ?? []);

@@ -63,7 +63,7 @@ async function world(lengths: readonly number[], script = SCRIPT) {
       topic: "disk",
       id: "db1",
       time: { ms, ns: 0 },
-      toldTime: { ms, ns: 0 },
+      dataTime: { ms, ns: 0 },
       atMs: ms,
       ...(isEnd ? { level: OK, previousLevel: CRITICAL } : { level: CRITICAL, previousLevel: OK }),
       message: "db1 is full",

@@ -103,12 +103,12 @@ test.each([
   ["what the script said before", ".id('{{ index .Tags \"host\" }}')", "cpu:host=a", false],
   ["the group with a word before it", ".id('host {{ .Group }}')", "host host=a", true],
   ["the group with another word", ".id('host {{ .Group }}')", "cpu:host=a", false],
-])("a changed task and an alert whose ID is %s", async (_, more, id, isSo) => {
+])("a changed task and an alert whose ID is %s", async (_, more, id, isSuspended) => {
   const script = `dbrp "d"."r" stream|from()|alert().topic('system')${more}`;
   const modified = new Date(TIME.ms + 1000).toISOString();
   const { topic, state } = alertIn("system", "cpu");
   const alert = { topic, state: { ...state, id, name: "cpu", tags: { host: "a" } } };
-  const why = isSo ? "" : "task cpu uses different alert IDs now";
+  const why = isSuspended ? "" : "task cpu uses different alert IDs now";
   expect(await reasonOf({ task: { script, modified } }, alert)).toBe(why);
   const before = new Date(TIME.ms - 1000).toISOString();
   expect(await reasonOf({ task: { script, modified: before } }, alert)).toBe("");

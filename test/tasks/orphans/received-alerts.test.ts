@@ -165,7 +165,7 @@ test("a manually resolved alert fires again if it is still being sent", async ()
     await site.hear(["Down"]);
   }
   expect(site.topic.events.map(({ level }) => level)).toEqual([3, 0, 3]);
-  expect(site.topic.events[2]?.toldTime).toEqual(at(START_MS));
+  expect(site.topic.events[2]?.dataTime).toEqual(at(START_MS));
 });
 
 test("messages that waited while the process was paused do not open an alert that has ended", async () => {
@@ -227,7 +227,7 @@ test("members raise equal events, also when the clock of one is behind", async (
   const endMs = one.clock.now().ms;
   for (let i = 0; i < 3; i++) await both(endMs);
   expect(one.topic.told).toHaveLength(2);
-  const end = one.topic.events[1]?.toldTime ?? at(0);
+  const end = one.topic.events[1]?.dataTime ?? at(0);
   expect(formatTime(end.ms, end.ns)).toBe("2026-03-01T10:03:00Z");
 });
 

@@ -97,8 +97,8 @@ export function encodeHistoryResponse(response: HistoryResponse): unknown {
 
 /** Encodes an event, its delivery outcomes and its acknowledgements in their stored format. */
 function eventLines(event: HistoryEvent): readonly string[] {
-  const { topic, id, level, time, toldTime } = event;
-  const of = { topic, id, level, time, toldTime };
+  const { topic, id, level, time, dataTime } = event;
+  const of = { topic, id, level, time, dataTime };
   return [
     encodeEntry({ kind: "event", event }),
     ...event.ends.map((end) => encodeEntry({ kind: "end", end: { ...of, ...end } })),

@@ -90,8 +90,8 @@ export function encodePeerMessage(message: PeerMessage): unknown {
         message.id,
         message.handler,
         ...(message.queued === true ? [true] : []),
-        ...(message.queued === true && message.pace !== undefined
-          ? [encodeRate(message.pace)]
+        ...(message.queued === true && message.rate !== undefined
+          ? [encodeRate(message.rate)]
           : []),
       ];
     case "pass":
@@ -129,7 +129,7 @@ export function readPeerMessage(input: unknown): PeerMessage {
         kind,
         ...readSendQueueId(rest.slice(0, 3)),
         ...(rest[3] === true ? { queued: true } : {}),
-        ...(rest[4] === undefined ? {} : { pace: readRate(rest[4]) }),
+        ...(rest[4] === undefined ? {} : { rate: readRate(rest[4]) }),
       };
     case "pass":
       return {
@@ -157,8 +157,8 @@ export function readPeerMessage(input: unknown): PeerMessage {
 }
 
 function encodeRate({ pausedMs, gapMs, dueMs }: ReceiverRate): unknown {
-  const pace = [Math.ceil(pausedMs), Math.ceil(gapMs)];
-  return dueMs === undefined ? pace : [...pace, Math.ceil(dueMs)];
+  const rate = [Math.ceil(pausedMs), Math.ceil(gapMs)];
+  return dueMs === undefined ? rate : [...rate, Math.ceil(dueMs)];
 }
 
 function readRate(input: unknown): ReceiverRate {

@@ -33,7 +33,7 @@ export class Acceptance {
 
   becomeOwner(pending: PendingEvent): void {
     const { counts, events, disputes, ports } = this.#deps;
-    disputes.letGo(pending);
+    disputes.release(pending);
     if (this.#awaitsHandlers && !pending.solo && !pending.inline) {
       counts.add("waits_for_handlers");
       this.#unaccepted.add(pending);

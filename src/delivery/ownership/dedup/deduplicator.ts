@@ -55,7 +55,7 @@ export class Deduplicator {
     const local = scope === "local" && !inline;
     const solo = local || alone;
     // The original of a late event has already been recorded and reported to the arbiter.
-    const isLate = event.owedTo !== undefined;
+    const isLate = event.resendTo !== undefined;
     // Events from a partitioned source have only one producer, so there is nothing to arbitrate.
     const isArbitrated = !solo && !isLate && !isDivided;
     if (inline && !isLate) this.#deps.ports.record(event);
@@ -96,11 +96,11 @@ export class Deduplicator {
    * completion.
    */
   resend(event: AlertEvent, handler: string, since: Time): void {
-    const { toldTime = event.time } = event;
+    const { dataTime = event.time } = event;
     const last = this.#deps.completions.last(event.topic, event.id, handler)?.stamp;
     const isSent = last !== undefined && compareTime(last.ms, last.ns, since.ms, since.ns) >= 0;
     const time = isSent ? { ms: last.ms, ns: last.ns } : since;
-    const placed = { ...event, time, toldTime };
+    const placed = { ...event, time, dataTime };
     // Without a known completion, use a late event, which is skipped if the handler has already
     // sent it.
     this.#publishLate((isSent ? repeatedEvent : lateEvent)(placed, handler), handler);
@@ -140,7 +140,7 @@ export class Deduplicator {
     this.#markSource(pending, from, before);
     if (passed) this.#deps.ports.takenOver(event);
     this.#countStrangeOwner(event.topic);
-    this.#takeIn(pending, disputes.judge(pending, from, before));
+    this.#takeIn(pending, disputes.arbitrate(pending, from, before));
     if (pending.settled) return;
     if (this.#deps.isLeaving()) this.#passOn(pending);
     this.#deps.persistence.storeIfAlone(pending);

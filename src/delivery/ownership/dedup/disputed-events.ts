@@ -43,7 +43,7 @@ export class DisputedEvents {
     const { self } = this.#deps;
     const { topic, id } = pending.event;
     pending.before = this.#arbiter.lastOf(topic, id, self) ?? "first";
-    return this.judge(pending, self, pending.before);
+    return this.arbitrate(pending, self, pending.before);
   }
 
   /**
@@ -82,7 +82,7 @@ export class DisputedEvents {
    * Decides whether to accept a producer's new event. A delayed event is decided later, by
    * callback.
    */
-  judge(pending: PendingEvent, producer: MemberId, last: Before): Verdict {
+  arbitrate(pending: PendingEvent, producer: MemberId, last: Before): Verdict {
     if (last === undefined) return "take";
     const { counts, delayMs, now, rankings, self, timers } = this.#deps;
     const said = reportOf(producer, pending.event, last, true);
@@ -99,7 +99,7 @@ export class DisputedEvents {
   }
 
   /** Stops tracking an event that was accepted or dropped for another reason. */
-  letGo(pending: PendingEvent): void {
+  release(pending: PendingEvent): void {
     const { disputed } = pending;
     if (disputed === undefined) return;
     pending.disputed = undefined;
@@ -126,7 +126,7 @@ export class DisputedEvents {
   #decided(said: ProducerReport, how: "take" | "drop"): void {
     const pending = this.#kept.get(said);
     if (pending === undefined) return;
-    this.letGo(pending);
+    this.release(pending);
     if (how === "drop") this.#deps.events.dropDisputed(pending, "lead_said_same");
     else {
       const { acceptance, counts, dispatch } = this.#deps;

@@ -19,18 +19,18 @@ import type { AlertEvent, EventState } from "#alert/event.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import {
   CLOCK_BACK_MS,
-  LATE_ROOM_MS,
+  LATE_GAP_MS,
   RAISED_AT_ONCE_MAX,
   RAISED_IDS_MAX,
-  REPEATS_ROOM_MS,
+  REPEATS_GAP_MS,
 } from "../limits.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
 
-type Raised = Pick<AlertEvent, "time" | "level" | "toldTime" | "tags">;
+type Raised = Pick<AlertEvent, "time" | "level" | "dataTime" | "tags">;
 
 export interface EventSequencerDeps {
   /** True if all members use the 1 ms gap. Older releases do not, and all members must agree. */
-  leavesRoom(): boolean;
+  leavesGap(): boolean;
   /** Returns the topic's state for the event's alert. */
   stateOf(event: AlertEvent): EventState | undefined;
   now(): Time;
@@ -63,7 +63,7 @@ export class EventSequencer {
       const [oldest = ""] = this.#last.keys();
       this.#last.delete(oldest);
     }
-    return placedAfter(before, event, () => this.#deps.leavesRoom());
+    return placedAfter(before, event, () => this.#deps.leavesGap());
   }
 
   /** True if this member has raised an event of the alert. */
@@ -91,7 +91,7 @@ export class EventSequencer {
     if (last === undefined) return event;
     const { ms, ns } = event.time;
     if (compareTime(ms, ns, last.time.ms, last.time.ns) > 0) return event;
-    return at(event, later(last.time, roomBetween(last, event)));
+    return at(event, later(last.time, gapBetween(last, event)));
   }
 
   /**
@@ -112,14 +112,14 @@ export class EventSequencer {
 function lastOf(event: AlertEvent, { time, level, tags = event.tags }: EventState): Raised {
   // Another member has already raised the event, or the level has not changed.
   const isSame = level === event.level;
-  return isSame ? { time, level, tags: event.tags, toldTime: event.time } : { time, level, tags };
+  return isSame ? { time, level, tags: event.tags, dataTime: event.time } : { time, level, tags };
 }
 
 export function keyOf({ topic, id }: AlertEvent): string {
   return `${topic}\u0000${id}`;
 }
 
-function placedAfter(before: Raised[], event: AlertEvent, leavesRoom: () => boolean): AlertEvent {
+function placedAfter(before: Raised[], event: AlertEvent, leavesGap: () => boolean): AlertEvent {
   const last = before.at(-1);
   const { time, level, tags } = event;
   if (last === undefined || compareTime(time.ms, time.ns, last.time.ms, last.time.ns) > 0) {
@@ -129,22 +129,22 @@ function placedAfter(before: Raised[], event: AlertEvent, leavesRoom: () => bool
   }
   const own = before.findLast((one) => areSame(one.tags, tags));
   if (own !== undefined && isRepeat(own, event)) {
-    return own.toldTime === undefined ? event : at(event, own.time);
+    return own.dataTime === undefined ? event : at(event, own.time);
   }
-  const hasRoom = leavesRoom();
+  const hasRoom = leavesGap();
   // In older releases, a higher level at the same timestamp already sorts later.
   const isLater = !hasRoom && compareStamps(stampOf(event), stampOf(last)) > 0;
-  const next = hasRoom ? later(last.time, roomBetween(last, event)) : justAfter(last.time);
+  const next = hasRoom ? later(last.time, gapBetween(last, event)) : justAfter(last.time);
   const placed = isLater ? event : at(event, next);
-  before.push(isLater ? { time, level, tags } : { time: placed.time, level, tags, toldTime: time });
+  before.push(isLater ? { time, level, tags } : { time: placed.time, level, tags, dataTime: time });
   if (before.length > RAISED_AT_ONCE_MAX) before.shift();
   return placed;
 }
 
 /** True if the event comes from the same point, written twice or seen in two windows. */
-function isRepeat({ time, level, toldTime = time }: Raised, event: AlertEvent): boolean {
+function isRepeat({ time, level, dataTime = time }: Raised, event: AlertEvent): boolean {
   const { ms, ns } = event.time;
-  return level === event.level && compareTime(toldTime.ms, toldTime.ns, ms, ns) === 0;
+  return level === event.level && compareTime(dataTime.ms, dataTime.ns, ms, ns) === 0;
 }
 
 function areSame(a: AlertEvent["tags"], b: AlertEvent["tags"]): boolean {
@@ -153,16 +153,16 @@ function areSame(a: AlertEvent["tags"], b: AlertEvent["tags"]): boolean {
 }
 
 function at(event: AlertEvent, time: Time): AlertEvent {
-  return { ...event, time, toldTime: event.toldTime ?? event.time };
+  return { ...event, time, dataTime: event.dataTime ?? event.time };
 }
 
 /**
  * Returns the gap to leave. After a clock change it is larger, because many repeats may have to fit
  * in.
  */
-function roomBetween(last: Pick<Raised, "time" | "level">, { level, time }: Raised): number {
+function gapBetween(last: Pick<Raised, "time" | "level">, { level, time }: Raised): number {
   const isBack = last.time.ms - time.ms >= CLOCK_BACK_MS;
-  return isBack && level !== last.level ? REPEATS_ROOM_MS : LATE_ROOM_MS;
+  return isBack && level !== last.level ? REPEATS_GAP_MS : LATE_GAP_MS;
 }
 
 function later({ ms, ns }: Time, byMs: number): Time {

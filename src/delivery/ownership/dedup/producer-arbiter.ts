@@ -13,7 +13,7 @@
  */
 
 import type { MemberId } from "#cluster/ports.ts";
-import { LEAD_IDS_MAX, REPEAT_PATIENCE } from "../limits.ts";
+import { LEAD_IDS_MAX, REPEAT_WAIT_FACTOR } from "../limits.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 
 /** One producer's report of an event. */
@@ -96,9 +96,9 @@ export class ProducerArbiter {
   }
 
   /**
-   * Records a producer's event and returns the verdict. If `judge` is false, it is only recorded.
+   * Records a producer's event and returns the verdict. If `arbitrate` is false, it is only recorded.
    */
-  report(event: ProducerReport, judge: boolean): Verdict {
+  report(event: ProducerReport, arbitrate: boolean): Verdict {
     const entry = this.#entry(event);
     const { before, stamp } = event;
     if (before !== undefined && compareStamps(stamp, before) < 0) entry.isScrambled = true;
@@ -107,14 +107,14 @@ export class ProducerArbiter {
       const late = this.#isLate(entry, event);
       this.#note(entry, event, false);
       this.#leadReported(entry, event, late);
-      if (late && judge) return "drop";
+      if (late && arbitrate) return "drop";
       take(entry, event);
       return "take";
     }
     const odd = this.#isOdd(entry, event);
     this.#note(entry, event, odd);
     const now = this.#deps.now();
-    if (odd && judge) {
+    if (odd && arbitrate) {
       entry.kept = [...entry.kept, { event, at: now }];
       return "keep";
     }
@@ -223,7 +223,7 @@ export class ProducerArbiter {
    * True if the producer's last report is within the delay, or its next repeat is not yet overdue.
    */
   #isRecent({ at, gap }: Producer, now: number): boolean {
-    return now - at <= this.#deps.delayMs || now - at < REPEAT_PATIENCE * gap;
+    return now - at <= this.#deps.delayMs || now - at < REPEAT_WAIT_FACTOR * gap;
   }
 
   /**

@@ -32,18 +32,18 @@ export function repeatedEvent(event: AlertEvent, handler: string): AlertEvent {
 }
 
 function moved(event: AlertEvent, handler: string): AlertEvent {
-  const { time, toldTime = time } = event;
+  const { time, dataTime = time } = event;
   const ns = time.ns + moveOf(handler);
   const placed = ns > 999_999 ? { ms: time.ms + 1, ns: ns - 1_000_000 } : { ms: time.ms, ns };
-  return { ...event, time: placed, toldTime, owedTo: handler };
+  return { ...event, time: placed, dataTime, resendTo: handler };
 }
 
 /** Returns how often the event's timestamp was moved for this handler. */
 function movesOf(
-  { time, toldTime = time }: Pick<AlertEvent, "time" | "toldTime">,
+  { time, dataTime = time }: Pick<AlertEvent, "time" | "dataTime">,
   handler: string,
 ): number {
-  const ns = (time.ms - toldTime.ms) * 1_000_000 + time.ns - toldTime.ns;
+  const ns = (time.ms - dataTime.ms) * 1_000_000 + time.ns - dataTime.ns;
   return ns > 0 && ns % moveOf(handler) === 0 ? ns / moveOf(handler) : 0;
 }
 
@@ -52,24 +52,24 @@ function movesOf(
  * completion.
  */
 export function wasSentBefore({ event, stamp }: Late, last: Stamp): boolean {
-  const { owedTo, toldTime } = event;
-  if (owedTo === undefined) return false;
+  const { resendTo, dataTime } = event;
+  if (resendTo === undefined) return false;
   // Two owners can give escalation steps of different levels the same timestamp.
   if (last.ms === stamp.ms && last.ns === stamp.ns) return last.level >= stamp.level;
-  const isRetried = toldTime !== undefined && movesOf(event, owedTo) % 2 === 1;
-  const before = isRetried ? { ...toldTime, level: stamp.level } : stampBefore(stamp, owedTo);
+  const isRetried = dataTime !== undefined && movesOf(event, resendTo) % 2 === 1;
+  const before = isRetried ? { ...dataTime, level: stamp.level } : stampBefore(stamp, resendTo);
   return compareStamps(before, last) <= 0;
 }
 
 /** Undoes the moves of failed attempts, which gives the timestamp that the other owners know. */
 export function beforeLate(event: AlertEvent, handler: string): AlertEvent {
-  const { toldTime } = event;
-  const isDeferred = toldTime !== undefined && movesOf(event, handler) % 2 === 1;
-  return isDeferred ? { ...event, time: toldTime } : event;
+  const { dataTime } = event;
+  const isDeferred = dataTime !== undefined && movesOf(event, handler) % 2 === 1;
+  return isDeferred ? { ...event, time: dataTime } : event;
 }
 
 interface Late {
-  readonly event: Pick<AlertEvent, "owedTo" | "time" | "toldTime">;
+  readonly event: Pick<AlertEvent, "resendTo" | "time" | "dataTime">;
   readonly stamp: Stamp;
 }
 

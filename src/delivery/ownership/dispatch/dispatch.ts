@@ -101,7 +101,7 @@ export class Dispatch {
       // A `settled` message may be late, so it does not prove that the queue's current holder has
       // finished.
       if (via === "notice") queue.holder = undefined;
-      queue.heldSince = queue.holder === undefined ? undefined : now;
+      queue.holdSince = queue.holder === undefined ? undefined : now;
       queue.renewedAt = now;
     }
     for (const send of upTo(queue, entry.stamp)) this.#closeIfOlder(send, entry, via);
@@ -121,8 +121,8 @@ export class Dispatch {
     // send as queued, even one that has started.
     const isOther = queue.holder !== from || (queue.holderQueued && !isQueued);
     // An owner that waits for its group is not hung.
-    if (isOther || queue.heldSince === undefined || how === "grouped") {
-      queue.heldSince = now;
+    if (isOther || queue.holdSince === undefined || how === "grouped") {
+      queue.holdSince = now;
       queue.holderQueued = isQueued;
     }
     if (pausedMs > 0) queue.pausedUntil = now + Math.min(pausedMs, RATE_LIMITS.askedMaxMs);
@@ -184,7 +184,7 @@ export class Dispatch {
    * Applies a `pass` message for an event that is settled here, which only releases the senders'
    * holds.
    */
-  letGo({ event: { topic, id }, handlers, failed }: PassMessage): void {
+  release({ event: { topic, id }, handlers, failed }: PassMessage): void {
     for (const handler of handlers ?? []) {
       const queue = this.queues.get({ topic, id, handler });
       if (queue?.holder === undefined || !failed.includes(queue.holder)) continue;

@@ -32,7 +32,7 @@ export class SendQueueRunner {
   /** Queues whose first send is due but blocked. */
   readonly #blocked = new Set<SendQueue>();
   /** Queues that are waiting for the takeover check. */
-  readonly #asking = new Set<SendQueue>();
+  readonly #awaitingCheck = new Set<SendQueue>();
   /** Queues to run when `together` returns. */
   #later: Set<SendQueue> | undefined;
   readonly #rerun = (queue: SendQueue): void => this.run(queue);
@@ -78,9 +78,9 @@ export class SendQueueRunner {
   }
 
   /** Runs the queues that were waiting for the takeover check. */
-  runAsked(): void {
-    const queues = [...this.#asking];
-    this.#asking.clear();
+  runChecked(): void {
+    const queues = [...this.#awaitingCheck];
+    this.#awaitingCheck.clear();
     for (const queue of queues) this.run(queue);
   }
 
@@ -98,7 +98,7 @@ export class SendQueueRunner {
     for (;;) {
       const send = queue.sends[0];
       if (send === undefined) {
-        this.#rest(queue);
+        this.#keepUntilHoldEnds(queue);
         return;
       }
       if (send.state === "sending") return;
@@ -117,7 +117,7 @@ export class SendQueueRunner {
         continue;
       }
       if (TAKEOVERS.has(due.why) && !deps.takeoverCheck.isAnswered(due.at)) {
-        this.#asking.add(queue);
+        this.#awaitingCheck.add(queue);
         deps.takeoverCheck.ask();
         return;
       }
@@ -137,7 +137,7 @@ export class SendQueueRunner {
   }
 
   /** Keeps an empty queue that another owner holds, until that hold expires. */
-  #rest(queue: SendQueue): void {
+  #keepUntilHoldEnds(queue: SendQueue): void {
     const { timers, delayMs } = this.#deps;
     const until = queue.renewedAt + delayMs;
     if (queue.holder === undefined || until <= this.#deps.now()) {

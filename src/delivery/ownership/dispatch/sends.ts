@@ -17,7 +17,7 @@ export class Sends {
   readonly #deps: SendsDeps;
   readonly #sending = new Map<number, PendingSend>();
   #tickets = 0;
-  #hasBeat = false;
+  #hasHeartbeat = false;
   /** The end of the period that `hurry` starts, in active time. */
   #hurriedUntil = Number.NEGATIVE_INFINITY;
   /** Takeover counts for rank 1, rank 2, and all higher ranks including stand-ins. */
@@ -80,7 +80,7 @@ export class Sends {
     const mayBeSent = this.#mayBeSent(send);
     deps.outputs.push({ kind: "start", ticket, event, handler: send.handler, mayBeSent });
     if (send.pending.solo) return;
-    const isExpected = why === "sent_by_rank_0" && !this.#isLate(send) && !this.#wasAnothers(send);
+    const isExpected = why === "sent_by_rank_0" && !this.#isLate(send) && !this.#isTakeover(send);
     if (!isExpected) this.sendHold(send);
     send.holdAt = this.#holdAt();
     this.startHeartbeat();
@@ -128,20 +128,20 @@ export class Sends {
     const { topic, id, handler } = send.queue;
     if (this.#deps.hasBug("no-hold")) return;
     counts.add("heartbeats_sent");
-    const pace = ports.waitOf(send.ticket);
-    const isAsked = pace !== undefined && pace.pausedMs + pace.gapMs + (pace.dueMs ?? 0) > 0;
-    const queued = this.isWaiting(send) ? { queued: true, ...(isAsked ? { pace } : {}) } : {};
+    const rate = ports.waitOf(send.ticket);
+    const isLimited = rate !== undefined && rate.pausedMs + rate.gapMs + (rate.dueMs ?? 0) > 0;
+    const queued = this.isWaiting(send) ? { queued: true, ...(isLimited ? { rate } : {}) } : {};
     outbox.messageOwners(send.pending, { kind: "hold", topic, id, handler, ...queued } as const);
   }
 
   /** Starts the heartbeat, which sends `hold` for all started and blocked sends. */
   startHeartbeat(): void {
-    if (this.#hasBeat) return;
-    this.#hasBeat = true;
+    if (this.#hasHeartbeat) return;
+    this.#hasHeartbeat = true;
     const { delayMs, now, timers } = this.#deps;
     timers.set(now() + delayMs / HOLDS_PER_DELAY, () => {
-      this.#hasBeat = false;
-      this.#beat();
+      this.#hasHeartbeat = false;
+      this.#heartbeat();
     });
   }
 
@@ -149,7 +149,7 @@ export class Sends {
    * Sends the `hold` messages. In a long queue they are less frequent, because peers see its
    * progress.
    */
-  #beat(): void {
+  #heartbeat(): void {
     const { dispatch, now } = this.#deps;
     let said = 0;
     for (const send of [...this.#sending.values(), ...dispatch.runner.blocked()]) {
@@ -210,7 +210,7 @@ export class Sends {
    * True if another owner sent the alert's last event. It may send the next one too, unless it gets
    * a `hold`.
    */
-  #wasAnothers({ queue }: PendingSend): boolean {
+  #isTakeover({ queue }: PendingSend): boolean {
     const last = this.#deps.completions.last(queue.topic, queue.id, queue.handler);
     return last !== undefined && last.by !== this.#deps.self;
   }

@@ -137,7 +137,7 @@ export class TakeoverDelay {
   forgetGone(queue: SendQueue): void {
     if (queue.holder === undefined || this.#isThere(queue.holder)) return;
     queue.holder = undefined;
-    queue.heldSince = undefined;
+    queue.holdSince = undefined;
   }
 
   #isThere(member: MemberId): boolean {
@@ -221,11 +221,11 @@ export class TakeoverDelay {
    */
   #holdCap(queue: SendQueue, rank: number): number | undefined {
     const { delayMs } = this.#deps;
-    const { heldSince, holder, holderQueued, pausedUntil } = queue;
-    if (holder === undefined || heldSince === undefined) return undefined;
+    const { holdSince, holder, holderQueued, pausedUntil } = queue;
+    if (holder === undefined || holdSince === undefined) return undefined;
     const progress = this.progress.of(queue, holder);
     const movedAt = holderQueued ? Math.max(progress.sentAt, progress.pausedUntil) : NEVER;
-    const since = Math.max(heldSince, movedAt, pausedUntil);
+    const since = Math.max(holdSince, movedAt, pausedUntil);
     return since + (HOLD_CAP_DELAYS + rank - 1) * delayMs;
   }
 

@@ -10,7 +10,7 @@ import { digestOf } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { CoreComponents } from "../components.ts";
 import { ANNOUNCE_RETRY_MS, INLINE_TOPICS_MAX, PAGE_MAX, WITHDRAWN_KEPT_MAX } from "../limits.ts";
-import { askRegularly } from "../protocol/log-sync-client.ts";
+import { syncPeriodically } from "../protocol/log-sync-client.ts";
 import type { InlineTopicMembers } from "./inline-topic-members.ts";
 
 /** One page of a list. */
@@ -83,7 +83,7 @@ export class Announcements {
 
   constructor(deps: AnnouncementsDeps) {
     this.#deps = deps;
-    askRegularly(deps, (member) => this.linked(member));
+    syncPeriodically(deps, (member) => this.linked(member));
   }
 
   /** Starts announcing. Call it once the tasks have started. */

@@ -21,7 +21,7 @@ export class InlineTopicSharing {
    * ignored.
    */
   readonly #closing = new Map<string, number>();
-  #looks = 0;
+  #checks = 0;
 
   constructor(deps: InlineTopicSharingDeps) {
     this.#deps = deps;
@@ -59,7 +59,7 @@ export class InlineTopicSharing {
     if (!this.#deps.inlineMembers.close(topic)) return;
 
     this.#handOver(topic);
-    const look = ++this.#looks;
+    const look = ++this.#checks;
     this.#closing.set(topic, look);
     const { timers, now } = this.#deps;
     const last = now() + LEAVE_MAX_MS;
@@ -74,7 +74,7 @@ export class InlineTopicSharing {
       return;
     }
     this.#closing.delete(topic);
-    this.#letGo(topic);
+    this.#release(topic);
     this.#deps.inlineMembers.withdraw(topic);
     this.#announce(topic, "");
   }
@@ -87,7 +87,7 @@ export class InlineTopicSharing {
   }
 
   /** Leaves the topic's group, and drops the events that other members have. */
-  #letGo(topic: string): void {
+  #release(topic: string): void {
     const { dispatch, events } = this.#deps;
     for (const pending of events.sharedOf(topic)) {
       if (pending.copies.isElsewhere()) dispatch.drop(pending, "handed_over");

@@ -102,7 +102,7 @@ export interface SendQueue extends SendQueueId {
   /** When a send of this member last ended; active time. */
   endedAt: number;
   /** The time of the first `hold` since the last progress. */
-  heldSince: number | undefined;
+  holdSince: number | undefined;
   /** True if the holder's request has not started yet, so that it may take a long time. */
   holderQueued: boolean;
   timer: HeapTimer | undefined;
@@ -241,7 +241,7 @@ export class SendQueues {
         holder: undefined,
         renewedAt: Number.NEGATIVE_INFINITY,
         endedAt: Number.NEGATIVE_INFINITY,
-        heldSince: undefined,
+        holdSince: undefined,
         holderQueued: false,
         timer: undefined,
         pausedUntil: Number.NEGATIVE_INFINITY,

@@ -104,12 +104,12 @@ export class PendingEvents {
   settle(pendingEvent: PendingEvent, reason: Reason | undefined): void {
     const { counts, journal, disputes } = this.#deps;
     if (reason !== undefined) counts.add(reason);
-    const { owedTo } = pendingEvent.event;
+    const { resendTo } = pendingEvent.event;
     // The owners keep a deferred event themselves, so a watcher need not.
-    if (owedTo !== undefined && pendingEvent.role === "watcher") {
-      this.#deps.ports.ended(pendingEvent.event, owedTo, "handed over");
+    if (resendTo !== undefined && pendingEvent.role === "watcher") {
+      this.#deps.ports.ended(pendingEvent.event, resendTo, "handed over");
     }
-    disputes.letGo(pendingEvent);
+    disputes.release(pendingEvent);
     pendingEvent.settled = true;
     this.#events.delete(pendingEvent.key);
     journal.markSafe(pendingEvent);

@@ -124,7 +124,7 @@ export class Persistence {
     if (journal.shared >= SHARED_ROWS_MAX) journal.releaseShared();
     if (this.#releasing || journal.shared === 0) return;
     this.#releasing = true;
-    timers.set(nextBeat(now()), () => {
+    timers.set(nextInterval(now()), () => {
       this.#releasing = false;
       journal.releaseShared();
     });
@@ -159,7 +159,7 @@ export class Persistence {
 
   /** Aligns the check with the heartbeat, so that events do not need a timer each. */
   #dueAt({ receivedAt, unsafe }: PendingEvent): number {
-    return unsafe === 0 ? nextBeat(receivedAt + SENT_WITHIN_MS) : receivedAt + SAFE_WAIT_MS;
+    return unsafe === 0 ? nextInterval(receivedAt + SENT_WITHIN_MS) : receivedAt + SAFE_WAIT_MS;
   }
 
   #arm(at: number): void {
@@ -188,6 +188,6 @@ export class Persistence {
   }
 }
 
-function nextBeat(at: number): number {
+function nextInterval(at: number): number {
   return at - (at % SHARED_TICK_MS) + SHARED_TICK_MS;
 }

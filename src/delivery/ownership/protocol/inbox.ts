@@ -72,11 +72,11 @@ export class Inbox {
   }
 
   #applyHold(from: MemberId, message: HoldMessage): void {
-    const { pace, topic, handler } = message;
-    const isGrouped = pace?.dueMs !== undefined;
-    if (pace !== undefined && !isGrouped) this.#deps.ports.adoptRate(topic, handler, pace);
+    const { rate, topic, handler } = message;
+    const isGrouped = rate?.dueMs !== undefined;
+    if (rate !== undefined && !isGrouped) this.#deps.ports.adoptRate(topic, handler, rate);
     const how = isGrouped ? "grouped" : message.queued === true ? "queued" : "sending";
-    this.#deps.dispatch.hold(message, from, how, pace?.pausedMs);
+    this.#deps.dispatch.hold(message, from, how, rate?.pausedMs);
   }
 
   #done(from: MemberId, message: DoneMessage): void {
@@ -97,7 +97,7 @@ export class Inbox {
     if (!events.has(key)) deduplicator.receive(from, message.event, undefined, true);
     const pending = events.get(key);
     if (pending === undefined) {
-      dispatch.letGo(message);
+      dispatch.release(message);
       this.#declined(key, message);
       return;
     }

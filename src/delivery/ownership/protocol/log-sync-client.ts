@@ -61,7 +61,7 @@ export class LogSyncClient {
   /** The membership version, incremented on each change. */
   #table = 0;
   /** Until this active time, disconnected members are waited for too. */
-  #patientUntil = Number.NEGATIVE_INFINITY;
+  #waitForAbsentUntil = Number.NEGATIVE_INFINITY;
   /**
    * Until this active time, members stored as gone are waited for, because they may have returned.
    */
@@ -98,7 +98,7 @@ export class LogSyncClient {
     const until = this.#deps.now() + wait;
     this.#startedUntil = until;
     this.#shut({ until, expect: this.#present(), extend: true, afterFirstMs: this.#waitMs() });
-    askRegularly(this.#deps, (member) => this.ask(member));
+    syncPeriodically(this.#deps, (member) => this.ask(member));
   }
 
   /** Called when a member connects. `again` means a reconnect, so messages may have been missed. */
@@ -113,7 +113,7 @@ export class LogSyncClient {
   stalled(): void {
     const until = this.#deps.now() + this.#waitMs();
     this.#shut({ until, expect: this.#present(), extend: true });
-    this.#askAll();
+    this.#requestAll();
   }
 
   /**
@@ -126,7 +126,7 @@ export class LogSyncClient {
     // Earlier responses omitted the topics that this member did not own then.
     this.#table++;
     this.#cursors.clear();
-    this.#askAll();
+    this.#requestAll();
   }
 
   /** Handles a response. `undefined` means that the call failed. */
@@ -139,7 +139,7 @@ export class LogSyncClient {
       this.#runs.delete(from);
       this.#deps.answered(from);
       this.openIfAllowed();
-      timers.set(this.#deps.now() + LOG_SYNC_RETRY_MS, () => this.#askAgain(from));
+      timers.set(this.#deps.now() + LOG_SYNC_RETRY_MS, () => this.#requestAgain(from));
       return;
     }
     this.#deps.learn(from, response);
@@ -160,7 +160,7 @@ export class LogSyncClient {
       this.#deps.answered(from);
       this.#gate.heard(this.#deps.now());
       this.#armGate();
-      this.#deps.timers.set(this.#deps.now() + LOG_SYNC_RETRY_MS, () => this.#askAgain(from));
+      this.#deps.timers.set(this.#deps.now() + LOG_SYNC_RETRY_MS, () => this.#requestAgain(from));
       return;
     }
     if (response.next === 0) {
@@ -176,7 +176,7 @@ export class LogSyncClient {
 
   /** Unblocks sends if no response is outstanding. Also called when a member is gone. */
   openIfAllowed(): void {
-    const isPatient = this.#deps.now() < this.#patientUntil;
+    const isPatient = this.#deps.now() < this.#waitForAbsentUntil;
     const isAway = (member: MemberId): boolean =>
       this.#isAway(member) || (!isPatient && this.#deps.isLost(member));
     if (this.#gate.tryOpen(isAway)) this.#deps.opened();
@@ -203,7 +203,7 @@ export class LogSyncClient {
     this.#gate.shut(how);
     this.#armGate();
     const at = this.#deps.now() + this.#waitMs();
-    this.#patientUntil = at;
+    this.#waitForAbsentUntil = at;
     this.#deps.timers.set(at, () => this.openIfAllowed());
   }
 
@@ -220,7 +220,7 @@ export class LogSyncClient {
     });
   }
 
-  #askAll(): void {
+  #requestAll(): void {
     for (const member of this.#deps.others()) {
       if (this.#deps.isLinked(member)) this.ask(member);
     }
@@ -236,13 +236,13 @@ export class LogSyncClient {
     this.#deps.ask(member, request);
   }
 
-  #askAgain(member: MemberId): void {
+  #requestAgain(member: MemberId): void {
     if (this.#gate.isShut && this.#deps.isLinked(member)) this.ask(member);
   }
 }
 
 /** Syncs with one connected member every full sync interval, with 10 % jitter. */
-export function askRegularly(
+export function syncPeriodically(
   deps: Pick<LogSyncClientDeps, "timers" | "random" | "fullSyncMs" | "now" | "others" | "isLinked">,
   ask: (member: MemberId) => void,
 ): void {
@@ -251,6 +251,6 @@ export function askRegularly(
     const linked = deps.others().filter((member) => deps.isLinked(member));
     const member = linked[random.below(Math.max(1, linked.length))];
     if (member !== undefined) ask(member);
-    askRegularly(deps, ask);
+    syncPeriodically(deps, ask);
   });
 }

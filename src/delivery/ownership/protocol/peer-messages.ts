@@ -37,7 +37,7 @@ export interface HoldMessage extends SendQueueId {
   /** True if the request has not started, because it waits for other sends or a log sync. */
   readonly queued?: true;
   /** The receiver's rate limit. Older releases omit it. */
-  readonly pace?: ReceiverRate;
+  readonly rate?: ReceiverRate;
 }
 
 export interface PassMessage {

@@ -60,6 +60,6 @@ export class TakeoverCheck {
     if (this.#round !== round) return;
     this.#round = undefined;
     this.#askedAt = round.begunAt;
-    this.#deps.dispatch.runner.runAsked();
+    this.#deps.dispatch.runner.runChecked();
   }
 }

@@ -3,13 +3,13 @@
  */
 
 import type { EventState } from "#alert/event.ts";
+import { HANDLER_CONDITIONS } from "#alert/handler-report.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import type { Level } from "#alert/level.ts";
 import type { HandlerHealth, OwnerDuties, TopicInfo } from "#alert/ports.ts";
 import { readLevel } from "#alert/replication/calls/wire-level.ts";
 import { WireError } from "#cluster/ports.ts";
 import { defineCall, wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
-import { HANDLER_CONDITIONS } from "../../active-handler.ts";
 import { encodePlanned, encodeTimeline, withPlanned } from "./timeline-payloads.ts";
 import {
   encodeExtras,

@@ -65,7 +65,7 @@ function readStep(input: unknown): PlannedStep {
   return { handler: wireText(handler, "handler"), at: readTime(at) };
 }
 
-function readTimeline(input: unknown): readonly [id: string, story: AlertTimeline] {
+function readTimeline(input: unknown): readonly [id: string, timeline: AlertTimeline] {
   const [id, changes, handlers] = wireList(input, "story", 3);
   return [
     wireText(id, "id"),

@@ -62,7 +62,7 @@ export function encodeExtras(states: readonly EventState[]): {
   const hasNames = states.some(({ name }) => name !== undefined);
   const hasShownIn = states.some(({ shownIn }) => shownIn !== undefined);
   const hasIncidents = states.some(({ incident }) => incident !== undefined);
-  const hasToldTimes = states.some(({ toldTime }) => toldTime !== undefined);
+  const hasDataTimes = states.some(({ dataTime }) => dataTime !== undefined);
   const isAnyRaised = states.some(({ raisedAt }) => raisedAt !== undefined);
   return {
     ...(hasTags ? { tags: states.map(({ tags }) => tags ?? 0) } : {}),
@@ -72,8 +72,8 @@ export function encodeExtras(states: readonly EventState[]): {
     ...(hasIncidents
       ? { incidents: states.map(({ incident }) => incident && encodeIncident(incident)) }
       : {}),
-    ...(hasToldTimes
-      ? { toldTimes: states.map(({ toldTime: at }) => at && String(timeToNanos(at.ms, at.ns))) }
+    ...(hasDataTimes
+      ? { toldTimes: states.map(({ dataTime: at }) => at && String(timeToNanos(at.ms, at.ns))) }
       : {}),
     ...(isAnyRaised ? { raised: states.map(encodeRaised) } : {}),
     ...(states.some(({ category }) => category)
@@ -108,7 +108,7 @@ export function withExtras(
     ...readText(shownIn?.[i], "shownIn"),
     ...readText(categories?.[i], "category"),
     ...incidentOf(incidents?.[i]),
-    ...toldTimeIn(toldTimes?.[i]),
+    ...dataTimeIn(toldTimes?.[i]),
     ...readRaised(raised?.[i]),
     ...(noRecoveries?.[i] === true ? { noRecoveries: true } : {}),
   }));
@@ -127,9 +127,9 @@ function readTags(input: unknown): Pick<EventState, "tags"> {
   return { tags: Object.fromEntries(tags.map(([key, tag]) => [key, wireText(tag, "tag")])) };
 }
 
-function toldTimeIn(input: unknown): Pick<EventState, "toldTime"> {
+function dataTimeIn(input: unknown): Pick<EventState, "dataTime"> {
   if (input === null || input === undefined) return {};
-  return { toldTime: timeFromNanos(readNanos(input)) };
+  return { dataTime: timeFromNanos(readNanos(input)) };
 }
 
 function incidentOf(input: unknown): Pick<EventState, "incident"> {

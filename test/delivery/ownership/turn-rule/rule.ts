@@ -71,9 +71,9 @@ export class TurnRule {
       { state: start, from: -1, step: "" },
     ];
     const storyOf = (at: number, last: string): readonly string[] => {
-      const story = [last];
-      for (let i = at; i > 0; i = all[i]?.from ?? 0) story.unshift(all[i]?.step ?? "");
-      return story;
+      const timeline = [last];
+      for (let i = at; i > 0; i = all[i]?.from ?? 0) timeline.unshift(all[i]?.step ?? "");
+      return timeline;
     };
     for (let at = 0; at < all.length && all.length < statesMax; at++) {
       const { state } = all[at] as (typeof all)[number];

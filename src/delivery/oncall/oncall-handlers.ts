@@ -7,26 +7,17 @@
  */
 
 import { withRecoveries } from "#alert/escalation-properties.ts";
-import type { Delivery, Handler, HandlerKind, HandlerSpec } from "#alert/handler.ts";
+import type { Delivery, Handler, HandlerKind, HandlerSpec, OnCall } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { ActiveHandler } from "#delivery/active-handler.ts";
-import { notificationOf } from "#delivery/notification.ts";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
-import type { ContactMethod, Roster } from "./directory.ts";
+import type { ContactMethod, Directory } from "#oncall/directory.ts";
+import type { ActiveHandler } from "../active-handler.ts";
+import { notificationOf } from "../notification.ts";
 
-/** The options of an `oncall` handler. */
-export interface OnCall {
-  readonly rota: string;
-  /** The escalation delay from one person to the next, in ms. `undefined` disables escalation. */
-  readonly nextMs: number | undefined;
-  /** The ID of a fallback handler on the same topic, used when nobody is left. May be empty. */
-  readonly otherwise: string;
-}
-
-export interface OnCallHost {
+export interface OnCallHandlersDeps {
   readonly clock: Clock;
   readonly log: Log;
   check(spec: HandlerSpec): Checked;
@@ -54,15 +45,15 @@ interface Defined {
 }
 
 export class OnCallHandlers {
-  readonly #deps: OnCallHost;
+  readonly #deps: OnCallHandlersDeps;
   readonly #defined = new Map<string, Defined>();
-  #roster: Roster = NOBODY;
+  #roster: Directory = NOBODY;
 
-  constructor(deps: OnCallHost) {
+  constructor(deps: OnCallHandlersDeps) {
     this.#deps = deps;
   }
 
-  setRoster(roster: Roster): void {
+  setDirectory(roster: Directory): void {
     this.#roster = roster;
     let isPlanned = false;
     const syncAll = (): void => {
@@ -243,7 +234,7 @@ function keyOf(topic: string, id: string): string {
   return JSON.stringify([topic, id]);
 }
 
-const NOBODY: Roster = {
+const NOBODY: Directory = {
   people: () => [],
   has: () => false,
   line: () => [],

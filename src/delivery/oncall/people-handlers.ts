@@ -12,15 +12,19 @@ import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
 import { oncallPageUrl } from "#alert/page-url.ts";
 import type { Ownership } from "#alert/ports.ts";
-import type { ActiveHandler } from "#delivery/active-handler.ts";
-import { sendOnce } from "#delivery/reports/handler-tests.ts";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import { parseTime } from "#lib/time.ts";
-import type { ContactMethod, Roster } from "../directory.ts";
-import { contactMethodId, ONCALL_PAGE, PEOPLE_TOPIC } from "./shift-notification-event.ts";
-import type { ShiftNotificationSender } from "./shift-notification-service.ts";
+import type { ContactMethod, Directory } from "#oncall/directory.ts";
+import {
+  contactMethodId,
+  ONCALL_PAGE,
+  PEOPLE_TOPIC,
+} from "#oncall/notifications/shift-notification-event.ts";
+import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
+import type { ActiveHandler } from "../active-handler.ts";
+import { sendOnce } from "../reports/handler-tests.ts";
 
 export interface PeopleHandlersDeps {
   readonly clock: Clock;
@@ -35,7 +39,7 @@ export interface PeopleHandlersDeps {
 
 export class PeopleHandlers implements ShiftNotificationSender {
   readonly #deps: PeopleHandlersDeps;
-  #roster: Pick<Roster, "people"> = { people: () => [] };
+  #roster: Pick<Directory, "people"> = { people: () => [] };
   /** Each handler's serialized definition by ID, to detect changes. */
   #texts: ReadonlyMap<string, string> = new Map();
   /** The contact methods whose handlers are not attached yet, by handler ID. */
@@ -47,7 +51,7 @@ export class PeopleHandlers implements ShiftNotificationSender {
     this.#deps = deps;
   }
 
-  setRoster(roster: Pick<Roster, "people" | "onChange">): void {
+  setDirectory(roster: Pick<Directory, "people" | "onChange">): void {
     this.#roster = roster;
     const changed = (): void => {
       if (!this.#isInSync) return;
