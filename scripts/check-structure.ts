@@ -32,6 +32,9 @@ const SHARED_WITH_PAGES = [
   "oncall/handoff-rule.ts",
 ];
 
+/** Clients import only the types of the schemas, so that they do not load TypeBox. */
+const API_CLIENT = ["type:api", "api/client.ts"];
+
 /** Styles of the web UI, and the script of the server-rendered acknowledgement page. */
 const UI_ASSETS = ["theme.css", "base.css", "parts.css", "ack/ack.css", "ack/answer-page.ts"].map(
   (file) => `ui/${file}`,
@@ -55,20 +58,22 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ),
   ...Object.fromEntries(FEATURES.map((module) => [module, [...CORE, ...BASE]])),
   cluster: ["lib", "storage"],
-  tasks: [...CORE, ...BASE, "cluster"],
+  tasks: [...CORE, ...BASE, "cluster", "api"],
   ingest: [...CORE, ...BASE, "tasks"],
   health: [...CORE, ...BASE, "cluster", "tasks", "auth"],
   migration: [...CORE, ...BASE, "cluster", "tasks", "auth"],
   // The manual uses the styles of the web UI.
   manual: ["ui"],
-  http: [...CORE, ...BASE, ...FEATURES, "lazy:manual", ...UI_ASSETS],
-  ui: ["lib", ...SHARED_WITH_PAGES],
+  api: ["lib"],
+  http: [...CORE, ...BASE, ...FEATURES, "api", "lazy:manual", ...UI_ASSETS],
+  ui: ["lib", ...API_CLIENT, ...SHARED_WITH_PAGES],
   daemon: [...CORE, ...BASE, ...FEATURES, "migration", "http"],
   cli: [
     ...LOWER,
     "config",
     "clients",
     "tick",
+    ...API_CLIENT,
     "lazy:manual",
     "type:http",
     "type:daemon",

@@ -1,0 +1,93 @@
+/** Acknowledgements, and the manual resolution of orphaned alerts. */
+
+import type { Static } from "@sinclair/typebox";
+import {
+  boolean,
+  duration,
+  type Endpoints,
+  Level,
+  list,
+  maybe,
+  named,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  query,
+  string,
+  time,
+} from "./schema.ts";
+
+export const Ack = named("Ack", {
+  topic: string(),
+  event: string(),
+  level: Level,
+  user: string(),
+  verified: boolean("The user was authenticated."),
+  since: time(),
+  until: nullable(time()),
+  comment: string("One note per line."),
+  asked: nullable(object({ handler: string("Reassigned to this handler."), since: time() })),
+  ended: optional(oneOf(["given back", "worse"], "Why the acknowledgement ended early.")),
+});
+export type Ack = Static<typeof Ack>;
+
+const selector = string("An ID or a glob pattern.");
+const alerts = list(named("AlertSelector", { topic: selector, event: selector }));
+
+export const AckBody = named("AckBody", {
+  alerts,
+  action: optional(
+    oneOf(
+      ["ack", "unack", "reassign", "note", "take", "give back", "hand"],
+      "Default: ack. take, give back and hand are older names of ack, unack and reassign.",
+    ),
+  ),
+  handler: maybe(string("The handler to which the alerts are reassigned.")),
+  duration: maybe(duration()),
+  comment: maybe(string()),
+  user: maybe(string("Ignored if authentication is enabled.")),
+});
+export type AckBody = Static<typeof AckBody>;
+
+export const ResolveBody = named("ResolveBody", {
+  alerts: optional(alerts),
+  task: optional(string("Selects all alerts whose last event came from this task.")),
+  force: optional(boolean("Also resolves alerts whose task is still running.")),
+  user: optional(string()),
+});
+export type ResolveBody = Static<typeof ResolveBody>;
+
+export const endpoints = {
+  "GET /alerts/acks": {
+    id: "listAcks",
+    summary: "Lists acknowledged alerts, most recently acknowledged first.",
+    query: query({
+      topic: string("With event: returns that alert's last acknowledgement, even if it has ended."),
+      event: string("Event ID."),
+    }),
+    response: object({ acks: list(Ack) }),
+  },
+  "POST /alerts/acks": {
+    id: "changeAcks",
+    summary: "Acknowledges, unacknowledges or reassigns firing alerts, or adds a note.",
+    body: AckBody,
+    response: object({
+      acks: list(Ack),
+      unreached: list(
+        string(),
+        "Topic owners that did not confirm the change and may still notify.",
+      ),
+    }),
+    errors: [400, 404, 503],
+    examples: { body: { alerts: [{ topic: "cpu", event: "cpu:host=web1" }], action: "ack" } },
+  },
+  "POST /alerts/ends": {
+    id: "resolveAlerts",
+    summary: "Resolves firing alerts whose task was deleted, disabled or changed.",
+    body: ResolveBody,
+    response: object({ ended: list(object({ topic: string(), event: string() })) }),
+    errors: [400, 404],
+    statuses: { 409: "The task of one of the alerts is still running." },
+  },
+} satisfies Endpoints;

@@ -1,0 +1,113 @@
+/** Backtests: runs of a script against past data. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import {
+  boolean,
+  type Endpoints,
+  integer,
+  Level,
+  LevelCounts,
+  list,
+  map,
+  maybe,
+  named,
+  nullable,
+  number,
+  object,
+  oneOf,
+  string,
+  time,
+} from "./schema.ts";
+import { Dbrp, GivenVars, TaskType } from "./tasks.ts";
+
+export const BacktestBody = named("BacktestBody", {
+  script: string(),
+  id: maybe(string("Task ID to use in alert templates.")),
+  vars: maybe(GivenVars),
+  dbrps: maybe(list(Dbrp)),
+  recording: maybe(string()),
+  start: maybe(time()),
+  stop: maybe(time()),
+  quick: maybe(boolean("Fetches only minima and maxima, for an estimate. Stream tasks only.")),
+  name: maybe(string("The name under which the progress is reported.")),
+});
+export type BacktestBody = Static<typeof BacktestBody>;
+
+const threshold = {
+  operator: oneOf([">", ">=", "<", "<="]),
+  value: number(),
+  place: nullable(
+    Type.Union([object({ from: integer(), to: integer() }), object({ var: string() })]),
+  ),
+};
+
+export const BacktestSeries = named("BacktestSeries", {
+  group: string(),
+  name: string(),
+  tags: map(string()),
+  times: list(number(), "Milliseconds since 1970."),
+  values: list(number()),
+});
+export type BacktestSeries = Static<typeof BacktestSeries>;
+
+export const BacktestEvent = named("BacktestEvent", {
+  id: string(),
+  time: time(),
+  level: Level,
+  message: string(),
+  group: string(),
+});
+export type BacktestEvent = Static<typeof BacktestEvent>;
+
+export const BacktestAlert = named("BacktestAlert", {
+  node: string(),
+  line: integer(),
+  topic: string(),
+  handlers: list(string()),
+  field: string(),
+  levels: list(object({ level: oneOf(["INFO", "WARNING", "CRITICAL"]), ...threshold })),
+  held: nullable(object({ ...threshold, counts: oneOf(["time", "points"]), "unit-ms": number() })),
+  "repeats-ms": nullable(number()),
+  "changes-only": boolean(),
+  simple: boolean(),
+  counts: LevelCounts,
+  events: list(BacktestEvent),
+  series: list(BacktestSeries),
+  "series-left-out": integer(),
+  thinned: boolean(),
+});
+export type BacktestAlert = Static<typeof BacktestAlert>;
+
+export const BacktestReport = named("BacktestReport", {
+  type: TaskType,
+  start: string(),
+  stop: string(),
+  alerts: list(BacktestAlert),
+  measurements: list(string(), "The measurements in the data, as db.rp.measurement."),
+  errors: list(object({ node: string(), error: string() })),
+});
+export type BacktestReport = Static<typeof BacktestReport>;
+
+export const endpoints = {
+  "POST /backtests": {
+    id: "runBacktest",
+    summary:
+      "Returns the alerts that a script would have raised on a recording or on InfluxDB data.",
+    body: BacktestBody,
+    response: BacktestReport,
+    errors: [400, 404, 500],
+  },
+  "GET /backtests/:name": {
+    id: "getBacktestProgress",
+    summary: "Shows the progress of a running backtest.",
+    response: object({ read: number("From 0 to 1.") }),
+    errors: [404],
+  },
+  "POST /backtests/case": {
+    id: "createTestCase",
+    summary: "Creates a test case from the data around the first alert.",
+    body: BacktestBody,
+    response: object({ case: string("The text of a .case file.") }),
+    errors: [400],
+  },
+} satisfies Endpoints;

@@ -1,0 +1,171 @@
+/** Cluster membership and diagnostics. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import {
+  boolean,
+  duration,
+  type Endpoints,
+  integer,
+  list,
+  named,
+  nullable,
+  number,
+  object,
+  oneOf,
+  optional,
+  query,
+  string,
+} from "./schema.ts";
+import { TaskStatus } from "./tasks.ts";
+
+const member = { id: string(), "api-address": string() };
+const status = oneOf(["alive", "suspect", "leaving", "left", "failed"]);
+const answered = boolean("The member responded.");
+
+export const Member = named("Member", {
+  ...member,
+  "gossip-address": string(),
+  "rpc-address": string(),
+  roles: list(string()),
+  zone: optional(string()),
+  status,
+});
+export type Member = Static<typeof Member>;
+
+export const Encryption = named("Encryption", {
+  "accept-plain": boolean(),
+  "plain-seen-last-minute": boolean(),
+  keys: list(object({ fingerprint: string(), seals: boolean(), "seen-last-minute": boolean() })),
+});
+export type Encryption = Static<typeof Encryption>;
+
+export const Cluster = named("Cluster", {
+  id: string(),
+  state: oneOf(["initialized", "uninitialized"]),
+  "local-member-id": string(),
+  "sends-alerts": optional(boolean("False if this member has been removed.")),
+  members: list(Member),
+  encryption: Encryption,
+});
+export type Cluster = Static<typeof Cluster>;
+
+const path = { from: string(), to: string() };
+const audit = object({
+  records: integer(),
+  overdue: integer(),
+  deferred: integer(),
+  retrying: integer(),
+});
+
+export const PathCheck = named("PathCheck", {
+  ...path,
+  check: string(),
+  address: string(),
+  ok: boolean(),
+  ms: number(),
+  fault: string(),
+  detail: string(),
+});
+export type PathCheck = Static<typeof PathCheck>;
+
+export const ClusterProblem = named("ClusterProblem", {
+  ...path,
+  check: string(),
+  problem: string(),
+  advice: string(),
+});
+export type ClusterProblem = Static<typeof ClusterProblem>;
+
+export const DoctorReport = named("DoctorReport", {
+  id: string(),
+  "local-member-id": string(),
+  ok: boolean("There are no problems."),
+  members: list(
+    object({ ...member, status, answered, version: string(), delivery: nullable(audit) }),
+  ),
+  checks: list(PathCheck),
+  clocks: list(object({ ...path, "offset-ms": number(), "error-ms": number() })),
+  problems: list(ClusterProblem),
+});
+export type DoctorReport = Static<typeof DoctorReport>;
+
+export const TopicOwner = named("TopicOwner", {
+  ...member,
+  status: string(),
+  home: boolean("The member is a regular owner, even if it is down."),
+  acting: boolean(),
+  answered,
+  handlers: nullable(integer()),
+  pending: nullable(integer()),
+  sending: nullable(integer()),
+});
+export type TopicOwner = Static<typeof TopicOwner>;
+
+export const TaskRun = named("TaskRun", {
+  id: string(),
+  cluster: boolean(),
+  status: TaskStatus,
+  executing: boolean(),
+  error: string(),
+  points: integer("Counted since the task started on this member."),
+  alerts: integer(),
+  errors: integer(),
+  partitioned: optional(boolean("The members share a Kafka topic.")),
+});
+export type TaskRun = Static<typeof TaskRun>;
+
+export const MemberTasks = named("MemberTasks", { ...member, answered, tasks: list(TaskRun) });
+export type MemberTasks = Static<typeof MemberTasks>;
+
+export const endpoints = {
+  "GET /cluster": {
+    id: "getCluster",
+    summary: "Shows the cluster as this member sees it, with members in join order.",
+    response: Cluster,
+    cacheable: true,
+  },
+  "POST /cluster/members": {
+    id: "addMember",
+    summary: "Adds a member, and responds once it is alive.",
+    body: object({
+      "rpc-address": Type.String({ minLength: 1, description: "host:port of the new member." }),
+      token: optional(string("The new member's join token, if it has authentication enabled.")),
+    }),
+    errors: [400, 500],
+  },
+  "DELETE /cluster/members/:id": {
+    id: "removeMember",
+    summary: "Removes a member, dead or alive.",
+    pattern: "/cluster/members/*",
+    errors: [400, 500],
+  },
+  "POST /cluster/tokens": {
+    id: "createJoinToken",
+    summary: "Creates a single-use token with which another member can add this one.",
+    response: object({ token: string(), valid: duration() }),
+  },
+  "POST /cluster/resume": {
+    id: "resumeNotifications",
+    summary: "Lets this removed member send notifications again, as a standalone server.",
+  },
+  "GET /cluster/doctor": {
+    id: "diagnoseCluster",
+    summary: "Makes every member check every other member, which takes up to six seconds.",
+    response: DoctorReport,
+  },
+  "GET /cluster/owners/:topic": {
+    id: "listTopicOwners",
+    summary: "Lists the members in a topic's failover order, with their queues.",
+    pattern: "/cluster/owners/*",
+    response: object({ topic: string(), members: list(TopicOwner) }),
+    errors: [400],
+  },
+  "GET /cluster/tasks": {
+    id: "listTaskRuns",
+    summary: "Shows the state of tasks on each member, with this member first.",
+    query: query({ task: list(string(), "Task IDs. Default: all that are not cluster tasks.") }),
+    response: object({ members: list(MemberTasks) }),
+    errors: [400],
+    cacheable: true,
+  },
+} satisfies Endpoints;

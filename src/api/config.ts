@@ -1,0 +1,109 @@
+/** Configuration overrides, and connection tests of the configured services. */
+
+import type { Static } from "@sinclair/typebox";
+import {
+  boolean,
+  type Endpoints,
+  flag,
+  Link,
+  list,
+  map,
+  named,
+  nullable,
+  object,
+  optional,
+  options,
+  pattern,
+  query,
+  string,
+  unchecked,
+} from "./schema.ts";
+
+export const ConfigElement = named("ConfigElement", {
+  link: Link,
+  options: options(),
+  redacted: nullable(list(string(), "Secrets, which are shown as true if they are set.")),
+  file: optional(options("The file's values of the overridden options.")),
+  added: optional(boolean("The element was added through the API.")),
+});
+export type ConfigElement = Static<typeof ConfigElement>;
+
+export const ConfigSection = named("ConfigSection", { link: Link, elements: list(ConfigElement) });
+export type ConfigSection = Static<typeof ConfigSection>;
+
+export const ConfigAction = named("ConfigAction", {
+  set: optional(options()),
+  delete: optional(list(string())),
+  add: optional(options()),
+  remove: optional(list(string())),
+});
+export type ConfigAction = Static<typeof ConfigAction>;
+
+export const ServiceTest = named("ServiceTest", { link: Link, name: string(), options: options() });
+export type ServiceTest = Static<typeof ServiceTest>;
+
+const change = {
+  pattern: "/config/*",
+  query: query({ everywhere: flag("Also applies the change to the other members.") }),
+  body: unchecked(ConfigAction),
+  response: object({ failed: list(object({ member: string(), error: string() })) }),
+  errors: [400, 403, 500],
+  statuses: { 204: "The change was made on this member, without `everywhere`." },
+};
+
+export const endpoints = {
+  "GET /config": {
+    id: "getConfig",
+    summary: "Shows every section that can be changed.",
+    query: query({ overrides: flag("Adds `file` and `added` to overridden elements.") }),
+    response: object({ link: Link, sections: map(ConfigSection) }),
+    errors: [403],
+  },
+  "GET /config/:section": {
+    id: "getConfigSection",
+    summary: "Shows a section.",
+    pattern: "/config/*",
+    response: ConfigSection,
+    errors: [400, 403, 404],
+  },
+  "GET /config/:section/:element": {
+    id: "getConfigElement",
+    summary: "Shows an element. In a section that is a single table, the element's name is empty.",
+    pattern: "/config/*",
+    response: ConfigElement,
+    errors: [403, 404],
+  },
+  "POST /config/:section": {
+    id: "changeConfigSection",
+    summary: "Adds elements to a section, or removes them.",
+    ...change,
+  },
+  "POST /config/:section/:element": {
+    id: "changeConfigElement",
+    summary: "Sets or deletes options of an element.",
+    ...change,
+    examples: { body: { set: { channel: "#alerts" } } },
+  },
+  "GET /service-tests": {
+    id: "listServiceTests",
+    summary: "Lists the services that can be tested, with the options of their tests.",
+    query: query({ pattern }),
+    response: object({ link: Link, services: list(ServiceTest) }),
+    errors: [400],
+  },
+  "GET /service-tests/:name": {
+    id: "getServiceTest",
+    summary: "Shows the options of a service's test.",
+    pattern: "/service-tests/*",
+    response: ServiceTest,
+    errors: [400, 404],
+  },
+  "POST /service-tests/:name": {
+    id: "runServiceTest",
+    summary: "Tests a service. Omitted options use their defaults.",
+    pattern: "/service-tests/*",
+    body: unchecked(options()),
+    response: object({ success: boolean(), message: string() }),
+    errors: [400, 404],
+  },
+} satisfies Endpoints;

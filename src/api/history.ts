@@ -1,0 +1,120 @@
+/** The alert history, and its marks (annotations). */
+
+import { type Static, Type } from "@sinclair/typebox";
+import {
+  boolean,
+  duration,
+  type Endpoints,
+  integer,
+  Level,
+  list,
+  map,
+  maybe,
+  named,
+  number,
+  object,
+  PAGING,
+  query,
+  string,
+  TIME_RANGE,
+  time,
+} from "./schema.ts";
+import { HandlerOutcome } from "./topics.ts";
+
+export const HistoryEvent = named("HistoryEvent", {
+  topic: string(),
+  id: string(),
+  time: time("The timestamp of the data."),
+  at: time("The wall-clock time."),
+  level: Level,
+  previousLevel: Level,
+  message: string(),
+  tags: map(string()),
+  task: string(),
+  fields: map(Type.Union([string(), number(), boolean()])),
+  handlers: list(object({ ...HandlerOutcome.properties, member: string() })),
+});
+export type HistoryEvent = Static<typeof HistoryEvent>;
+
+export const HistoryPage = named("HistoryPage", {
+  events: list(object(Type.Partial(HistoryEvent).properties), "Newest first."),
+  next: string("The `after` cursor of the next page. Empty on the last page."),
+});
+export type HistoryPage = Static<typeof HistoryPage>;
+
+export const NoiseStats = named("NoiseStats", {
+  task: string(),
+  alerts: integer(),
+  trouble: duration("The total time spent firing."),
+  level: Level,
+});
+export type NoiseStats = Static<typeof NoiseStats>;
+
+export const HistorySummary = named("HistorySummary", {
+  since: time(),
+  until: time(),
+  step: duration(),
+  alerts: integer("Each alert counts once, at its start and with its highest level."),
+  recoveries: integer(),
+  meanTimeToRecovery: duration("Empty if no alerts were resolved."),
+  counts: list(object({ time: time(), INFO: integer(), WARNING: integer(), CRITICAL: integer() })),
+  events: list(
+    object({ topic: string(), id: string(), message: string(), ...NoiseStats.properties }),
+  ),
+  tasks: list(NoiseStats),
+});
+export type HistorySummary = Static<typeof HistorySummary>;
+
+export const Mark = named("Mark", { id: string(), time: time(), text: string(), user: string() });
+export type Mark = Static<typeof Mark>;
+
+const filter = {
+  topic: list(string(), "Only events of these topics."),
+  id: list(string(), "Only events with these IDs."),
+  match: string("A handler match expression, such as level() == CRITICAL."),
+  level: list(string(), "Only changes to these levels. A summary compares the highest level."),
+  text: list(string(), "Only events whose message or ID contains all of these, ignoring case."),
+  ...TIME_RANGE,
+};
+
+export const endpoints = {
+  "GET /alerts/history": {
+    id: "listHistory",
+    summary: "Lists level changes, newest first, with the outcome at each handler.",
+    query: query({
+      ...filter,
+      fields: PAGING.fields,
+      limit: integer("Maximum number of events. Default: 100."),
+      after: string("The `next` cursor of the previous response."),
+    }),
+    response: HistoryPage,
+    errors: [400],
+  },
+  "GET /alerts/history/summary": {
+    id: "summarizeHistory",
+    summary: "Counts the alerts in a time range, by default 7 days, and lists the noisiest ones.",
+    query: query({ ...filter, step: duration("Length of each time bucket. Default: 1h.") }),
+    response: HistorySummary,
+    errors: [400],
+  },
+  "GET /alerts/marks": {
+    id: "listMarks",
+    summary: "Lists marks, newest first.",
+    query: query(TIME_RANGE),
+    response: object({ marks: list(Mark) }),
+    errors: [400],
+  },
+  "POST /alerts/marks": {
+    id: "createMark",
+    summary: "Creates a mark. With authentication, the user is the authenticated user.",
+    body: object({ text: string(), time: maybe(time("Default: now.")), user: maybe(string()) }),
+    response: Mark,
+    errors: [400],
+    examples: { body: { text: "deployed 4.2" } },
+  },
+  "DELETE /alerts/marks/:id": {
+    id: "deleteMark",
+    summary: "Removes a mark.",
+    errors: [404],
+  },
+} satisfies Endpoints;

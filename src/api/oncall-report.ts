@@ -1,0 +1,77 @@
+/** The on-call report. */
+
+import type { Static } from "@sinclair/typebox";
+import {
+  type Endpoints,
+  flag,
+  integer,
+  Level,
+  list,
+  named,
+  nullable,
+  object,
+  query,
+  string,
+  time,
+} from "./schema.ts";
+
+export const NightAlert = named("NightAlert", {
+  topic: string(),
+  id: string(),
+  task: string(),
+  level: Level,
+  message: string(),
+  time: time("The first notification."),
+  woke: list(string(), "The people who were notified at night."),
+  notified: list(object({ who: string(), name: string(), kind: string(), time: time() })),
+  holder: nullable(object({ who: string("The assignee."), time: time() })),
+  ended: nullable(time()),
+  had: string(),
+  over: string(),
+  comment: string(),
+});
+export type NightAlert = Static<typeof NightAlert>;
+
+export const RuleChange = named("RuleChange", {
+  words: string("The suggestion."),
+  leaves: integer("How many alerts would still have woken someone."),
+  of: integer(),
+  edit: nullable(object({ from: integer("UTF-16 offset."), to: integer(), text: string() })),
+});
+export type RuleChange = Static<typeof RuleChange>;
+
+export const NoisyRule = named("NoisyRule", {
+  task: string(),
+  woke: integer(),
+  last: time(),
+  change: nullable(RuleChange),
+  why: string(),
+});
+export type NoisyRule = Static<typeof NoisyRule>;
+
+export const NightReport = named("NightReport", {
+  from: time(),
+  until: time(),
+  zone: string(),
+  title: string(),
+  lead: string(),
+  text: string("The whole report as plain text."),
+  alerts: list(NightAlert),
+  rules: list(NoisyRule),
+});
+export type NightReport = Static<typeof NightReport>;
+
+export const endpoints = {
+  "GET /oncall/report": {
+    id: "getOncallReport",
+    summary: "Lists the alerts that notified people, and the rules that woke them most in 30 days.",
+    query: query({
+      rota: string("A rota ID. Default: all rotas."),
+      from: string("RFC 3339, or a duration before now. Default: one day before until."),
+      until: string("In the same format as from. Default: now."),
+      tried: flag("Backtests other thresholds if a delay would not help. Takes a few seconds."),
+    }),
+    response: NightReport,
+    errors: [400, 404],
+  },
+} satisfies Endpoints;

@@ -1,0 +1,234 @@
+/** People, rotas, shifts and swaps. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import {
+  boolean,
+  duration,
+  type Endpoints,
+  integer,
+  list,
+  maybe,
+  named,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  options,
+  query,
+  string,
+  time,
+  unchecked,
+} from "./schema.ts";
+
+export const ContactMethod = named("ContactMethod", {
+  kind: string("A handler kind."),
+  after: optional(duration("The delay before this method is tried.")),
+  options: optional(options()),
+});
+export type ContactMethod = Static<typeof ContactMethod>;
+
+const zone = string("Time zone, such as Europe/Berlin.");
+const person = {
+  id: string(),
+  name: string(),
+  ways: list(ContactMethod, "The contact methods, in the order in which they are tried."),
+  away: list(string(), "Time off, such as 2027-04-02/2027-04-09."),
+};
+
+export const Person = named("Person", { ...person, zone });
+export type Person = Static<typeof Person>;
+
+export const PersonBody = named("PersonBody", { ...Type.Partial(object(person)).properties, zone });
+export type PersonBody = Static<typeof PersonBody>;
+
+export const Rota = named("Rota", {
+  id: string(),
+  zone,
+  people: list(string(), "Person IDs in rotation order."),
+  turn: string("The handoff time."),
+  hours: optional(string("When the rota applies. Default: around the clock.")),
+  rest: optional(string("The ID of the off-hours rota.")),
+});
+export type Rota = Static<typeof Rota>;
+
+export const RotaBody = named("RotaBody", { ...Rota.properties, id: optional(string()) });
+export type RotaBody = Static<typeof RotaBody>;
+
+export const Shift = named("Shift", {
+  from: time(),
+  until: nullable(time()),
+  who: nullable(string("The person on call.")),
+  rota: string(),
+  instead: optional(string("The person who was originally scheduled.")),
+  swap: optional(string()),
+  missing: optional(object({ who: string(), why: oneOf(["away", "gone"]) })),
+  gap: optional(string("Why nobody is on call.")),
+});
+export type Shift = Static<typeof Shift>;
+
+const span = { from: time(), until: time() };
+
+export const Swap = named("Swap", {
+  id: string(),
+  rota: string(),
+  who: string(),
+  ...span,
+  by: string(),
+  asked: boolean("The swap has been requested but not accepted yet."),
+});
+export type Swap = Static<typeof Swap>;
+
+export const SwapBody = named("SwapBody", {
+  rota: string(),
+  who: string("ID of the person who covers the shift."),
+  from: maybe(time("Default: now.")),
+  until: maybe(time("Default: the end of the shift.")),
+  duration: maybe(duration()),
+  user: maybe(string("Ignored if authentication is enabled.")),
+});
+export type SwapBody = Static<typeof SwapBody>;
+
+export const CoverageProblem = named("CoverageProblem", {
+  rota: string(),
+  kind: oneOf(
+    ["gap", "absence", "no-way"],
+    "Nobody is on call, has time off, or cannot be notified.",
+  ),
+  ...span,
+  who: optional(string()),
+  says: string(),
+});
+export type CoverageProblem = Static<typeof CoverageProblem>;
+
+export const RotaSchedule = named("RotaSchedule", {
+  ...Rota.properties,
+  now: Shift,
+  next: nullable(Shift),
+  turns: list(Shift),
+  swaps: list(Swap),
+});
+export type RotaSchedule = Static<typeof RotaSchedule>;
+
+export const CalendarAddress = named("CalendarAddress", {
+  path: nullable(string()),
+  url: optional(string("Present if [http] public-url is set.")),
+});
+export type CalendarAddress = Static<typeof CalendarAddress>;
+
+export const TestNotification = named("TestNotification", {
+  who: string(),
+  way: integer("The number of the contact method from 1, or 0 if the person has none."),
+  kind: string(),
+  error: optional(string()),
+});
+export type TestNotification = Static<typeof TestNotification>;
+
+const range = { from: time("Default: now."), until: time("Default: four weeks after from.") };
+
+export const endpoints = {
+  "GET /oncall": {
+    id: "getOncall",
+    summary: "Shows for each rota who is on call now and next, its shifts and its swaps.",
+    query: query({ rota: string("A rota ID. Default: all rotas."), ...range }),
+    response: object({ ...span, rotas: list(RotaSchedule), problems: list(CoverageProblem) }),
+    errors: [400, 404],
+    cacheable: true,
+  },
+  "POST /oncall/swaps": {
+    id: "createSwap",
+    summary: "Assigns all or part of a shift to a person, who must accept a current shift.",
+    body: SwapBody,
+    response: Swap,
+    errors: [400, 404, 503],
+  },
+  "POST /oncall/swaps/:id/accept": {
+    id: "acceptSwap",
+    summary: "Accepts a swap that a colleague has requested.",
+    response: Swap,
+    errors: [404],
+  },
+  "DELETE /oncall/swaps/:id": {
+    id: "cancelSwap",
+    summary: "Cancels a swap.",
+    errors: [404],
+  },
+  "GET /people": {
+    id: "listPeople",
+    summary: "Lists people by ID.",
+    response: object({ people: list(Person) }),
+  },
+  "GET /people/:id": {
+    id: "getPerson",
+    summary: "Shows a person.",
+    response: Person,
+    errors: [404],
+  },
+  "PUT /people/:id": {
+    id: "savePerson",
+    summary: "Creates or replaces a person.",
+    body: unchecked(PersonBody),
+    response: Person,
+    errors: [400, 503],
+  },
+  "DELETE /people/:id": {
+    id: "deletePerson",
+    summary: "Deletes a person.",
+    errors: [404],
+    statuses: { 409: "The person is in a rota." },
+  },
+  "GET /rotas": {
+    id: "listRotas",
+    summary: "Lists rotas (on-call schedules) by ID.",
+    response: object({ rotas: list(Rota) }),
+  },
+  "GET /rotas/:id": {
+    id: "getRota",
+    summary: "Shows a rota.",
+    response: Rota,
+    errors: [404],
+  },
+  "PUT /rotas/:id": {
+    id: "saveRota",
+    summary: "Creates or replaces a rota. The person on call keeps the current shift.",
+    body: unchecked(RotaBody),
+    response: Rota,
+    errors: [400, 503],
+  },
+  "DELETE /rotas/:id": {
+    id: "deleteRota",
+    summary: "Deletes a rota.",
+    errors: [404],
+    statuses: { 409: "The rota is the off-hours rota of another rota." },
+  },
+  "POST /rotas/preview": {
+    id: "previewRota",
+    summary: "Previews the shifts of a rota without storing it.",
+    query: query(range),
+    body: unchecked(RotaBody),
+    response: object({ turns: list(Shift) }),
+    errors: [400],
+  },
+  "POST /rotas/:id/rehearse": {
+    id: "testRota",
+    summary: "Sends a test notification to every contact method of everyone in a rota.",
+    response: object({ sent: list(TestNotification) }),
+    errors: [404],
+  },
+  "GET /rotas/:id/calendar": {
+    id: "getCalendar",
+    summary: "Returns the URL of a rota's calendar.",
+    response: CalendarAddress,
+    errors: [403, 404],
+  },
+  "POST /rotas/:id/calendar": {
+    id: "renewCalendar",
+    summary: "Creates or replaces the URL of a rota's calendar, which works without signing in.",
+    response: CalendarAddress,
+    errors: [404, 503],
+  },
+  "DELETE /rotas/:id/calendar": {
+    id: "revokeCalendar",
+    summary: "Revokes the URL of a rota's calendar.",
+    errors: [404],
+  },
+} satisfies Endpoints;

@@ -1,0 +1,105 @@
+/** Rules and alerts in the format of the Prometheus API, and the names in Prometheus servers. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import {
+  type Endpoints,
+  ErrorBody,
+  flag,
+  integer,
+  list,
+  map,
+  named,
+  number,
+  object,
+  oneOf,
+  optional,
+  query,
+  string,
+  time,
+} from "./schema.ts";
+
+const labelled = { labels: map(string()), annotations: map(string()) };
+const evaluated = { evaluationTime: number(), lastEvaluation: time() };
+
+export const PrometheusAlert = named("PrometheusAlert", {
+  ...labelled,
+  state: oneOf(["firing", "pending"]),
+  activeAt: time(),
+  value: string(),
+});
+export type PrometheusAlert = Static<typeof PrometheusAlert>;
+
+export const PrometheusRule = named("PrometheusRule", {
+  state: oneOf(["firing", "pending", "inactive"]),
+  name: string(),
+  query: string(),
+  duration: number(),
+  keepFiringFor: number(),
+  ...labelled,
+  alerts: optional(list(PrometheusAlert)),
+  health: oneOf(["unknown", "ok", "err"]),
+  lastError: optional(string()),
+  ...evaluated,
+  type: Type.Literal("alerting"),
+});
+export type PrometheusRule = Static<typeof PrometheusRule>;
+
+export const RuleGroup = named("RuleGroup", {
+  name: string(),
+  file: string(),
+  rules: list(PrometheusRule),
+  interval: number(),
+  limit: integer(),
+  ...evaluated,
+});
+export type RuleGroup = Static<typeof RuleGroup>;
+
+const status = Type.Literal("success");
+
+export const endpoints = {
+  "GET /api/v1/rules": {
+    id: "listPrometheusRules",
+    summary: "Shows the rules that query Prometheus, by group, with their alerts.",
+    query: query({
+      type: string("alert or record. There are no recording rules."),
+      "rule_name[]": list(string(), "Only rules with these names."),
+      "rule_group[]": list(string(), "Only groups with these names."),
+      "file[]": list(string(), "Only groups from these files."),
+      exclude_alerts: flag("Omits the alerts."),
+    }),
+    response: object({ status, data: object({ groups: list(RuleGroup) }) }),
+    errors: [400],
+    error: object({
+      status: optional(string()),
+      errorType: optional(string()),
+      ...ErrorBody.properties,
+    }),
+  },
+  "GET /api/v1/alerts": {
+    id: "listPrometheusAlerts",
+    summary: "Shows the firing and pending alerts of the rules that query Prometheus.",
+    response: object({ status, data: object({ alerts: list(PrometheusAlert) }) }),
+  },
+  "GET /api/v1/status/buildinfo": {
+    id: "getBuildInfo",
+    summary: "Returns the version in Prometheus' format, for Grafana.",
+    response: object({ status, data: object({ version: string(), revision: string() }) }),
+  },
+  "GET /prometheus/metrics": {
+    id: "listPrometheusMetrics",
+    summary: "Lists the metrics that each [[prometheus]] server has seen in the last hour.",
+    response: object({
+      databases: list(object({ name: string(), metrics: list(string()), error: string() })),
+    }),
+  },
+  "GET /prometheus/labels": {
+    id: "listPrometheusLabels",
+    summary: "Lists the labels of a metric.",
+    query: query({
+      metric: string("The metric name. Required."),
+      database: string("The name of a [[prometheus]] server. Default: the default server."),
+    }),
+    response: object({ labels: list(string()) }),
+    errors: [400],
+  },
+} satisfies Endpoints;

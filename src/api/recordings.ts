@@ -1,0 +1,159 @@
+/** Recordings and replays. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import {
+  boolean,
+  type Endpoints,
+  integer,
+  Link,
+  list,
+  maybe,
+  named,
+  number,
+  object,
+  oneOf,
+  PAGING,
+  query,
+  string,
+  time,
+} from "./schema.ts";
+import { TaskStats, TaskType } from "./tasks.ts";
+
+const identity = { link: Link, id: string() };
+const job = {
+  date: time(),
+  error: string(),
+  status: oneOf(["running", "finished", "failed"]),
+  progress: number("From 0 to 1."),
+};
+const onRequest = string("Returned only if `fields` names it. Empty if unknown.");
+const recording = { type: TaskType, size: integer("In bytes."), ...job };
+const replay = {
+  task: string(),
+  recording: string("Empty for a replay of a query."),
+  "recording-time": boolean(),
+  clock: oneOf(["fast", "real"]),
+  ...job,
+};
+
+export const Recording = named("Recording", { ...identity, ...recording });
+export type Recording = Static<typeof Recording>;
+
+export const ListedRecording = named("ListedRecording", {
+  ...identity,
+  ...Type.Partial(object({ ...recording, started: onRequest, task: onRequest })).properties,
+});
+export type ListedRecording = Static<typeof ListedRecording>;
+
+export const Replay = named("Replay", { ...identity, ...replay, stats: TaskStats });
+export type Replay = Static<typeof Replay>;
+
+export const ListedReplay = named("ListedReplay", {
+  ...identity,
+  ...Type.Partial(object({ ...replay, started: onRequest })).properties,
+});
+export type ListedReplay = Static<typeof ListedReplay>;
+
+const id = maybe(string("Random when empty."));
+const task = maybe(string());
+const range = { start: maybe(time()), stop: maybe(time()) };
+const source = { query: maybe(string()), cluster: maybe(string("The name of an InfluxDB.")) };
+const pace = {
+  "recording-time": maybe(boolean("Keeps the recorded times.")),
+  clock: maybe(string("fast (default) or real.")),
+};
+const type = maybe(string("stream or batch."));
+
+export const endpoints = {
+  "GET /recordings": {
+    id: "listRecordings",
+    summary: "Lists recordings, newest first.",
+    query: query(PAGING),
+    response: object({ recordings: list(ListedRecording) }),
+    errors: [400],
+  },
+  "POST /recordings/stream": {
+    id: "recordStream",
+    summary: "Records the points of a stream task until a point after `stop` arrives.",
+    body: object({ id, task, stop: range.stop }),
+    response: Recording,
+    status: 201,
+    errors: [400, 404, 500],
+  },
+  "POST /recordings/batch": {
+    id: "recordBatch",
+    summary: "Records the query results of a batch task for a past time range.",
+    body: object({ id, task, ...range }),
+    response: Recording,
+    status: 201,
+    errors: [400, 404, 500],
+  },
+  "POST /recordings/query": {
+    id: "recordQuery",
+    summary: "Records the result of a query.",
+    body: object({ id, ...source, type }),
+    response: Recording,
+    status: 201,
+    errors: [400, 500],
+  },
+  "GET /recordings/:id": {
+    id: "getRecording",
+    summary: "Shows a recording.",
+    pattern: "/recordings/*",
+    response: Recording,
+    errors: [400],
+    statuses: { 202: "The recording is running.", 500: "There is no such recording." },
+  },
+  "DELETE /recordings/:id": {
+    id: "deleteRecording",
+    summary: "Deletes a recording with its file, if it exists.",
+    pattern: "/recordings/*",
+    errors: [400],
+    statuses: { 500: "The recording was deleted, but its file was missing." },
+  },
+  "GET /replays": {
+    id: "listReplays",
+    summary: "Lists replays, newest first.",
+    query: query(PAGING),
+    response: object({ replays: list(ListedReplay) }),
+    errors: [400],
+  },
+  "POST /replays": {
+    id: "replayRecording",
+    summary: "Replays a recording to a task.",
+    body: object({ id, task, recording: maybe(string()), ...pace }),
+    response: Replay,
+    status: 201,
+    errors: [400, 404, 500],
+  },
+  "POST /replays/batch": {
+    id: "replayBatch",
+    summary: "Runs a batch task's queries for a past time range and replays the results.",
+    body: object({ id, task, ...range, ...pace }),
+    response: Replay,
+    status: 201,
+    errors: [400, 404, 500],
+  },
+  "POST /replays/query": {
+    id: "replayQuery",
+    summary: "Replays the result of a query to a task.",
+    body: object({ id, task, ...source, ...pace }),
+    response: Replay,
+    status: 201,
+    errors: [400, 404, 500],
+  },
+  "GET /replays/:id": {
+    id: "getReplay",
+    summary: "Shows a replay.",
+    pattern: "/replays/*",
+    response: Replay,
+    errors: [400, 404],
+    statuses: { 202: "The replay is running." },
+  },
+  "DELETE /replays/:id": {
+    id: "deleteReplay",
+    summary: "Deletes the record of a replay, if it exists. A running replay continues.",
+    pattern: "/replays/*",
+    errors: [400],
+  },
+} satisfies Endpoints;

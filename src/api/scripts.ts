@@ -1,0 +1,131 @@
+/** Support for TICKscript editors, and the validation of definitions. Nothing here is stored. */
+
+import type { Static } from "@sinclair/typebox";
+import { HandlerBody } from "./handlers.ts";
+import { PersonBody, RotaBody } from "./oncall.ts";
+import {
+  boolean,
+  type Endpoints,
+  flag,
+  integer,
+  list,
+  map,
+  named,
+  object,
+  oneOf,
+  optional,
+  query,
+  string,
+  unchecked,
+} from "./schema.ts";
+import { RecurringSilenceBody, SilenceBody } from "./silences.ts";
+import { Dbrp, TaskBody, TaskType, TemplateBody, Vars } from "./tasks.ts";
+
+export const Diagnostic = named("Diagnostic", {
+  line: integer("1-based, or 0 for the whole script."),
+  char: integer("1-based byte column."),
+  message: string(),
+  hint: string(),
+});
+export type Diagnostic = Static<typeof Diagnostic>;
+
+export const VetResult = named("VetResult", {
+  faults: list(Diagnostic),
+  type: oneOf(["stream", "batch", ""]),
+  template: boolean("The script declares vars without a value."),
+  vars: Vars,
+  dbrps: list(Dbrp),
+  nodes: list(object({ name: string(), line: integer(), parents: list(string()) })),
+});
+export type VetResult = Static<typeof VetResult>;
+
+const word = { name: string(), takes: string("The parameter types."), doc: string() };
+
+export const Word = named("Word", word);
+export type Word = Static<typeof Word>;
+
+export const ScriptWords = named("ScriptWords", {
+  nodes: list(object({ ...word, properties: list(object({ ...word, opens: list(Word) })) })),
+  udfs: list(Word),
+  functions: list(object({ ...word, example: string() })),
+});
+export type ScriptWords = Static<typeof ScriptWords>;
+
+export const Measurement = named("Measurement", {
+  ...Dbrp.properties,
+  measurement: string(),
+  points: integer(),
+  fields: map(string(), "The type of each field."),
+  tags: list(string()),
+  "tag-values": map(integer(), "The number of distinct values of each tag."),
+});
+export type Measurement = Static<typeof Measurement>;
+
+export const Udf = named("Udf", {
+  name: string(),
+  wants: TaskType,
+  provides: TaskType,
+  options: map(list(string()), "The argument types of each option."),
+});
+export type Udf = Static<typeof Udf>;
+
+export const DefinitionSet = named("DefinitionSet", {
+  templates: optional(list(TemplateBody)),
+  tasks: optional(list(TaskBody)),
+  "deleted-tasks": optional(list(string(), "IDs of tasks that no template has to fit.")),
+  handlers: optional(list(HandlerBody)),
+  silences: optional(list(SilenceBody)),
+  plans: optional(list(unchecked(RecurringSilenceBody))),
+  people: optional(list(unchecked(PersonBody))),
+  rotas: optional(list(unchecked(RotaBody))),
+});
+export type DefinitionSet = Static<typeof DefinitionSet>;
+
+export const DefinitionProblem = named("DefinitionProblem", {
+  kind: oneOf(["template", "task", "handler", "silence", "plan", "person", "rota"]),
+  id: string("TOPIC/ID for a handler, and the index for a silence."),
+  error: string(),
+});
+export type DefinitionProblem = Static<typeof DefinitionProblem>;
+
+const Script = named("Script", { script: string() });
+
+export const endpoints = {
+  "POST /scripts/vet": {
+    id: "vetScript",
+    summary: "Checks a script for errors, like `kapacitor vet`.",
+    body: Script,
+    response: VetResult,
+    errors: [400],
+  },
+  "POST /scripts/format": {
+    id: "formatScript",
+    summary: "Formats a script, like `kapacitor fmt`.",
+    body: Script,
+    response: Script,
+    errors: [400],
+  },
+  "GET /scripts/words": {
+    id: "listScriptWords",
+    summary: "Lists the nodes, properties and functions that scripts may call, with their help.",
+    response: ScriptWords,
+  },
+  "POST /definitions/check": {
+    id: "checkDefinitions",
+    summary: "Validates a set of related definitions, and lists those that would be rejected.",
+    query: query({ force: flag("Accepts handlers whose services are not configured.") }),
+    body: DefinitionSet,
+    response: object({ problems: list(DefinitionProblem) }),
+    errors: [400],
+  },
+  "GET /measurements": {
+    id: "listMeasurements",
+    summary: "Lists the measurements that this member has received, with their fields and tags.",
+    response: object({ measurements: list(Measurement) }),
+  },
+  "GET /udfs": {
+    id: "listUdfs",
+    summary: "Lists the user-defined functions of this member.",
+    response: object({ udfs: list(Udf) }),
+  },
+} satisfies Endpoints;

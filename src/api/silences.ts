@@ -1,0 +1,128 @@
+/** Silences, and recurring silences (weekly maintenance windows). */
+
+import type { Static } from "@sinclair/typebox";
+import {
+  boolean,
+  duration,
+  type Endpoints,
+  Link,
+  list,
+  maybe,
+  named,
+  object,
+  oneOf,
+  optional,
+  query,
+  string,
+  time,
+  unchecked,
+} from "./schema.ts";
+
+const condition = {
+  name: string("topic, id, level or tag:<key>."),
+  value: string("A string, or a regular expression that must match the whole value."),
+};
+
+export const Matcher = named("Matcher", { ...condition, isRegex: boolean(), isEqual: boolean() });
+export type Matcher = Static<typeof Matcher>;
+
+const matchers = list(
+  object({ ...condition, isRegex: maybe(boolean()), isEqual: maybe(boolean("Default: true.")) }),
+);
+const note = { author: string(), comment: string() };
+const givenNote = {
+  author: maybe(string("Default: the authenticated user.")),
+  comment: maybe(string()),
+};
+
+export const Silence = named("Silence", {
+  link: Link,
+  id: string(),
+  status: oneOf(["pending", "active", "expired"]),
+  matchers: list(Matcher),
+  starts: time(),
+  ends: time(),
+  ...note,
+  plan: optional(string("The ID of the recurring silence that created this silence.")),
+});
+export type Silence = Static<typeof Silence>;
+
+export const SilenceBody = named("SilenceBody", {
+  matchers,
+  starts: maybe(time("Default: now.")),
+  ends: maybe(time()),
+  duration: maybe(duration()),
+  ...givenNote,
+});
+export type SilenceBody = Static<typeof SilenceBody>;
+
+const schedule = { zone: string("Time zone."), hours: string("Such as sun 02:00-04:00.") };
+
+export const RecurringSilence = named("RecurringSilence", {
+  id: string(),
+  matchers: list(Matcher),
+  ...schedule,
+  ...note,
+});
+export type RecurringSilence = Static<typeof RecurringSilence>;
+
+export const RecurringSilenceBody = named("RecurringSilenceBody", {
+  id: optional(string()),
+  matchers,
+  ...schedule,
+  ...givenNote,
+});
+export type RecurringSilenceBody = Static<typeof RecurringSilenceBody>;
+
+export const endpoints = {
+  "GET /alerts/silences": {
+    id: "listSilences",
+    summary: "Lists silences in order of creation.",
+    query: query({ status: oneOf(["all", "active", "pending", "expired"], "Default: all.") }),
+    response: object({ link: Link, silences: list(Silence) }),
+    errors: [400],
+    cacheable: true,
+  },
+  "POST /alerts/silences": {
+    id: "createSilence",
+    summary: "Creates a silence with either an end time or a duration.",
+    body: SilenceBody,
+    response: Silence,
+    errors: [400, 503],
+    examples: { body: { matchers: [{ name: "tag:host", value: "web1" }], duration: "2h" } },
+  },
+  "GET /alerts/silences/:id": {
+    id: "getSilence",
+    summary: "Shows a silence.",
+    response: Silence,
+    errors: [404],
+  },
+  "DELETE /alerts/silences/:id": {
+    id: "expireSilence",
+    summary: "Expires a silence. It stays in the list with the status expired.",
+    errors: [404],
+  },
+  "GET /silences/plans": {
+    id: "listRecurringSilences",
+    summary: "Lists recurring silences by ID. Each occurrence becomes a silence a day ahead.",
+    response: object({ plans: list(RecurringSilence) }),
+  },
+  "GET /silences/plans/:id": {
+    id: "getRecurringSilence",
+    summary: "Shows a recurring silence.",
+    response: RecurringSilence,
+    errors: [404],
+  },
+  "PUT /silences/plans/:id": {
+    id: "saveRecurringSilence",
+    summary: "Creates or replaces a recurring silence.",
+    body: unchecked(RecurringSilenceBody),
+    response: RecurringSilence,
+    errors: [400, 503],
+  },
+  "DELETE /silences/plans/:id": {
+    id: "deleteRecurringSilence",
+    summary: "Deletes a recurring silence and expires its silences.",
+    errors: [404],
+  },
+} satisfies Endpoints;

@@ -1,0 +1,237 @@
+/** Tasks and templates. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import {
+  boolean,
+  type Endpoints,
+  flag,
+  integer,
+  Link,
+  list,
+  map,
+  maybe,
+  named,
+  nullable,
+  number,
+  object,
+  oneOf,
+  optional,
+  PAGING,
+  query,
+  string,
+  time,
+  unchecked,
+} from "./schema.ts";
+
+export const TaskType = oneOf(["stream", "batch"]);
+export const TaskStatus = oneOf(["enabled", "disabled"]);
+
+export const Dbrp = named("Dbrp", { db: string(), rp: string() });
+export type Dbrp = Static<typeof Dbrp>;
+
+export const Var = named("Var", { type: string(), value: Type.Unknown(), description: string() });
+export type Var = Static<typeof Var>;
+
+export const Vars = map(Var);
+export type Vars = Static<typeof Vars>;
+export const GivenVars = map(
+  unchecked(object({ type: string(), value: Type.Unknown(), description: maybe(string()) })),
+);
+
+export const TaskStats = named("TaskStats", {
+  "task-stats": optional(map(number())),
+  "node-stats": optional(map(map(number()))),
+});
+export type TaskStats = Static<typeof TaskStats>;
+
+const script = { script: string(), vars: Vars, dot: string(), error: string() };
+const identity = { link: Link, id: string() };
+const template = { type: TaskType, ...script, created: time(), modified: time() };
+const task = {
+  ...template,
+  "template-id": optional(string()),
+  dbrps: list(Dbrp),
+  status: TaskStatus,
+  executing: boolean(),
+  stats: nullable(TaskStats),
+  "last-enabled": time(),
+  cluster: optional(boolean("True for a cluster task, false for a local task that shadows one.")),
+  members: optional(list(object({ id: string(), "api-address": string() }))),
+};
+
+export const Task = named("Task", { ...identity, ...task });
+export type Task = Static<typeof Task>;
+
+export const ListedTask = named("ListedTask", {
+  ...identity,
+  ...Type.Partial(object(task)).properties,
+});
+export type ListedTask = Static<typeof ListedTask>;
+
+export const Template = named("Template", { ...identity, ...template });
+export type Template = Static<typeof Template>;
+
+export const ListedTemplate = named("ListedTemplate", {
+  ...identity,
+  ...Type.Partial(object(template)).properties,
+});
+export type ListedTemplate = Static<typeof ListedTemplate>;
+
+const givenType = maybe(oneOf(["stream", "batch", ""]));
+
+export const TaskBody = named("TaskBody", {
+  id: maybe(string("Random when empty.")),
+  "template-id": maybe(string("Template to take the script from.")),
+  type: givenType,
+  dbrps: maybe(list(object({ db: maybe(string()), rp: maybe(string()) }))),
+  script: maybe(string("TICKscript.")),
+  status: maybe(oneOf(["enabled", "disabled", ""])),
+  vars: maybe(GivenVars),
+  cluster: maybe(boolean("Stores the task once for the whole cluster.")),
+});
+export type TaskBody = Static<typeof TaskBody>;
+
+export const TemplateBody = named("TemplateBody", {
+  id: maybe(string()),
+  type: givenType,
+  script: maybe(string("TICKscript whose vars tasks fill in.")),
+});
+export type TemplateBody = Static<typeof TemplateBody>;
+
+const row = object({
+  name: string(),
+  tags: map(string()),
+  columns: list(string()),
+  values: list(list(Type.Unknown())),
+});
+
+export const TaskOutput = named("TaskOutput", { series: nullable(list(Type.Partial(row))) });
+export type TaskOutput = Static<typeof TaskOutput>;
+
+export const TaskErrors = named("TaskErrors", {
+  id: string(),
+  nodes: list(object({ node: string(), errors: integer(), message: string("The last error.") })),
+  empty: optional(string("Why the task has received no points on this member.")),
+});
+export type TaskErrors = Static<typeof TaskErrors>;
+
+const format = { "script-format": oneOf(["formatted", "raw"], "Default: formatted.") };
+const view = {
+  "dot-view": oneOf(
+    ["attributes", "labels"],
+    "How the graph shows statistics. Default: attributes.",
+  ),
+  ...format,
+};
+const force = flag("Starts the task even if a service that its handlers use is not configured.");
+const NOT_STARTED = { 500: "The task was stored, but failed to start." };
+const EXAMPLE = `dbrp "telegraf"."autogen"
+stream|from().measurement('cpu')|alert().crit(lambda: "usage" > 90.0).topic('cpu')`;
+
+export const endpoints = {
+  "GET /tasks": {
+    id: "listTasks",
+    summary: "Lists tasks by ID, with the statistics of this member.",
+    query: query({
+      ...PAGING,
+      ...view,
+      failed: boolean("Lists only tasks with an error."),
+      counts: boolean("Adds the total numbers of tasks, regardless of the pattern."),
+    }),
+    response: object({
+      tasks: list(ListedTask),
+      counts: optional(object({ tasks: integer(), enabled: integer(), failed: integer() })),
+    }),
+    errors: [400],
+    cacheable: true,
+  },
+  "POST /tasks": {
+    id: "createTask",
+    summary: "Defines a task.",
+    query: query({ force }),
+    body: TaskBody,
+    response: Task,
+    errors: [400],
+    statuses: NOT_STARTED,
+    examples: { body: { id: "cpu", status: "enabled", script: EXAMPLE } },
+  },
+  "GET /tasks/:id": {
+    id: "getTask",
+    summary: "Shows a task.",
+    pattern: "/tasks/*",
+    query: query({ ...view, "replay-id": string("Shows the statistics of this running replay.") }),
+    response: Task,
+    errors: [400, 404],
+  },
+  "GET /tasks/:id/:endpoint": {
+    id: "getTaskOutput",
+    summary: "Returns the latest data of one of a task's httpOut nodes.",
+    pattern: "/tasks/*",
+    response: TaskOutput,
+    errors: [404],
+  },
+  "PATCH /tasks/:id": {
+    id: "updateTask",
+    summary: "Updates a task. Omitted or empty properties are left unchanged.",
+    pattern: "/tasks/*",
+    query: query({
+      force,
+      restart: boolean("Restarts an enabled task, and changes nothing if it cannot start."),
+      "if-modified": string("The `modified` time that the client last saw."),
+    }),
+    body: TaskBody,
+    response: Task,
+    errors: [400, 404],
+    statuses: { 409: "The task has changed since `if-modified`.", ...NOT_STARTED },
+    examples: { body: { status: "disabled" } },
+  },
+  "DELETE /tasks/:id": {
+    id: "deleteTask",
+    summary: "Stops and deletes a task, if it exists.",
+    pattern: "/tasks/*",
+    errors: [400],
+  },
+  "GET /task-errors/:id": {
+    id: "getTaskErrors",
+    summary: "Shows the nodes of a running task that have had errors on any member.",
+    pattern: "/task-errors/*",
+    response: TaskErrors,
+    errors: [400, 404],
+  },
+  "GET /templates": {
+    id: "listTemplates",
+    summary: "Lists templates by ID. `vars` is returned only if `fields` names it.",
+    query: query({ ...PAGING, ...format }),
+    response: object({ templates: list(ListedTemplate) }),
+    errors: [400],
+  },
+  "POST /templates": {
+    id: "createTemplate",
+    summary: "Defines a template.",
+    body: TemplateBody,
+    response: Template,
+    errors: [400],
+  },
+  "GET /templates/:id": {
+    id: "getTemplate",
+    summary: "Shows a template.",
+    pattern: "/templates/*",
+    query: query(format),
+    response: Template,
+    errors: [400, 404],
+  },
+  "PATCH /templates/:id": {
+    id: "updateTemplate",
+    summary: "Updates a template and restarts its running tasks. If one fails, nothing is changed.",
+    pattern: "/templates/*",
+    body: TemplateBody,
+    response: Template,
+    errors: [400, 404, 500],
+  },
+  "DELETE /templates/:id": {
+    id: "deleteTemplate",
+    summary: "Deletes a template, if it exists. Its tasks keep running.",
+    pattern: "/templates/*",
+    errors: [400],
+  },
+} satisfies Endpoints;

@@ -1,0 +1,67 @@
+/** The endpoints that receive points and alerts. They also exist at the server's root. */
+
+import type { Static } from "@sinclair/typebox";
+import { type Endpoints, list, map, maybe, named, query, string, time } from "./schema.ts";
+
+export const PostedAlert = named("PostedAlert", {
+  labels: map(string()),
+  annotations: maybe(map(string())),
+  startsAt: maybe(time()),
+  endsAt: maybe(time()),
+  generatorURL: maybe(string()),
+});
+export type PostedAlert = Static<typeof PostedAlert>;
+
+const ignored = string("Accepted and ignored.");
+const rp = string("Retention policy. Default: the configured default.");
+const lines = {
+  body: string("Line protocol, optionally gzipped. One invalid line rejects the whole body."),
+  consumes: "text/plain",
+  errors: [400, 401, 413, 503],
+  examples: { body: "cpu,host=web1 usage=95.3" },
+};
+const remoteWrite = {
+  summary: "Receives Prometheus remote write 1.0 and 2.0. Each metric becomes a measurement.",
+  query: query({ db: string("Database. Default: prometheus."), rp }),
+  body: string("A Snappy-compressed message. Its valid samples are written even after an error."),
+  consumes: "application/x-protobuf",
+  errors: [400, 401, 413, 415, 503],
+  error: string(),
+};
+
+export const endpoints = {
+  "POST /write": {
+    id: "write",
+    summary: "Writes points, and responds once all tasks have processed them.",
+    query: query({
+      db: string("Database. Required."),
+      rp,
+      precision: string("Unit of timestamps: n, ns (default), u, ms, s, m or h."),
+      consistency: ignored,
+    }),
+    ...lines,
+    error: string(),
+  },
+  "POST /api/v2/write": {
+    id: "writeV2",
+    summary: "Writes points, for InfluxDB 2 clients.",
+    query: query({
+      bucket: string("`database/retention-policy` or `database`. Required."),
+      precision: string("Unit of timestamps: ns (default), us, ms or s."),
+      org: ignored,
+      orgID: ignored,
+    }),
+    ...lines,
+    error: named("InfluxError", { code: string(), message: string() }),
+  },
+  "POST /api/v1/write": { id: "remoteWrite", ...remoteWrite },
+  "POST /api/v1/prom/write": { id: "remoteWriteInflux", ...remoteWrite },
+  "POST /api/v2/alerts": {
+    id: "postAlerts",
+    summary: "Receives alerts in Alertmanager's format and publishes them to the topic prometheus.",
+    body: list(PostedAlert),
+    status: 200,
+    errors: [401, 503],
+    statuses: { 400: "Some alerts are invalid. The others were accepted." },
+  },
+} satisfies Endpoints;
