@@ -88,6 +88,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** Folders and single files that may import more than the rest of their module. */
 const MAY_ALSO_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "alert/replication/": ["storage", "cluster"],
+  "storage/kinds/": ["alert/schemas.ts"],
 };
 
 /** Folders whose `registry.ts` must import every other file. */

@@ -258,12 +258,9 @@ function bigCells(row: Row): unknown {
   return { ...row, values };
 }
 
-/** The inverse of `encodeEvent`. Throws if the input is malformed. */
+/** The inverse of `encodeEvent`. Throws if a time or an integer is malformed. */
 export function decodeEvent(input: EncodedEvent): AlertEvent {
   const { toldTime, owedTo, ...raw } = input as Record<string, never> & EncodedEvent;
-  if (typeof raw["topic"] !== "string" || typeof raw["id"] !== "string") {
-    throw new Error("encoded event without topic or id");
-  }
   return {
     ...(raw as unknown as AlertEvent),
     time: timeFromNanos(BigInt(String(raw["time"]))),

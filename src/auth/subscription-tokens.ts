@@ -6,30 +6,18 @@
  * they must be compared with the destinations that InfluxDB lists.
  */
 
-import {
-  jsonCodec,
-  put,
-  remove,
-  StorageError,
-  type Store,
-  type TableCodec,
-} from "#storage/store.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import { Text } from "#lib/decoder.ts";
+import { jsonCodec, put, remove, type Store } from "#storage/store.ts";
 import { SUBSCRIPTION_TOKEN_LENGTH_MAX, SUBSCRIPTION_TOKENS_MAX } from "./limits.ts";
 import { type Permission, writeTo } from "./permissions.ts";
 
 /** `true` allows all databases. Only earlier releases stored that. */
-type Scope = { readonly database: string } | true;
+const Scope = Type.Union([Type.Literal(true), Type.Object({ database: Text })]);
+type Scope = Static<typeof Scope>;
 
 /** The token is the key. */
-export const subscriptionTokenKind: TableCodec<Scope> = jsonCodec(
-  "subscription_tokens",
-  (input) => {
-    if (input === true) return input;
-    const database: unknown = Object(input).database;
-    if (typeof database === "string") return { database };
-    throw new StorageError("stored subscription token of unknown form");
-  },
-);
+export const subscriptionTokenKind = jsonCodec("subscription_tokens", Scope);
 
 export class SubscriptionTokenStore {
   readonly #store: Store;

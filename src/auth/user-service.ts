@@ -12,11 +12,10 @@
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import { type Static, Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
 import type { Clock } from "#lib/clock.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import type { Random } from "#lib/random.ts";
-import { jsonCodec, put, remove, StorageError, type Store } from "#storage/store.ts";
+import { jsonCodec, put, remove, type Store } from "#storage/store.ts";
 import {
   FAILED_LOGIN_CACHE_MS,
   FAILED_LOGINS_MAX,
@@ -57,10 +56,7 @@ const StoredUserSchema = Type.Object({
 /** The hash never leaves this module. */
 type StoredUser = Readonly<Static<typeof StoredUserSchema>>;
 
-export const userKind = jsonCodec<StoredUser>("users", (input) => {
-  if (!Value.Check(StoredUserSchema, input)) throw new StorageError("stored user cannot be read");
-  return input;
-});
+export const userKind = jsonCodec("users", StoredUserSchema);
 
 export function hasAdministrator(store: Store): boolean {
   return store

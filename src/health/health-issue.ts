@@ -1,7 +1,8 @@
 /** A health issue: a problem with alerting itself, as one member sees it. */
 
+import { type Static, Type } from "@sinclair/typebox";
 import type { Level } from "#alert/level.ts";
-import { wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
+import { Count, convert, Text } from "#lib/decoder.ts";
 
 /** The first part of event IDs, before their first colon. */
 export const ISSUE_KINDS: readonly string[] = [
@@ -17,34 +18,20 @@ export const ISSUE_KINDS: readonly string[] = [
   "person",
 ];
 
-export interface HealthIssue {
-  readonly kind: string;
+export const HealthIssue = Type.Object({
+  kind: Text,
   /** What the issue is about. The event's ID is `kind:name`. */
-  readonly name: string;
-  readonly level: Level;
-  readonly message: string;
+  name: Text,
+  level: convert(Count, (level) => Math.min(3, level) as Level),
+  message: Text,
   /** The member whose machine is affected. Only that member can resolve the issue. */
-  readonly member?: string;
-}
+  member: Type.Optional(Text),
+});
+export type HealthIssue = Static<typeof HealthIssue>;
 
 /** Maximum issues per report. More notifications than this would be useless. */
 export const ISSUES_MAX = 1_000;
 
 export function issueId({ kind, name }: Pick<HealthIssue, "kind" | "name">): string {
   return `${kind}:${name}`;
-}
-
-/** Throws `WireError` if the input is malformed. */
-export function readHealthIssues(input: unknown): readonly HealthIssue[] {
-  return wireList(input, "troubles", ISSUES_MAX).map((item) => {
-    const raw = wireRecord(item, "trouble");
-    const member = raw["member"];
-    return {
-      kind: wireText(raw["kind"], "kind"),
-      name: wireText(raw["name"], "name"),
-      level: Math.min(3, wireCount(raw["level"], "level")) as Level,
-      message: wireText(raw["message"], "message"),
-      ...(member === undefined ? {} : { member: wireText(member, "member") }),
-    };
-  });
 }

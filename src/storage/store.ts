@@ -6,6 +6,8 @@
  * every write passed to `commit`, even before it is durable.
  */
 
+import { decoder, type Schema } from "#lib/decoder.ts";
+
 /** Describes a table: its name on disk and the codec for its values. */
 export interface TableCodec<T> {
   readonly name: string;
@@ -97,11 +99,16 @@ export function remove<T>(kind: TableCodec<T>, key: string): Write {
 /** A table descriptor of any value type. */
 export type AnyTableCodec = TableCodec<unknown>;
 
-/** Describes a table with JSON values. `parse` validates them. */
-export function jsonCodec<T>(name: string, parse: (input: unknown) => T): TableCodec<T> {
+/** Describes a table with JSON rows. `toRow` is needed only if the schema converts values. */
+export function jsonCodec<T>(
+  name: string,
+  schema: Schema<T>,
+  toRow: (value: T) => unknown = (value) => value,
+): TableCodec<T> {
+  const decode = decoder(schema);
   return {
     name,
-    encode: (value) => JSON.stringify(value),
-    decode: (text) => parse(JSON.parse(text)),
+    encode: (value) => JSON.stringify(toRow(value)),
+    decode: (text) => decode(JSON.parse(text)),
   };
 }

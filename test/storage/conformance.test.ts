@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "#daemon/process/system.ts";
+import { Integer, Unknown } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
@@ -19,11 +20,8 @@ import {
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";
 
-const fruits = jsonCodec<unknown>("fruits", (input) => input);
-const stones = jsonCodec<number>("stones", (input) => {
-  if (typeof input !== "number") throw new Error("expected a number");
-  return input;
-});
+const fruits = jsonCodec("fruits", Unknown);
+const stones = jsonCodec("stones", Integer);
 const refusing: AnyTableCodec = {
   name: "refusing",
   encode: () => {
@@ -125,7 +123,7 @@ describe.each(STORES)("$name store", ({ create, restore }) => {
   test("a value its kind does not understand is an error that names it", async () => {
     const store = create();
     await store.commit([put({ ...stones, encode: () => '"flint"' }, "s", 1)]);
-    expect(() => store.table(stones).get("s")).toThrow("cannot decode stones/s: expected a number");
+    expect(() => store.table(stones).get("s")).toThrow("cannot decode stones/s: expected integer");
   });
 
   test.each([
@@ -149,7 +147,7 @@ describe.each(STORES)("$name store", ({ create, restore }) => {
 
   test("an unknown kind is refused", async () => {
     const store = create();
-    const other = jsonCodec("others", (input) => input);
+    const other = jsonCodec("others", Unknown);
     expect(() => store.table(other)).toThrow("unknown kind others");
     await expect(store.commit([put(other, "a", 1)])).rejects.toThrow("unknown kind others");
   });

@@ -6,12 +6,13 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "#daemon/process/system.ts";
+import { Text } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import { CHECKPOINT_PAGES, COPIED_AT_ONCE_BYTES, GROUP_COMMITS_MAX } from "#storage/limits.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put, remove, type Write } from "#storage/store.ts";
 
-const rows = jsonCodec<string>("rows", String);
+const rows = jsonCodec("rows", Text);
 const LENGTH = 64 * 1024;
 /** Enough that the log is folded while all are written anew twice. */
 const COUNT = Math.ceil((0.6 * CHECKPOINT_PAGES * 4096) / LENGTH);

@@ -5,13 +5,14 @@
 
 import { writeSync } from "node:fs";
 import { systemClock } from "#daemon/process/system.ts";
+import { Unknown } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put } from "#storage/store.ts";
 
 const [path = "", writers = "1", sort] = process.argv.slice(2);
 const kind = {
-  ...jsonCodec<unknown>("acknowledged", (input) => input),
+  ...jsonCodec("acknowledged", Unknown),
   packed: sort === "packed",
 };
 const store = SqliteStore.open(path, [kind], systemClock, silentLog);

@@ -4,13 +4,14 @@
  */
 
 import { systemClock } from "#daemon/process/system.ts";
+import { Unknown } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put, StorageError } from "#storage/store.ts";
 
 const [path = "", sort] = process.argv.slice(2);
 const kind = {
-  ...jsonCodec<unknown>("acknowledged", (input) => input),
+  ...jsonCodec("acknowledged", Unknown),
   packed: sort === "packed",
 };
 const store = SqliteStore.open(path, [kind], systemClock, silentLog);

@@ -6,13 +6,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "#daemon/process/system.ts";
+import { Unknown } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import { DEAD_LENGTH_MAX, PACK_LENGTH_MAX, PACK_ROWS_MAX } from "#storage/limits.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put, remove, type Write } from "#storage/store.ts";
 import fc from "#test/support/fc.ts";
 
-const single = jsonCodec<unknown>("things", (input) => input);
+const single = jsonCodec("things", Unknown);
 const things = { ...single, packed: true, removalsMayWait: true };
 let directory = "";
 let path = "";

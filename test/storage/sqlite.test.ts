@@ -16,14 +16,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "#daemon/process/system.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { Unknown } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import { FLUSH_PAUSE_MAX_MS, GROUP_COMMITS_MAX, LATE_FLUSH_MS } from "#storage/limits.ts";
 import { rewriteIndexTables, SCHEMA_VERSION } from "#storage/migrations.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put, remove, StorageError } from "#storage/store.ts";
 
-const things = jsonCodec<unknown>("things", (input) => input);
-const patient = { ...jsonCodec<unknown>("patient", (input) => input), removalsMayWait: true };
+const things = jsonCodec("things", Unknown);
+const patient = { ...jsonCodec("patient", Unknown), removalsMayWait: true };
 let directory = "";
 let path = "";
 
@@ -35,7 +36,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 /** The records that child processes write; those of the sort `packed` share rows. */
 const acknowledgedKind = (sort: string) => ({
-  ...jsonCodec<unknown>("acknowledged", (input) => input),
+  ...jsonCodec("acknowledged", Unknown),
   packed: sort === "packed",
 });
 
@@ -235,7 +236,7 @@ describe("file", () => {
     const first = open();
     await first.commit([put(things, "a", 1)]);
     await first.close();
-    const more = jsonCodec<unknown>("more", (input) => input);
+    const more = jsonCodec("more", Unknown);
     const second = SqliteStore.open(path, [things, more], systemClock, silentLog);
     expect(second.table(things).get("a")).toBe(1);
     expect(second.table(more).count()).toBe(0);
@@ -288,7 +289,7 @@ describe("file", () => {
     "states of schema %p are kept, in ordinary tables",
     async (version) => {
       earlierDatabase(version).close();
-      const kind = jsonCodec<unknown>("topic_events", (input) => input);
+      const kind = jsonCodec("topic_events", Unknown);
       const store = SqliteStore.open(path, [kind], systemClock, silentLog);
       expect(store.table(kind).entries()).toEqual([
         ["a", "a"],

@@ -13,12 +13,13 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "#daemon/process/system.ts";
+import { Unknown } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import type { BoltImport } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put } from "#storage/store.ts";
 
-const things = jsonCodec<unknown>("things", (input) => input);
+const things = jsonCodec("things", Unknown);
 const bolt = Buffer.alloc(64 * 1024, 1);
 bolt.writeUInt32LE(0xed0cdaed, 16);
 let directory = "";

@@ -34,5 +34,5 @@ test.each([
   ['"raisedBy":"m1"'],
   ['"raisedAt":null,"raisedBy":"m1"'],
 ])("a row with %s is refused", (stamp) => {
-  expect(() => topicEvents.decode(`${ROW},${stamp}}`)).toThrow("stamp of an unknown form");
+  expect(() => topicEvents.decode(`${ROW},${stamp}}`)).toThrow(/raised(At|By)/);
 });

@@ -3,32 +3,26 @@
  * members.
  */
 
-import { defineCall, wireRecord, wireText } from "../rpc/define-call.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import { AnyObject, Text } from "#lib/decoder.ts";
+import { defineCall } from "../rpc/define-call.ts";
 
-export interface SettingsChange {
-  readonly section: string;
+const SettingsChange = Type.Object({
+  section: Text,
   /** Absent when the change adds or removes elements of the section. */
-  readonly element?: string | undefined;
+  element: Type.Optional(Type.Union([Type.Undefined(), Text])),
   /** The action in the API's format. The receiving member validates it. */
-  readonly action: Readonly<Record<string, unknown>>;
-}
+  action: AnyObject,
+});
+export type SettingsChange = Static<typeof SettingsChange>;
 
 /** `error` says why the member rejected the change. It is empty on success. */
-export interface SettingsResponse {
-  readonly error: string;
-}
+const SettingsResponse = Type.Object({ error: Text });
+export type SettingsResponse = Static<typeof SettingsResponse>;
 
-export const changeSettings = defineCall<SettingsChange, SettingsResponse>({
+export const changeSettings = defineCall({
   number: 27,
   name: "change-settings",
-  parseRequest: (input) => {
-    const raw = wireRecord(input, "change");
-    const element = raw["element"];
-    return {
-      section: wireText(raw["section"], "section"),
-      ...(element === undefined ? {} : { element: wireText(element, "element") }),
-      action: wireRecord(raw["action"], "action"),
-    };
-  },
-  parseAnswer: (input) => ({ error: wireText(wireRecord(input, "answer")["error"], "error") }),
+  request: SettingsChange,
+  response: SettingsResponse,
 });

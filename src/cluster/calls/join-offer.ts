@@ -5,12 +5,13 @@
  * `swim/join-rules.ts` validates the payload and decides whether to accept.
  */
 
-import { type Call, defineCall, wireRecord } from "../rpc/define-call.ts";
+import { AnyObject } from "#lib/decoder.ts";
+import { type Call, defineCall } from "../rpc/define-call.ts";
 
 export const joinOffer: Call<unknown, unknown> = defineCall({
   number: 10,
   name: "join-offer",
   joining: true,
-  parseRequest: (input) => wireRecord(input, "join offer"),
-  parseAnswer: (input) => wireRecord(input, "join answer"),
+  request: AnyObject,
+  response: AnyObject,
 });

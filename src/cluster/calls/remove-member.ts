@@ -1,10 +1,12 @@
 /** `remove-member`: asks another member to record the removal of a member. */
 
-import { defineCall, wireNothing, wireRecord, wireText } from "../rpc/define-call.ts";
+import { Type } from "@sinclair/typebox";
+import { Text } from "#lib/decoder.ts";
+import { defineCall, Nothing } from "../rpc/define-call.ts";
 
-export const removeMember = defineCall<{ readonly id: string }, null>({
+export const removeMember = defineCall({
   number: 11,
   name: "remove-member",
-  parseRequest: (input) => ({ id: wireText(wireRecord(input, "removal")["id"], "id") }),
-  parseAnswer: wireNothing,
+  request: Type.Object({ id: Text }),
+  response: Nothing,
 });

@@ -1,24 +1,26 @@
 /** Storage tables for replication: versioned definitions, and the cluster that they belong to. */
 
+import { type Static, Type } from "@sinclair/typebox";
+import { Count, decoder, Flag, type Schema, Text } from "#lib/decoder.ts";
 import { jsonCodec, type TableCodec } from "#storage/store.ts";
 import { encodeDefinition, type Fields } from "../calls/payloads/definition-payloads.ts";
-import { readShared } from "../calls/payloads/shared-payloads.ts";
+import { SharedSchema } from "../calls/payloads/shared-payloads.ts";
 import { decodePayload, encodePayload } from "../rpc/codec.ts";
-import { wireCount, wireRecord, wireText } from "../rpc/define-call.ts";
 import type { Definition } from "./definitions/definition-table.ts";
 
 /** Keyed by `KIND/ID`. Holds every kind declared with `lib/shared-records.ts`. */
 export const sharedRecords: TableCodec<Definition<Fields>> = definitionKind(
   "shared_records",
   encodeDefinition,
-  readShared,
+  SharedSchema,
 );
 
 export function definitionKind<V>(
   name: string,
   encode: (definition: Definition<V>) => unknown,
-  read: (input: unknown) => Definition<V>,
+  schema: Schema<Definition<V>>,
 ): TableCodec<Definition<V>> {
+  const read = decoder(schema);
   return {
     name,
     encode: (definition) => encodePayload(encode(definition)),
@@ -26,17 +28,18 @@ export function definitionKind<V>(
   };
 }
 
-export interface ReplicationState {
+const ReplicationState = Type.Object({
   /**
    * The cluster that the definitions belong to. A different ID in the view means that this member
    * has joined a cluster or was removed.
    */
-  readonly clusterId: string;
+  clusterId: Text,
   /** Time of the last successful sync in wall-clock ms, or 0 if there was none. */
-  readonly contactAt: number;
+  contactAt: Count,
   /** True if that cluster had other members. */
-  readonly shared: boolean;
-}
+  shared: Flag,
+});
+export type ReplicationState = Static<typeof ReplicationState>;
 
 /** Key of the only row in a replication state table. */
 export const REPLICATION_STATE = "state";
@@ -44,12 +47,5 @@ export const REPLICATION_STATE = "state";
 export const sharedState = stateKind("shared_replication");
 
 export function stateKind(name: string): TableCodec<ReplicationState> {
-  return jsonCodec(name, (input) => {
-    const raw = wireRecord(input, "replication state");
-    return {
-      clusterId: wireText(raw["clusterId"], "clusterId"),
-      contactAt: wireCount(raw["contactAt"], "contactAt"),
-      shared: raw["shared"] === true,
-    };
-  });
+  return jsonCodec(name, ReplicationState);
 }

@@ -5,6 +5,7 @@
  * closes only this connection.
  */
 
+import { Type } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
 import { type ClockReading, readClock } from "../clock-difference.ts";
 import { WireError } from "../ports.ts";
@@ -19,7 +20,7 @@ import {
   encodeRpcFrame,
   type RpcFrame,
 } from "./codec.ts";
-import { type Call, wireNumber } from "./define-call.ts";
+import { type Call, payloadParser } from "./define-call.ts";
 import { FRAME_SEAL_BYTES, type FrameSeal } from "./frame-seal.ts";
 import { CLOCK_AFTER_MS, PING_AFTER_MS, SILENCE_MAX_MS } from "./limits.ts";
 import { type OutgoingCall, PendingCalls } from "./pending-calls.ts";
@@ -267,10 +268,12 @@ export class RpcConnection {
 
   #handlePong({ call, payload }: RpcFrame): void {
     if (payload.length === 0 || call !== this.#ping.number) return;
-    const theirNowMs = wireNumber(decodePayload(payload, false), "clock");
+    const theirNowMs = parseClock(decodePayload(payload, false));
     this.#deps.onClock(this, readClock(this.#deps.clock, theirNowMs, this.#ping.sentAt));
   }
 }
+
+const parseClock = payloadParser(Type.Number());
 
 /** An empty payload, which decodes to `null`. */
 const EMPTY_PAYLOAD = new Uint8Array();

@@ -1,11 +1,12 @@
 /**
- * Defines an RPC call: its wire number, its name and the validation of its payloads.
+ * Defines an RPC call: its wire number, its name and the schemas of its payloads.
  *
- * Each call has a file in `cluster/calls/` and an entry in `daemon/cluster/rpc-calls.ts`. Payloads
- * are plain JSON data, so they need no encoder, but incoming payloads must be validated.
+ * Each call has a file in its feature's `calls/` folder and an entry in
+ * `daemon/cluster/rpc-calls.ts`. Incoming payloads are decoded as `lib/decoder.ts` describes.
  */
 
-import { isRecord } from "#lib/is-record.ts";
+import { convert, decoder, type Schema, Unknown } from "#lib/decoder.ts";
+import { errorMessage } from "#lib/errors.ts";
 import { WireError } from "../ports.ts";
 
 export interface Call<Request = unknown, Answer = unknown> {
@@ -26,58 +27,29 @@ export interface CallSpec<Request, Answer> {
   readonly name: string;
   readonly joining?: true;
   readonly exact?: true;
-  readonly parseRequest: (input: unknown) => Request;
-  readonly parseAnswer: (input: unknown) => Answer;
+  readonly request: Schema<Request>;
+  readonly response: Schema<Answer>;
 }
+
+/** An empty request or response. Whatever a later release sends in its place is ignored. */
+export const Nothing = convert(Unknown, () => null);
 
 export function defineCall<Request, Answer>(
   spec: CallSpec<Request, Answer>,
 ): Call<Request, Answer> {
-  return { joining: false, exact: false, ...spec };
+  const { request, response, ...call } = spec;
+  const parsers = { parseRequest: payloadParser(request), parseAnswer: payloadParser(response) };
+  return { joining: false, exact: false, ...call, ...parsers };
 }
 
-/**
- * The `wire…` functions validate one value of a payload. `what` names the value in the error
- * message.
- */
-export function wireRecord(input: unknown, what: string): Readonly<Record<string, unknown>> {
-  if (!isRecord(input)) {
-    throw new WireError(`${what}: an object expected`);
-  }
-  return input as Readonly<Record<string, unknown>>;
-}
-
-/** Accepts an array of at most `max` items. */
-export function wireList(input: unknown, what: string, max: number): readonly unknown[] {
-  if (!Array.isArray(input)) throw new WireError(`${what}: a list expected`);
-  if (input.length > max) throw new WireError(`${what}: ${input.length} items, at most ${max}`);
-  return input;
-}
-
-export function wireText(input: unknown, what: string): string {
-  if (typeof input !== "string") throw new WireError(`${what}: a text expected`);
-  return input;
-}
-
-/** Accepts a non-negative safe integer. */
-export function wireCount(input: unknown, what: string): number {
-  if (typeof input !== "number" || !Number.isSafeInteger(input) || input < 0) {
-    throw new WireError(`${what}: a whole number expected`);
-  }
-  return input;
-}
-
-/** Accepts any finite number. */
-export function wireNumber(input: unknown, what: string): number {
-  return typeof input === "number" && Number.isFinite(input) ? input : wireCount(input, what);
-}
-
-export function wireFlag(input: unknown, what: string): boolean {
-  if (typeof input !== "boolean") throw new WireError(`${what}: true or false expected`);
-  return input;
-}
-
-/** Parser for an empty request or response. */
-export function wireNothing(): null {
-  return null;
+/** The caller retries after any error other than a `WireError`. */
+export function payloadParser<T>(schema: Schema<T>): (input: unknown) => T {
+  const decode = decoder(schema);
+  return (input) => {
+    try {
+      return decode(input);
+    } catch (cause) {
+      throw new WireError(errorMessage(cause), { cause });
+    }
+  };
 }

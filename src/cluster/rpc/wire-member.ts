@@ -1,11 +1,8 @@
-/** Reads a member ID from an RPC payload. */
+/** The schema of a member ID in an RPC payload. */
 
-import { type MemberId, WireError } from "../ports.ts";
-import { parseMemberId } from "../transport/hello.ts";
-import { wireText } from "./define-call.ts";
+import { Type } from "@sinclair/typebox";
+import { convert } from "#lib/decoder.ts";
+import type { MemberId } from "../ports.ts";
 
-export function readMember(input: unknown): MemberId {
-  const member = parseMemberId(wireText(input, "member"));
-  if (member === undefined) throw new WireError("member: a UUID expected");
-  return member;
-}
+export const Uuid = Type.RegExp(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i);
+export const MemberSchema = convert(Uuid, (uuid) => uuid.toLowerCase() as MemberId);

@@ -6,46 +6,37 @@
  * notification.
  */
 
+import { type Static, Type } from "@sinclair/typebox";
 import { BEFORE_ALL } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import type { DeferredEvent, Sent } from "#alert/ports.ts";
-import { wireCount, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
+import { Count, Marker, oneOf, Text, Unknown } from "#lib/decoder.ts";
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
 import { encodeLogEntry, readLogEntry } from "../ownership/protocol/log-entry.ts";
 import { alertSteps, deferredEvents, reminders } from "../ownership/tables.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { LogRecord, positionOf } from "./record.ts";
 
-interface RecordRow {
-  entry: unknown;
-  unsure?: boolean;
+const RecordRow = Type.Object({
+  entry: Unknown,
+  unsure: Marker,
   /** An event was pending. If that event is not stored, it is rebuilt from the topic's state. */
-  queued?: boolean;
-  restarted?: boolean;
-  reassigned?: "due" | "sent";
-  ackBy?: string;
-}
+  queued: Marker,
+  restarted: Marker,
+  reassigned: Type.Optional(oneOf(["due", "sent"])),
+  ackBy: Type.Optional(Text),
+});
+type RecordRow = Static<typeof RecordRow>;
 
 /** Key: `[topic, handler, alert ID]` as JSON. */
-export const notificationLog = jsonCodec("notification_log", (input): RecordRow => {
-  const { entry, unsure, queued, restarted, reassigned, ackBy } = wireRecord(input, "log record");
-  return {
-    entry,
-    unsure: unsure === true,
-    queued: queued === true,
-    restarted: restarted === true,
-    ...(reassigned === "due" || reassigned === "sent" ? { reassigned } : {}),
-    ...(ackBy === undefined ? {} : { ackBy: wireText(ackBy, "ackBy") }),
-  };
-});
+export const notificationLog = jsonCodec("notification_log", RecordRow);
 
 /** Key: `[topic, handler]` as JSON. */
-export const notificationHandlers = jsonCodec("notification_handlers", (input) => {
-  const { since, deleted } = wireRecord(input, "log handler");
-  const row = { since: wireCount(since, "since") };
-  return { ...row, ...(deleted === undefined ? {} : { deleted: wireCount(deleted, "deleted") }) };
-});
+export const notificationHandlers = jsonCodec(
+  "notification_handlers",
+  Type.Object({ since: Count, deleted: Type.Optional(Count) }),
+);
 
 export const LOG_KINDS = [notificationLog, notificationHandlers] as const;
 

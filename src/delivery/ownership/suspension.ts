@@ -5,17 +5,14 @@
  * It is stored on disk, so it survives restarts. The last member of a cluster is never suspended.
  */
 
+import { Type } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { jsonCodec, put, remove, StorageError, type Store } from "#storage/store.ts";
+import { jsonCodec, put, remove, type Store } from "#storage/store.ts";
 
 /** Has one row while the member is suspended. */
-export const suspensionTable = jsonCodec("set_aside", (input) => {
-  const sinceMs: unknown = Object(input).sinceMs;
-  if (typeof sinceMs === "number") return { sinceMs };
-  throw new StorageError("stored removal of an unknown form");
-});
+export const suspensionTable = jsonCodec("set_aside", Type.Object({ sinceMs: Type.Number() }));
 
 const ROW = "state";
 

@@ -5,77 +5,94 @@
  * `calls/alert-payloads.ts`.
  */
 
+import { Type } from "@sinclair/typebox";
 import { OK } from "#alert/level.ts";
 import type { DeferredEvent } from "#alert/ports.ts";
-import { readLevel } from "#alert/replication/calls/wire-level.ts";
-import { wireCount, wireFlag, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
-import { readMember } from "#cluster/rpc/wire-member.ts";
+import { LevelSchema } from "#alert/schemas.ts";
+import { MemberSchema } from "#cluster/rpc/wire-member.ts";
+import { Count, convert, mapOf, Text, tuple, withDefault } from "#lib/decoder.ts";
 import { jsonCodec, type TableCodec } from "#storage/store.ts";
-import { encodeAlert, encodeStamp, readAlert, readStamp } from "./calls/alert-payloads.ts";
-import type { Completion, CompletionRow } from "./pending/completions.ts";
+import {
+  EventSchema,
+  encodeAlert,
+  encodeStamp,
+  HandlerIds,
+  PositionSchema,
+  StampSchema,
+} from "./calls/alert-payloads.ts";
+import type { CompletionRow } from "./pending/completions.ts";
 import type { PendingAlert } from "./ports.ts";
-import { encodeLogEntries, withLogEntries } from "./protocol/log-entry.ts";
-import { positionAt } from "./stamp.ts";
+import { encodeLogEntries, LogEntries, withLogEntries } from "./protocol/log-entry.ts";
 
-const HANDLERS_MAX = 10_000;
+const PendingRow = Type.Object({
+  local: Type.Boolean(),
+  event: EventSchema,
+  left: Type.Optional(HandlerIds),
+  // Omitted for OK, which is the usual case. Rows from older releases omit it too.
+  before: withDefault(LevelSchema, OK),
+});
 
 /** Keyed by process run and sequence number. The key's string order is not meaningful. */
 export const pendingAlerts: TableCodec<PendingAlert> = {
-  name: "pending_alerts",
+  ...jsonCodec<PendingAlert>("pending_alerts", PendingRow, ({ event, local, before, left }) => ({
+    local,
+    event: encodeAlert(event),
+    left,
+    before: before === OK ? undefined : before,
+  })),
   // Delaying deletions is safe: after a crash, the event is found in the completions or sent once
   // more.
   removalsMayWait: true,
   packed: true,
-  encode: ({ event, local, before, left }) =>
-    JSON.stringify({
-      local,
-      event: encodeAlert(event),
-      left,
-      // Omitted for OK, which is the usual case. Rows from older releases omit it too.
-      before: before === OK ? undefined : before,
-    }),
-  decode(text) {
-    const raw = wireRecord(JSON.parse(text), "pending alert");
-    const alert = {
-      local: wireFlag(raw["local"], "local"),
-      event: readAlert(raw["event"]),
-      before: raw["before"] === undefined ? OK : readLevel(raw["before"]),
-    };
-    if (raw["left"] === undefined) return alert;
-    const left = wireList(raw["left"], "left", HANDLERS_MAX);
-    return { ...alert, left: left.map((handler) => wireText(handler, "handler")) };
-  },
 };
 
+const CompletionsRow = Type.Object({
+  topic: Text,
+  id: Text,
+  handlers: mapOf(tuple({ stamp: StampSchema, by: MemberSchema })),
+  log: LogEntries,
+});
+
 /** Key: `rowKey(topic, event ID)`. */
-export const alertCompletions: TableCodec<CompletionRow> = {
-  name: "alert_completions",
-  encode: ({ topic, id, handlers }) =>
-    JSON.stringify({
+export const alertCompletions = jsonCodec<CompletionRow>(
+  "alert_completions",
+  convert(CompletionsRow, ({ topic, id, handlers, log }) => {
+    const names = Object.keys(handlers);
+    const completions = withLogEntries(Object.values(handlers), log);
+    return {
       topic,
       id,
-      handlers: Object.fromEntries(
-        Object.entries(handlers).map(([handler, { stamp, by }]) => [
-          handler,
-          [encodeStamp(stamp), by],
-        ]),
-      ),
-      log: encodeLogEntries(Object.values(handlers)),
-    }),
-  decode(text) {
-    const raw = wireRecord(JSON.parse(text), "completions");
-    const stored = wireRecord(raw["handlers"], "handlers");
-    const completions = Object.values(stored).map((value): Completion => {
-      const [stamp, by] = wireList(value, "completion", 2);
-      return { stamp: readStamp(stamp), by: readMember(by) };
-    });
-    const names = Object.keys(stored);
-    const handlers = Object.fromEntries(
-      withLogEntries(completions, raw["log"]).map((one, i) => [names[i], one]),
-    );
-    return { topic: wireText(raw["topic"], "topic"), id: wireText(raw["id"], "id"), handlers };
-  },
-};
+      handlers: Object.fromEntries(completions.map((one, i) => [names[i], one])),
+    };
+  }),
+  ({ topic, id, handlers }) => ({
+    topic,
+    id,
+    handlers: Object.fromEntries(
+      Object.entries(handlers).map(([name, { stamp, by }]) => [name, [encodeStamp(stamp), by]]),
+    ),
+    log: encodeLogEntries(Object.values(handlers)),
+  }),
+);
+
+const DeferredRow = convert(
+  Type.Object({
+    event: EventSchema,
+    handler: Text,
+    told: Type.Optional(LevelSchema),
+    since: Count,
+    row: Type.Optional(Text),
+    toldAt: Type.Optional(Count),
+    late: Type.Optional(Count),
+    last: Type.Optional(PositionSchema),
+  }),
+  ({ told, toldAt, late, ...row }): DeferredEvent => ({
+    ...row,
+    lastSentLevel: told,
+    ...(toldAt === undefined ? {} : { lastSentAt: toldAt }),
+    ...(late === undefined ? {} : { lateMs: late }),
+  }),
+);
 
 /**
  * Deferred notifications, keyed by topic, handler and event ID. With `keep: all`, the key also has
@@ -93,47 +110,23 @@ export const aggregatedEvents = ofHandlers("gathered_events");
 export const alertSteps = ofHandlers("alert_steps");
 
 function ofHandlers(name: string): TableCodec<DeferredEvent> {
-  return {
-    name,
-    encode: ({ event, last, ...rest }) =>
-      JSON.stringify({
-        event: encodeAlert(event),
-        handler: rest.handler,
-        told: rest.lastSentLevel,
-        since: rest.since,
-        row: rest.row,
-        toldAt: rest.lastSentAt,
-        late: rest.lateMs || undefined,
-        last: last && encodeStamp({ ...last.time, level: last.level }),
-      }),
-    decode(text) {
-      const raw = wireRecord(JSON.parse(text), "owed event");
-      const { event, handler, told, since, row, toldAt, last, late } = raw;
-      return {
-        event: readAlert(event),
-        handler: wireText(handler, "handler"),
-        lastSentLevel: told === undefined ? undefined : readLevel(told),
-        since: wireCount(since, "since"),
-        ...(row === undefined ? {} : { row: wireText(row, "row") }),
-        ...(toldAt === undefined ? {} : { lastSentAt: wireCount(toldAt, "toldAt") }),
-        ...(last === undefined ? {} : { last: positionAt(readStamp(last)) }),
-        ...(late === undefined ? {} : { lateMs: wireCount(late, "late") }),
-      };
-    },
-  };
-}
-
-export interface HybridClockRow {
-  /** Timestamps before this millisecond may have been issued. */
-  readonly untilMs: number;
+  return jsonCodec<DeferredEvent>(name, DeferredRow, ({ event, last, ...rest }) => ({
+    event: encodeAlert(event),
+    handler: rest.handler,
+    told: rest.lastSentLevel,
+    since: rest.since,
+    row: rest.row,
+    toldAt: rest.lastSentAt,
+    late: rest.lateMs || undefined,
+    last: last && encodeStamp({ ...last.time, level: last.level }),
+  }));
 }
 
 /** The key of the table's only row, which is first written when the member has peers. */
 export const HYBRID_CLOCK_ROW = "bound";
 
-export const hybridClock: TableCodec<HybridClockRow> = jsonCodec("hybrid_clock", (input) => ({
-  untilMs: wireCount(wireRecord(input, "hybrid clock")["untilMs"], "untilMs"),
-}));
+/** Timestamps before the millisecond `untilMs` may have been issued. */
+export const hybridClock = jsonCodec("hybrid_clock", Type.Object({ untilMs: Count }));
 
 export const OWNERSHIP_KINDS = [
   pendingAlerts,

@@ -4,12 +4,12 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import type { Definition } from "#cluster/replication/definitions/definition-table.ts";
 import { definitionKind, stateKind } from "#cluster/replication/tables.ts";
 import type { TableCodec } from "#storage/store.ts";
-import { encodeHandler, readHandler } from "./calls/handler-payloads.ts";
+import { encodeHandler, HandlerSchema } from "./calls/handler-payloads.ts";
 
 /** Keyed by `handlerKey`. Large integers in options are stored exactly. */
 export const handlerDefinitions: TableCodec<Definition<HandlerSpec>> = definitionKind(
   "handler_definitions",
   encodeHandler,
-  readHandler,
+  HandlerSchema,
 );
 export const handlerState = stateKind("handler_replication");

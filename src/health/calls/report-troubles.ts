@@ -1,11 +1,12 @@
 /** `report-troubles`: sends a member's health issues to the member that raises health alerts. */
 
-import { defineCall, wireNothing } from "#cluster/rpc/define-call.ts";
-import { type HealthIssue, readHealthIssues } from "../health-issue.ts";
+import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
+import { listOf } from "#lib/decoder.ts";
+import { HealthIssue, ISSUES_MAX } from "../health-issue.ts";
 
-export const reportHealthIssues = defineCall<readonly HealthIssue[], null>({
+export const reportHealthIssues = defineCall({
   number: 24,
   name: "report-troubles",
-  parseRequest: readHealthIssues,
-  parseAnswer: wireNothing,
+  request: listOf(HealthIssue, ISSUES_MAX),
+  response: Nothing,
 });

@@ -3,47 +3,53 @@
  * have, and settings that need attention.
  */
 
+import { type Static, Type } from "@sinclair/typebox";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { INVENTORY_MAX } from "#cluster/limits.ts";
+import { listOf, Marker, mapOf, Text } from "#lib/decoder.ts";
 import type { Problem } from "./report.ts";
 
+const Names = listOf(Text, INVENTORY_MAX);
+
 /** A member's inventory. It is only sent between members; users see the resulting findings. */
-export interface Inventory {
+export const Inventory = Type.Object({
   /** Enabled local tasks. Absent if there are too many to compare. */
-  readonly tasks?: readonly string[];
+  tasks: Type.Optional(Names),
   /** `TOPIC/ID` of topic handlers; absent where there are too many. */
-  readonly handlers?: readonly string[];
+  handlers: Type.Optional(Names),
   /** The enabled service sections, each with a checksum of its settings without secrets. */
-  readonly sections: Readonly<Record<string, string>>;
+  sections: mapOf(Text),
   /** Changed settings that take effect only after a restart. */
-  readonly waiting: readonly string[];
+  waiting: Names,
   /**
    * The errors for which the last reload rejected the configuration file. Absent if there are none.
    */
-  readonly mistakes?: readonly string[];
+  mistakes: Type.Optional(Names),
   /**
    * InfluxDB servers that cannot send their writes here by subscription. Older releases omit this.
    */
-  readonly silent?: readonly string[];
+  silent: Type.Optional(Names),
   /** The member was removed from its cluster and sends no alerts; absent otherwise. */
-  readonly aside?: true;
+  aside: Marker,
   /**
    * InfluxDB servers whose single subscription several members compete for. Absent if there are
    * none.
    */
-  readonly contested?: readonly string[];
+  contested: Type.Optional(Names),
   /** Sources on which the member is lagging. Absent if there are none. */
-  readonly behind?: readonly string[];
+  behind: Type.Optional(Names),
   /** Set if all handlers of the health topic notify the same receiver. */
-  readonly oneReceiver?: true;
+  oneReceiver: Marker,
   /** Set if the member has a public URL but no authentication. */
-  readonly isOpen?: true;
+  isOpen: Marker,
   /** Subscriptions whose protocol the API does not accept; absent for none. */
-  readonly protocolMismatches?: readonly string[];
+  protocolMismatches: Type.Optional(Names),
   /** Authentication is on, and there is no administrator yet; absent otherwise. */
-  readonly lacksAdmin?: true;
+  lacksAdmin: Marker,
   /** The missing setting that prevents acknowledging by keypress in a phone call. */
-  readonly keyless?: string;
-}
+  keyless: Type.Optional(Text),
+});
+export type Inventory = Static<typeof Inventory>;
 
 /** Maximum names listed in a finding. The rest are only counted. */
 const NAMED_MAX = 5;

@@ -1,8 +1,10 @@
 /** The data that members exchange for the doctor. `diagnose.ts` interprets it. */
 
+import { type Static, Type } from "@sinclair/typebox";
 import type { DeliveryAudit } from "#alert/ports.ts";
 import type { ClockReading } from "#cluster/clock-difference.ts";
 import type { MemberId, MemberStatus } from "#cluster/ports.ts";
+import { Count, listOf, Text } from "#lib/decoder.ts";
 import type { Inventory } from "./inventory.ts";
 
 /** The checks between two members, in the order of listings. */
@@ -42,25 +44,28 @@ export interface PathCheck {
   readonly detail: string;
 }
 
+const KEYS_MAX = 1_000;
+
 /** A member's description of itself. It is also given to members of other clusters. */
-export interface MemberFacts {
-  readonly id: string;
-  readonly clusterId: string;
-  readonly version: string;
+export const MemberFacts = Type.Object({
+  id: Text,
+  clusterId: Text,
+  version: Text,
   /** The commit that it was built from; absent from older members. */
-  readonly build?: string;
-  readonly protocolMin: number;
-  readonly protocolMax: number;
+  build: Type.Optional(Text),
+  protocolMin: Count,
+  protocolMax: Count,
   /** Its wall clock, ms since 1970. */
-  readonly wallMs: number;
+  wallMs: Type.Number(),
   /** Fingerprints of `[cluster] encryption-keys`, in their order. */
-  readonly keys: readonly string[];
-  readonly redundancy: number;
+  keys: listOf(Text, KEYS_MAX),
+  redundancy: Count,
   /** Its API is behind TLS. */
-  readonly apiTls: boolean;
+  apiTls: Type.Boolean(),
   /** Milliseconds since the caller's last UDP ping, or −1 if there was none. */
-  readonly pingAgeMs: number;
-}
+  pingAgeMs: Type.Number(),
+});
+export type MemberFacts = Static<typeof MemberFacts>;
 
 /** The difference between another member's wall clock and ours. */
 export interface ClockOffset extends ClockReading {

@@ -1,7 +1,9 @@
 /** The disk and wire format of incidents. */
 
+import { Type } from "@sinclair/typebox";
 import type { Incident } from "#alert/incident.ts";
-import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
+import { convert, nanoTime, tuple } from "#lib/decoder.ts";
+import { nanosText, type Time } from "#lib/time.ts";
 
 /** Caches the encoding, because every event of an ongoing incident stores the same object. */
 const texts = new WeakMap<Incident, readonly string[]>();
@@ -19,19 +21,9 @@ export function encodeIncident(incident: Incident): readonly string[] {
 const textOf = (time: Time | undefined): string =>
   time === undefined ? "" : nanosText(time.ms, time.ns);
 
-/** Throws if the input is malformed. */
-export function readIncident(input: unknown): Incident {
-  const [since, back, over] = Array.isArray(input) ? input.map(readTime) : [];
-  if (since === undefined) throw new Error("incident of an unknown form");
-  return {
-    since,
-    ...(back === undefined ? {} : { back }),
-    ...(over === undefined ? {} : { over }),
-  };
-}
+const TimeOrEmpty = Type.Optional(Type.Union([Type.Literal(""), nanoTime(20)]));
 
-function readTime(input: unknown): Time | undefined {
-  if (input === "") return undefined;
-  if (typeof input === "string" && /^-?\d{1,20}$/.test(input)) return timeFromNanos(BigInt(input));
-  throw new Error("incident of an unknown form");
-}
+export const IncidentSchema = convert(
+  tuple({ since: nanoTime(20), back: TimeOrEmpty, over: TimeOrEmpty }, Number.MAX_SAFE_INTEGER),
+  ({ since, back, over }): Incident => ({ since, ...(back && { back }), ...(over && { over }) }),
+);

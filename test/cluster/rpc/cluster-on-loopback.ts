@@ -3,27 +3,22 @@
  */
 
 import type { ClusterView, MemberId, MemberView } from "#cluster/ports.ts";
-import { type Call, defineCall, wireCount } from "#cluster/rpc/define-call.ts";
+import { type Call, defineCall } from "#cluster/rpc/define-call.ts";
 import { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import type { RpcTls } from "#cluster/rpc/tls-sockets.ts";
 import { memberIdFromBytes } from "#cluster/transport/hello.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";
+import { Count, Unknown } from "#lib/decoder.ts";
 import { type LogFields, logTo, silentLog } from "#lib/log.ts";
 import { until as eventually } from "#test/support/until.ts";
 
-const any = (input: unknown): unknown => input;
-const both = { parseRequest: any, parseAnswer: any };
+const both = { request: Unknown, response: Unknown };
 const CALLS = [
   defineCall({ number: 1, name: "echo", ...both }),
   defineCall({ number: 2, name: "later", ...both }),
   defineCall({ number: 3, name: "note", ...both }),
   defineCall({ number: 4, name: "join", joining: true, ...both }),
-  defineCall({
-    number: 5,
-    name: "number",
-    parseRequest: (input) => wireCount(input, "number"),
-    parseAnswer: any,
-  }),
+  defineCall({ number: 5, name: "number", request: Count, response: Unknown }),
 ];
 
 const open = new Set<Member>();

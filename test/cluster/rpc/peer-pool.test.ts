@@ -51,7 +51,7 @@ test.each([
   ["a handler that throws", "echo", "busy", "no luck"],
   ["a handler that rejects", "later", "busy", "no luck later"],
   ["a call that nobody serves", "note", "busy", "note is not served here"],
-  ["a request of the wrong shape", "number", "answered", "number: a whole number expected"],
+  ["a request of the wrong shape", "number", "answered", "expected integer"],
 ])("%s becomes a refusal with its text", async (_title, type, reason, text) => {
   const [a, b] = await Member.pair();
   b.links.handle("echo", () => {

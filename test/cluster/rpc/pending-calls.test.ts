@@ -4,13 +4,9 @@ import { expect, test } from "bun:test";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { PendingCalls } from "#cluster/rpc/pending-calls.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { Unknown } from "#lib/decoder.ts";
 
-const call = defineCall({
-  number: 1,
-  name: "wait",
-  parseRequest: (input) => input,
-  parseAnswer: (input) => input,
-});
+const call = defineCall({ number: 1, name: "wait", request: Unknown, response: Unknown });
 
 function silentPeer() {
   const clock = new VirtualClock();

@@ -2,12 +2,7 @@ import { expect, test } from "bun:test";
 import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
 import { WireError } from "#cluster/ports.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
-import {
-  encodePeerMessage,
-  readAlert,
-  readPeerMessage,
-  readStamp,
-} from "#delivery/ownership/calls/alert-payloads.ts";
+import { encodePeerMessage } from "#delivery/ownership/calls/alert-payloads.ts";
 import { announceInline } from "#delivery/ownership/calls/announce-inline.ts";
 import { deliverAlerts, encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
 import {
@@ -16,17 +11,20 @@ import {
 } from "#delivery/ownership/calls/pull-completions.ts";
 import type { PeerMessage } from "#delivery/ownership/protocol/peer-messages.ts";
 import { alertCompletions, pendingAlerts } from "#delivery/ownership/tables.ts";
-import {
-  encodeHandler,
-  handlerKey,
-  readHandler,
-} from "#delivery/replication/calls/handler-payloads.ts";
-import { readTask } from "#tasks/cluster/calls/task-payloads.ts";
+import { encodeHandler, handlerKey } from "#delivery/replication/calls/handler-payloads.ts";
+import { pushHandlers } from "#delivery/replication/calls/push-handlers.ts";
+import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import fc from "#test/support/fc.ts";
 import { sampleAlert } from "./sample-alert.ts";
 
 const wire = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
+const readAlert = (event: unknown) => deliverAlerts.parseRequest({ notices: [], events: [event] });
+const readPeerMessage = (notice: unknown) =>
+  deliverAlerts.parseRequest({ notices: [notice], events: [] }).notices[0];
+const readStamp = (stamp: unknown) => readPeerMessage(["settled", "t", "i", stamp, []]);
+const readHandler = (one: unknown) => pushHandlers.parseRequest({ definitions: [one] })[0];
+const readTask = (one: unknown) => pushTasks.parseRequest({ definitions: [one] })[0];
 const stamp = { ms: 5, ns: 6, level: 3 } as const;
 const lane = { topic: "t", id: "i", handler: "h" };
 

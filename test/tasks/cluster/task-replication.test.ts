@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { VirtualClock } from "#lib/clock.ts";
+import { Text } from "#lib/decoder.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { MemoryStore } from "#storage/memory.ts";
@@ -15,7 +16,7 @@ import {
 } from "#test/cluster/rpc/fake-network.ts";
 
 const DAY = 24 * 60 * 60 * 1000;
-const rows = jsonCodec("rows", String);
+const rows = jsonCodec("rows", Text);
 
 class Site {
   readonly member: FakeMember;

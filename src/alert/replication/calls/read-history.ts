@@ -2,22 +2,20 @@
  * `read-history`: returns a page of a member's alert history, unless it equals the caller's page.
  */
 
-import { readNow } from "#cluster/calls/payloads/record-payloads.ts";
-import { WireError } from "#cluster/ports.ts";
+import { Type } from "@sinclair/typebox";
+import { Now } from "#cluster/calls/payloads/record-payloads.ts";
+import { defineCall } from "#cluster/rpc/define-call.ts";
+import { convert, listOf, nanoTime, nullable, Text, tuple } from "#lib/decoder.ts";
+import { nanosText } from "#lib/time.ts";
 import {
-  defineCall,
-  wireCount,
-  wireFlag,
-  wireList,
-  wireRecord,
-  wireText,
-} from "#cluster/rpc/define-call.ts";
-import { errorMessage } from "#lib/errors.ts";
-import { nanosText, timeFromNanos } from "#lib/time.ts";
-import { decodeEntry, encodeEntry, type HistoryEvent } from "../../history/entry.ts";
+  decodeEntry,
+  encodeEntry,
+  type HistoryEntry,
+  type HistoryEvent,
+} from "../../history/entry.ts";
 import type { HistoryPage, HistoryQuery } from "../../history/ports.ts";
 import { HISTORY_READ_MAX } from "../../limits.ts";
-import { readLevel } from "./wire-level.ts";
+import { LevelSchema } from "../../schemas.ts";
 
 /** Maximum length of each filter list in a query. */
 const NAMES_MAX = 10_000;
@@ -39,37 +37,38 @@ export type HistoryResponse =
     })
   | undefined;
 
+const WireRequest = Type.Object({
+  topics: listOf(Text, NAMES_MAX),
+  ids: listOf(Text, NAMES_MAX),
+  match: Text,
+  levels: listOf(LevelSchema, NAMES_MAX),
+  since: nullable(Type.Number()),
+  until: nullable(Type.Number()),
+  limit: Type.Integer({ minimum: 0, maximum: HISTORY_READ_MAX }),
+  digest: Text,
+  after: Type.Optional(tuple({ time: nanoTime(), topic: Text, id: Text, level: LevelSchema })),
+});
+
+const WirePage = Type.Object({
+  events: listOf(
+    convert(listOf(convert(Text, decodeEntry), ENDS_MAX), joinEntries),
+    HISTORY_READ_MAX,
+  ),
+  whole: Type.Boolean(),
+  now: Now,
+});
+
 export const readHistory = defineCall<HistoryRequest, HistoryResponse>({
   number: 22,
   name: "read-history",
-  parseRequest(input) {
-    const raw = wireRecord(input, "history");
-    const texts = (name: string): readonly string[] =>
-      wireList(raw[name], name, NAMES_MAX).map((text) => wireText(text, name));
-    const limit = wireCount(raw["limit"], "limit");
-    if (limit > HISTORY_READ_MAX) throw new WireError("limit: too large");
-    const query = {
-      topics: texts("topics"),
-      ids: texts("ids"),
-      match: wireText(raw["match"], "match"),
-      levels: wireList(raw["levels"], "levels", NAMES_MAX).map(readLevel),
-      sinceMs: readBound(raw["since"], Number.NEGATIVE_INFINITY),
-      untilMs: readBound(raw["until"], Number.POSITIVE_INFINITY),
-      limit,
-    };
-    const digest = wireText(raw["digest"], "digest");
-    if (raw["after"] === undefined) return { query, digest };
-    const [time, topic, id, level] = wireList(raw["after"], "after", 4);
-    const place = { topic: wireText(topic, "topic"), id: wireText(id, "id") };
-    const after = { time: readTime(time), ...place, level: readLevel(level) };
-    return { query: { ...query, after }, digest };
-  },
-  parseAnswer(input) {
-    const raw = wireRecord(input, "history answer");
-    if (raw["same"] === true) return undefined;
-    const events = wireList(raw["events"], "events", HISTORY_READ_MAX).map(readEvent);
-    return { events, isWhole: wireFlag(raw["whole"], "whole"), now: readNow(raw) };
-  },
+  request: convert(WireRequest, ({ digest, since, until, ...query }) => ({
+    query: { ...query, sinceMs: since ?? -Infinity, untilMs: until ?? Infinity },
+    digest,
+  })),
+  response: Type.Union([
+    convert(Type.Object({ same: Type.Literal(true) }), () => undefined),
+    convert(WirePage, ({ events, whole, now }) => ({ events, isWhole: whole, now })),
+  ]),
 });
 
 export function encodeHistoryRequest({ query, digest }: HistoryRequest): unknown {
@@ -108,15 +107,8 @@ function eventLines(event: HistoryEvent): readonly string[] {
   ];
 }
 
-function readEvent(input: unknown): HistoryEvent {
-  const [first, ...others] = wireList(input, "event", ENDS_MAX).map((line) => {
-    try {
-      return decodeEntry(wireText(line, "line"));
-    } catch (error) {
-      throw new WireError(`history: ${errorMessage(error)}`);
-    }
-  });
-  if (first?.kind !== "event") throw new WireError("history: an event expected");
+function joinEntries([first, ...others]: readonly (HistoryEntry | undefined)[]): HistoryEvent {
+  if (first?.kind !== "event") throw new Error("expected an event in the first line");
   const ends = others.flatMap((entry) => (entry?.kind === "end" ? [entry.end] : []));
   const holders = others.flatMap((entry) => (entry?.kind === "holder" ? [entry.holder] : []));
   return { ...first.event, ends, ...(holders.length === 0 ? {} : { holders }) };
@@ -125,16 +117,4 @@ function readEvent(input: unknown): HistoryEvent {
 /** JSON cannot represent Infinity, so an unbounded end of the range is sent as null. */
 function encodeBound(ms: number): number | null {
   return Number.isFinite(ms) ? Math.trunc(ms) : null;
-}
-
-function readBound(input: unknown, open: number): number {
-  if (input === null) return open;
-  if (typeof input !== "number") throw new WireError("time: a number expected");
-  return input;
-}
-
-function readTime(input: unknown): HistoryEvent["time"] {
-  const text = wireText(input, "time");
-  if (!/^-?\d{1,30}$/.test(text)) throw new WireError("time: nanoseconds expected");
-  return timeFromNanos(BigInt(text));
 }

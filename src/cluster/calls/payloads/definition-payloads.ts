@@ -4,19 +4,22 @@
  * Values are opaque here. The module that owns a kind of definition parses them.
  */
 
-import { WireError } from "../../ports.ts";
-import type { Definition } from "../../replication/definitions/definition-table.ts";
+import { Type } from "@sinclair/typebox";
 import {
-  type Call,
-  defineCall,
-  wireCount,
-  wireFlag,
-  wireList,
-  wireNothing,
-  wireRecord,
-  wireText,
-} from "../../rpc/define-call.ts";
-import { readMember } from "../../rpc/wire-member.ts";
+  AnyObject,
+  Count,
+  convert,
+  Flag,
+  listOf,
+  Marker,
+  nullable,
+  type Schema,
+  Text,
+  tuple,
+} from "#lib/decoder.ts";
+import type { Definition } from "../../replication/definitions/definition-table.ts";
+import { type Call, defineCall, Nothing } from "../../rpc/define-call.ts";
+import { MemberSchema } from "../../rpc/wire-member.ts";
 
 /** Maximum number of definitions in one call. Larger payloads are rejected. */
 export const DEFINITIONS_MAX = 10_000;
@@ -53,17 +56,17 @@ export function encodeDefinition<V>(definition: Definition<V>): readonly unknown
   return [definition.key, definition.value, ...encodeEdit(definition)];
 }
 
+/** The last three items of every definition, which `encodeEdit` makes. */
+export const edit = { counter: Count, member: MemberSchema, at: Count };
+
 /** The key must match `keyPattern`. The value is only checked to be an object. */
-export function readDefinition(input: unknown, keyPattern: RegExp): Definition<Fields> {
-  const [text, fields, counter, member, at] = wireList(input, "definition", 5);
-  const key = wireText(text, "key");
-  if (key.length > KEY_LENGTH_MAX || !keyPattern.test(key))
-    throw new WireError("a key of no such kind");
-  return {
-    key,
-    value: fields === null ? null : wireRecord(fields, "value"),
-    ...readEdit(counter, member, at),
-  };
+export function definitionSchema(keyPattern: RegExp): Schema<Definition<Fields>> {
+  const key = Type.RegExp(keyPattern, { maxLength: KEY_LENGTH_MAX });
+  const items = tuple({ key, value: nullable(AnyObject), ...edit });
+  return convert(items, ({ counter, member, ...rest }) => ({
+    ...rest,
+    version: { counter, member },
+  }));
 }
 
 /** Encodes `counter, member, edit time`, the last three items of every definition. */
@@ -71,59 +74,24 @@ export function encodeEdit<V>({ version, at }: Definition<V>): readonly unknown[
   return [version.counter, version.member, at];
 }
 
-export function readEdit(counter: unknown, member: unknown, at: unknown) {
-  return {
-    version: { counter: wireCount(counter, "counter"), member: readMember(member) },
-    at: wireCount(at, "at"),
-  };
-}
-
-type Read<V> = (input: unknown) => Definition<V>;
-
 /** Defines a push call. The callee responds once the definitions are on its disk. */
 export function pushDefinitions<V>(
   number: number,
   name: string,
-  read: Read<V>,
+  schema: Schema<Definition<V>>,
 ): Call<readonly Definition<V>[], null> {
-  return defineCall({
-    number,
-    name,
-    exact: true,
-    parseRequest: (input) => readDefinitions(wireRecord(input, "push")["definitions"], read),
-    parseAnswer: wireNothing,
-  });
+  const push = Type.Object({ definitions: listOf(schema, DEFINITIONS_MAX) });
+  const request = convert(push, ({ definitions }) => definitions);
+  return defineCall({ number, name, exact: true, request, response: Nothing });
 }
 
 export function syncDefinitions<V>(
   number: number,
   name: string,
-  read: Read<V>,
+  schema: Schema<Definition<V>>,
 ): Call<SyncRequest, SyncResponse<V>> {
-  return defineCall({
-    number,
-    name,
-    exact: true,
-    parseRequest(input) {
-      const raw = wireRecord(input, "sync");
-      return {
-        digest: wireText(raw["digest"], "digest"),
-        after: wireText(raw["after"], "after"),
-        stale: raw["stale"] === true,
-      };
-    },
-    parseAnswer(input) {
-      const raw = wireRecord(input, "sync answer");
-      return {
-        same: wireFlag(raw["same"], "same"),
-        definitions: readDefinitions(raw["definitions"], read),
-        next: wireText(raw["next"], "next"),
-        ...(raw["stale"] === true ? { stale: true } : {}),
-      };
-    },
-  });
-}
-
-function readDefinitions<V>(input: unknown, read: Read<V>): readonly Definition<V>[] {
-  return wireList(input, "definitions", DEFINITIONS_MAX).map(read);
+  const definitions = listOf(schema, DEFINITIONS_MAX);
+  const request = Type.Object({ digest: Text, after: Text, stale: Flag });
+  const response = Type.Object({ same: Type.Boolean(), definitions, next: Text, stale: Marker });
+  return defineCall({ number, name, exact: true, request, response });
 }

@@ -4,33 +4,25 @@
  * A record is sent as its stored row and is validated by the same decoder.
  */
 
-import { errorMessage } from "#lib/errors.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import { convert, listOf, type Schema, Text } from "#lib/decoder.ts";
 import type { RecordKind } from "#storage/stored-records.ts";
-import { WireError } from "../../ports.ts";
-import {
-  type Call,
-  defineCall,
-  wireFlag,
-  wireList,
-  wireNothing,
-  wireNumber,
-  wireRecord,
-  wireText,
-} from "../../rpc/define-call.ts";
+import { type Call, defineCall, Nothing } from "../../rpc/define-call.ts";
 
 /** Records that the sender has created or changed. */
 export interface RecordPush<Change> {
   readonly records: readonly Change[];
   /** The sender's wall clock in ms. Older releases omit it. */
-  readonly now: number | undefined;
+  readonly now?: number | undefined;
 }
 
-export interface RecordSyncRequest {
+const RecordSyncRequest = Type.Object({
   /** Checksum of the caller's records. */
-  readonly digest: string;
+  digest: Text,
   /** Cursor: the ID of the last record received, or empty for the first page. */
-  readonly after: string;
-}
+  after: Text,
+});
+export type RecordSyncRequest = Static<typeof RecordSyncRequest>;
 
 export interface RecordSyncResponse<Change> extends RecordPush<Change> {
   readonly same: boolean;
@@ -44,8 +36,7 @@ export interface WireRecords<Change> {
   /** Maximum number of records in one call. */
   readonly pageMax: number;
   encode(changes: readonly Change[]): Readonly<Record<string, readonly string[]>>;
-  /** Throws `WireError`. */
-  read(payload: Readonly<Record<string, unknown>>): readonly Change[];
+  readonly rows: Schema<readonly Change[]>;
 }
 
 export function wireRecords<Change>({
@@ -55,68 +46,42 @@ export function wireRecords<Change>({
 }: Pick<WireRecords<Change>, "kind" | "pageMax"> & {
   isTooLarge(change: Change): boolean;
 }): WireRecords<Change> {
-  const { name } = kind;
-  const read = (input: unknown): Change => {
-    const row = wireText(input, name);
-    let change: Change;
-    try {
-      change = kind.decode(row);
-    } catch (error) {
-      throw new WireError(`${name}: ${errorMessage(error)}`);
-    }
-    if (isTooLarge(change)) throw new WireError(`${name}: too large`);
+  const row = convert(Text, (text) => {
+    const change = kind.decode(text);
+    if (isTooLarge(change)) throw new Error("too large");
     return change;
-  };
+  });
   return {
     kind,
     pageMax,
-    encode: (changes) => ({ [name]: changes.map(kind.encode) }),
-    read: (payload) => wireList(payload[name], name, pageMax).map(read),
+    encode: (changes) => ({ [kind.name]: changes.map(kind.encode) }),
+    rows: listOf(row, pageMax),
   };
 }
+
+/** The sender's wall clock, which is needed to correct the payload's times for clock skew. */
+export const Now = Type.Optional(Type.Number());
 
 /** Defines a push call. The callee responds once the records are on its disk. */
 export function pushRecords<Change>(
   number: number,
   name: string,
-  { read }: WireRecords<Change>,
+  { kind, rows }: WireRecords<Change>,
 ): Call<RecordPush<Change>, null> {
-  return defineCall({
-    number,
-    name,
-    parseRequest(input) {
-      const raw = wireRecord(input, "push");
-      return { records: read(raw), now: readNow(raw) };
-    },
-    parseAnswer: wireNothing,
-  });
+  // The cast lets the compiler follow the property, whose name is known only at run time.
+  const table = kind.name as "table";
+  const push = Type.Object({ [table]: rows, now: Now });
+  const request = convert(push, ({ [table]: records, now }) => ({ records, now }));
+  return defineCall({ number, name, request, response: Nothing });
 }
 
 export function syncRecords<Change>(
   number: number,
   name: string,
-  { read }: WireRecords<Change>,
+  { kind, rows }: WireRecords<Change>,
 ): Call<RecordSyncRequest, RecordSyncResponse<Change>> {
-  return defineCall({
-    number,
-    name,
-    parseRequest(input) {
-      const raw = wireRecord(input, "sync");
-      return { digest: wireText(raw["digest"], "digest"), after: wireText(raw["after"], "after") };
-    },
-    parseAnswer(input) {
-      const raw = wireRecord(input, "sync answer");
-      return {
-        same: wireFlag(raw["same"], "same"),
-        records: read(raw),
-        next: wireText(raw["next"], "next"),
-        now: readNow(raw),
-      };
-    },
-  });
-}
-
-/** Reads the sender's wall clock, which is needed to correct the payload's times for clock skew. */
-export function readNow(raw: Readonly<Record<string, unknown>>): number | undefined {
-  return raw["now"] === undefined ? undefined : wireNumber(raw["now"], "now");
+  const table = kind.name as "table";
+  const page = Type.Object({ same: Type.Boolean(), [table]: rows, next: Text, now: Now });
+  const response = convert(page, ({ [table]: records, ...rest }) => ({ ...rest, records }));
+  return defineCall({ number, name, request: RecordSyncRequest, response });
 }

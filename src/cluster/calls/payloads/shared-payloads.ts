@@ -4,10 +4,8 @@
  */
 
 import type { Definition } from "../../replication/definitions/definition-table.ts";
-import { type Fields, readDefinition } from "./definition-payloads.ts";
+import { definitionSchema, type Fields } from "./definition-payloads.ts";
 
 export type SharedDefinition = Definition<Fields>;
 
-export function readShared(input: unknown): SharedDefinition {
-  return readDefinition(input, /^[a-z][a-z-]*\/./s);
-}
+export const SharedSchema = definitionSchema(/^[a-z][a-z-]*\/./s);

@@ -2,80 +2,81 @@
  * Wire format of events, stamps, peer messages and send queue IDs.
  *
  * A burst has thousands of these, so they are compact: a stamp is `[ms, ns, level]`, and a message
- * is an array that starts with its kind. Readers throw `WireError`.
+ * is an array that starts with its kind.
  */
 
+import { Type } from "@sinclair/typebox";
 import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
-import { readLevel } from "#alert/replication/calls/wire-level.ts";
-import { WireError } from "#cluster/ports.ts";
-import { wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
-import { readMember } from "#cluster/rpc/wire-member.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { LevelSchema, Tags } from "#alert/schemas.ts";
+import { MemberSchema, Uuid } from "#cluster/rpc/wire-member.ts";
+import {
+  AnyObject,
+  Count,
+  convert,
+  Integer,
+  listOf,
+  Marker,
+  nullable,
+  openObject,
+  type Schema,
+  Text,
+  tagged,
+  tuple,
+  Unknown,
+} from "#lib/decoder.ts";
 import type { PeerMessage, SendQueueId } from "../protocol/peer-messages.ts";
-import type { Stamp } from "../stamp.ts";
+import { positionAt, type Stamp } from "../stamp.ts";
 
 const NAMES_MAX = 10_000;
 
+export const HandlerIds = listOf(Text, NAMES_MAX);
+const Members = listOf(MemberSchema, NAMES_MAX);
+const time = { ms: Integer, ns: Type.Integer({ minimum: 0, maximum: 999_999 }) };
+
+export const StampSchema = tuple({ ...time, level: LevelSchema });
+export const PositionSchema = convert(StampSchema, positionAt);
+
+/** The properties of a `SendQueueId`. */
+export const sendQueue = { topic: Text, id: Text, handler: Text };
+
 export function encodeStamp({ ms, ns, level }: Stamp): unknown {
   return [ms, ns, level];
-}
-
-export function readStamp(input: unknown): Stamp {
-  const [ms, ns, level] = wireList(input, "stamp", 3);
-  if (typeof ms !== "number" || !Number.isSafeInteger(ms)) throw new WireError("stamp: bad ms");
-  if (typeof ns !== "number" || !Number.isInteger(ns) || ns < 0 || ns > 999_999) {
-    throw new WireError("stamp: bad ns");
-  }
-  return { ms, ns, level: readLevel(level) };
 }
 
 export function encodeSendQueueId({ topic, id, handler }: SendQueueId): unknown {
   return [topic, id, handler];
 }
 
-export function readSendQueueId(input: unknown): SendQueueId {
-  const [topic, id, handler] = wireList(input, "lane", 3);
-  return {
-    topic: wireText(topic, "topic"),
-    id: wireText(id, "id"),
-    handler: wireText(handler, "handler"),
-  };
-}
-
 export function encodeAlert(event: AlertEvent): unknown {
   return encodeEvent(event);
 }
 
-const TEXTS = ["message", "details", "name", "taskName", "category", "group"] as const;
-
-export function readAlert(input: unknown): AlertEvent {
-  const raw = wireRecord(input, "event");
-  for (const key of TEXTS) wireText(raw[key], `event ${key}`);
-  readLevel(raw["level"]);
-  for (const value of Object.values(wireRecord(raw["tags"], "event tags"))) {
-    wireText(value, "event tag");
-  }
-  wireRecord(raw["fields"], "event fields");
-  if (typeof raw["recoverable"] !== "boolean") throw new WireError("event: bad recoverable");
-  if (!Number.isSafeInteger(raw["hops"])) throw new WireError("event: bad hops");
-  // Older releases do not set this property, but they preserve it when forwarding.
-  if (raw["raisedAt"] !== undefined) wireCount(raw["raisedAt"], "event raisedAt");
-  if (raw["raisedBy"] !== undefined) readMember(raw["raisedBy"]);
-  if (raw["owedTo"] !== undefined) wireText(raw["owedTo"], "event owedTo");
-  if (raw["resend"] !== undefined) {
-    const { time, unsureAfter = time } = wireRecord(raw["resend"], "event resend");
-    for (const one of [time, unsureAfter]) {
-      const { ms, ns } = wireRecord(one, "event resend time");
-      readStamp([ms, ns, 0]);
-    }
-  }
-  try {
-    return decodeEvent(raw);
-  } catch (error) {
-    throw new WireError(`event: ${errorMessage(error)}`);
-  }
-}
+/** Unknown properties are preserved, so that a member can forward a later release's events. */
+export const EventSchema = convert(
+  openObject({
+    topic: Text,
+    id: Text,
+    message: Text,
+    details: Text,
+    level: LevelSchema,
+    name: Text,
+    taskName: Text,
+    category: Text,
+    group: Text,
+    tags: Tags,
+    fields: AnyObject,
+    recoverable: Type.Boolean(),
+    hops: Integer,
+    raisedAt: Type.Optional(Count),
+    raisedBy: Type.Optional(Uuid),
+    owedTo: Type.Optional(Text),
+    resend: Type.Optional(
+      Type.Object({ time: Type.Object(time), unsureAfter: Type.Optional(Type.Object(time)) }),
+    ),
+  }),
+  decodeEvent,
+);
 
 export function encodePeerMessage(message: PeerMessage): unknown {
   switch (message.kind) {
@@ -114,62 +115,34 @@ export function encodePeerMessage(message: PeerMessage): unknown {
   }
 }
 
-export function readPeerMessage(input: unknown): PeerMessage {
-  const [kind, ...rest] = wireList(input, "notice", 6);
-  switch (kind) {
-    case "done":
-      return {
-        kind,
-        ...readSendQueueId(rest.slice(0, 3)),
-        stamp: readStamp(rest[3]),
-        by: readMember(rest[4]),
-      };
-    case "hold":
-      return {
-        kind,
-        ...readSendQueueId(rest.slice(0, 3)),
-        ...(rest[3] === true ? { queued: true } : {}),
-        ...(rest[4] === undefined ? {} : { rate: readRate(rest[4]) }),
-      };
-    case "pass":
-      return {
-        kind,
-        event: readAlert(rest[0]),
-        handlers: rest[1] === null ? null : readTexts(rest[1], "handlers"),
-        failed: wireList(rest[2], "failed", NAMES_MAX).map(readMember),
-        // The preceding item is a retry count that only older releases use.
-        ...(rest[4] === undefined
-          ? {}
-          : { never: wireList(rest[4], "never", NAMES_MAX).map(readMember) }),
-      };
-    case "settled":
-      return {
-        kind,
-        topic: wireText(rest[0], "topic"),
-        id: wireText(rest[1], "id"),
-        stamp: readStamp(rest[2]),
-        done: readTexts(rest[3], "done"),
-        ...(rest[4] === true ? { dropped: true as const } : {}),
-      };
-    default:
-      throw new WireError(`notice of unknown kind ${String(kind).slice(0, 40)}`);
-  }
-}
+export const PeerMessageSchema: Schema<PeerMessage> = tagged(0, {
+  done: tuple({ kind: Type.Literal("done"), ...sendQueue, stamp: StampSchema, by: MemberSchema }),
+  hold: tuple({
+    kind: Type.Literal("hold"),
+    ...sendQueue,
+    queued: Marker,
+    rate: Type.Optional(tuple({ pausedMs: Count, gapMs: Count, dueMs: Type.Optional(Count) })),
+  }),
+  pass: tuple({
+    kind: Type.Literal("pass"),
+    event: EventSchema,
+    handlers: nullable(HandlerIds),
+    failed: Members,
+    // Only older releases use the retry count.
+    retries: Type.Optional(convert(Unknown, () => undefined)),
+    never: Type.Optional(Members),
+  }),
+  settled: tuple({
+    kind: Type.Literal("settled"),
+    topic: Text,
+    id: Text,
+    stamp: StampSchema,
+    done: HandlerIds,
+    dropped: Marker,
+  }),
+});
 
 function encodeRate({ pausedMs, gapMs, dueMs }: ReceiverRate): unknown {
   const rate = [Math.ceil(pausedMs), Math.ceil(gapMs)];
   return dueMs === undefined ? rate : [...rate, Math.ceil(dueMs)];
-}
-
-function readRate(input: unknown): ReceiverRate {
-  const [pausedMs, gapMs, dueMs] = wireList(input, "pace", 3);
-  return {
-    pausedMs: wireCount(pausedMs, "pause"),
-    gapMs: wireCount(gapMs, "gap"),
-    ...(dueMs === undefined ? {} : { dueMs: wireCount(dueMs, "due") }),
-  };
-}
-
-function readTexts(input: unknown, what: string): readonly string[] {
-  return wireList(input, what, NAMES_MAX).map((item) => wireText(item, what));
 }

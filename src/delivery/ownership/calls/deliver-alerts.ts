@@ -3,34 +3,41 @@
  * confirms that they were applied in memory.
  */
 
-import { defineCall, wireList, wireNothing, wireRecord } from "#cluster/rpc/define-call.ts";
-import { encodeLogEntries, withLogEntries } from "../protocol/log-entry.ts";
+import { Type } from "@sinclair/typebox";
+import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
+import { convert, listOf } from "#lib/decoder.ts";
+import { encodeLogEntries, LogEntries, withLogEntries } from "../protocol/log-entry.ts";
 import type { Batch, Before } from "../protocol/peer-messages.ts";
 import {
+  EventSchema,
   encodeAlert,
   encodePeerMessage,
   encodeStamp,
-  readAlert,
-  readPeerMessage,
-  readStamp,
+  PeerMessageSchema,
+  StampSchema,
 } from "./alert-payloads.ts";
 
 /** Sanity limit, far above the size of a real batch. */
 const ITEMS_MAX = 100_000;
 
+const BeforeSchema = convert(
+  Type.Union([Type.Null(), Type.Literal(0), StampSchema]),
+  (before): Before => (before === 0 ? "first" : (before ?? undefined)),
+);
+
 export const deliverAlerts = defineCall<Batch, null>({
   number: 1,
   name: "deliver-alerts",
-  parseRequest(input) {
-    const { notices, events, before, log } = wireRecord(input, "batch");
-    const said = before === undefined ? undefined : wireList(before, "before", ITEMS_MAX);
-    return {
-      ...(said === undefined ? {} : { before: said.map(readBefore) }),
-      notices: withLogEntries(wireList(notices, "notices", ITEMS_MAX).map(readPeerMessage), log),
-      events: wireList(events, "events", ITEMS_MAX).map(readAlert),
-    };
-  },
-  parseAnswer: wireNothing,
+  request: convert(
+    Type.Object({
+      before: Type.Optional(listOf(BeforeSchema, ITEMS_MAX)),
+      notices: listOf(PeerMessageSchema, ITEMS_MAX),
+      events: listOf(EventSchema, ITEMS_MAX),
+      log: LogEntries,
+    }),
+    ({ log, ...batch }) => ({ ...batch, notices: withLogEntries(batch.notices, log) }),
+  ),
+  response: Nothing,
 });
 
 export function encodeBatch({ notices, events, before }: Batch): unknown {
@@ -47,9 +54,4 @@ export function encodeBatch({ notices, events, before }: Batch): unknown {
 function encodeBefore(before: Before): unknown {
   if (before === undefined) return null;
   return before === "first" ? 0 : encodeStamp(before);
-}
-
-function readBefore(input: unknown): Before {
-  if (input === null) return undefined;
-  return input === 0 ? "first" : readStamp(input);
 }

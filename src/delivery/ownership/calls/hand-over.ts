@@ -3,11 +3,11 @@
  * response is sent when the handoff is complete.
  */
 
-import { defineCall, wireNothing } from "#cluster/rpc/define-call.ts";
+import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
 
-export const handOver = defineCall<null, null>({
+export const handOver = defineCall({
   number: 12,
   name: "hand-over",
-  parseRequest: wireNothing,
-  parseAnswer: wireNothing,
+  request: Nothing,
+  response: Nothing,
 });

@@ -3,41 +3,31 @@
  * flight.
  */
 
-import { defineCall, wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
-import { readMember } from "#cluster/rpc/wire-member.ts";
-import { encodeLogEntries, withLogEntries } from "../protocol/log-entry.ts";
+import { Type } from "@sinclair/typebox";
+import { defineCall } from "#cluster/rpc/define-call.ts";
+import { MemberSchema } from "#cluster/rpc/wire-member.ts";
+import { Count, convert, listOf, Text, tuple } from "#lib/decoder.ts";
+import { encodeLogEntries, LogEntries, withLogEntries } from "../protocol/log-entry.ts";
 import type { LogSyncRequest, LogSyncResponse } from "../protocol/peer-messages.ts";
-import { encodeSendQueueId, encodeStamp, readSendQueueId, readStamp } from "./alert-payloads.ts";
+import { encodeSendQueueId, encodeStamp, StampSchema, sendQueue } from "./alert-payloads.ts";
 
 const ENTRIES_MAX = 1_000_000;
 
 export const pullCompletions = defineCall<LogSyncRequest, LogSyncResponse>({
   number: 2,
   name: "pull-completions",
-  parseRequest(input) {
-    const raw = wireRecord(input, "pull");
-    return {
-      boot: wireText(raw["boot"], "boot"),
-      since: wireCount(raw["since"], "since"),
-      before: wireCount(raw["before"], "before"),
-      digest: wireText(raw["digest"], "digest"),
-    };
-  },
-  parseAnswer(input) {
-    const raw = wireRecord(input, "completions");
-    const entries = wireList(raw["entries"], "entries", ENTRIES_MAX).map((item) => {
-      const parts = wireList(item, "entry", 5);
-      const queue = readSendQueueId(parts.slice(0, 3));
-      return { ...queue, stamp: readStamp(parts[3]), by: readMember(parts[4]) };
-    });
-    return {
-      boot: wireText(raw["boot"], "boot"),
-      upTo: wireCount(raw["upTo"], "upTo"),
-      next: wireCount(raw["next"], "next"),
-      holds: wireList(raw["holds"], "holds", ENTRIES_MAX).map(readSendQueueId),
-      entries: withLogEntries(entries, raw["log"]),
-    };
-  },
+  request: Type.Object({ boot: Text, since: Count, before: Count, digest: Text }),
+  response: convert(
+    Type.Object({
+      boot: Text,
+      upTo: Count,
+      next: Count,
+      holds: listOf(tuple(sendQueue), ENTRIES_MAX),
+      entries: listOf(tuple({ ...sendQueue, stamp: StampSchema, by: MemberSchema }), ENTRIES_MAX),
+      log: LogEntries,
+    }),
+    ({ log, ...page }) => ({ ...page, entries: withLogEntries(page.entries, log) }),
+  ),
 });
 
 export function encodeLogSyncResponse(response: LogSyncResponse): unknown {

@@ -1,10 +1,20 @@
-/** The wire and disk form of a notification log entry. Readers throw `WireError`. */
+/** The wire and disk form of a notification log entry. */
 
-import type { LogEntry, Sent } from "#alert/ports.ts";
-import { readLevel } from "#alert/replication/calls/wire-level.ts";
-import { wireCount, wireList, wireText } from "#cluster/rpc/define-call.ts";
-import { encodeStamp, readStamp } from "../calls/alert-payloads.ts";
-import { positionAt, stampOf } from "../stamp.ts";
+import { Type } from "@sinclair/typebox";
+import type { LogEntry } from "#alert/ports.ts";
+import { LevelSchema } from "#alert/schemas.ts";
+import {
+  Count,
+  convert,
+  decoder,
+  listOf,
+  nullable,
+  type Schema,
+  Text,
+  tuple,
+} from "#lib/decoder.ts";
+import { encodeStamp, PositionSchema } from "../calls/alert-payloads.ts";
+import { stampOf } from "../stamp.ts";
 
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;
@@ -22,21 +32,32 @@ export function encodeLogEntry({ decided, sent }: LogEntry): unknown {
   return sent.groupLevel === undefined ? items : [...items, sent.groupLevel];
 }
 
-export function readLogEntry(input: unknown): LogEntry {
-  const [first, key, event, atMs, receiver, groupLevel] = wireList(input, "log entry", ITEMS_MAX);
-  const decided = positionAt(readStamp(first));
-  if (key === undefined) return { decided, sent: undefined };
-  const { time, level: worst } = positionAt(readStamp(key));
-  const sent: Sent = {
-    ...positionAt(readStamp(event)),
-    key: time,
-    worst,
-    atMs: wireCount(atMs, "time of a notification"),
-    receiver: wireText(receiver, "receiver"),
-    ...(groupLevel == null ? {} : { groupLevel: readLevel(groupLevel) }),
-  };
-  return { decided, sent };
-}
+const Unsent = convert(tuple({ decided: PositionSchema }), (one) => ({ ...one, sent: undefined }));
+
+const WithSent = convert(
+  tuple(
+    {
+      decided: PositionSchema,
+      key: PositionSchema,
+      event: PositionSchema,
+      atMs: Count,
+      receiver: Text,
+      groupLevel: Type.Optional(nullable(LevelSchema)),
+    },
+    ITEMS_MAX,
+  ),
+  ({ decided, key, event, groupLevel, ...rest }): LogEntry => {
+    const sent = { ...event, key: key.time, worst: key.level, ...rest };
+    return { decided, sent: groupLevel == null ? sent : { ...sent, groupLevel } };
+  },
+);
+
+const LogEntrySchema: Schema<LogEntry> = Type.Union([Unsent, WithSent]);
+
+export const readLogEntry = decoder(LogEntrySchema);
+
+/** The property that `encodeLogEntries` makes. */
+export const LogEntries = Type.Optional(listOf(nullable(LogEntrySchema)));
 
 /**
  * Encodes the log entries of messages or completions as a parallel array, because older releases
@@ -52,11 +73,9 @@ export function encodeLogEntries(items: readonly object[]): unknown[] | undefine
 /** Gives each item its entry from a list that `encodeLogEntries` made. */
 export function withLogEntries<T extends object>(
   items: readonly T[],
-  input: unknown,
+  entries: readonly (LogEntry | null)[] | undefined,
 ): readonly T[] {
-  if (input === undefined) return items;
-  const entries = wireList(input, "log entries", items.length);
-  return items.map((item, i) =>
-    entries[i] == null ? item : { ...item, entry: readLogEntry(entries[i]) },
-  );
+  if (entries === undefined) return items;
+  if (entries.length > items.length) throw new Error("log: more entries than items");
+  return items.map((item, i) => (entries[i] == null ? item : { ...item, entry: entries[i] }));
 }

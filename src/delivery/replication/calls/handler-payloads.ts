@@ -7,10 +7,9 @@
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
-import { encodeEdit, readEdit } from "#cluster/calls/payloads/definition-payloads.ts";
-import { WireError } from "#cluster/ports.ts";
+import { edit, encodeEdit } from "#cluster/calls/payloads/definition-payloads.ts";
 import type { Definition } from "#cluster/replication/definitions/definition-table.ts";
-import { wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
+import { AnyObject, convert, nullable, openObject, Text, tuple } from "#lib/decoder.ts";
 
 export type HandlerDefinition = Definition<HandlerSpec>;
 
@@ -30,30 +29,20 @@ export function encodeHandler(definition: HandlerDefinition): unknown {
   return [topic, id, definition.value, ...encodeEdit(definition)];
 }
 
-export function readHandler(input: unknown): HandlerDefinition {
-  const [topic, id, spec, counter, member, at] = wireList(input, "definition", 6);
-  const where = { topic: wireText(topic, "topic"), id: wireText(id, "id") };
-  return {
-    key: handlerKey(where.topic, where.id),
-    value: spec === null ? null : readSpec(spec, where),
-    ...readEdit(counter, member, at),
-  };
-}
+const Spec = openObject({
+  topic: Text,
+  id: Text,
+  kind: Text,
+  match: Text,
+  options: nullable(AnyObject),
+});
 
-function readSpec(
-  input: unknown,
-  where: { readonly topic: string; readonly id: string },
-): HandlerSpec {
-  const raw = wireRecord(input, "handler");
-  const options = raw["options"];
-  if (raw["topic"] !== where.topic || raw["id"] !== where.id) {
-    throw new WireError("handler under another one's name");
-  }
-  return {
-    ...raw,
-    ...where,
-    kind: wireText(raw["kind"], "handler kind"),
-    match: wireText(raw["match"], "handler match"),
-    options: options === null ? null : wireRecord(options, "handler options"),
-  };
-}
+export const HandlerSchema = convert(
+  tuple({ topic: Text, id: Text, value: nullable(Spec), ...edit }),
+  ({ topic, id, value, counter, member, at }): HandlerDefinition => {
+    if (value !== null && (value.topic !== topic || value.id !== id)) {
+      throw new Error("the handler's topic and ID differ from its key");
+    }
+    return { key: handlerKey(topic, id), value, version: { counter, member }, at };
+  },
+);

@@ -3,11 +3,11 @@
  * edited.
  */
 
-import { defineCall, wireNothing } from "#cluster/rpc/define-call.ts";
+import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
 
-export const probeOwner = defineCall<null, null>({
+export const probeOwner = defineCall({
   number: 5,
   name: "probe-owner",
-  parseRequest: wireNothing,
-  parseAnswer: wireNothing,
+  request: Nothing,
+  response: Nothing,
 });

@@ -2,39 +2,39 @@
  * `read-topics`: reads topic state from an owner, so that any member can serve it through the API.
  */
 
+import { type Static, Type } from "@sinclair/typebox";
 import type { EventState } from "#alert/event.ts";
 import { HANDLER_CONDITIONS } from "#alert/handler-report.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
-import type { Level } from "#alert/level.ts";
 import type { HandlerHealth, OwnerDuties, TopicInfo } from "#alert/ports.ts";
-import { readLevel } from "#alert/replication/calls/wire-level.ts";
-import { WireError } from "#cluster/ports.ts";
-import { defineCall, wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
-import { encodePlanned, encodeTimeline, withPlanned } from "./timeline-payloads.ts";
+import { LevelSchema } from "#alert/schemas.ts";
+import { defineCall } from "#cluster/rpc/define-call.ts";
+import { Count, convert, Flag, listOf, oneOf, Text, tagged, tuple } from "#lib/decoder.ts";
 import {
-  encodeExtras,
-  encodeState,
-  encodeTopic,
-  readState,
-  readTopic,
-  withExtras,
-} from "./topic-payloads.ts";
+  encodePlanned,
+  encodeTimeline,
+  Planned,
+  TimelineSchema,
+  withPlanned,
+} from "./timeline-payloads.ts";
+import { encodeExtras, encodeState, encodeTopic, stateList, statesOf } from "./topic-payloads.ts";
 
 const ITEMS_MAX = 1_000_000;
 
-export type ReadRequest =
-  | { readonly what: "topics" }
+const ReadRequest = tagged("what", {
+  topics: Type.Object({ what: Type.Literal("topics") }),
   /** Older releases reject this request. */
-  | { readonly what: "health" }
+  health: Type.Object({ what: Type.Literal("health") }),
   /** Reads the alerts of inline topics, without details. Older releases reject this request. */
-  | { readonly what: "inline" }
-  | { readonly what: "topic"; readonly topic: string }
-  /** Older releases reject this request. */
-  /** `id` limits the result to one event. Older releases ignore it and return all events. */
-  | { readonly what: "stories"; readonly topic: string; readonly id?: string }
-  | { readonly what: "duties"; readonly topic: string }
-  | { readonly what: "events"; readonly topic: string; readonly minLevel: Level }
-  | { readonly what: "event"; readonly topic: string; readonly id: string };
+  inline: Type.Object({ what: Type.Literal("inline") }),
+  topic: Type.Object({ what: Type.Literal("topic"), topic: Text }),
+  /** `id` limits the result to one event. Older releases ignore it, or reject the request. */
+  stories: Type.Object({ what: Type.Literal("stories"), topic: Text, id: Type.Optional(Text) }),
+  duties: Type.Object({ what: Type.Literal("duties"), topic: Text }),
+  events: Type.Object({ what: Type.Literal("events"), topic: Text, minLevel: LevelSchema }),
+  event: Type.Object({ what: Type.Literal("event"), topic: Text, id: Text }),
+});
+export type ReadRequest = Static<typeof ReadRequest>;
 
 /** One member's copy of an inline topic, that is, a topic private to a task's alert node. */
 export interface InlineTopic {
@@ -60,43 +60,45 @@ export interface ReadResponse {
   readonly inline?: readonly InlineTopic[];
 }
 
+const Health = Type.Object({
+  topic: Text,
+  id: Text,
+  health: oneOf(HANDLER_CONDITIONS),
+  waiting: Count,
+  reason: Text,
+  shownIn: Type.Optional(Text),
+});
+
+const Inline = convert(
+  Type.Object({ id: Text, collected: Count, closed: Flag, ...stateList(ITEMS_MAX) }),
+  (raw) => ({ id: raw.id, collected: raw.collected, states: statesOf(raw), isClosed: raw.closed }),
+);
+
+const WireResponse = Type.Object({
+  known: Flag,
+  topics: listOf(tuple({ id: Text, level: LevelSchema, collected: Count }), ITEMS_MAX),
+  ...stateList(ITEMS_MAX),
+  duties: Type.Optional(Type.Object({ handlers: Count, pending: Count, sending: Count })),
+  stories: Type.Optional(listOf(TimelineSchema, ITEMS_MAX)),
+  next: Planned,
+  spared: Planned,
+  health: Type.Optional(listOf(Health, ITEMS_MAX)),
+  inline: Type.Optional(listOf(Inline, ITEMS_MAX)),
+});
+
 export const readTopics = defineCall<ReadRequest, ReadResponse>({
   number: 8,
   name: "read-topics",
-  parseRequest(input) {
-    const { what, topic, id, minLevel } = wireRecord(input, "read");
-    if (what === "topics" || what === "health" || what === "inline") return { what };
-    if (what === "topic" || what === "duties") return { what, topic: wireText(topic, "topic") };
-    if (what === "stories") {
-      const of = id === undefined ? {} : { id: wireText(id, "id") };
-      return { what, topic: wireText(topic, "topic"), ...of };
-    }
-    if (what === "events") {
-      return { what, topic: wireText(topic, "topic"), minLevel: readLevel(minLevel) };
-    }
-    if (what === "event") {
-      return { what, topic: wireText(topic, "topic"), id: wireText(id, "id") };
-    }
-    throw new WireError(`read of unknown kind ${String(what).slice(0, 40)}`);
-  },
-  parseAnswer(input) {
-    const raw = wireRecord(input, "read answer");
-    return {
-      known: raw["known"] === true,
-      topics: wireList(raw["topics"], "topics", ITEMS_MAX).map(readTopic),
-      states: withExtras(wireList(raw["states"], "states", ITEMS_MAX).map(readState), raw),
-      ...(raw["duties"] === undefined ? {} : { duties: readDuties(raw["duties"]) }),
-      ...(raw["stories"] === undefined
-        ? {}
-        : { stories: withPlanned(wireList(raw["stories"], "stories", ITEMS_MAX), raw) }),
-      ...(raw["health"] === undefined
-        ? {}
-        : { health: wireList(raw["health"], "health", ITEMS_MAX).map(readHealth) }),
-      ...(raw["inline"] === undefined
-        ? {}
-        : { inline: wireList(raw["inline"], "inline", ITEMS_MAX).map(readInline) }),
-    };
-  },
+  request: ReadRequest,
+  response: convert(WireResponse, (raw) => ({
+    known: raw.known,
+    topics: raw.topics,
+    states: statesOf(raw),
+    ...(raw.duties && { duties: raw.duties }),
+    ...(raw.stories && { stories: withPlanned(raw.stories, raw) }),
+    ...(raw.health && { health: raw.health }),
+    ...(raw.inline && { inline: raw.inline }),
+  })),
 });
 
 export function encodeReadResponse(response: ReadResponse): unknown {
@@ -117,38 +119,4 @@ export function encodeReadResponse(response: ReadResponse): unknown {
 function encodeInline({ id, collected, states, isClosed }: InlineTopic): unknown {
   const closed = isClosed === true ? { closed: true } : {};
   return { id, collected, states: states.map(encodeState), ...encodeExtras(states), ...closed };
-}
-
-function readInline(input: unknown): InlineTopic {
-  const raw = wireRecord(input, "topic of a script");
-  const { id, collected, states, closed } = raw;
-  return {
-    id: wireText(id, "topic"),
-    collected: wireCount(collected, "collected"),
-    states: withExtras(wireList(states, "states", ITEMS_MAX).map(readState), raw),
-    isClosed: closed === true,
-  };
-}
-
-function readHealth(input: unknown): HandlerHealth {
-  const { topic, id, health, waiting, reason, shownIn } = wireRecord(input, "handler");
-  const condition = HANDLER_CONDITIONS.find((known) => known === health);
-  if (condition === undefined) throw new WireError("handler: a condition expected");
-  return {
-    topic: wireText(topic, "topic"),
-    id: wireText(id, "handler"),
-    health: condition,
-    waiting: wireCount(waiting, "waiting"),
-    reason: wireText(reason, "reason"),
-    ...(shownIn === undefined ? {} : { shownIn: wireText(shownIn, "topic") }),
-  };
-}
-
-function readDuties(input: unknown): OwnerDuties {
-  const { handlers, pending, sending } = wireRecord(input, "duties");
-  return {
-    handlers: wireCount(handlers, "handlers"),
-    pending: wireCount(pending, "pending"),
-    sending: wireCount(sending, "sending"),
-  };
 }

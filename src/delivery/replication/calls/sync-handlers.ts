@@ -1,6 +1,6 @@
 /** `sync-handlers`: returns one page of handlers sorted by key, unless both tables are equal. */
 
 import { syncDefinitions } from "#cluster/calls/payloads/definition-payloads.ts";
-import { readHandler } from "./handler-payloads.ts";
+import { HandlerSchema } from "./handler-payloads.ts";
 
-export const syncHandlers = syncDefinitions(4, "sync-handlers", readHandler);
+export const syncHandlers = syncDefinitions(4, "sync-handlers", HandlerSchema);

@@ -3,21 +3,24 @@
  * checksums differ from the caller's.
  */
 
+import { type Static, Type } from "@sinclair/typebox";
 import type { EventState } from "#alert/event.ts";
-import { defineCall, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
-import { encodeExtras, encodeState, readState, withExtras } from "./topic-payloads.ts";
+import { defineCall } from "#cluster/rpc/define-call.ts";
+import { convert, listOf, Text } from "#lib/decoder.ts";
+import { encodeExtras, encodeState, stateList, statesOf } from "./topic-payloads.ts";
 
 /** Number of buckets that event IDs are hashed into. */
 export const BUCKETS = 256;
 const STATES_MAX = 100_000;
 
-export interface SyncTopicRequest {
-  readonly topic: string;
+const SyncTopicRequest = Type.Object({
+  topic: Text,
   /** One checksum per bucket, or an empty string for an empty bucket. */
-  readonly buckets: readonly string[];
+  buckets: listOf(Text, BUCKETS),
   /** Cursor: the previous page's `next`, or empty for the first page. */
-  readonly after: string;
-}
+  after: Text,
+});
+export type SyncTopicRequest = Static<typeof SyncTopicRequest>;
 
 export interface SyncTopicResponse {
   readonly states: readonly EventState[];
@@ -28,21 +31,11 @@ export interface SyncTopicResponse {
 export const syncTopic = defineCall<SyncTopicRequest, SyncTopicResponse>({
   number: 7,
   name: "sync-topic",
-  parseRequest(input) {
-    const raw = wireRecord(input, "topic sync");
-    return {
-      topic: wireText(raw["topic"], "topic"),
-      buckets: wireList(raw["buckets"], "buckets", BUCKETS).map((one) => wireText(one, "bucket")),
-      after: wireText(raw["after"], "after"),
-    };
-  },
-  parseAnswer(input) {
-    const raw = wireRecord(input, "topic states");
-    return {
-      states: withExtras(wireList(raw["states"], "states", STATES_MAX).map(readState), raw),
-      next: wireText(raw["next"], "next"),
-    };
-  },
+  request: SyncTopicRequest,
+  response: convert(Type.Object({ ...stateList(STATES_MAX), next: Text }), (raw) => ({
+    states: statesOf(raw),
+    next: raw.next,
+  })),
 });
 
 export function encodeSyncTopicResponse({ states, next }: SyncTopicResponse): unknown {

@@ -3,16 +3,31 @@
  * time in ns]…]]`.
  */
 
-import type { AlertTimeline, PlannedStep, TimelineOutcome } from "#alert/history/timeline.ts";
-import { readLevel } from "#alert/replication/calls/wire-level.ts";
-import { wireList, wireText } from "#cluster/rpc/define-call.ts";
-import { type Time, timeFromNanos, timeToNanos } from "#lib/time.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import type { AlertTimeline, TimelineOutcome } from "#alert/history/timeline.ts";
+import { LevelSchema } from "#alert/schemas.ts";
+import { listOf, nanoTime, Text, tuple } from "#lib/decoder.ts";
+import { type Time, timeToNanos } from "#lib/time.ts";
 
 /** Sanity limit. A real timeline has up to 16 evaluations and a few handlers. */
 const PARTS_MAX = 10_000;
 
 const nanos = ({ ms, ns }: Time): string => String(timeToNanos(ms, ns));
-const readTime = (input: unknown): Time => timeFromNanos(BigInt(wireText(input, "time")));
+
+const Change = tuple({ time: nanoTime(), level: LevelSchema });
+// An unknown outcome from a newer release is passed through unchanged.
+const Outcome = Type.Unsafe<TimelineOutcome>(Text);
+const End = tuple({ handler: Text, outcome: Outcome, reason: Text, at: nanoTime() });
+const Step = tuple({ handler: Text, at: nanoTime() });
+
+export const TimelineSchema = tuple({
+  id: Text,
+  changes: listOf(Change, PARTS_MAX),
+  handlers: listOf(End, PARTS_MAX),
+});
+
+/** A property that `encodePlanned` makes. */
+export const Planned = Type.Optional(listOf(tuple({ id: Text, steps: listOf(Step, PARTS_MAX) })));
 
 export function encodeTimeline([id, { changes, handlers }]: readonly [
   string,
@@ -43,47 +58,17 @@ export function encodePlanned(timelines: ReadonlyMap<string, AlertTimeline> | un
 }
 
 export function withPlanned(
-  timelines: readonly unknown[],
-  response: Readonly<Record<string, unknown>>,
+  timelines: readonly Static<typeof TimelineSchema>[],
+  response: Partial<Record<(typeof STEPS)[number], Static<typeof Planned>>>,
 ): ReadonlyMap<string, AlertTimeline> {
-  const found = new Map(timelines.map(readTimeline));
+  const found = new Map(timelines.map(({ id, ...timeline }) => [id, timeline]));
   for (const name of STEPS) {
-    const planned = response[name];
-    for (const item of planned === undefined ? [] : wireList(planned, name, timelines.length)) {
-      const [given, steps] = wireList(item, "planned", 2);
-      const id = wireText(given, "id");
+    const planned = response[name] ?? [];
+    if (planned.length > timelines.length) throw new Error(`${name}: more items than timelines`);
+    for (const { id, steps } of planned) {
       const timeline = found.get(id);
-      if (timeline === undefined) continue;
-      found.set(id, { ...timeline, [name]: wireList(steps, "steps", PARTS_MAX).map(readStep) });
+      if (timeline !== undefined) found.set(id, { ...timeline, [name]: steps });
     }
   }
   return found;
-}
-
-function readStep(input: unknown): PlannedStep {
-  const [handler, at] = wireList(input, "step", 2);
-  return { handler: wireText(handler, "handler"), at: readTime(at) };
-}
-
-function readTimeline(input: unknown): readonly [id: string, timeline: AlertTimeline] {
-  const [id, changes, handlers] = wireList(input, "story", 3);
-  return [
-    wireText(id, "id"),
-    {
-      changes: wireList(changes, "changes", PARTS_MAX).map((item) => {
-        const [time, level] = wireList(item, "change", 2);
-        return { time: readTime(time), level: readLevel(level) };
-      }),
-      handlers: wireList(handlers, "handlers", PARTS_MAX).map((item) => {
-        const [handler, outcome, reason, at] = wireList(item, "end", 4);
-        return {
-          handler: wireText(handler, "handler"),
-          // An unknown outcome from a newer release is passed through unchanged.
-          outcome: wireText(outcome, "outcome") as TimelineOutcome,
-          reason: wireText(reason, "reason"),
-          at: readTime(at),
-        };
-      }),
-    },
-  ];
 }

@@ -5,51 +5,51 @@
  * state is sent as the JSON text that the API prints, which preserves 64-bit numbers.
  */
 
-import { type MemberId, WireError } from "#cluster/ports.ts";
-import {
-  defineCall,
-  wireCount,
-  wireFlag,
-  wireList,
-  wireRecord,
-  wireText,
-} from "#cluster/rpc/define-call.ts";
-import { readMember } from "#cluster/rpc/wire-member.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import { defineCall } from "#cluster/rpc/define-call.ts";
+import { MemberSchema } from "#cluster/rpc/wire-member.ts";
+import { Count, convert, listOf, nullable, oneOf, Text, tagged } from "#lib/decoder.ts";
 import { CLUSTER_TASKS_MAX } from "../limits.ts";
 
 /** Sanity limit, far above any real cluster size. */
 const MEMBERS_MAX = 10_000;
 
+const TaskIds = listOf(Text, CLUSTER_TASKS_MAX);
+
 /** A member's report of the cluster tasks that it runs. */
-export interface TaskReport {
+const TaskReport = Type.Object({
   /** Sequence number within one process, used to ignore outdated reports. */
-  readonly number: number;
+  number: Count,
   /** IDs of the cluster tasks that the member runs. */
-  readonly running: readonly string[];
+  running: TaskIds,
   /** Cluster tasks that the member cannot run because it has a local task with the same ID. */
-  readonly blocked: readonly string[];
+  blocked: TaskIds,
   /** Members that the sender excludes from placement because they were recently down. */
-  readonly out: readonly MemberId[];
+  out: listOf(MemberSchema, MEMBERS_MAX),
   /** The member is about to be removed from the cluster. */
-  readonly leaving: boolean;
-}
+  leaving: Type.Boolean(),
+});
+export type TaskReport = Static<typeof TaskReport>;
 
-export type TaskQuery =
+const TaskRequest = tagged("what", {
+  report: Type.Object({ what: Type.Literal("report"), report: TaskReport }),
   /** Asks whether the member has a local task with this ID. */
-  | { readonly what: "own"; readonly task: string }
+  own: Type.Object({ what: Type.Literal("own"), task: Text }),
   /** Asks which alerts of a deleted task the member has resolved. Older releases reject this. */
-  | { readonly what: "resolved"; readonly task: string }
+  resolved: Type.Object({ what: Type.Literal("resolved"), task: Text }),
   /** Asks for the state, statistics and graph of a running task. */
-  | { readonly what: "show"; readonly task: string; readonly view: "attributes" | "labels" }
+  show: Type.Object({
+    what: Type.Literal("show"),
+    task: Text,
+    view: oneOf(["attributes", "labels"]),
+  }),
   /** Asks for the data of one of the task's httpOut endpoints. */
-  | { readonly what: "endpoint"; readonly task: string; readonly endpoint: string }
-  /**
-   * Asks for the run state of the given tasks, or of all local tasks. Older releases reject this
-   * request.
-   */
-  | { readonly what: "runs"; readonly tasks: readonly string[] };
-
-export type TaskRequest = { readonly what: "report"; readonly report: TaskReport } | TaskQuery;
+  endpoint: Type.Object({ what: Type.Literal("endpoint"), task: Text, endpoint: Text }),
+  /** Asks for the run state of these tasks, or of all local tasks. Older releases reject this. */
+  runs: Type.Object({ what: Type.Literal("runs"), tasks: TaskIds }),
+});
+export type TaskRequest = Static<typeof TaskRequest>;
+export type TaskQuery = Exclude<TaskRequest, { what: "report" }>;
 
 export type TaskResponse =
   | { readonly kind: "report"; readonly report: TaskReport }
@@ -59,51 +59,14 @@ export type TaskResponse =
 export const askTasks = defineCall<TaskRequest, TaskResponse>({
   number: 16,
   name: "ask-tasks",
-  parseRequest(input) {
-    const { what, report, task, tasks, view, endpoint } = wireRecord(input, "question");
-    switch (what) {
-      case "report":
-        return { what, report: readReport(report) };
-      case "own":
-      case "resolved":
-        return { what, task: wireText(task, "task") };
-      case "show":
-        return { what, task: wireText(task, "task"), view: readView(view) };
-      case "endpoint":
-        return { what, task: wireText(task, "task"), endpoint: wireText(endpoint, "endpoint") };
-      case "runs":
-        return { what, tasks: readIds(tasks, "tasks") };
-      default:
-        throw new WireError(`question of unknown kind ${String(what).slice(0, 40)}`);
-    }
-  },
-  parseAnswer(input) {
-    const { report, text } = wireRecord(input, "answer");
-    if (report !== undefined) return { kind: "report", report: readReport(report) };
-    return { kind: "text", text: text === null ? undefined : wireText(text, "text") };
-  },
+  request: TaskRequest,
+  response: convert(
+    Type.Union([Type.Object({ text: nullable(Text) }), Type.Object({ report: TaskReport })]),
+    (raw): TaskResponse =>
+      "report" in raw ? { kind: "report", ...raw } : { kind: "text", text: raw.text ?? undefined },
+  ),
 });
 
 export function encodeTaskResponse(response: TaskResponse): unknown {
   return response.kind === "report" ? { report: response.report } : { text: response.text ?? null };
-}
-
-function readReport(input: unknown): TaskReport {
-  const { number, running, blocked, out, leaving } = wireRecord(input, "report");
-  return {
-    number: wireCount(number, "number"),
-    running: readIds(running, "running"),
-    blocked: readIds(blocked, "blocked"),
-    out: wireList(out, "out", MEMBERS_MAX).map(readMember),
-    leaving: wireFlag(leaving, "leaving"),
-  };
-}
-
-function readIds(input: unknown, what: string): readonly string[] {
-  return wireList(input, what, CLUSTER_TASKS_MAX).map((id) => wireText(id, what));
-}
-
-function readView(input: unknown): "attributes" | "labels" {
-  if (input === "attributes" || input === "labels") return input;
-  throw new WireError("a view of unknown kind");
 }

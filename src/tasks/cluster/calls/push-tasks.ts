@@ -4,6 +4,6 @@
  */
 
 import { pushDefinitions } from "#cluster/calls/payloads/definition-payloads.ts";
-import { readTask } from "./task-payloads.ts";
+import { ClusterTaskSchema } from "./task-payloads.ts";
 
-export const pushTasks = pushDefinitions(14, "push-tasks", readTask);
+export const pushTasks = pushDefinitions(14, "push-tasks", ClusterTaskSchema);

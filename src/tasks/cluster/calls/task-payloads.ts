@@ -5,12 +5,10 @@
  * preserves unknown fields.
  */
 
-import { type Fields, readDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
+import { definitionSchema, type Fields } from "#cluster/calls/payloads/definition-payloads.ts";
 import type { Definition } from "#cluster/replication/definitions/definition-table.ts";
 
 export type TaskFields = Fields;
 export type TaskDefinition = Definition<TaskFields>;
 
-export function readTask(input: unknown): TaskDefinition {
-  return readDefinition(input, /^(task|template)\/./s);
-}
+export const ClusterTaskSchema = definitionSchema(/^(task|template)\/./s);

@@ -1,0 +1,10 @@
+/** Schemas of alert values that several payloads and rows contain. */
+
+import { type TSchema, Type } from "@sinclair/typebox";
+import { mapOf, type Schema, Text } from "#lib/decoder.ts";
+import { CRITICAL, type Level, OK } from "./level.ts";
+
+const level: TSchema = Type.Integer({ minimum: OK, maximum: CRITICAL });
+
+export const LevelSchema = level as Schema<Level>;
+export const Tags = mapOf(Text);
