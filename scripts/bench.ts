@@ -82,7 +82,7 @@ scriptArguments({
 });
 const [, , first = "run"] = process.argv;
 const verb = first.startsWith("-") ? "run" : first;
-const words = process.argv.slice(first === verb ? 3 : 2);
+const args = process.argv.slice(first === verb ? 3 : 2);
 if (!["failover", "gossip", "list", "restart", "rules", "run", "soak", "startup"].includes(verb)) {
   console.error(
     "say which: ./scripts/bench [run], soak, failover, gossip, restart, rules, startup or list",
@@ -95,15 +95,15 @@ if (verb === "list") {
 }
 // A binary given by `KAPACITOR_BINARY` is measured without rebuilding.
 if (process.env["KAPACITOR_BINARY"] === undefined) await build();
-if (verb === "run") process.exit((await benchRun(words)) === 0 ? 0 : 1);
-if (verb === "soak") process.exit((await benchSoak(words)) === 0 ? 0 : 1);
-if (verb === "gossip") process.exit((await benchGossip(gossipBench(words))) === 0 ? 0 : 1);
+if (verb === "run") process.exit((await benchRun(args)) === 0 ? 0 : 1);
+if (verb === "soak") process.exit((await benchSoak(args)) === 0 ? 0 : 1);
+if (verb === "gossip") process.exit((await benchGossip(gossipBench(args))) === 0 ? 0 : 1);
 if (verb === "failover") {
-  await benchFailover(words[0]);
+  await benchFailover(args[0]);
   process.exit();
 }
 if (verb === "rules") {
-  await benchRules(words);
+  await benchRules(args);
   process.exit();
 }
 if (verb === "restart") {

@@ -9,7 +9,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "
 import { basename, dirname, join } from "node:path";
 import { scriptArguments } from "./arguments.ts";
 import { manualErrors } from "./lib/manual/checks.ts";
-import { generateManual } from "./lib/manual/drawn.ts";
+import { generateManual } from "./lib/manual/generate.ts";
 import { generatePageList } from "./lib/manual/page-list.ts";
 
 const CORE = ["lib", "model", "template", "tick", "alert", "delivery", "oncall", "engine"];

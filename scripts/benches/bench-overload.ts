@@ -18,7 +18,7 @@ const SECONDS = 20;
 const SECONDS_MIN = 0.5;
 const SAMPLE_MS = 100;
 const EVENTS = 10_000;
-const ANSWER_MS = 5;
+const RESPONSE_MS = 5;
 
 async function overload(scale: number): Promise<Figures> {
   await using receiver = await Receiver.start();
@@ -55,7 +55,7 @@ async function overload(scale: number): Promise<Figures> {
 }
 
 async function slowReceiver(scale: number): Promise<Figures> {
-  await using receiver = await Receiver.start(ANSWER_MS);
+  await using receiver = await Receiver.start(RESPONSE_MS);
   await using daemon = await BenchDaemon.start();
   await daemon.define(
     "t0",
@@ -86,7 +86,7 @@ export const OVERLOAD_BENCHES: readonly Measurement[] = [
   },
   {
     name: "slow-receiver",
-    what: `${EVENTS.toLocaleString("en")} alerts of one ID to a receiver that takes ${ANSWER_MS} ms for each`,
+    what: `${EVENTS.toLocaleString("en")} alerts of one ID to a receiver that takes ${RESPONSE_MS} ms for each`,
     targets: { "alerts lost": 0, "alerts out of order": 0, "alerts twice": 0 },
     run: slowReceiver,
   },

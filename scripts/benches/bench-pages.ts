@@ -13,7 +13,7 @@ const BROWSERS = 100;
 const ALERTS = 400;
 /** Longer than every polling interval of the page, so that the request mix is representative. */
 const MEASURE_MS = 60_000;
-const LOOK_MS_MIN = 2_500;
+const POLL_MS_MIN = 2_500;
 /** Alert changes during one measurement. Every open page must load each change. */
 const CHANGES = 6;
 
@@ -43,20 +43,20 @@ async function browsers(scale: number): Promise<Figures> {
   for (let host = 0; host < ALERTS; host++) await write(host, host % 4 === 0 ? 1 : 7);
   await receiver.arrived(ALERTS);
 
-  const lookMs = Math.max(LOOK_MS_MIN, MEASURE_MS * scale);
-  const asked = await recordRequests(daemon.url, lookMs);
+  const pollMs = Math.max(POLL_MS_MIN, MEASURE_MS * scale);
+  const asked = await recordRequests(daemon.url, pollMs);
   const clients = Array.from({ length: BROWSERS }, (_, i) =>
-    look(daemon.url, asked, lookMs, (i * lookMs) / BROWSERS),
+    sample(daemon.url, asked, pollMs, (i * pollMs) / BROWSERS),
   );
   // The first responses are not cached, and are excluded from the measurement.
   await Promise.all(clients.map((client) => client(0)));
   const before = daemon.cpuSeconds();
   const start = performance.now();
   const changes = Array.from({ length: CHANGES }, async (_, i) => {
-    await Bun.sleep(((i + 0.5) * lookMs) / CHANGES);
+    await Bun.sleep(((i + 0.5) * pollMs) / CHANGES);
     await write(1, i % 2 === 0 ? 1 : 7);
   });
-  const answers = await Promise.all([...clients.map((client) => client(lookMs)), ...changes]);
+  const answers = await Promise.all([...clients.map((client) => client(pollMs)), ...changes]);
   const seconds = (performance.now() - start) / 1000;
   const requests = answers.reduce<number>((sum, count) => sum + (count ?? 0), 0);
   return {
@@ -66,7 +66,7 @@ async function browsers(scale: number): Promise<Figures> {
 }
 
 /** Records the API requests of the page in a real browser. */
-async function recordRequests(url: string, lookMs: number): Promise<readonly Asked[]> {
+async function recordRequests(url: string, pollMs: number): Promise<readonly Asked[]> {
   const browser = await openBrowser();
   try {
     const { page } = await openPage(browser, url);
@@ -82,7 +82,7 @@ async function recordRequests(url: string, lookMs: number): Promise<readonly Ask
       if (!path.startsWith("/kapacitor/")) return;
       asked.push(request.allHeaders().then((all) => questionOf(at, path, all)));
     });
-    await Bun.sleep(start + lookMs - performance.now());
+    await Bun.sleep(start + pollMs - performance.now());
     return await Promise.all(asked.splice(0));
   } finally {
     await browser.close();
@@ -99,10 +99,10 @@ function questionOf(at: number, path: string, all: Readonly<Record<string, strin
 }
 
 /** Replays the recorded requests in a loop from its own offset. Returns the number of requests. */
-function look(
+function sample(
   url: string,
   asked: readonly Asked[],
-  lookMs: number,
+  pollMs: number,
   shift: number,
 ): (forMs: number) => Promise<number> {
   const marks = new Map<string, string>();
@@ -122,7 +122,7 @@ function look(
     }
     const start = performance.now();
     const turns = asked
-      .map((one) => ({ ...one, at: (one.at + shift) % lookMs }))
+      .map((one) => ({ ...one, at: (one.at + shift) % pollMs }))
       .sort((a, b) => a.at - b.at);
     for (const one of turns) {
       await Bun.sleep(Math.max(0, start + one.at - performance.now()));

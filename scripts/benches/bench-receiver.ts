@@ -53,8 +53,8 @@ export class Receiver implements AsyncDisposable {
     this.#keep = atExit(() => process.kill("SIGKILL"));
   }
 
-  static async start(answerMs = 0): Promise<Receiver> {
-    const program = [process.execPath, import.meta.path, String(answerMs)];
+  static async start(responseMs = 0): Promise<Receiver> {
+    const program = [process.execPath, import.meta.path, String(responseMs)];
     const child = Bun.spawn(program, { stdin: "ignore", stdout: "pipe", stderr: "inherit" });
     const reader = child.stdout.getReader();
     const { value } = await reader.read();
@@ -101,7 +101,7 @@ const PROBE_CONNECTIONS = 16;
 const LATE_MS = 10_000;
 
 /** Number of a probe → when it was sent. */
-const underWay = new Map<number, number>();
+const inFlight = new Map<number, number>();
 const delays: number[] = [];
 
 async function probe({ base, path, perSecond, seconds }: ProbeOrder): Promise<ProbeReport> {
@@ -124,7 +124,7 @@ async function probe({ base, path, perSecond, seconds }: ProbeOrder): Promise<Pr
     const line = `probe,src=bench v=100,seq=${seq}i ${firstSecond + seq}000000000\n`;
     const { bytes } = post(path, new TextEncoder().encode(line), 1);
     sent++;
-    underWay.set(seq, performance.now());
+    inFlight.set(seq, performance.now());
     connection.send(bytes).then(
       ({ status }) => {
         if (status !== 204) refuse(`a probe was answered ${status}`);
@@ -134,27 +134,27 @@ async function probe({ base, path, perSecond, seconds }: ProbeOrder): Promise<Pr
     );
   }
   const late = performance.now() + LATE_MS;
-  while (underWay.size > 0 && performance.now() < late) await Bun.sleep(10);
+  while (inFlight.size > 0 && performance.now() < late) await Bun.sleep(10);
   for (const connection of free) connection.close();
   // Such a probe is among the lost ones below, although the server never had it.
   if (refused !== undefined) console.error(`probe: ${refused}`);
   const sorted = delays.toSorted((a, b) => a - b);
   const report = { p50: quantile(sorted, 0.5), p99: quantile(sorted, 0.99) };
-  const lost = underWay.size;
+  const lost = inFlight.size;
   delays.length = 0;
-  underWay.clear();
+  inFlight.clear();
   return { ...report, sent, lost };
 }
 
-function serve(answerMs: number): string {
+function serve(responseMs: number): string {
   let seen = new Set<number>();
   let [received, disordered, repeated, highest] = [0, 0, 0, -1];
   const count = (message: string, at: number): void => {
     received++;
     const number = /^\d+$/.test(message) ? Number(message) : -1;
     if (number < 0) return;
-    const sentAt = underWay.get(number);
-    if (sentAt !== undefined && underWay.delete(number)) delays.push(at - sentAt);
+    const sentAt = inFlight.get(number);
+    if (sentAt !== undefined && inFlight.delete(number)) delays.push(at - sentAt);
     if (seen.has(number)) repeated++;
     else if (number < highest) disordered++;
     seen.add(number);
@@ -173,7 +173,7 @@ function serve(answerMs: number): string {
       }
       const { message = "" } = (await request.json()) as { message?: string };
       count(message, at);
-      if (answerMs > 0) await Bun.sleep(answerMs);
+      if (responseMs > 0) await Bun.sleep(responseMs);
       return new Response(null, { status: 204 });
     },
   });

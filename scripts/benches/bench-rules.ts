@@ -51,9 +51,9 @@ export const RULES_ARGUMENTS = {
 } as const;
 
 /** Prints a line for each number of rules. */
-export async function benchRules(words: readonly string[]): Promise<void> {
+export async function benchRules(args: readonly string[]): Promise<void> {
   const options = { tasks: { type: "string" }, texts: { type: "boolean" } } as const;
-  const { values } = parseArgs({ args: [...words], options });
+  const { values } = parseArgs({ args: [...args], options });
   const counts = values.tasks?.split(",").map(Number) ?? COUNTS;
   const start = ["s until all run", "s of CPU", "MiB", "KiB each"];
   print(["rules", ...start, "ns CPU per point", "… of all hosts"]);

@@ -63,9 +63,9 @@ export function listBenches(): void {
 }
 
 /** Measures and prints; resolves to the number of benches that failed. */
-export async function benchRun(words: readonly string[]): Promise<number> {
+export async function benchRun(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
-    args: [...words],
+    args: [...args],
     options: {
       rounds: { type: "string", default: String(ROUNDS) },
       only: { type: "string" },

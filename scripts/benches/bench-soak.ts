@@ -38,9 +38,9 @@ interface Minute {
 }
 
 /** Returns the number of failed checks. */
-export async function benchSoak(words: readonly string[]): Promise<number> {
+export async function benchSoak(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
-    args: [...words],
+    args: [...args],
     options: { minutes: { type: "string" }, rate: { type: "string" } },
   });
   const seconds = Number(values.minutes ?? MINUTES) * 60;

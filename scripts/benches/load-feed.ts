@@ -64,8 +64,8 @@ export class LoadFeed {
   /** Writes no more to this member; resolves when no write to it is under way. */
   async leaveOut(member: ClusterMember): Promise<void> {
     this.#leftOut.add(member);
-    const underWay = [...this.#writes].filter(([, to]) => to === member);
-    await Promise.all(underWay.map(([write]) => write));
+    const inFlight = [...this.#writes].filter(([, to]) => to === member);
+    await Promise.all(inFlight.map(([write]) => write));
   }
 
   /** Resolves when every write is answered or given up. */

@@ -55,7 +55,7 @@ export interface ClusterOptions {
   readonly launch?: (index: number) => readonly string[];
 }
 
-type Places = Pick<ClusterOptions, "lab" | "launch" | "rpc">;
+type Locations = Pick<ClusterOptions, "lab" | "launch" | "rpc">;
 
 /** On a host of its own a member has the usual ports. */
 const USUAL_PORTS = [9090, 9091, 9092] as const;
@@ -110,13 +110,13 @@ export class TestCluster {
   readonly #alert: string;
   readonly #cluster: string;
   readonly #sections: NonNullable<ClusterOptions["sections"]>;
-  readonly #places: Places;
+  readonly #places: Locations;
 
   private constructor(
     alert: string,
     cluster: string,
     sections: NonNullable<ClusterOptions["sections"]>,
-    places: Places,
+    places: Locations,
   ) {
     this.webhook = new Webhook(places.lab?.gateway ?? "127.0.0.1");
     this.#places = places;

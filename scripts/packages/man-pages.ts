@@ -33,9 +33,9 @@ export async function manPages(version: string): Promise<readonly ManPage[]> {
   };
   const commands = COMMANDS.filter(({ hidden }) => hidden !== true).map(({ name }) => name);
   return Promise.all([
-    page(["kapacitor", 1, "define tasks, and see what they do"], said(runKapacitor), commands),
-    page(["kapacitorctl", 1, "the members of a cluster"], said(runKapacitorctl), CTL_TOPICS),
-    page(["kapacitord", 8, "alerting on time series"], daemonSaid, [
+    page(["kapacitor", 1, "define tasks, and see what they do"], output(runKapacitor), commands),
+    page(["kapacitorctl", 1, "the members of a cluster"], output(runKapacitorctl), CTL_TOPICS),
+    page(["kapacitord", 8, "alerting on time series"], daemonOutput, [
       "init",
       "run",
       "config",
@@ -47,11 +47,11 @@ export async function manPages(version: string): Promise<readonly ManPage[]> {
 const CTL_TOPICS = ["member", "doctor", "topic"];
 
 /** Created once, because it listens to this process's streams. */
-let surroundings: CliEnvironment | undefined;
+let environment: CliEnvironment | undefined;
 
-function said(program: (words: readonly string[], around: CliEnvironment) => Promise<number>) {
-  surroundings ??= processEnvironment();
-  const around = surroundings;
+function output(program: (words: readonly string[], around: CliEnvironment) => Promise<number>) {
+  environment ??= processEnvironment();
+  const around = environment;
   return async (words: readonly string[]): Promise<string> => {
     let text = "";
     const out = (more: string): void => {
@@ -62,7 +62,7 @@ function said(program: (words: readonly string[], around: CliEnvironment) => Pro
   };
 }
 
-async function daemonSaid(words: readonly string[]): Promise<string> {
+async function daemonOutput(words: readonly string[]): Promise<string> {
   let text = "";
   await runKapacitord(words, {
     environment: {},

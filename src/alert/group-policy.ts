@@ -25,25 +25,25 @@ export type ReadGroup =
 const KEYS = ["by", "wait", "interval", "max", "message", "details"] as const;
 const DEFAULTS = { by: "topic", wait: "30s", interval: "5m", max: 50 } as const;
 
-class Refusal extends Error {}
+class PolicyError extends Error {}
 
 export function readGroup(given: unknown): ReadGroup {
   try {
     return { ok: true, policy: policyOf(given) };
   } catch (error) {
-    if (error instanceof Refusal) return { ok: false, error: error.message };
+    if (error instanceof PolicyError) return { ok: false, error: error.message };
     throw error;
   }
 }
 
 function policyOf(given: unknown): GroupPolicy {
   if (!isRecord(given)) {
-    throw new Refusal(`group: ${shown(given)} is no map; write group: {by: [host], wait: 30s}`);
+    throw new PolicyError(`group: ${shown(given)} is no map; write group: {by: [host], wait: 30s}`);
   }
   const values: Readonly<Record<string, unknown>> = { ...given };
   const unknown = Object.keys(values).find((key) => !KEYS.some((known) => known === key));
   if (unknown !== undefined) {
-    throw new Refusal(`group.${unknown}: there is no such key; there are ${KEYS.join(", ")}`);
+    throw new PolicyError(`group.${unknown}: there is no such key; there are ${KEYS.join(", ")}`);
   }
   const chosen = (key: keyof typeof DEFAULTS): unknown => values[key] ?? DEFAULTS[key];
   return {
@@ -58,16 +58,17 @@ function policyOf(given: unknown): GroupPolicy {
 function readBy(given: unknown): readonly string[] {
   if (given === "topic") return [];
   const right = "write a list of tags, by: [host], or by: topic";
-  if (!Array.isArray(given)) throw new Refusal(`group.by: ${shown(given)} is no list; ${right}`);
+  if (!Array.isArray(given))
+    throw new PolicyError(`group.by: ${shown(given)} is no list; ${right}`);
   const tags: readonly unknown[] = given;
-  if (tags.length === 0) throw new Refusal(`group.by: the list is empty; ${right}`);
+  if (tags.length === 0) throw new PolicyError(`group.by: the list is empty; ${right}`);
   if (tags.length > GROUP_TAGS_MAX) {
-    throw new Refusal(`group.by: ${tags.length} tags are too many; at most ${GROUP_TAGS_MAX}`);
+    throw new PolicyError(`group.by: ${tags.length} tags are too many; at most ${GROUP_TAGS_MAX}`);
   }
   return tags.map((tag, i) => {
     if (typeof tag === "string" && tag !== "" && tags.indexOf(tag) === i) return tag;
     const what = typeof tag === "string" && tag !== "" ? "is there twice" : "is no tag";
-    throw new Refusal(`group.by[${i}]: ${shown(tag)} ${what}; ${right}`);
+    throw new PolicyError(`group.by[${i}]: ${shown(tag)} ${what}; ${right}`);
   });
 }
 
@@ -77,20 +78,20 @@ function readDuration(key: "wait" | "interval", given: unknown): number {
   if (duration === undefined) {
     const isNumber = typeof given === "number" || /^\d+$/.test(String(given));
     const unit = isNumber ? "has no unit" : "is no duration";
-    throw new Refusal(
+    throw new PolicyError(
       `group.${key}: ${shown(given)} ${unit}; ${isNumber ? `write ${key}: ${String(given)}s` : right}`,
     );
   }
   const ms = Number(duration) / 1e6;
   if (ms >= 0 && ms <= GROUP_TIME_MAX_MS) return ms;
-  throw new Refusal(`group.${key}: ${shown(given)} is not between 0s and 1h; ${right}`);
+  throw new PolicyError(`group.${key}: ${shown(given)} is not between 0s and 1h; ${right}`);
 }
 
 function readMax(given: unknown): number {
   if (Number.isInteger(given) && Number(given) >= 1 && Number(given) <= GROUP_EVENTS_MAX) {
     return Number(given);
   }
-  throw new Refusal(
+  throw new PolicyError(
     `group.max: ${shown(given)} is no whole number from 1 to ${GROUP_EVENTS_MAX}; write max: ${DEFAULTS.max}`,
   );
 }
@@ -98,7 +99,7 @@ function readMax(given: unknown): number {
 function readTexts(message: unknown, details: unknown): DigestTexts {
   for (const [key, text] of Object.entries({ message, details })) {
     if (text === undefined || text === null || typeof text === "string") continue;
-    throw new Refusal(`group.${key}: ${shown(text)} is no text; write a template in quotes`);
+    throw new PolicyError(`group.${key}: ${shown(text)} is no text; write a template in quotes`);
   }
   try {
     return new DigestTexts({
@@ -106,7 +107,7 @@ function readTexts(message: unknown, details: unknown): DigestTexts {
       ...(typeof details === "string" ? { details } : {}),
     });
   } catch (error) {
-    throw new Refusal(errorMessage(error));
+    throw new PolicyError(errorMessage(error));
   }
 }
 

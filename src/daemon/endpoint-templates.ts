@@ -9,7 +9,7 @@ import { rowTemplateErrors } from "#engine/nodes/http-post.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
-import { readTemplate } from "./adapters/outside-posts.ts";
+import { readTemplate } from "./adapters/http-posts.ts";
 
 const CHECKS = {
   "alert-template": (name: string, text: string): readonly string[] =>

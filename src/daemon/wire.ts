@@ -46,7 +46,7 @@ export interface Wired {
   /** Receives the settings that need a restart, for the doctor. */
   readonly waitForRestart: (settings: readonly string[]) => void;
   /** Receives the errors of the last reload, for the doctor. */
-  readonly refused: (mistakes: readonly string[]) => void;
+  readonly refused: (configErrors: readonly string[]) => void;
   /** Applies the cluster settings that can change at run time. */
   readonly cluster: Pick<OpenCluster, "reload">;
 }
@@ -63,7 +63,7 @@ export async function wire(
   const functions = await loadUserFunctions(base);
   let clusterIdChanged = (): void => {};
   let waiting: readonly string[] = [];
-  let mistakes: readonly string[] = [];
+  let configErrors: readonly string[] = [];
   let inputs: PointInputs | undefined;
   const cluster = await openCluster({
     run: options,
@@ -80,16 +80,16 @@ export async function wire(
     apiTls: tls !== undefined,
     apiAuth: config.http["auth-enabled"],
     onClusterId: () => clusterIdChanged(),
-    holdings: () =>
+    inventory: () =>
       inventoryOf({
         tasks: tasks.tasks,
         handlers: cluster.handlers,
         overrides: base.overrides,
         waiting,
-        mistakes,
+        configErrors,
         silent: subscribing.subscriptions.silent,
         lacksAdmin: trustsLocalRequests(config, usersState(config, base.store)),
-        isSuspended: cluster.aside.isSuspended,
+        isSuspended: cluster.suspension.isSuspended,
         contested: subscribing.subscriptions.contested,
         behind: inputs?.behind?.() ?? [],
         receivers: alerting.alerts.reports.receivers(HEALTH_TOPIC),
@@ -131,7 +131,7 @@ export async function wire(
     log,
     memberId,
     engine: engine.engine,
-    takesPart: () => !cluster.aside.isSuspended,
+    takesPart: () => !cluster.suspension.isSuspended,
   };
   inputs = await openPointInputs(config, inputParts, closers);
   const scrapers = await openScrapers(base.overrides, inputParts, closers);
@@ -158,7 +158,7 @@ export async function wire(
       waiting = settings;
     },
     refused: (found) => {
-      mistakes = found;
+      configErrors = found;
     },
     cluster,
     load: openLoad(base, tasks, cluster, closers),

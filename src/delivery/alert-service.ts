@@ -539,9 +539,9 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   /** The rotas, for handlers that ask who is on call. */
-  setDirectory(roster: Directory): void {
-    this.handlers.setDirectory(roster);
-    this.people.setDirectory(roster);
+  setDirectory(directory: Directory): void {
+    this.handlers.setDirectory(directory);
+    this.people.setDirectory(directory);
   }
 
   /** Sets the function that each owner calls when a user resolves an alert manually. */

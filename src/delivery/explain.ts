@@ -1,7 +1,7 @@
 /** Converts a decision of `due` into the text that `alert trace` shows. */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { SET_ASIDE } from "#alert/silences/silence.ts";
+import { SUSPENDED } from "#alert/silences/silence.ts";
 import type { TraceStep } from "#alert/trace.ts";
 import { SILENCE_PREFIX } from "#alert/trace-reasons.ts";
 import type { Decision, IdleReason, SendReason, WaitReason } from "./due.ts";
@@ -59,7 +59,7 @@ export function explain(decision: Decision, situation: RecordSituation): Explana
 }
 
 export function silencedBy(id: string): Explanation {
-  return stopped("silence", id === SET_ASIDE ? id : SILENCE_PREFIX + id);
+  return stopped("silence", id === SUSPENDED ? id : SILENCE_PREFIX + id);
 }
 
 export function inhibited({ category }: Pick<AlertEvent, "category">): Explanation {

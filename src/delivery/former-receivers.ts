@@ -12,7 +12,7 @@ import {
   FORMER_RECEIVER_WAIT_MS,
 } from "#alert/limits.ts";
 import type { Outcome } from "#alert/outcome.ts";
-import { SET_ASIDE } from "#alert/silences/silence.ts";
+import { SUSPENDED } from "#alert/silences/silence.ts";
 import { isSilentRecovery, recoveryOf } from "#alert/synthetic-recovery.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
@@ -191,7 +191,7 @@ export class FormerReceivers {
     if ((await this.#context.ownership.isFirst?.(topic)) === false) return;
     const sending: Promise<void>[] = [];
     for (const alert of alerts) {
-      if (silences.covering(alert, clock.now()) === SET_ASIDE) continue;
+      if (silences.covering(alert, clock.now()) === SUSPENDED) continue;
       if (former.isReachedBy(registry.of(topic), alert, previous)) continue;
       if (sending.push(former.resolve(alert)) % FORMER_RECEIVER_BATCH === 0) await pause(clock, 0);
     }

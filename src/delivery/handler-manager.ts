@@ -66,8 +66,8 @@ export class HandlerManager implements HandlerTable {
   }
 
   /** Sets the people and rotas that on-call handlers use. */
-  setDirectory(roster: Directory): void {
-    this.#onCall.setDirectory(roster);
+  setDirectory(directory: Directory): void {
+    this.#onCall.setDirectory(directory);
   }
 
   check(spec: HandlerSpec, force = false): string | undefined {

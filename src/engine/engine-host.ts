@@ -83,7 +83,7 @@ interface Job {
   outcome: WriteOutcome | undefined;
   rounds: number;
   /** Number of consecutive time slices that this job has used. */
-  turns: number;
+  slices: number;
   readonly eventsBefore: number;
 }
 
@@ -207,7 +207,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
         next: 0,
         outcome: undefined,
         rounds: 0,
-        turns: 0,
+        slices: 0,
         eventsBefore: this.#events,
       });
       this.#work();
@@ -467,8 +467,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   /** Moves a long-running write to the back of the queue. */
   #rotateQueue(): void {
     const job = this.#queue[this.#head];
-    if (job === undefined || ++job.turns < JOB_SLICES_MAX) return;
-    job.turns = 0;
+    if (job === undefined || ++job.slices < JOB_SLICES_MAX) return;
+    job.slices = 0;
     if (this.#head + 1 === this.#queue.length) return;
     this.#leaveHead();
     this.#queue.push(job);

@@ -32,7 +32,7 @@ export interface TaskDefinition extends RunningTask {
 export type Precision = "ns" | "u" | "ms" | "s" | "m" | "h";
 
 /** Where points go. */
-export interface ChunkPlace {
+export interface WriteDestination {
   readonly db: string;
   readonly rp: string;
   /** The source partition, for `PartitionedEngine.forget`. Never 0. */
@@ -45,7 +45,7 @@ export interface ChunkPlace {
 }
 
 /** A body of line protocol. The caller must not modify the bytes until the write completes. */
-export interface WriteChunk extends ChunkPlace {
+export interface WriteChunk extends WriteDestination {
   readonly precision: Precision;
   readonly body: Uint8Array;
   /** For lines without a time; absent: the present time. */
@@ -58,7 +58,7 @@ export interface WriteChunk extends ChunkPlace {
  * Points in a format other than line protocol. Invalid points are reported, and the rest are
  * accepted.
  */
-export interface SentChunk extends ChunkPlace {
+export interface SentChunk extends WriteDestination {
   /** Approximate memory use in bytes. */
   readonly size: number;
   /** Identifies a message that its sender repeats unchanged after an error. */

@@ -200,7 +200,7 @@ export interface HttpServices {
   readonly acks: AckDefinitions;
   /** Finds and resolves firing alerts. */
   readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end">;
-  readonly stuck: Pick<OrphanedAlerts, "why" | "learn">;
+  readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
   /** Receives alerts from Alertmanager clients. */
   readonly receivedAlerts: Pick<ReceivedAlerts, "hasCapacity" | "take">;
   readonly oncall: OncallService;
@@ -214,7 +214,7 @@ export interface HttpServices {
   readonly backtests: Pick<BacktestService, "run" | "progressOf">;
   readonly membership: Membership;
   /** Whether notifications are suspended because this member was removed from its cluster. */
-  readonly aside: { readonly isSuspended: boolean; resume(): Promise<void> };
+  readonly suspension: { readonly isSuspended: boolean; resume(): Promise<void> };
   readonly joinTokens: Pick<JoinTokens, "issue" | "revokeIssuedTo">;
   readonly doctor: ClusterDoctor;
   /** Shows the encryption keys that are configured, and those that were in use during the last minute. */

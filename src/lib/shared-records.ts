@@ -3,7 +3,7 @@
  *
  * Declare a kind next to the code that owns it, with `sharedRecord({ name, idOf, decode })`. The
  * daemon then opens its `SharedTable` once, with `cluster.shared.of(kind)`. Kinds that alerts
- * depend on must be opened in `daemon/cluster/cluster-parts.ts`, before messages from other members
+ * depend on must be opened in `daemon/cluster/cluster-components.ts`, before messages from other members
  * are processed.
  *
  * Storage, backup, replication and membership changes are handled for all kinds by

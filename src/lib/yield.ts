@@ -7,7 +7,7 @@
 
 import type { Clock } from "./clock.ts";
 
-/** How long a `Pace` lets one task run before it yields. */
+/** How long a `TimeSlice` lets one task run before it yields. */
 const SLICE_MS = 5;
 
 /** How long a `TurnBudget` admits work within one turn of the event loop. */
@@ -22,7 +22,7 @@ export function yieldToEventLoop(clock: Clock): Promise<void> {
  * Splits one long task into time slices. If several tasks have yielded, only one of them resumes in
  * each turn of the event loop.
  */
-export class Pace {
+export class TimeSlice {
   readonly #clock: Clock;
   #sinceMs: number;
 

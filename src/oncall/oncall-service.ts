@@ -62,7 +62,7 @@ export interface OncallProblem {
 }
 
 export class OncallService {
-  readonly roster: DirectoryService;
+  readonly directory: DirectoryService;
   readonly swaps: Swaps;
   readonly calendars: CalendarLinks;
   readonly #deps: OncallDeps;
@@ -72,11 +72,11 @@ export class OncallService {
 
   constructor(deps: OncallDeps) {
     this.#deps = deps;
-    this.roster = new DirectoryService(deps);
+    this.directory = new DirectoryService(deps);
     this.calendars = new CalendarLinks({ random: deps.random, table: deps.calendarLinks });
     this.#testNotifier = new TestNotifier(deps);
-    this.#edits = new Edits(() => this.roster.now(deps.clock.now().ms));
-    const shared = { edits: this.#edits, records: this.roster };
+    this.#edits = new Edits(() => this.directory.now(deps.clock.now().ms));
+    const shared = { edits: this.#edits, records: this.directory };
     this.swaps = new Swaps({ ...deps, ...shared, table: deps.swaps });
   }
 
@@ -147,9 +147,9 @@ export class OncallService {
     if (problem !== undefined) return { ok: false, error: problem };
     const versions = rotaRevisions(this.#recordOf(definition, this.#deps.clock.now().ms));
     const records: ScheduleRecords = {
-      rota: (id) => (id === definition.id ? versions : this.roster.rota(id)),
-      person: (id) => this.roster.person(id),
-      swaps: (id) => this.roster.swaps(id),
+      rota: (id) => (id === definition.id ? versions : this.directory.rota(id)),
+      person: (id) => this.directory.person(id),
+      swaps: (id) => this.directory.swaps(id),
     };
     return { ok: true, value: shiftsBetween(records, definition.id, span) };
   }
@@ -172,7 +172,7 @@ export class OncallService {
     const finder = this.gapFinder(health);
     const problems: CoverageGap[] = [];
     for await (const rota of withYields(this.rotas(), clock)) {
-      problems.push(...finder.find(rota, shiftsBetween(this.roster, rota.id, span), nowMs));
+      problems.push(...finder.find(rota, shiftsBetween(this.directory, rota.id, span), nowMs));
     }
     return problems;
   }

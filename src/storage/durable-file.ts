@@ -10,18 +10,18 @@ import { dirname } from "node:path";
 
 /** Replaces a file atomically and durably. On error, the old content remains. */
 export function writeFileDurably(path: string, content: Uint8Array, mode: number): void {
-  const aside = `${path}.new`;
+  const temporary = `${path}.new`;
   try {
-    const file = openSync(aside, "w", mode);
+    const file = openSync(temporary, "w", mode);
     try {
       for (let at = 0; at < content.length; ) at += writeSync(file, content, at);
       fsyncSync(file);
     } finally {
       closeSync(file);
     }
-    renameSync(aside, path);
+    renameSync(temporary, path);
   } catch (error) {
-    rmSync(aside, { force: true });
+    rmSync(temporary, { force: true });
     throw error;
   }
   syncDirectory(dirname(path));
@@ -36,18 +36,18 @@ export async function replaceFileDurably(
   content: Uint8Array,
   mode: number,
 ): Promise<void> {
-  const aside = `${path}.new`;
+  const temporary = `${path}.new`;
   try {
-    const file = await open(aside, "w", mode);
+    const file = await open(temporary, "w", mode);
     try {
       await file.writeFile(content);
       await file.sync();
     } finally {
       await file.close();
     }
-    await rename(aside, path);
+    await rename(temporary, path);
   } catch (error) {
-    await rm(aside, { force: true });
+    await rm(temporary, { force: true });
     throw error;
   }
   const directory = await open(dirname(path), "r");

@@ -15,7 +15,7 @@ import type { ScriptResult, TaskType, Var } from "#tick/environment.ts";
 import type { SharedTasks } from "./cluster/shared-tasks.ts";
 import type { DeletedRules } from "./orphans/deleted-rules.ts";
 import type { DeletedTasks } from "./orphans/deleted-tasks.ts";
-import type { ScriptWords, VettedScript } from "./vetted-script.ts";
+import type { ScriptVocabulary, VettedScript } from "./vetted-script.ts";
 
 /** Vars as the API shows them: `{"type","value","description"}` by name. */
 export type VarsJson = Readonly<Record<string, unknown>>;
@@ -42,7 +42,7 @@ export interface Language {
    * Returns the script's diagnostics and pipeline, for editors. Never throws for an invalid script.
    */
   vet(script: string): VettedScript;
-  words(): ScriptWords;
+  words(): ScriptVocabulary;
 }
 
 /**

@@ -15,13 +15,13 @@ import type { Language } from "./ports.ts";
 import { checked, maybe } from "./request-body.ts";
 import { invalid } from "./task-error.ts";
 
-const TypeWord = Type.Union([Type.Literal("stream"), Type.Literal("batch"), Type.Literal("")]);
+const TaskTypeName = Type.Union([Type.Literal("stream"), Type.Literal("batch"), Type.Literal("")]);
 
 /** The body of `POST /tasks` and `PATCH /tasks/ID`. */
 export const TaskBody = Type.Object({
   id: maybe(Type.String({ description: "Random when empty." })),
   "template-id": maybe(Type.String({ description: "Template to take the script from." })),
-  type: maybe(TypeWord),
+  type: maybe(TaskTypeName),
   dbrps: maybe(
     Type.Array(Type.Object({ db: maybe(Type.String()), rp: maybe(Type.String()) }), {
       description: "Databases and retention policies the task reads.",
@@ -41,7 +41,7 @@ export const TaskBody = Type.Object({
 /** The body of `POST /templates` and `PATCH /templates/ID`. */
 export const TemplateBody = Type.Object({
   id: maybe(Type.String()),
-  type: maybe(TypeWord),
+  type: maybe(TaskTypeName),
   script: maybe(Type.String({ description: "TICKscript whose vars tasks fill in." })),
 });
 

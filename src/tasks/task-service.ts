@@ -14,7 +14,7 @@ import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { uuid4 } from "#lib/uuid.ts";
-import { Pace, TurnBudget } from "#lib/yield.ts";
+import { TimeSlice, TurnBudget } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
 import type { ScriptResult, Var } from "#tick/environment.ts";
 import { varValues } from "#tick/vars.ts";
@@ -212,7 +212,7 @@ export class TaskService {
    * not stop the others.
    */
   async startEnabled(): Promise<void> {
-    const pace = new Pace(this.#services.clock);
+    const slice = new TimeSlice(this.#services.clock);
     for (const rows of this.slices({ pattern: "", offset: 0, limit: -1 })) {
       for (const row of rows) this.#index.see(row);
       const { changes } = this.#index;
@@ -223,7 +223,7 @@ export class TaskService {
           const now = this.#index.changes === changes ? row : this.get(row.id);
           if (now !== undefined) await this.#startStored(now);
         });
-        await pace.yieldIfDue();
+        await slice.yieldIfDue();
       }
     }
     this.#index.complete();
@@ -524,9 +524,9 @@ export class TaskService {
     tasks: readonly StoredTask[],
     check: StartCheck,
   ): Promise<{ readonly id: string; readonly error: string } | undefined> {
-    const pace = new Pace(this.#services.clock);
+    const slice = new TimeSlice(this.#services.clock);
     for (const task of tasks) {
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
       if (task.status !== "enabled") continue;
       if (task.cluster !== undefined && !this.#rows.isStarted(task.id)) continue;
       await this.#services.refreshStates?.();

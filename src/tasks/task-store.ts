@@ -24,12 +24,12 @@ import { KEYS_AT_ONCE, ROWS_AT_ONCE, SLICE_LENGTH_MAX } from "./limits.ts";
 
 const Text = Type.String();
 const Dbrps = Type.Array(Type.Object({ db: Text, rp: Text }));
-const TypeWord = Type.Union([Type.Literal("stream"), Type.Literal("batch")]);
+const TaskTypeName = Type.Union([Type.Literal("stream"), Type.Literal("batch")]);
 
 export const StoredTaskSchema = Type.Object({
   id: Text,
   templateId: Text,
-  type: TypeWord,
+  type: TaskTypeName,
   dbrps: Dbrps,
   script: Text,
   status: Type.Union([Type.Literal("enabled"), Type.Literal("disabled")]),
@@ -47,7 +47,7 @@ export type StoredTask = Readonly<Static<typeof StoredTaskSchema>>;
 
 export const StoredTemplateSchema = Type.Object({
   id: Text,
-  type: TypeWord,
+  type: TaskTypeName,
   script: Text,
   error: Text,
   created: Text,

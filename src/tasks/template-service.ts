@@ -9,7 +9,7 @@
 import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { uuid4 } from "#lib/uuid.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { type SharedTasks, templateKey, templateRow } from "./cluster/shared-tasks.ts";
@@ -239,10 +239,10 @@ export class TemplateService {
   ): Promise<void> {
     const tasks = this.#tasks.associated(old);
     const hadDbrps = tasks.length > 0 && this.#namesDbrps(old.script);
-    const pace = new Pace(this.#services.clock);
+    const slice = new TimeSlice(this.#services.clock);
     const next = new Map<string, StoredTask>();
     for (const task of tasks) {
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
       next.set(task.id, this.#follow(task, template, changes.get(task.id), hadDbrps));
     }
     const renamed = template.id !== old.id;

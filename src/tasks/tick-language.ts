@@ -5,7 +5,7 @@ import { evaluateScript, inferTaskType } from "#tick/evaluate.ts";
 import { formatScript } from "#tick/syntax/format.ts";
 import { parseVars, varsToJson, varValues } from "#tick/vars.ts";
 import type { Language } from "./ports.ts";
-import { scriptWords, vettedScript } from "./vetted-script.ts";
+import { scriptVocabulary, vettedScript } from "./vetted-script.ts";
 
 /** `environment` names the methods that scripts may call; see the engine's node registry. */
 export function tickLanguage(environment: TickEnvironment): Language {
@@ -18,6 +18,6 @@ export function tickLanguage(environment: TickEnvironment): Language {
     parseVars,
     varsToJson: (vars) => ({ ...varsToJson(vars) }),
     vet: (script) => vettedScript(script, environment),
-    words: () => scriptWords(environment),
+    words: () => scriptVocabulary(environment),
   };
 }

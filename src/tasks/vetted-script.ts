@@ -71,7 +71,7 @@ interface Word {
   readonly doc: string;
 }
 
-export interface ScriptWords {
+export interface ScriptVocabulary {
   /** The nodes that may follow `|`, and the sources. */
   readonly nodes: readonly (Word & {
     readonly properties: readonly (Word & {
@@ -85,11 +85,11 @@ export interface ScriptWords {
   readonly functions: readonly (Word & { readonly example: string })[];
 }
 
-export function scriptWords({ nodes, dynamic }: TickEnvironment): ScriptWords {
+export function scriptVocabulary({ nodes, dynamic }: TickEnvironment): ScriptVocabulary {
   const shown = [...nodes.values()].filter(({ hidden }) => hidden !== true);
   return {
-    nodes: shown.map((node) => ({ ...nodeWord(node), properties: propertiesOf(node) })),
-    udfs: [...dynamic].map(([name, node]) => ({ ...nodeWord(node), name })),
+    nodes: shown.map((node) => ({ ...nodeEntry(node), properties: propertiesOf(node) })),
+    udfs: [...dynamic].map(([name, node]) => ({ ...nodeEntry(node), name })),
     functions: [...builtins.values()].map(({ name, doc, signatures, examples: [example] }) => ({
       name,
       doc,
@@ -109,7 +109,7 @@ function propertiesOf({ properties }: NodeType) {
   }));
 }
 
-const nodeWord = (node: NodeType): Word => word({ ...node, name: node.method });
+const nodeEntry = (node: NodeType): Word => word({ ...node, name: node.method });
 
 function word(spec: Pick<PropertySpec, "name" | "params" | "rest" | "optional" | "doc">): Word {
   const { name, params, rest, optional = 0, doc } = spec;

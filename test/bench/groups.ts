@@ -12,7 +12,7 @@ import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { FakeAlerts } from "../support/fake-alerts.ts";
-import { FakeIoPorts } from "../support/fake-outside.ts";
+import { FakeIoPorts } from "../support/fake-ports.ts";
 
 const GROUPS = Number(process.argv[2] ?? 1_000_000);
 const GENERATIONS = 3;

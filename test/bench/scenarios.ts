@@ -18,7 +18,7 @@ import { SeededRandom } from "#lib/random.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { POST } from "../support/engine.ts";
 import { FakeAlerts } from "../support/fake-alerts.ts";
-import { FakeIoPorts } from "../support/fake-outside.ts";
+import { FakeIoPorts } from "../support/fake-ports.ts";
 import { bodies } from "./scenario-data.ts";
 
 interface Scenario {

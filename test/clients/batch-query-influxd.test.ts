@@ -7,8 +7,8 @@ import { streamSeries } from "#clients/influx/stream-series.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import type { ResultSeries } from "#engine/io-ports.ts";
 import { SECOND } from "#lib/duration.ts";
-import { Pace } from "#lib/yield.ts";
-import { allPoints } from "#test/support/fake-outside.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import { allPoints } from "#test/support/fake-ports.ts";
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 
 const missing = influxdMissing();
@@ -43,7 +43,7 @@ describe.skipIf(missing !== undefined)(
         }
       };
       await streamSeries(client, text, take, {
-        pace: new Pace(systemClock),
+        slice: new TimeSlice(systemClock),
         signal: new AbortController().signal,
       });
       return all;

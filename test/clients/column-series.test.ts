@@ -8,8 +8,8 @@ import { streamSeries } from "#clients/influx/stream-series.ts";
 import type { ResultSeries } from "#engine/io-ports.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { formatTime } from "#lib/time.ts";
-import { Pace } from "#lib/yield.ts";
-import { allPoints } from "#test/support/fake-outside.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import { allPoints } from "#test/support/fake-ports.ts";
 import fc from "#test/support/fc.ts";
 
 const COLUMNS = ["a", "b"].map((name) => ({ name, numbers: "float" as const }));
@@ -94,7 +94,10 @@ describe("streaming", () => {
       taken.push(`${series.tags["h"]} ${values}`);
     };
     const pieces = [partial("a", 1, 2), piece("a", 3), piece("b", 4), piece("a", 5), piece("c")];
-    const options = { pace: new Pace(new VirtualClock()), signal: new AbortController().signal };
+    const options = {
+      slice: new TimeSlice(new VirtualClock()),
+      signal: new AbortController().signal,
+    };
     await streamSeries(client(pieces), "", take, options);
     expect(taken).toEqual(["a 1,2,3", "b 4", "a 5", "c "]);
     taken.length = 0;
@@ -109,7 +112,10 @@ describe("streaming", () => {
     const take = async (series: ResultSeries): Promise<void> => {
       taken.push(allPoints(series).map((p) => p.field("v")));
     };
-    const options = { pace: new Pace(new VirtualClock()), signal: new AbortController().signal };
+    const options = {
+      slice: new TimeSlice(new VirtualClock()),
+      signal: new AbortController().signal,
+    };
     const pieces = [piece("a", 1), piece("a", 2), partial("a", 3), piece("a", 4)];
     await streamSeries(client(pieces), "", take, options);
     expect(taken).toEqual([[1], [2], [3, 4]]);

@@ -6,7 +6,7 @@ import type { ColumnSeries } from "#clients/influx/column-series.ts";
 import { FluxCsvReader } from "#clients/influx/flux-csv.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { allPoints } from "#test/support/fake-outside.ts";
+import { allPoints } from "#test/support/fake-ports.ts";
 import fc from "#test/support/fc.ts";
 import { NOBODY } from "#test/support/nobody.ts";
 

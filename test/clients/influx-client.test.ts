@@ -15,7 +15,7 @@ import { columnStrings, parseCellTime, parseResponse } from "#clients/influx/res
 import { systemClock } from "#daemon/process/system.ts";
 import type { Clock } from "#lib/clock.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { pointsOf } from "#test/support/fake-outside.ts";
+import { pointsOf } from "#test/support/fake-ports.ts";
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 import { freePort } from "../../scripts/lab/lab.ts";
 

@@ -11,7 +11,7 @@ import { processEnvironment } from "#cli/environment.ts";
 import { readDirectory } from "#clients/sideload-files.ts";
 import { readConfigFile } from "#config/find-file.ts";
 import { loadConfig } from "#config/load.ts";
-import { HttpPosts } from "#daemon/adapters/outside-posts.ts";
+import { HttpPosts } from "#daemon/adapters/http-posts.ts";
 import { runCases } from "#daemon/offline/offline-cases.ts";
 import { readJson } from "#http/middleware/body.ts";
 import { VirtualClock } from "#lib/clock.ts";

@@ -17,7 +17,7 @@ import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { FakeAlerts } from "#test/support/fake-alerts.ts";
-import { FakeUdfs, LONE_DUTIES } from "#test/support/fake-outside.ts";
+import { FakeUdfs, LONE_DUTIES } from "#test/support/fake-ports.ts";
 import { sized } from "#test/support/full.ts";
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 import { until as eventually } from "#test/support/until.ts";

@@ -19,7 +19,7 @@ import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo, silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import { allPoints, FakeUdfs, LONE_DUTIES } from "#test/support/fake-outside.ts";
+import { allPoints, FakeUdfs, LONE_DUTIES } from "#test/support/fake-ports.ts";
 import { NOBODY, NOBODY_PORT } from "#test/support/nobody.ts";
 import { until } from "#test/support/until.ts";
 
@@ -170,11 +170,11 @@ test("a hanging InfluxDB does not block queries to another", async () => {
   answer = () => gate.promise;
   const ask = (cluster: string) =>
     outside.queries.query({ ...QUERY, cluster }).run(RANGE, async () => {}, signal);
-  const stuck = ask("a");
+  const orphans = ask("a");
   await until("the first question", () => asked.length === 1);
   await ask("b");
   gate.resolve(Response.json({ results: [{}] }));
-  await stuck;
+  await orphans;
   await other.stop(true);
 });
 

@@ -17,7 +17,7 @@ import { systemClock } from "#daemon/process/system.ts";
 import type { ScalerSpec } from "#engine/io-ports.ts";
 import { freePort } from "#test/handlers/support.ts";
 import { CloudMock } from "#test/support/cloud/cloud-mock.ts";
-import { LONE_DUTIES } from "#test/support/fake-outside.ts";
+import { LONE_DUTIES } from "#test/support/fake-ports.ts";
 
 const { signal } = new AbortController();
 const asking = { clock: systemClock, signal };

@@ -7,7 +7,7 @@
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { manualPages } from "../../scripts/lib/manual/drawn.ts";
+import { manualPages } from "../../scripts/lib/manual/generate.ts";
 import { NOT_HERE, ON_HOSTS } from "./installs.ts";
 import { runs } from "./surroundings.ts";
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { manualPages } from "../../scripts/lib/manual/drawn.ts";
+import { manualPages } from "../../scripts/lib/manual/generate.ts";
 import { matchesPage, stepsOf } from "./session.ts";
 import { runs } from "./surroundings.ts";
 

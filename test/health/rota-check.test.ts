@@ -22,7 +22,7 @@ test("a rota's next gap is a health issue, and critical a day before", async () 
   const sources = {
     rotas: () => [{ id: "storage", zone: "Europe/Berlin" }],
     comingProblems: async () => [...problems],
-    roster: {
+    directory: {
       onChange(listener: () => void) {
         change = listener;
       },

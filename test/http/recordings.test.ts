@@ -11,7 +11,7 @@ import { rmSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { createApp } from "#http/app.ts";
-import { FakeQueries } from "#test/support/fake-outside.ts";
+import { FakeQueries } from "#test/support/fake-ports.ts";
 import { RecordingWorld, until } from "#test/tasks/recording-world.ts";
 import { fakeServices } from "./support/fake-services.ts";
 import {

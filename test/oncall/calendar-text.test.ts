@@ -76,7 +76,7 @@ describe("of a rota", () => {
     await site.service.swaps.make({ rota: "storage", who: "ben", by: "ben", ...span });
     await site.service.savePerson({ id: "anna", name: "Anna", zone, away: ["2027-03-17"] });
     const nowMs = site.clock.now().ms;
-    const calendar = rotaCalendar(site.roster, "storage", site.service.people(), nowMs);
+    const calendar = rotaCalendar(site.directory, "storage", site.service.people(), nowMs);
     const { name: called, events } = read(calendarText(calendar));
     expect(called).toBe("storage: on call");
     const shown = events.map((one) =>
@@ -97,7 +97,7 @@ describe("of a rota", () => {
     await site.service.savePerson({ id: "anna", zone });
     const rota = { id: "a", zone, people: ["anna"], turn: "daily", hours: "mon 10:00-12:00" };
     await site.service.saveRota(rota);
-    const { events } = rotaCalendar(site.roster, "a", [], site.clock.now().ms);
+    const { events } = rotaCalendar(site.directory, "a", [], site.clock.now().ms);
     expect(new Set(events.map(({ title }) => title))).toEqual(new Set(["a: anna"]));
     expect(events.length).toBeGreaterThan(10);
   });

@@ -98,7 +98,7 @@ describe("absences", () => {
     const span = { from: Date.parse("2027-03-15T09:00Z"), until: Date.parse("2027-03-17T12:00Z") };
     const [rota] = site.service.rotas();
     if (rota === undefined) throw new Error("a rota");
-    const turns = shiftsBetween(site.roster, "a", span);
+    const turns = shiftsBetween(site.directory, "a", span);
     expect(site.service.gapFinder().find(rota, turns, site.clock.now().ms)).toEqual([]);
   });
 });

@@ -25,10 +25,10 @@ async function withTeam(at = MONDAY) {
 
 describe("shifts", () => {
   test("the first person has the shift in which the rota is created, then the others in order", async () => {
-    const { service, line, roster } = await withTeam();
-    expect(roster.has("storage")).toBe(false);
+    const { service, line, directory } = await withTeam();
+    expect(directory.has("storage")).toBe(false);
     expect((await service.saveRota(STORAGE)).kind).toBe("done");
-    expect(roster.has("storage")).toBe(true);
+    expect(directory.has("storage")).toBe(true);
     expect(line("storage", MONDAY)).toBe("anna ben chris");
     expect(line("storage", "2027-03-22T07:59")).toBe("anna ben chris");
     expect(line("storage", "2027-03-22T08:00")).toBe("ben chris anna");
@@ -87,7 +87,7 @@ test("the schedule is the same after a restart", async () => {
   const { service, store, line } = await withTeam();
   await service.saveRota(STORAGE);
   const again = oncallSite(MONDAY, store);
-  expect(again.roster.people().map(({ id }) => id)).toEqual(["anna", "ben", "chris", "dana"]);
+  expect(again.directory.people().map(({ id }) => id)).toEqual(["anna", "ben", "chris", "dana"]);
   expect(again.line("storage", "2027-03-24T12:00")).toBe(line("storage", "2027-03-24T12:00"));
   expect(again.line("storage", "2027-03-24T12:00")).toBe("ben chris anna");
 });
@@ -144,24 +144,24 @@ describe("a swap", () => {
 });
 
 test("alerts that were firing when a rota was created or lost a person go to its current people", async () => {
-  const { service, roster, goTo, clock } = await withTeam();
+  const { service, directory, goTo, clock } = await withTeam();
   await service.saveRota(STORAGE);
   const made = clock.now().ms;
-  expect([roster.takenOverAt("storage"), roster.takenOverAt("web")]).toEqual([made, 0]);
+  expect([directory.takenOverAt("storage"), directory.takenOverAt("web")]).toEqual([made, 0]);
   goTo("2027-03-16T09:00");
   await service.saveRota({ ...STORAGE, people: [...STORAGE.people, "dana"] });
-  expect(roster.takenOverAt("storage")).toBe(made);
+  expect(directory.takenOverAt("storage")).toBe(made);
   goTo("2027-03-16T10:00");
   await service.saveRota({ ...STORAGE, people: ["anna", "ben"] });
-  expect(roster.takenOverAt("storage")).toBe(clock.now().ms);
+  expect(directory.takenOverAt("storage")).toBe(clock.now().ms);
   await service.deleteRota("storage");
   goTo("2027-03-17T09:00");
   await service.saveRota(STORAGE);
-  expect(roster.takenOverAt("storage")).toBe(clock.now().ms);
+  expect(directory.takenOverAt("storage")).toBe(clock.now().ms);
 });
 
 test("a rota's people include former members, off-hours rotas and swaps", async () => {
-  const { service, roster, goTo } = await withTeam();
+  const { service, directory, goTo } = await withTeam();
   await service.savePerson({ id: "emil", zone });
   const web = { id: "web", zone, people: ["ben"], turn: "daily" };
   await service.saveRota(web);
@@ -169,7 +169,7 @@ test("a rota's people include former members, off-hours rotas and swaps", async 
   await service.saveRota({ ...STORAGE, people: ["anna", "chris"], ...hours });
   goTo("2027-03-15T10:00");
   await service.saveRota({ ...STORAGE, people: ["anna"], ...hours });
-  const ids = (rota?: string) => roster.people(rota).map(({ id }) => id);
+  const ids = (rota?: string) => directory.people(rota).map(({ id }) => id);
   expect([ids("web"), ids("storage")]).toEqual([["ben"], ["anna", "ben", "chris"]]);
   await service.swaps.make({ rota: "web", who: "dana", by: "dana" });
   expect([ids("web"), ids("mail")]).toEqual([["ben", "dana"], []]);
@@ -180,10 +180,10 @@ test("a shift that lasts for months has no end", async () => {
   const { service, clock } = await withTeam();
   await service.saveRota({ ...STORAGE, people: ["anna"] });
   const now = clock.now().ms;
-  const { now: turn, next } = nowAndNext(service.roster, "storage", now);
+  const { now: turn, next } = nowAndNext(service.directory, "storage", now);
   expect([turn.who, turn.until, next]).toEqual(["anna", Number.POSITIVE_INFINITY, undefined]);
   await service.swaps.make({ rota: "storage", who: "ben", by: "ben", until: now + 3_600_000 });
-  const later = nowAndNext(service.roster, "storage", now);
+  const later = nowAndNext(service.directory, "storage", now);
   expect([later.now.until, later.next?.who, later.next?.until]).toEqual([
     now + 3_600_000,
     "anna",

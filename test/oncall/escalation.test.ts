@@ -46,13 +46,13 @@ test("an alert that was a warning for an hour wakes the first person alone when 
 
 test("the end of a silence wakes the first person alone, whoever that is by then", async () => {
   const made = begin(NIGHT, LINE);
-  const { raise, pass, heard, roster, change } = made;
+  const { raise, pass, heard, directory, change } = made;
   silence(made);
   await raise(CRITICAL);
   await pass(30);
-  const { line } = roster;
+  const { line } = directory;
   const turnAt = made.clock.now().ms;
-  roster.lineAt = (atMs) => (atMs < turnAt ? line : ["ben", "chris", "anna"]);
+  directory.lineAt = (atMs) => (atMs < turnAt ? line : ["ben", "chris", "anna"]);
   change();
   await pass(32);
   expect(heard()).toEqual(["ben-0 3"]);

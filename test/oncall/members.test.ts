@@ -44,15 +44,15 @@ test("all members compute the same schedule, whichever of them made an edit", as
   await behind.saveRota({ ...rota, people: ["ben", "anna"] });
   await first.swaps.make({ rota: "web", who: "ben", by: "ben", until: NOON + 3 * MINUTE_MS });
   const nows = sites.map(({ clock, service }) => {
-    const { roster } = service;
-    return roster.line("web", roster.now(clock.now().ms)).join(" ");
+    const { directory } = service;
+    return directory.line("web", directory.now(clock.now().ms)).join(" ");
   });
   expect(nows).toEqual(["ben anna", "ben anna", "ben anna"]);
   await advance(MINUTE_MS);
 
   const lines = sites.map(({ service }) =>
     Array.from({ length: 200 }, (_, i) =>
-      service.roster.line("web", NOON + (i - 20) * (MINUTE_MS / 4)).join(" "),
+      service.directory.line("web", NOON + (i - 20) * (MINUTE_MS / 4)).join(" "),
     ),
   );
   expect(lines[1]).toEqual(lines[0]);

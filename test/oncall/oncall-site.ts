@@ -44,9 +44,9 @@ export function oncallSite(at: string, store = new MemoryStore()) {
     clock,
     service,
     store,
-    roster: service.roster,
+    directory: service.directory,
     goTo: (later: string) => clock.advance(Date.parse(`${later}Z`) - clock.now().ms),
     line: (rota: string, when: string) =>
-      service.roster.line(rota, Date.parse(`${when}Z`)).join(" "),
+      service.directory.line(rota, Date.parse(`${when}Z`)).join(" "),
   };
 }

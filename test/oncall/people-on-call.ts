@@ -54,16 +54,16 @@ export function begin(
   };
   const made = bench([naming as typeof kind, oncall], disk);
   const { service, clock } = made;
-  const roster = {
+  const directory = {
     people: [person("anna", 0, 3), person("ben", 0), person("chris", 0)],
     line,
-    lineAt: (_atMs: number): readonly string[] => roster.line,
+    lineAt: (_atMs: number): readonly string[] => directory.line,
   };
   const listeners: (() => void)[] = [];
   const asked: Directory = {
-    people: () => roster.people,
+    people: () => directory.people,
     has: (rota) => rota === "storage",
-    line: (rota, atMs) => (rota === "storage" ? roster.lineAt(atMs) : []),
+    line: (rota, atMs) => (rota === "storage" ? directory.lineAt(atMs) : []),
     takenOverAt: () => 0,
     onChange: (listener) => void listeners.push(listener),
   };
@@ -88,5 +88,5 @@ export function begin(
   const change = (): void => {
     for (const changed of listeners) changed();
   };
-  return { ...made, raise, pass, heard, failing, roster, change };
+  return { ...made, raise, pass, heard, failing, directory, change };
 }

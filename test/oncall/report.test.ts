@@ -78,7 +78,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
     at(0, [OK, WARNING], { message: "getting full", ends: [told("slack", 0)] }),
     at(2, [WARNING, CRITICAL], {
       ends: [told("night:anna", 2), told("night:anna:2", 5), told("slack", 2)],
-      holders: [
+      assignees: [
         { who: "chat", comment: "", atMs: NIGHT + MINUTE },
         { who: "anna", comment: "old backups", atMs: NIGHT + 11 * MINUTE },
       ],

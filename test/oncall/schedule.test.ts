@@ -111,10 +111,10 @@ class Year {
         `${new Date(ms).toISOString()} ${line}`,
       );
     }
-    const { roster } = this.#site.service;
+    const { directory } = this.#site.service;
     const span = { from: this.#nowMs, until: this.#nowMs + 40 * DAY_MS };
     let at = span.from;
-    for (const { from, until, who, gap = "" } of shiftsBetween(roster, "main", span)) {
+    for (const { from, until, who, gap = "" } of shiftsBetween(directory, "main", span)) {
       expect(from).toBe(at);
       expect(who === undefined).toBe(gap !== "");
       this.#compare(from);
@@ -122,7 +122,7 @@ class Year {
       at = until;
     }
     expect(at).toBe(span.until);
-    const [gaps, stints] = [this.#gaps(span), stintsFrom(roster, "main", span)];
+    const [gaps, stints] = [this.#gaps(span), stintsFrom(directory, "main", span)];
     for (const stint of stints) this.#checkBeginning(stint);
     for (let i = 0; i < 20; i++) {
       const ms = span.from + this.#random.below(40 * DAY_MS);
@@ -135,7 +135,7 @@ class Year {
     const { service } = this.#site;
     const [rota] = service.rotas();
     if (rota === undefined) throw new Error("a rota");
-    const turns = shiftsBetween(service.roster, "main", span);
+    const turns = shiftsBetween(service.directory, "main", span);
     const problems = service.gapFinder().find(rota, turns, this.#nowMs);
     return problems.filter(({ kind }) => kind === "gap");
   }
@@ -169,7 +169,7 @@ class Year {
   }
 
   #line(ms: number): string {
-    return this.#site.roster.line("main", ms).join(" ");
+    return this.#site.directory.line("main", ms).join(" ");
   }
 
   async #savePerson(id: string): Promise<void> {

@@ -39,7 +39,7 @@ test("each contact method of each person is tested once, with its error", async 
     { id: "dana", zone, ways: [chat("dana")] },
   ];
   for (const one of people) await site.service.savePerson(one);
-  service.setDirectory(site.roster);
+  service.setDirectory(site.directory);
   const rota = { id: "storage", zone, people: ["anna", "ben", "chris"], turn: "daily" };
   await site.service.saveRota(rota);
   const rehearsals = new TestNotifier({
@@ -76,7 +76,7 @@ test("the internal handlers follow the people records, and ignore other events o
   const site = oncallSite("2027-03-15T09:00");
   const ways = [{ kind: "fake", options: { to: "a" } }];
   await site.service.savePerson({ id: "anna", zone, ways });
-  service.setDirectory(site.roster);
+  service.setDirectory(site.directory);
   clock.advance(1);
   const listed = () => service.reports.handlerReports("kapacitor:oncall").map(({ id }) => id);
   expect(listed()).toEqual(["anna"]);

@@ -17,12 +17,12 @@ import type { Operator } from "./faults/operator.ts";
 import type { Fault, Plan } from "./faults/plan.ts";
 import { AlertChecker } from "./invariants/alert-checker.ts";
 import type { Checker } from "./invariants/checker.ts";
-import { allSayZones, crowded } from "./invariants/owner-places.ts";
+import { allSayZones, crowded } from "./invariants/owner-domains.ts";
 import { Endpoints } from "./world/endpoints.ts";
 import { rpcPort } from "./world/rpc-wires.ts";
 import type { SimMember, World } from "./world/sim-member.ts";
 
-export type { InjectedAlertBug as PlantedAlertBug };
+export type { InjectedAlertBug };
 
 /** Data time of the beginning, ms. */
 const DATA_TIME = 1_700_000_000_000;
@@ -30,7 +30,7 @@ const DATA_TIME = 1_700_000_000_000;
 interface Frame {
   readonly plan: Plan;
   readonly checker: Checker;
-  readonly planted: ReadonlySet<string>;
+  readonly injected: ReadonlySet<string>;
   readonly trace: (line: string) => void;
 }
 
@@ -93,7 +93,7 @@ export class AlertRun {
         fullSyncMs,
         inFlightMax,
         waitingMax,
-        planted: this.#frame.planted as ReadonlySet<InjectedAlertBug>,
+        injected: this.#frame.injected as ReadonlySet<InjectedAlertBug>,
       },
       endpoints: this.#endpoints,
       witness: this.#checker,

@@ -8,10 +8,10 @@
 import { runBatch, type WorkerResult } from "./batch.ts";
 import type { Plan, Theme } from "./faults/plan.ts";
 import { missingCoverage } from "./invariants/coverage.ts";
+import { saveRun } from "./saved-runs.ts";
 import { playScenario, SCENARIOS } from "./scenarios.ts";
 import { invariantOf, shrink } from "./shrink.ts";
 import { type AnyBug, type RunOptions, type RunResult, run } from "./simulation.ts";
-import { storeStory } from "./story.ts";
 
 const HELP = `usage: bun test/sim/run.ts SEED|FIRST-LAST|scenarios [options]
   SEED             one run: plan, failures
@@ -23,9 +23,9 @@ const HELP = `usage: bun test/sim/run.ts SEED|FIRST-LAST|scenarios [options]
   --coverage       fail when something that should occur in a batch of 1,000 did not
   --counters       sums of all counters
   --jobs N         processes, default 2
-  --planted BUG    one run with a deliberate fault
+  --inject BUG     one run with a deliberate fault
   --shrink         make a failing seed's plan small and print it
-  --story NAME SENTENCE   with --shrink: keep it in test/sim/stories
+  --save NAME SENTENCE   with --shrink: keep it in test/sim/saved-runs
 `;
 
 const words = process.argv.slice(2);
@@ -58,10 +58,10 @@ function showPlan(plan: Plan): void {
 }
 
 function one(seed: number, theme: Theme): number {
-  const bug = after("--planted");
+  const bug = after("--inject");
   const options: RunOptions = {
     theme,
-    planted: new Set(bug === undefined ? [] : [bug as AnyBug]),
+    injected: new Set(bug === undefined ? [] : [bug as AnyBug]),
   };
   const tracing: RunOptions = has("--trace") ? { ...options, trace: console.log } : options;
   const result = run(seed, tracing);
@@ -83,10 +83,10 @@ function shrinkAndTell(
   const shrunk = shrink(plan, invariant, options);
   console.log(`shrunk in ${shrunk.runs} runs, ${invariant} still fails:`);
   show(shrunk.result);
-  const [name, sentence] = [after("--story"), after("--story", 2)];
+  const [name, sentence] = [after("--save"), after("--save", 2)];
   if (name === undefined || sentence === undefined) return;
-  const planted = bug === undefined ? {} : { planted: bug as AnyBug };
-  console.log(storeStory(name, { sentence, invariant, ...planted, plan: shrunk.plan }));
+  const injected = bug === undefined ? {} : { injected: bug as AnyBug };
+  console.log(saveRun(name, { sentence, invariant, ...injected, plan: shrunk.plan }));
 }
 
 function showCounters(counters: Readonly<Record<string, number>>): void {

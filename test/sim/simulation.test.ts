@@ -1,5 +1,5 @@
 /**
- * Seeds of the deterministic simulator: all invariants hold, runs repeat exactly, planted bugs are found, and what
+ * Seeds of the deterministic simulator: all invariants hold, runs repeat exactly, injected bugs are found, and what
  * should have happened did happen.
  *
  * The first seeds are fixed and must pass; a share that differs from day to day looks further, and fails the run only
@@ -15,13 +15,13 @@ import { sized } from "#test/support/full.ts";
 import { runBatch } from "./batch.ts";
 import { FIXED_SEEDS } from "./fixed-seeds.ts";
 import { missingCoverage } from "./invariants/coverage.ts";
+import { savedRuns } from "./saved-runs.ts";
 import { play, run } from "./simulation.ts";
-import { stories } from "./story.ts";
 
 const SEEDS = Number(process.env["KAPACITOR_SIM_SEEDS"] ?? sized(80, 2_000));
 const ALERT_SEEDS = Number(process.env["KAPACITOR_SIM_ALERT_SEEDS"] ?? sized(10, 1_000));
 const ZONES_SEEDS = sized(8, 120);
-/** Seeds within which each planted bug must be found. */
+/** Seeds within which each injected bug must be found. */
 const FIND_WITHIN = 200;
 /** Coverage is asked of batches of at least this many. */
 const COVERING = { membership: 80, alerts: 1_000, zones: 25 } as const;
@@ -137,20 +137,20 @@ test.each(FIXED_SEEDS)(
   TIMEOUT_MS,
 );
 
-test.each(stories())(
+test.each(savedRuns())(
   "story: %s",
-  (_name, { plan, planted, invariant }) => {
+  (_name, { plan, injected, invariant }) => {
     expect(play(plan).failures).toEqual([]);
-    if (planted === undefined) return;
-    const { failures } = play(plan, { planted: new Set([planted]) });
+    if (injected === undefined) return;
+    const { failures } = play(plan, { injected: new Set([injected]) });
     expect(failures.join("\n")).toContain(invariant);
   },
   TIMEOUT_MS,
 );
 
-describe("planted bugs are found", () => {
+describe("injected bugs are found", () => {
   // Each with the seed that found it last, which is tried first.
-  // `stops-probing-on-local-error` needs a lasting fault at one member only; its story is in stories.test.ts.
+  // `stops-probing-on-local-error` needs a lasting fault at one member only; its case is in single-rules.test.ts.
   const membership: readonly (readonly [InjectedBug, number])[] = [
     ["no-refute", 2],
     ["removed-can-return", 16],
@@ -162,7 +162,7 @@ describe("planted bugs are found", () => {
     ["leaks-relays", 1],
   ];
   // `silence-is-gone` needs one cut between the detection of silence and the delay, `forgets-heirs` two members that die one after
-  // the other; their stories have it.
+  // the other; their saved runs cover them.
   const alerts: readonly (readonly [InjectedAlertBug, number])[] = [
     ["no-pull-gate", 8],
     ["no-order", 12],
@@ -186,7 +186,7 @@ describe("planted bugs are found", () => {
     (theme, bug, last) => {
       const seeds = [last, ...Array.from({ length: FIND_WITHIN }, (_, i) => i + 1)];
       const found = seeds.find(
-        (seed) => run(seed, { theme, planted: new Set([bug]) }).failures.length > 0,
+        (seed) => run(seed, { theme, injected: new Set([bug]) }).failures.length > 0,
       );
       console.log(`${bug} is found by ${theme} seed ${found}`);
       expect(found).toBeDefined();

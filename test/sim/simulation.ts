@@ -14,7 +14,7 @@ import { LAN, type SwimOptions } from "#cluster/swim/options.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { AlertRun, type PlantedAlertBug } from "./alert-run.ts";
+import { AlertRun, type InjectedAlertBug } from "./alert-run.ts";
 import { begin, formStrangers, type Stage, settleKeys, tornShare } from "./faults/faults.ts";
 import { plainOperator } from "./faults/operator.ts";
 import { drawPlan, type Plan, type Theme } from "./faults/plan.ts";
@@ -23,10 +23,10 @@ import { CALM, Network, pair } from "./world/network.ts";
 import { Scheduler } from "./world/scheduler.ts";
 import { SimMember, type World } from "./world/sim-member.ts";
 
-export type AnyBug = InjectedBug | PlantedAlertBug;
+export type AnyBug = InjectedBug | InjectedAlertBug;
 
 export interface RunOptions {
-  readonly planted?: ReadonlySet<AnyBug>;
+  readonly injected?: ReadonlySet<AnyBug>;
   readonly trace?: (line: string) => void;
   readonly theme?: Theme;
 }
@@ -100,11 +100,11 @@ class Simulation {
     const clock = new Scheduler();
     const write = options.trace;
     this.#trace = (line) => write?.(`${(clock.now / 1000).toFixed(3).padStart(9)}  ${line}`);
-    const planted = options.planted ?? new Set<AnyBug>();
+    const injected = options.injected ?? new Set<AnyBug>();
     const alerts =
       plan.alerts === undefined
         ? undefined
-        : new AlertRun(plan.alerts, { plan, checker: this.checker, planted, trace: this.#trace });
+        : new AlertRun(plan.alerts, { plan, checker: this.checker, injected, trace: this.#trace });
     this.#alerts = alerts;
     const members: SimMember[] = [];
     this.#world = {
@@ -115,7 +115,7 @@ class Simulation {
       options: { ...LAN, packetMax: plan.packetMax ?? LAN.packetMax },
       keys: plan.sealed ? [random.bytes(32)] : [],
       seed,
-      planted: planted as ReadonlySet<InjectedBug>,
+      injected: injected as ReadonlySet<InjectedBug>,
       disks: true,
       onStep: (member, input, actions) => this.#onStep(member, input, actions),
       ...(plan.mischief ? { mischief: () => mischief(plan.seed) } : {}),

@@ -20,7 +20,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import type { PropertySpec, TaskType, TickValue } from "#tick/environment.ts";
 import { FakeAlerts } from "./fake-alerts.ts";
-import { FakeIoPorts } from "./fake-outside.ts";
+import { FakeIoPorts } from "./fake-ports.ts";
 
 /** A handler property as `handlers/kinds/post.ts` has one. */
 export const POST: PropertySpec = {

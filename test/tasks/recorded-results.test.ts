@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { openBatchRecording } from "#tasks/recordings/batch-reader.ts";
 import { recordBatches } from "#tasks/recordings/record-batches.ts";
 import { TestEngine } from "#test/support/engine.ts";
-import { FakeQueries, giving } from "#test/support/fake-outside.ts";
+import { FakeQueries, giving } from "#test/support/fake-ports.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "answers-"));

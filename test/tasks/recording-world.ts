@@ -26,7 +26,7 @@ import { type StoredTask, taskKind } from "#tasks/task-store.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import { FakeTopics } from "#test/http/support/fake-services.ts";
 import { TestEngine } from "#test/support/engine.ts";
-import { FakeQueries } from "#test/support/fake-outside.ts";
+import { FakeQueries } from "#test/support/fake-ports.ts";
 import { found } from "#test/support/until.ts";
 
 export interface WorldOptions {

@@ -10,7 +10,7 @@ import { Alertmanagers } from "./alertmanager.ts";
 /** Time for the JIT compiler and the garbage collector to settle. */
 const SETTLED_MS = 60_000;
 /** Long enough to make the granularity of Linux's CPU accounting negligible. */
-const QUIET_LOOK_MS = 60_000;
+const IDLE_SAMPLE_MS = 60_000;
 
 /**
  * The longest time until the last alerts of a load arrive, and the time after it in which repeats
@@ -49,14 +49,14 @@ export async function costOf(
     const used = pids.map((pid, i) => cpuSeconds(pid) - (before[i] ?? 0));
     return [used, (performance.now() - start) / 1_000];
   };
-  const look = async (): Promise<number> => {
-    const [used, time] = await spent(() => Bun.sleep(QUIET_LOOK_MS));
+  const sample = async (): Promise<number> => {
+    const [used, time] = await spent(() => Bun.sleep(IDLE_SAMPLE_MS));
     return worst(used) / time;
   };
   await Bun.sleep(2_000);
-  const early = await look();
+  const early = await sample();
   await Bun.sleep(SETTLED_MS);
-  const quiet = await look();
+  const quiet = await sample();
   const alerts = (name: string): Promise<Cost["warm"]> =>
     alone(async () => {
       const [used, time] = await spent(() => thousand(name));
@@ -82,10 +82,10 @@ export const PEER_THERE = { quiet: 0.0028, warm: { mean: 0.9 } } as const;
 export async function peerCost({
   alerts,
   perSecond,
-  answerMs,
-}: Readonly<Record<"alerts" | "perSecond" | "answerMs", number>>): Promise<Cost> {
+  responseMs,
+}: Readonly<Record<"alerts" | "perSecond" | "responseMs", number>>): Promise<Cost> {
   const webhook = new Webhook("127.0.0.1");
-  webhook.delayMs = answerMs;
+  webhook.delayMs = responseMs;
   const peers = await Alertmanagers.open(webhook);
   try {
     return await costOf(peers.pids, async (name) => {

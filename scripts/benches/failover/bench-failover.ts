@@ -35,7 +35,7 @@ const SEALED = `encryption-keys = ["${Buffer.alloc(32, 7).toString("base64")}"]`
 
 const ALERTS = 1_000;
 const PER_SECOND = 50;
-const ANSWER_MS = 5;
+const RESPONSE_MS = 5;
 /** How long to wait for duplicates. Longer than the takeover delay of two owners. */
 const QUIET_MS = 22_000;
 const ARRIVAL_BOUND_MS = 60_000;
@@ -116,7 +116,7 @@ const ROWS: readonly Row[] = [
     must: "0 extra",
     should: "0",
     run: () =>
-      loaded({ alerts: 96, answerMs: 5_000, settings: 'delay-per-member = "2s"' }, (o) => [
+      loaded({ alerts: 96, responseMs: 5_000, settings: 'delay-per-member = "2s"' }, (o) => [
         o.extra === 0,
         o.extra === 0,
       ]),
@@ -200,7 +200,7 @@ interface Scene {
 interface Load {
   readonly alerts?: number;
   readonly perSecond?: number;
-  readonly answerMs?: number;
+  readonly responseMs?: number;
   /** `[alert]` settings; the defaults without it. */
   readonly settings?: string;
   /** Called when this share of the alerts is written; half without it. */
@@ -214,7 +214,7 @@ interface Load {
 }
 
 /** The limits of an outcome, `must` and `should`. No notification may be lost. */
-type Judge = (outcome: Outcome) => readonly [must: boolean, should: boolean];
+type Checker = (outcome: Outcome) => readonly [must: boolean, should: boolean];
 
 /** Runs all rows, or those whose name contains the text, and prints the table. */
 export async function benchFailover(only = ""): Promise<void> {
@@ -244,7 +244,7 @@ async function withCluster<T>(
 ): Promise<T> {
   const cluster = await TestCluster.open({ ...options, cluster: SEALED });
   try {
-    cluster.webhook.delayMs = ANSWER_MS;
+    cluster.webhook.delayMs = RESPONSE_MS;
     await warmUp(cluster);
     return await work(cluster);
   } finally {
@@ -270,11 +270,11 @@ function firstOf(cluster: TestCluster): ClusterMember {
 }
 
 /** Loads a cluster, injects a fault, and evaluates the notifications. */
-function loaded(load: Load, judge: Judge): Promise<Figure> {
+function loaded(load: Load, judge: Checker): Promise<Figure> {
   const { alerts = ALERTS, perSecond = PER_SECOND, settings = "", atShare = 0.5, fault } = load;
   return withCluster({ alert: settings }, async (cluster) => {
     const first = firstOf(cluster);
-    cluster.webhook.delayMs = load.answerMs ?? ANSWER_MS;
+    cluster.webhook.delayMs = load.responseMs ?? RESPONSE_MS;
     const outcomes: Outcome[] = [];
     for (let round = 1; round <= (load.rounds ?? 1); round++) {
       const feed = new LoadFeed(cluster, { alerts, perSecond, name: `alert${round}.` });
@@ -447,7 +447,7 @@ async function thousand(cluster: TestCluster, name = "cost"): Promise<void> {
 async function resident(): Promise<Figure> {
   const cluster = await TestCluster.open({ alert: "", cluster: SEALED });
   try {
-    cluster.webhook.delayMs = ANSWER_MS;
+    cluster.webhook.delayMs = RESPONSE_MS;
     await Bun.sleep(5_000);
     const quiet = Math.max(...cluster.members.map(residentMb));
     await thousand(cluster);
@@ -475,7 +475,7 @@ async function processorTime(): Promise<Figure> {
         (name) => thousand(cluster, name),
       ),
       Alertmanagers.isInstalled()
-        ? peerCost({ alerts: ALERTS, perSecond: PER_SECOND, answerMs: ANSWER_MS })
+        ? peerCost({ alerts: ALERTS, perSecond: PER_SECOND, responseMs: RESPONSE_MS })
         : undefined,
     ]),
   );

@@ -44,16 +44,16 @@ export interface GossipBench {
 }
 
 /** Reads the words after `bench gossip`. Throws `Error` naming a word it does not know. */
-export function gossipBench(words: readonly string[]): GossipBench {
+export function gossipBench(args: readonly string[]): GossipBench {
   let members = [3, 10, 30];
   let simulated = [60, 300, 1_000];
   let busy = true;
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i];
-    if (word === "--no-busy") busy = false;
-    else if (word === "--members") members = sizes(words[++i]);
-    else if (word === "--simulated") simulated = sizes(words[++i]);
-    else throw new Error(`unknown word ${word}: --members, --simulated or --no-busy`);
+  for (let i = 0; i < args.length; i++) {
+    const arg = args[i];
+    if (arg === "--no-busy") busy = false;
+    else if (arg === "--members") members = sizes(args[++i]);
+    else if (arg === "--simulated") simulated = sizes(args[++i]);
+    else throw new Error(`unknown word ${arg}: --members, --simulated or --no-busy`);
   }
   return { members, simulated, busy };
 }

@@ -340,7 +340,7 @@ export class LiveGossip {
   /** Polls rarely to avoid adding load. The exact times come from the logs. */
   async #allSeeAll(): Promise<boolean> {
     await Bun.sleep(API_POLL_MS);
-    this.#look();
+    this.#poll();
     for (const member of this.#members) {
       const view = (await this.#call(member, "GET", "cluster")) as {
         readonly members: readonly { readonly status: string }[];
@@ -363,7 +363,7 @@ export class LiveGossip {
       `${status} in every view`,
       async () => {
         await Bun.sleep(LOG_POLL_MS);
-        this.#look();
+        this.#poll();
         for (const change of this.#changes) {
           if (change.member !== member || change.status !== status || change.at < since) continue;
           if (!when.has(change.by)) when.set(change.by, change.at);
@@ -376,7 +376,7 @@ export class LiveGossip {
   }
 
   #firstSeen(member: string, status: string, since: number): number {
-    this.#look();
+    this.#poll();
     const at = this.#changes
       .filter((one) => one.member === member && one.status === status && one.at >= since)
       .map((one) => one.at);
@@ -388,7 +388,7 @@ export class LiveGossip {
    * count once.
    */
   #marks(since: number): Marks {
-    this.#look();
+    this.#poll();
     const count = (status: string): number => {
       const lines = this.#changes.filter((one) => one.at >= since && one.status === status);
       const last = new Map<string, number>();
@@ -403,7 +403,7 @@ export class LiveGossip {
   }
 
   /** Reads new log lines. */
-  #look(): void {
+  #poll(): void {
     for (const member of this.#members) {
       const { size } = statSync(member.process.logPath);
       if (size <= member.read) continue;

@@ -4,8 +4,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { keysWithoutDoc } from "./configuration.ts";
-import { manualPages } from "./drawn.ts";
 import { functionsWithoutFamily } from "./functions.ts";
+import { manualPages } from "./generate.ts";
 import { shownNodes } from "./nodes.ts";
 import { kindsWithoutPage } from "./protocol.ts";
 

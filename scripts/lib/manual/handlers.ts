@@ -2,7 +2,7 @@
 
 import { SECTIONS } from "#config/sections/registry.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { optionWords } from "#handlers/options/option-words.ts";
+import { optionDocs } from "#handlers/options/option-docs.ts";
 import { code, prose, splitDefault, table } from "./markdown.ts";
 import { parameters } from "./nodes.ts";
 
@@ -13,7 +13,7 @@ export function handlerTable(name: string): string | undefined {
   const section = SECTIONS.find((one) => one.name === name);
   const link = `[${code(section?.list === undefined ? `[${name}]` : `[[${name}]]`)}](configuration.md#${name})`;
   const configured = section === undefined ? "" : ` Configure the connection in ${link}.`;
-  const options = optionWords(handler);
+  const options = optionDocs(handler);
   const rows = options.map((option) => {
     const { text, initial } = splitDefault(option.doc);
     const shown = initial === "" ? "–" : prose(initial);

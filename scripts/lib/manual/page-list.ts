@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
-import { manualPages } from "./drawn.ts";
+import { manualPages } from "./generate.ts";
 
 const LIST = "src/manual/pages.ts";
 

@@ -147,7 +147,7 @@ class Found {
   readonly #oldestMs: number;
   readonly #events = new Map<string, HistoryEvent>();
   readonly #ends = new Map<string, EndOf[]>();
-  readonly #holders = new Map<string, HistoryAssignee[]>();
+  readonly #assignees = new Map<string, HistoryAssignee[]>();
 
   constructor(query: HistoryQuery, clock: Clock, retentionMs: number) {
     this.#query = query;
@@ -173,7 +173,7 @@ class Found {
       else if (entry?.kind === "holder") {
         const { who, comment, atMs } = entry.holder;
         const key = historyKey(entry.holder);
-        this.#holders.set(key, [...(this.#holders.get(key) ?? []), { who, comment, atMs }]);
+        this.#assignees.set(key, [...(this.#assignees.get(key) ?? []), { who, comment, atMs }]);
       } else if (entry !== undefined) {
         const { end } = entry;
         this.#takeEnd(end);
@@ -195,9 +195,9 @@ class Found {
   events(): readonly HistoryEvent[] {
     return [...this.#events.entries()]
       .map(([key, event]) => {
-        const holders = this.#holders.get(key);
+        const assignees = this.#assignees.get(key);
         const whole = { ...event, ends: this.#endsOf(key) };
-        return holders === undefined ? whole : { ...whole, holders: mergeAssignees(holders) };
+        return assignees === undefined ? whole : { ...whole, assignees: mergeAssignees(assignees) };
       })
       .sort(comparePositions);
   }

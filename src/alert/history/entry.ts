@@ -41,7 +41,7 @@ export interface HistoryEvent
   /** The outcomes, oldest first. */
   readonly ends: readonly HistoryEnd[];
   /** The people who acknowledged the alert at this level, in order. Absent if nobody did. */
-  readonly holders?: readonly HistoryAssignee[];
+  readonly assignees?: readonly HistoryAssignee[];
 }
 
 /** A person who acknowledged an alert. */
@@ -87,7 +87,7 @@ export function eventOf(entry: HistoryEntry): OfEvent {
 
 const EVENT = "e";
 const END = "d";
-const HOLDER = "h";
+const ASSIGNEE = "h";
 
 /** Encodes an entry as a line without a newline. Long texts are truncated. */
 export function encodeEntry(entry: HistoryEntry): string {
@@ -96,13 +96,13 @@ export function encodeEntry(entry: HistoryEntry): string {
   const { event } = entry;
   const { topic, id, time, dataTime, atMs, level, previousLevel, duration, name, taskName } = event;
   const tags = JSON.stringify(event.tags).length > HISTORY_TAGS_MAX ? {} : event.tags;
-  const told = dataTime === time ? 0 : nanosOf(dataTime);
+  const dataNanos = dataTime === time ? 0 : nanosOf(dataTime);
   return JSON.stringify([
     EVENT,
     topic,
     id,
     nanosOf(time),
-    told,
+    dataNanos,
     atMs,
     level,
     previousLevel,
@@ -123,7 +123,7 @@ function encodeEnd(end: EndOf): string {
 }
 
 function encodeAssignee(holder: AssigneeOf): string {
-  return JSON.stringify([HOLDER, ...headOf(holder), holder.who, cut(holder.comment)]);
+  return JSON.stringify([ASSIGNEE, ...headOf(holder), holder.who, cut(holder.comment)]);
 }
 
 /** Returns the common leading elements of outcome and acknowledgement lines. */
@@ -168,7 +168,7 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
   const row: unknown = JSON.parse(line);
   if (!Array.isArray(row)) return undefined;
   const [kind] = row;
-  if (kind !== EVENT && kind !== END && kind !== HOLDER) return undefined;
+  if (kind !== EVENT && kind !== END && kind !== ASSIGNEE) return undefined;
   const time = timeIn(row, 3);
   const dataTime = row[4] === 0 ? time : timeIn(row, 4);
   const atMs: unknown = row[5];
@@ -187,7 +187,7 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
     const inline = row[12] === undefined ? {} : { inlineTopic: textIn(row, 12) };
     return { kind: "end", end: { ...of, stage, verdict, ...said, ...inline } };
   }
-  if (kind === HOLDER) {
+  if (kind === ASSIGNEE) {
     return { kind: "holder", holder: { ...of, who: textIn(row, 7), comment: textIn(row, 8) } };
   }
   const length = textIn(row, 8);

@@ -66,16 +66,16 @@ export class ClusterHistory implements HistoryReads {
     for (const { id, page } of [{ id: localId, page: own }, ...differing]) {
       for (const event of page?.events ?? []) {
         const key = historyKey(event);
-        const known: Merged = merged.get(key) ?? { event, ends: new Map(), holders: [] };
+        const known: Merged = merged.get(key) ?? { event, ends: new Map(), assignees: [] };
         merged.set(key, known);
-        known.holders.push(...(event.holders ?? []));
+        known.assignees.push(...(event.assignees ?? []));
         for (const end of event.ends) addEnd(known.ends, end, id);
       }
     }
-    const events = [...merged.values()].map(({ event, ends, holders }) => ({
+    const events = [...merged.values()].map(({ event, ends, assignees }) => ({
       ...event,
       ends: [...ends.values()].sort((a, b) => a.atMs - b.atMs),
-      ...(holders.length === 0 ? {} : { holders: mergeAssignees(holders) }),
+      ...(assignees.length === 0 ? {} : { assignees: mergeAssignees(assignees) }),
     }));
     events.sort(comparePositions);
     const isWhole =
@@ -105,8 +105,8 @@ function toLocalClock({ events, isWhole }: HistoryPage, ahead: number): HistoryP
     atMs: one.atMs - ahead,
   });
   const whole = (event: HistoryEvent): HistoryEvent => {
-    const { holders } = event;
-    const known = holders === undefined ? {} : { holders: holders.map(ours) };
+    const { assignees } = event;
+    const known = assignees === undefined ? {} : { assignees: assignees.map(ours) };
     return ours({ ...event, ends: event.ends.map(ours), ...known });
   };
   return { events: events.map(whole), isWhole };
@@ -115,7 +115,7 @@ function toLocalClock({ events, isWhole }: HistoryPage, ahead: number): HistoryP
 interface Merged {
   readonly event: HistoryEvent;
   readonly ends: Map<string, HistoryEnd>;
-  readonly holders: HistoryAssignee[];
+  readonly assignees: HistoryAssignee[];
 }
 
 function isComplete(page: HistoryPage | undefined): boolean {
@@ -139,8 +139,9 @@ function endKey({ stage, handler, verdict, reason, by }: HistoryEnd): string {
 function digestOfPage({ events, isWhole }: HistoryPage): string {
   let digest = isWhole ? 1n : 0n;
   for (const event of events) {
-    const holders = event.holders?.map(({ who, comment }) => JSON.stringify([who, comment])) ?? [];
-    digest ^= digestOf(historyKey(event), ...event.ends.map(endKey).sort(), ...holders.sort());
+    const assignees =
+      event.assignees?.map(({ who, comment }) => JSON.stringify([who, comment])) ?? [];
+    digest ^= digestOf(historyKey(event), ...event.ends.map(endKey).sort(), ...assignees.sort());
   }
   return digest.toString(16);
 }

@@ -142,7 +142,7 @@ export function coverageOf(silence: Silence): (event: Matchable) => boolean {
 }
 
 /** Used instead of a silence ID while this member is suspended and sends nothing. */
-export const SET_ASIDE = "the member was removed from its cluster, whose others send";
+export const SUSPENDED = "the member was removed from its cluster, whose others send";
 
 interface Entry extends SilenceChange {
   /**
@@ -245,10 +245,10 @@ export class Silences {
     return this.#rebuilds;
   }
 
-  /** The ID of a silence in force that covers the event, or `SET_ASIDE`, or `undefined`. */
+  /** The ID of a silence in force that covers the event, or `SUSPENDED`, or `undefined`. */
   covering(event: AlertEvent, now: Time): string | undefined {
     // Events from a partitioned source are still sent, because no other member has them.
-    if (this.#isSuspended && event.isDivided !== true) return SET_ASIDE;
+    if (this.#isSuspended && event.isDivided !== true) return SUSPENDED;
     if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#rebuildCache(now.ms);
     for (const { silence, tests } of this.#near) {
       if (silenceStatus(silence, now) !== "active") continue;

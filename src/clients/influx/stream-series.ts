@@ -7,7 +7,7 @@
  */
 
 import type { TakeSeries } from "#engine/io-ports.ts";
-import type { Pace } from "#lib/yield.ts";
+import type { TimeSlice } from "#lib/yield.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { InfluxClient } from "./client.ts";
 import { ColumnSeries, type ColumnSpec } from "./column-series.ts";
@@ -16,7 +16,7 @@ import type { InfluxSeries } from "./result.ts";
 
 export interface StreamOptions {
   /** Yields to the event loop between chunks. */
-  readonly pace: Pace;
+  readonly slice: TimeSlice;
   readonly signal: AbortSignal;
   /** The database and retention policy that the query reads, if known. */
   readonly source?: Dbrp;
@@ -27,7 +27,7 @@ export async function streamSeries(
   client: Pick<InfluxClient, "queryStream">,
   text: string,
   take: TakeSeries,
-  { pace, signal, source }: StreamOptions,
+  { slice, signal, source }: StreamOptions,
 ): Promise<void> {
   let open: ColumnSeries | undefined;
   /** Key of the current series, while more chunks of it may follow. */
@@ -46,7 +46,7 @@ export async function streamSeries(
       openKey = mayContinue ? key : undefined;
       open ??= new ColumnSeries(chunk.name, chunk.tags);
       open.addRows(columnsOf(chunk), chunk.columns.indexOf("time"), chunk.values);
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     },
     signal,
     source,

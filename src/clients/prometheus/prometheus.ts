@@ -11,7 +11,7 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { boundedText } from "../bounded-text.ts";
 import { networkErrorText } from "../send-error.ts";
 import type { TlsContents } from "../tls-files.ts";
@@ -151,7 +151,7 @@ async function readResponse(
   clock: Clock,
 ): Promise<QueryStatus> {
   const splitter = new SeriesSplitter();
-  const pace = new Pace(clock);
+  const slice = new TimeSlice(clock);
   const decoder = new TextDecoder();
   const reader = (response.body ?? new Blob([]).stream()).getReader();
   for (;;) {
@@ -159,7 +159,7 @@ async function readResponse(
     if (done) break;
     for (const json of splitter.push(decoder.decode(value, { stream: true }))) {
       await take(readSeries(json));
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     }
   }
   splitter.push(decoder.decode());

@@ -8,26 +8,26 @@
 import { splitHostPort } from "../messages/ip.ts";
 import type { MemberId, MemberView } from "../ports.ts";
 
-interface Place {
+interface FailureDomain {
   readonly host: string;
   readonly zone: string;
 }
 
-export class Places {
-  readonly #places = new Map<MemberId, Place>();
+export class FailureDomains {
+  readonly #domains = new Map<MemberId, FailureDomain>();
   /** Equal on members that order alike; empty where places change no order. */
   readonly text: string;
 
   constructor(members: readonly Pick<MemberView, "id" | "gossipAddress" | "zone">[]) {
     for (const { id, gossipAddress, zone } of members) {
-      if (zone !== undefined) this.#places.set(id, { host: hostOf(gossipAddress), zone });
+      if (zone !== undefined) this.#domains.set(id, { host: hostOf(gossipAddress), zone });
     }
-    const all = [...this.#places.values()];
+    const all = [...this.#domains.values()];
     const isUniform = (of: readonly string[]): boolean => [1, of.length].includes(new Set(of).size);
     const isPlain =
       all.length < members.length ||
       (isUniform(all.map(({ zone }) => zone)) && isUniform(all.map(({ host }) => host)));
-    const said = [...this.#places].map(([id, { host, zone }]) => JSON.stringify([id, host, zone]));
+    const said = [...this.#domains].map(([id, { host, zone }]) => JSON.stringify([id, host, zone]));
     this.text = isPlain ? "" : said.sort().join();
   }
 
@@ -61,12 +61,12 @@ export class Places {
     return [...new Set(heirs)];
   }
 
-  #of(member: MemberId): Place {
-    return this.#places.get(member) ?? NOWHERE;
+  #of(member: MemberId): FailureDomain {
+    return this.#domains.get(member) ?? NOWHERE;
   }
 }
 
-const NOWHERE: Place = { host: "", zone: "" };
+const NOWHERE: FailureDomain = { host: "", zone: "" };
 
 /** Another zone and another host, another zone, another host, anything. */
 const WISHES = [

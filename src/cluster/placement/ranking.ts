@@ -6,14 +6,14 @@
  * *acting* owners the first R of those that are not gone, so that a stand-in keeps redundancy while one is down. Scores never
  * change and are cached; rankings are computed per topic when first asked for after a change.
  *
- * Behind the best score come first those in other zones and on other hosts (`places.ts`). Acting owners are chosen from the
+ * Behind the best score come first those in other zones and on other hosts (`failure-domains.ts`). Acting owners are chosen from the
  * home order, not from the scores, so that an owner comes before a stand-in when the first one goes.
  */
 
 import { RANKINGS_CACHED_MAX } from "../limits.ts";
 import type { ClusterView, MemberId } from "../ports.ts";
 import { uuidToBytes } from "../transport/hello.ts";
-import { Places } from "./failure-domains.ts";
+import { FailureDomains } from "./failure-domains.ts";
 
 export interface TopicOwners {
   /** All members of the table, the first owner first. */
@@ -52,8 +52,8 @@ export class Rankings {
   readonly #scores = new Map<string, Map<MemberId, bigint>>();
   readonly #owners = new Map<string, TopicOwners>();
   readonly #groupOf: (topic: string) => readonly MemberId[] | undefined;
-  readonly #ignoresPlaces: boolean;
-  #places = new Places([]);
+  readonly #ignoresDomains: boolean;
+  #domains = new FailureDomains([]);
   #members: readonly MemberId[] = [];
   #gone: ReadonlySet<MemberId> = new Set();
   #redundancy = 0;
@@ -63,10 +63,10 @@ export class Rankings {
   /** `groupOf`: the members among which a topic is ranked; `undefined` = all of the table. */
   constructor(
     groupOf: (topic: string) => readonly MemberId[] | undefined = () => undefined,
-    ignoresPlaces = false,
+    ignoresDomains = false,
   ) {
     this.#groupOf = groupOf;
-    this.#ignoresPlaces = ignoresPlaces;
+    this.#ignoresDomains = ignoresDomains;
   }
 
   /** Effective R: the number of owners per topic. */
@@ -80,7 +80,7 @@ export class Rankings {
 
   /** Where members are, as far as it changes rankings; "" when it does not. */
   get places(): string {
-    return this.#places.text;
+    return this.#domains.text;
   }
 
   /** Counts the changes of the acting owners, so that an event can be compared with the owners it was sent to. */
@@ -116,7 +116,7 @@ export class Rankings {
     const present = view.members.filter((member) => member.status !== "removed");
     this.#members = present.map((member) => member.id);
     this.#redundancy = effectiveRedundancy(present.map((member) => member.redundancy));
-    this.#places = new Places(this.#ignoresPlaces ? [] : present);
+    this.#domains = new FailureDomains(this.#ignoresDomains ? [] : present);
     this.#gone = gone;
     this.#owners.clear();
   }
@@ -145,7 +145,7 @@ export class Rankings {
       ranking,
       home: ranking.slice(0, this.#redundancy),
       acting,
-      heirs: this.#places.heirs(present).filter((member) => !acting.includes(member)),
+      heirs: this.#domains.heirs(present).filter((member) => !acting.includes(member)),
     };
     if (this.#owners.size >= RANKINGS_CACHED_MAX) this.#owners.clear();
     this.#owners.set(topic, owners);
@@ -154,7 +154,7 @@ export class Rankings {
 
   /** The same members, the first ones apart from each other. */
   spread(order: readonly MemberId[]): readonly MemberId[] {
-    return this.#places.spread(order);
+    return this.#domains.spread(order);
   }
 
   /** Members without a part now that may have to act at once as the first: they must know what was sent. */

@@ -43,11 +43,11 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { Semaphore } from "#lib/semaphore.ts";
 import { formatTime } from "#lib/time.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { RawQueries } from "#tasks/recordings/record-query.ts";
 import type { SharedDuties } from "../cluster/open-cluster.ts";
 import { isBlocked } from "./cidrs.ts";
-import { HttpPosts } from "./outside-posts.ts";
+import { HttpPosts } from "./http-posts.ts";
 import { PrometheusQueries } from "./prometheus-queries.ts";
 import { Scalers } from "./scalers.ts";
 import { sideloadDocument } from "./sideload-document.ts";
@@ -165,9 +165,9 @@ class Queries implements BatchSource, RawQueries {
       sources: query.sources,
       run: ({ start, stop, groupOffset }, take, signal) => {
         const queryText = query.text(start, stop, groupOffset);
-        const pace = new Pace(this.#options.clock);
+        const slice = new TimeSlice(this.#options.clock);
         return this.#withSlot(cluster, signal, (client) =>
-          streamSeries(client, queryText, take, { pace, signal, ...source }),
+          streamSeries(client, queryText, take, { slice, signal, ...source }),
         );
       },
     };
@@ -178,9 +178,9 @@ class Queries implements BatchSource, RawQueries {
     take: TakeSeries,
     signal: AbortSignal,
   ): Promise<void> {
-    const pace = new Pace(this.#options.clock);
+    const slice = new TimeSlice(this.#options.clock);
     return this.#withSlot(cluster, signal, (client) =>
-      streamSeries(client, text, take, { pace, signal, ...source }),
+      streamSeries(client, text, take, { slice, signal, ...source }),
     );
   }
 
@@ -210,12 +210,12 @@ class Queries implements BatchSource, RawQueries {
         const now = formatTime(time.ms, time.ns);
         return this.#withSlot(cluster, signal, async (client) => {
           const reader = new FluxCsvReader(time);
-          const pace = new Pace(this.#options.clock);
+          const slice = new TimeSlice(this.#options.clock);
           await client.fluxStream(
             { script: text, org, orgId, now },
             async (piece) => {
               for (const series of reader.push(piece)) await take(series);
-              await pace.yieldIfDue();
+              await slice.yieldIfDue();
             },
             signal,
           );

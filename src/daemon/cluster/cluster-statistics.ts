@@ -4,9 +4,9 @@ import type { ClusterView, MemberId } from "#cluster/ports.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import type { Statistic } from "#http/services.ts";
-import type { ClusterParts } from "./cluster-parts.ts";
+import type { ClusterComponents } from "./cluster-components.ts";
 
-export function clusterStatistics(parts: ClusterParts, keys: KeyReport): readonly Statistic[] {
+export function clusterStatistics(parts: ClusterComponents, keys: KeyReport): readonly Statistic[] {
   const { membership, ownership, replication, topicSync, silences, marks, taskTable, runners } =
     parts;
   const of = (name: string, values: Statistic["values"]): Statistic => ({ name, tags: {}, values });

@@ -53,8 +53,8 @@ import type { TaskRunners } from "#tasks/cluster/task-runners.ts";
 import type { Identity } from "../process/identity.ts";
 import { COMMIT, VERSION } from "../process/version.ts";
 import type { RunOptions } from "../run-options.ts";
+import { type ClusterComponents, createComponents, openComponents } from "./cluster-components.ts";
 import { ClusterFiles } from "./cluster-files.ts";
-import { type ClusterParts, makeParts, openParts } from "./cluster-parts.ts";
 import { clusterStatistics } from "./cluster-statistics.ts";
 import { REPLICATION_KINDS } from "./replication-tables.ts";
 import { CALLS } from "./rpc-calls.ts";
@@ -89,7 +89,7 @@ export interface OpenClusterOptions {
   /** Called when the cluster ID changes. Subscription names depend on it. */
   readonly onClusterId: () => void;
   /** Returns this member's inventory for the doctor. Called only after startup. */
-  readonly holdings: () => Inventory;
+  readonly inventory: () => Inventory;
   /**
    * Applies a configuration override forwarded by another member. Resolves with the error, or "".
    */
@@ -122,7 +122,7 @@ export interface OpenCluster {
    * Whether this member is suspended, which stops its notifications after it was removed from the
    * cluster.
    */
-  readonly aside: Suspension;
+  readonly suspension: Suspension;
   readonly ownership: Ownership;
   readonly handlers: HandlerDefinitions;
   readonly topics: Topics;
@@ -178,9 +178,9 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
   const closers = new Closers();
   try {
     const joinTokens = makeJoinTokens(options);
-    const aside = new Suspension({ store, log, clock: run.clock });
-    const membership = await loadMembership(options, log, { joinTokens, aside }, () => parts);
-    followSuspension(aside, membership, alerts);
+    const suspension = new Suspension({ store, log, clock: run.clock });
+    const membership = await loadMembership(options, log, { joinTokens, suspension }, () => parts);
+    followSuspension(suspension, membership, alerts);
     const problem = addressProblem(settings, membership);
     for (const warning of exposureWarnings(settings)) log.warn(warning);
     const rpc = makeRpc(options, log, membership);
@@ -198,7 +198,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
       marks,
       history,
     };
-    const parts: ClusterParts = makeParts(services, settings, closers);
+    const parts: ClusterComponents = createComponents(services, settings, closers);
     const keys = { current: settings.encryptionKeys };
     const doctor = makeDoctor(options, parts, () => keys.current);
     doctor.open();
@@ -208,12 +208,12 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
       change: options.changeSettings,
     });
     settingsChanges.open();
-    openParts(parts);
+    openComponents(parts);
     await startNetworking(parts, problem, closers);
     return facadeOf(parts, {
       doctor,
       joinTokens,
-      aside,
+      suspension,
       settingsChanges,
       reload(changed) {
         keys.current = changed.encryptionKeys;
@@ -232,11 +232,11 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
  * Stops the alerts of a member that was removed from its cluster, until it is in a cluster again or
  * an operator resumes it.
  */
-function followSuspension(aside: Suspension, membership: Cluster, alerts: AlertService): void {
-  alerts.setSuspended(aside.isSuspended, "removed");
-  aside.onChange((isSuspended, why) => alerts.setSuspended(isSuspended, why));
+function followSuspension(suspension: Suspension, membership: Cluster, alerts: AlertService): void {
+  alerts.setSuspended(suspension.isSuspended, "removed");
+  suspension.onChange((isSuspended, why) => alerts.setSuspended(isSuspended, why));
   const check = (): void => {
-    if (!membership.isAlone) aside.joined();
+    if (!membership.isAlone) suspension.joined();
   };
   membership.onChange(check);
   check();
@@ -246,8 +246,8 @@ function followSuspension(aside: Suspension, membership: Cluster, alerts: AlertS
 function loadMembership(
   { settings, dataAddresses, run, identity, dataDir, onClusterId, defined }: OpenClusterOptions,
   log: Log,
-  { joinTokens, aside }: Pick<OpenCluster, "joinTokens" | "aside">,
-  parts: () => ClusterParts,
+  { joinTokens, suspension }: Pick<OpenCluster, "joinTokens" | "suspension">,
+  parts: () => ClusterComponents,
 ): Promise<Cluster> {
   return Cluster.load({
     identity,
@@ -260,7 +260,7 @@ function loadMembership(
       identity.setClusterId(id);
       onClusterId();
     },
-    onRemoved: () => aside.begin(),
+    onRemoved: () => suspension.begin(),
     // Keep running tasks, but close RPC, so that calls reach the process that keeps this member's
     // ID.
     onDuplicate: () => void parts().rpc.close(),
@@ -291,7 +291,7 @@ function makeJoinTokens({ settings, apiAuth, run }: OpenClusterOptions): JoinTok
 
 /** Waits for a new member to sync the replicated definitions. Rejects on timeout. */
 async function untilEqual(
-  { replication, taskTable, shared }: ClusterParts,
+  { replication, taskTable, shared }: ClusterComponents,
   member: MemberId,
 ): Promise<void> {
   const equal = await Promise.all([
@@ -308,7 +308,7 @@ async function untilEqual(
 
 /** Throws if a new member's release lacks a capability that the cluster's definitions need. */
 function checkCapabilities(
-  { membership }: ClusterParts,
+  { membership }: ClusterComponents,
   member: MemberId,
   defined: () => Iterable<Defined>,
 ): void {
@@ -342,8 +342,8 @@ function makeRpc({ settings, run }: OpenClusterOptions, log: Log, membership: Cl
 }
 
 function makeDoctor(
-  { settings, apiTls, holdings, defined }: OpenClusterOptions,
-  { alerts, clock, rpc, membership, oncall, topicReads }: ClusterParts,
+  { settings, apiTls, inventory, defined }: OpenClusterOptions,
+  { alerts, clock, rpc, membership, oncall, topicReads }: ClusterComponents,
   keys: () => ClusterSettings["encryptionKeys"],
 ): Doctor {
   return new Doctor({
@@ -352,7 +352,7 @@ function makeDoctor(
     membership,
     paths: membership,
     pingApi,
-    holdings,
+    inventory,
     audit: () => alerts.reports.audit(),
     defined,
     others: () => rotaFindings(oncall, topicReads),
@@ -370,7 +370,7 @@ function makeDoctor(
 
 /** Accepts calls first, then announces this member to the others. */
 async function startNetworking(
-  { rpc, membership }: ClusterParts,
+  { rpc, membership }: ClusterComponents,
   problem: Error | undefined,
   closers: Closers,
 ): Promise<void> {
@@ -385,10 +385,10 @@ async function startNetworking(
 }
 
 function facadeOf(
-  parts: ClusterParts,
+  parts: ClusterComponents,
   more: Pick<
     OpenCluster,
-    "aside" | "doctor" | "joinTokens" | "settingsChanges" | "reload" | "close"
+    "suspension" | "doctor" | "joinTokens" | "settingsChanges" | "reload" | "close"
   >,
 ): OpenCluster {
   const { membership, ownership, replication, topicSync, taskTable, runners, rpc, dutyTimes } =
@@ -412,7 +412,7 @@ function facadeOf(
     duties: {
       share: (topic) => ownership.shareDuty(topic),
       end: (topic) => ownership.closeInline(topic),
-      actingFor: (topic) => (more.aside.isSuspended ? "other" : ownership.actingFor(topic)),
+      actingFor: (topic) => (more.suspension.isSuspended ? "other" : ownership.actingFor(topic)),
       done: (topic, what, at) => dutyTimes.done(topic, what, at),
       times: (topic) => dutyTimes.read(topic),
     },

@@ -7,13 +7,13 @@ import { LogGroup } from "#lib/log.ts";
 import { LOG_RECENT_LENGTH_MAX, LOG_RECENT_MAX } from "../limits.ts";
 import { type StampedEntry, shown } from "./log-format.ts";
 
-interface Kept {
-  readonly place: number;
+interface NumberedEntry {
+  readonly sequence: number;
   readonly entry: StampedEntry;
 }
 
 export class RecentEntries {
-  readonly #kinds = new Map<string, Kept[]>();
+  readonly #kinds = new Map<string, NumberedEntry[]>();
   #count = 0;
 
   add(entry: StampedEntry): void {
@@ -23,14 +23,14 @@ export class RecentEntries {
       kept = [];
       this.#kinds.set(kind, kept);
     }
-    kept.push({ place: this.#count++, entry: { ...entry, fields: small(entry.fields) } });
+    kept.push({ sequence: this.#count++, entry: { ...entry, fields: small(entry.fields) } });
     if (kept.length > LOG_RECENT_MAX) kept.shift();
   }
 
   /** In the order in which they were written. */
   list(): readonly StampedEntry[] {
     const all = [...this.#kinds.values()].flat();
-    return all.sort((a, b) => a.place - b.place).map(({ entry }) => entry);
+    return all.sort((a, b) => a.sequence - b.sequence).map(({ entry }) => entry);
   }
 }
 

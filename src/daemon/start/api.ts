@@ -40,7 +40,7 @@ import type { Subscribing } from "./subscriptions.ts";
 import type { Tasks } from "./tasks.ts";
 
 /** All components of the daemon that the API uses. */
-export interface Parts {
+export interface ApiDeps {
   readonly base: Base;
   readonly alerting: Alerting;
   readonly cluster: OpenCluster;
@@ -56,7 +56,7 @@ export interface Parts {
 }
 
 export async function openApi(
-  parts: Parts,
+  parts: ApiDeps,
   tls: ServerTls | undefined,
   closers: Closers,
 ): Promise<void> {
@@ -81,7 +81,7 @@ export async function openApi(
     log.warn(warning, { service: "http" });
 }
 
-function apiServices(parts: Parts): HttpServices {
+function apiServices(parts: ApiDeps): HttpServices {
   const {
     base,
     alerting,
@@ -124,7 +124,7 @@ function apiServices(parts: Parts): HttpServices {
     silences,
     acks: cluster.acks,
     openAlerts: tasks.openAlerts,
-    stuck: tasks.stuck,
+    orphans: tasks.orphans,
     receivedAlerts: tasks.receivedAlerts,
     oncall: cluster.oncall,
     plans: cluster.plans,
@@ -145,7 +145,7 @@ function apiServices(parts: Parts): HttpServices {
     backtests,
     membership: cluster.membership,
     joinTokens: cluster.joinTokens,
-    aside: cluster.aside,
+    suspension: cluster.suspension,
     doctor: withAlertFindings(cluster.doctor, tasks),
     keyReport: () => cluster.keyReport(),
     store,
@@ -215,7 +215,7 @@ function edgeStatistic({ task, parent, child, type, messages }: EdgeCount): Stat
   return { name: "edges", tags: { task, parent, child, type }, values };
 }
 
-function openStats({ base, engine }: Parts, services: HttpServices, closers: Closers): void {
+function openStats({ base, engine }: ApiDeps, services: HttpServices, closers: Closers): void {
   const { stats } = base.config;
   const { clock, tasks, subscriptions } = services;
   const made = new InternalStats(

@@ -75,7 +75,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
 function rotaSources({ alerting, cluster: { oncall } }: MonitoredComponents): RotaCheckDeps {
   return {
     rotas: () => oncall.rotas(),
-    roster: oncall.roster,
+    directory: oncall.directory,
     comingProblems: () => oncall.upcomingGaps(alerting.alerts.reports.handlerHealth()),
   };
 }

@@ -32,7 +32,7 @@ export function ownAddress(config: DaemonConfig): {
 export function openSubscriptions(
   { config, run, log, identity, store, overrides }: Base,
   { engine }: Engine,
-  { aside, membership, advertiseDataAddresses }: OpenCluster,
+  { suspension, membership, advertiseDataAddresses }: OpenCluster,
   closers: Closers,
 ): Subscribing {
   const tokens = new SubscriptionTokenStore(store);
@@ -51,7 +51,7 @@ export function openSubscriptions(
       const { members, localId } = membership.view();
       return members.filter(({ id }) => id !== localId);
     },
-    takesPoints: () => !aside.isSuspended,
+    takesPoints: () => !suspension.isSuspended,
     write: (chunk) => engine.write(chunk),
   });
   const current = (influxdb = overrides.current().influxdb) => ({ http: config.http, influxdb });
@@ -78,7 +78,7 @@ export function openSubscriptions(
     },
   );
   membership.onChange(() => void subscriptions.membersChanged());
-  aside.onChange(() => void subscriptions.followTaking());
+  suspension.onChange(() => void subscriptions.followTaking());
   closers.push(() => subscriptions.stop());
   return { subscriptions, tokens };
 }

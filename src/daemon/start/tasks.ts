@@ -30,7 +30,7 @@ export interface Tasks {
   /** Not opened yet. */
   readonly deletedRules: DeletedRules;
   readonly deletedTasks: DeletedTasks;
-  readonly stuck: OrphanedAlerts;
+  readonly orphans: OrphanedAlerts;
   readonly receivedAlerts: ReceivedAlerts;
   /** The handler definitions that the API and the load directory edit. */
   readonly handlers: HandlerDefinitions;
@@ -56,7 +56,7 @@ export function openTasks(
     snapshots,
     gone: {
       expect: (task) => {
-        stuck.deleted(task);
+        orphans.deleted(task);
         return deletedRules.expect(task);
       },
     },
@@ -136,7 +136,7 @@ export function openTasks(
     settled: () => alerts.settled(),
     publish: (event, scope) => alerts.publish(event, scope),
   });
-  const stuck = new OrphanedAlerts({
+  const orphans = new OrphanedAlerts({
     tasks,
     gone: deletedRules,
     received: receivedAlerts,
@@ -147,13 +147,13 @@ export function openTasks(
   });
   alerts.setInhibition(engine.inhibitors);
   alerts.setEnded((task, id) => engine.forgetAlert(task, id));
-  alerts.setOrphanReason((topic, state) => stuck.why({ topic, state }));
+  alerts.setOrphanReason((topic, state) => orphans.why({ topic, state }));
   const handlers = withResolveOnDelete({
     handlers: cluster.handlers,
     reads: cluster.topicReads,
     timeline: (topic, id) => alerts.reports.timeline(topic, id),
     openAlerts,
-    stuck,
+    orphans,
 
     clock,
   });
@@ -166,7 +166,7 @@ export function openTasks(
     openAlerts,
     deletedRules,
     deletedTasks,
-    stuck,
+    orphans,
     receivedAlerts,
     handlers,
   };

@@ -47,20 +47,20 @@ interface Defined {
 export class OnCallHandlers {
   readonly #deps: OnCallHandlersDeps;
   readonly #defined = new Map<string, Defined>();
-  #roster: Directory = NOBODY;
+  #directory: Directory = NOBODY;
 
   constructor(deps: OnCallHandlersDeps) {
     this.#deps = deps;
   }
 
-  setDirectory(roster: Directory): void {
-    this.#roster = roster;
+  setDirectory(directory: Directory): void {
+    this.#directory = directory;
     let isPlanned = false;
     const syncAll = (): void => {
       isPlanned = false;
       for (const defined of this.#defined.values()) this.#sync(defined);
     };
-    roster.onChange(() => {
+    directory.onChange(() => {
       // Defer the sync, because many people and rotas are often saved together.
       if (!isPlanned) this.#deps.clock.after(0, syncAll);
       isPlanned = true;
@@ -110,7 +110,7 @@ export class OnCallHandlers {
   }
 
   #partsOf(defined: Defined): readonly Part[] {
-    const parts = this.#roster
+    const parts = this.#directory
       .people(defined.onCall.rota)
       .flatMap(({ id, ways }) =>
         ways.flatMap((method, at) => this.#partOf(defined, id, method, at)),
@@ -188,7 +188,7 @@ export class OnCallHandlers {
    * takes over the alert.
    */
   #escalationOrder(rota: string, beganMs: number): readonly string[] {
-    return this.#roster.line(rota, Math.max(beganMs, this.#roster.takenOverAt(rota)));
+    return this.#directory.line(rota, Math.max(beganMs, this.#directory.takenOverAt(rota)));
   }
 
   /** Returns the handler that notifies the person on call now, or the fallback. */

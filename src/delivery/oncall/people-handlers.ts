@@ -39,7 +39,7 @@ export interface PeopleHandlersDeps {
 
 export class PeopleHandlers implements ShiftNotificationSender {
   readonly #deps: PeopleHandlersDeps;
-  #roster: Pick<Directory, "people"> = { people: () => [] };
+  #directory: Pick<Directory, "people"> = { people: () => [] };
   /** Each handler's serialized definition by ID, to detect changes. */
   #texts: ReadonlyMap<string, string> = new Map();
   /** The contact methods whose handlers are not attached yet, by handler ID. */
@@ -51,15 +51,15 @@ export class PeopleHandlers implements ShiftNotificationSender {
     this.#deps = deps;
   }
 
-  setDirectory(roster: Pick<Directory, "people" | "onChange">): void {
-    this.#roster = roster;
+  setDirectory(directory: Pick<Directory, "people" | "onChange">): void {
+    this.#directory = directory;
     const changed = (): void => {
       if (!this.#isInSync) return;
       this.#isInSync = false;
       // Defer the sync, because many people are often saved together.
       this.#deps.clock.after(0, () => this.#sync());
     };
-    roster.onChange(changed);
+    directory.onChange(changed);
     changed();
   }
 
@@ -104,7 +104,7 @@ export class PeopleHandlers implements ShiftNotificationSender {
     this.#isInSync = true;
     const before = this.#texts;
     const texts = new Map<string, string>();
-    for (const { id: person, ways } of this.#roster.people()) {
+    for (const { id: person, ways } of this.#directory.people()) {
       for (const [at, method] of ways.entries()) {
         const id = contactMethodId(person, at);
         const text = encodeJson([method.kind, method.options]);

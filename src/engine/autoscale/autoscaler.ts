@@ -184,7 +184,7 @@ export class Autoscaler extends ForwardingNode {
     const { buffered } = this.#context;
     let done: Change | undefined;
     const taken = this.#queue.add({
-      lane: replicas,
+      queueKey: replicas,
       points: 1,
       run: async () => {
         done = await this.#scale(group, point, replicas, desired);

@@ -14,7 +14,7 @@ import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 /**
  * A point that could not be aggregated. The node counts it as an error when the batch is complete.
  */
-export interface Misfit {
+export interface TypeMismatch {
   readonly point: Point;
   /** The batch's field type when the point arrived. */
   readonly expected: FieldType | undefined;
@@ -32,16 +32,16 @@ export class FoldedBatch {
   firstMs = 0;
   firstNs = 0;
   /** The window counts these as buffered points. */
-  misfits: Misfit[] | undefined = undefined;
+  mismatches: TypeMismatch[] | undefined = undefined;
 
   /** Number of points buffered until the batch is complete. */
   get held(): number {
-    return this.misfits?.length ?? 0;
+    return this.mismatches?.length ?? 0;
   }
 
   clear(): void {
     this.type = undefined;
-    this.misfits = undefined;
+    this.mismatches = undefined;
     this.sum = 0;
     this.points = 0;
   }
@@ -49,7 +49,7 @@ export class FoldedBatch {
 
 /** Implemented by a node that can aggregate incrementally. */
 export interface BatchFold {
-  /** Returns false if the point is invalid. It is then added to `batch.misfits`. */
+  /** Returns false if the point is invalid. It is then added to `batch.mismatches`. */
   addFolded(batch: FoldedBatch, point: Point): boolean;
   /** Plain data for snapshots. */
   saveFolded(batch: FoldedBatch, out: SnapshotWriter): unknown;

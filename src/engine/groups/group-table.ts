@@ -90,15 +90,15 @@ export class GroupTable {
 
 const FREE = 0;
 const REMOVED = -1;
-const FIRST_PLACES = 4;
+const INITIAL_SLOTS = 4;
 
 /** Open addressing with linear probing. The load factor is at most 0.5, including tombstones. */
 class GroupIndex {
   /** In order of creation, with gaps where groups were removed. */
   #groups: (Group | undefined)[] = [];
-  #hashes = new Int32Array(FIRST_PLACES);
+  #hashes = new Int32Array(INITIAL_SLOTS);
   /** Index into `#groups` plus one. */
-  #places = new Int32Array(FIRST_PLACES);
+  #slots = new Int32Array(INITIAL_SLOTS);
   #used = 0;
   size = 0;
 
@@ -117,9 +117,9 @@ class GroupIndex {
     dimensions: Dimensions,
     tagValues: readonly string[],
   ): Group | undefined {
-    const mask = this.#places.length - 1;
+    const mask = this.#slots.length - 1;
     for (let i = hash & mask; ; i = (i + 1) & mask) {
-      const place = this.#places[i] as number;
+      const place = this.#slots[i] as number;
       if (place === FREE) return undefined;
       if (place === REMOVED || this.#hashes[i] !== hash) continue;
       const group = this.#groups[place - 1];
@@ -128,30 +128,30 @@ class GroupIndex {
   }
 
   add(hash: number, group: Group): void {
-    if ((this.#used + 1) * 2 > this.#places.length) this.#rebuild();
+    if ((this.#used + 1) * 2 > this.#slots.length) this.#rebuild();
     this.#groups.push(group);
-    this.#place(hash, this.#groups.length);
+    this.#insert(hash, this.#groups.length);
     this.size++;
   }
 
   remove(group: Group): void {
     const hash = hashOfGroup(group);
-    const mask = this.#places.length - 1;
-    for (let i = hash & mask; this.#places[i] !== FREE; i = (i + 1) & mask) {
-      const place = this.#places[i] as number;
+    const mask = this.#slots.length - 1;
+    for (let i = hash & mask; this.#slots[i] !== FREE; i = (i + 1) & mask) {
+      const place = this.#slots[i] as number;
       if (place === REMOVED || this.#groups[place - 1] !== group) continue;
-      this.#places[i] = REMOVED;
+      this.#slots[i] = REMOVED;
       this.#groups[place - 1] = undefined;
       this.size--;
       return;
     }
   }
 
-  #place(hash: number, place: number): void {
-    const mask = this.#places.length - 1;
+  #insert(hash: number, place: number): void {
+    const mask = this.#slots.length - 1;
     let i = hash & mask;
-    while (this.#places[i] !== FREE) i = (i + 1) & mask;
-    this.#places[i] = place;
+    while (this.#slots[i] !== FREE) i = (i + 1) & mask;
+    this.#slots[i] = place;
     this.#hashes[i] = hash;
     this.#used++;
   }
@@ -160,21 +160,21 @@ class GroupIndex {
   #rebuild(): void {
     const groups = this.#groups;
     const hashes = this.#hashesByGroup();
-    let length = FIRST_PLACES;
+    let length = INITIAL_SLOTS;
     while (length < (this.size + 1) * 3) length *= 2;
     this.#groups = [];
     this.#hashes = new Int32Array(length);
-    this.#places = new Int32Array(length);
+    this.#slots = new Int32Array(length);
     this.#used = 0;
     for (let i = 0; i < groups.length; i++) {
-      if (groups[i] !== undefined) this.#place(hashes[i] as number, this.#groups.push(groups[i]));
+      if (groups[i] !== undefined) this.#insert(hashes[i] as number, this.#groups.push(groups[i]));
     }
   }
 
   /** Aligned with `#groups`. */
   #hashesByGroup(): Int32Array {
     const hashes = new Int32Array(this.#groups.length);
-    this.#places.forEach((place, i) => {
+    this.#slots.forEach((place, i) => {
       if (place > FREE) hashes[place - 1] = this.#hashes[i] as number;
     });
     return hashes;

@@ -48,7 +48,7 @@ interface Head {
 }
 
 /** The join sets for one timestamp, in arrival order. */
-interface Moment {
+interface TimeEntry {
   readonly ms: number;
   readonly ns: number;
   readonly sets: Joined[];
@@ -77,7 +77,7 @@ interface JoinGroup {
   readonly out: Group;
   readonly scope: Scope;
   /** In order of time. */
-  readonly moments: Moment[];
+  readonly moments: TimeEntry[];
   /** True after deletion. Another input may still refer to the group. */
   isGone: boolean;
 }
@@ -283,7 +283,7 @@ export class JoinGroups implements GroupKeeper {
    * the buffered `on` matches.
    */
   #put(group: JoinGroup, source: number, ms: number, ns: number, item: Point | JoinBatch): void {
-    const { sets } = this.#momentOf(group, ms, ns);
+    const { sets } = this.#entryAt(group, ms, ns);
     let place = 0;
     while (place < sets.length && sets[place]?.items[source] !== undefined) place++;
     let set = sets[place];
@@ -333,17 +333,17 @@ export class JoinGroups implements GroupKeeper {
     this.#context.buffered.release(sizeOf(item));
   }
 
-  #momentOf(group: JoinGroup, ms: number, ns: number): Moment {
+  #entryAt(group: JoinGroup, ms: number, ns: number): TimeEntry {
     const { moments } = group;
     let at = moments.length;
     while (at > 0) {
-      const moment = moments[at - 1] as Moment;
+      const moment = moments[at - 1] as TimeEntry;
       const order = compareTime(moment.ms, moment.ns, ms, ns);
       if (order === 0) return moment;
       if (order < 0) break;
       at--;
     }
-    const moment: Moment = { ms, ns, sets: [] };
+    const moment: TimeEntry = { ms, ns, sets: [] };
     if (at === moments.length) moments.push(moment);
     else moments.splice(at, 0, moment);
     return moment;

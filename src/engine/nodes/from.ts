@@ -97,15 +97,15 @@ export const from = defineNode<Options>({
  * The choice for a series of another database, retention policy or measurement: its points are
  * dropped.
  */
-interface Misfit {
+interface NoMatch {
   readonly owner: GroupTable;
 }
 
 const NOWHERE_YET: SeriesOwner = { slots: [] };
 /** A shared empty array for tasks that have received no points. */
-const NO_PLACES: never[] = [];
-/** `#places` grows only while at least one in this many entries is used. */
-const PLACES_PER_SERIES = 16;
+const NO_ENTRIES: never[] = [];
+/** `#bySeries` grows only while at least one in this many entries is used. */
+const ENTRIES_PER_SERIES = 16;
 
 class From extends ForwardingNode {
   readonly #options: Options;
@@ -119,23 +119,23 @@ class From extends ForwardingNode {
    * point.
    */
   #home: SeriesOwner = NOWHERE_YET;
-  #places: (Group | Misfit | undefined)[] = NO_PLACES;
+  #bySeries: (Group | NoMatch | undefined)[] = NO_ENTRIES;
   /**
-   * Series whose index is far beyond the end of `#places`, so that a task with few series does not
+   * Series whose index is far beyond the end of `#bySeries`, so that a task with few series does not
    * need a large array.
    */
-  #few: Map<Series, Group | Misfit> | undefined;
+  #few: Map<Series, Group | NoMatch> | undefined;
   #known = 0;
   /** For all other series. */
-  #choices: OwnedMemo<Group | Misfit> | undefined;
-  readonly #misfit: Misfit;
+  #choices: OwnedMemo<Group | NoMatch> | undefined;
+  readonly #noMatch: NoMatch;
   readonly #filters: readonly PointFilter[];
   readonly #changesTime: boolean;
   readonly #isGrouped: boolean;
   /** True if a later node needs the timestamps of filtered points. */
   readonly #sendsProgress: boolean;
   #last: Series | undefined;
-  #lastChoice: Group | Misfit;
+  #lastChoice: Group | NoMatch;
   /** True when the node takes the points of a run together, and so checks their names only once. */
   readonly takesRuns: boolean;
 
@@ -147,8 +147,8 @@ class From extends ForwardingNode {
     this.#table = table;
     this.#grouping = new Grouping(options.grouping, -1, table);
     this.#hasOneHome = options.measurement !== "" && context.task.dbrps.length === 1;
-    this.#misfit = { owner: table };
-    this.#lastChoice = this.#misfit;
+    this.#noMatch = { owner: table };
+    this.#lastChoice = this.#noMatch;
     this.#filters = options.where.map((expression) => context.filter(expression));
     const { byName, tagNames } = options.grouping;
     this.#isGrouped = byName || tagNames.length > 0;
@@ -160,7 +160,7 @@ class From extends ForwardingNode {
 
   override point(_group: Group, point: Point): void {
     const choice = this.#choiceOf(point.series);
-    if (choice === this.#misfit) return;
+    if (choice === this.#noMatch) return;
     const timed = this.#changesTime ? this.#retimed(point) : point;
     if (this.#filters.length === 0 || this.#passes(point)) this.out.point(choice as Group, timed);
     else if (this.#sendsProgress) this.out.progress?.(choice as Group, timed.timeMs, timed.timeNs);
@@ -176,7 +176,7 @@ class From extends ForwardingNode {
     for (let i = 0; i < count; i++) {
       const point = points[i] as Point;
       const choice = this.#choiceOf(point.series);
-      if (choice === this.#misfit || (filters && !this.#passes(point))) continue;
+      if (choice === this.#noMatch || (filters && !this.#passes(point))) continue;
       groups[kept] = choice as Group;
       points[kept++] = this.#changesTime ? this.#retimed(point) : point;
     }
@@ -190,7 +190,7 @@ class From extends ForwardingNode {
       return;
     }
     const choice = this.#choiceOf(first.series);
-    if (choice === this.#misfit) return;
+    if (choice === this.#noMatch) return;
     let left = points;
     let size = count;
     for (let f = 0; f < this.#filters.length && size > 0; f++) {
@@ -207,10 +207,10 @@ class From extends ForwardingNode {
    * Without grouping, the result depends only on the names, which usually equal the previous
    * point's.
    */
-  #choiceOf(series: Series): Group | Misfit {
+  #choiceOf(series: Series): Group | NoMatch {
     if (this.#isGrouped) {
       if (series.home === this.#home) {
-        const known = this.#places[series.index];
+        const known = this.#bySeries[series.index];
         if (known !== undefined && known.owner !== undefined) return known;
       }
       return this.#newChoice(series);
@@ -225,23 +225,23 @@ class From extends ForwardingNode {
     return this.#lastChoice;
   }
 
-  #newChoice(series: Series): Group | Misfit {
+  #newChoice(series: Series): Group | NoMatch {
     if (this.#hasOneHome && series.home !== undefined) return this.#homeChoice(series);
     this.#choices ??= new OwnedMemo(this.#context.seriesSlot(), this.#table);
     return this.#choices.get(series) ?? this.#choices.set(series, this.#choose(series));
   }
 
-  #homeChoice(series: Series): Group | Misfit {
+  #homeChoice(series: Series): Group | NoMatch {
     const { home, index } = series;
     const known = home === this.#home ? this.#few?.get(series) : undefined;
     const isGood = known !== undefined && known.owner !== undefined;
-    const isFar = index > PLACES_PER_SERIES * (this.#known + 1);
+    const isFar = index > ENTRIES_PER_SERIES * (this.#known + 1);
     if (isGood && isFar) return known;
     const choice = isGood ? known : this.#choose(series);
-    if (choice === this.#misfit) return choice;
+    if (choice === this.#noMatch) return choice;
     if (home !== undefined && home !== this.#home) {
       this.#home = home;
-      this.#places = [];
+      this.#bySeries = [];
       this.#few = undefined;
       this.#known = 0;
     }
@@ -252,18 +252,18 @@ class From extends ForwardingNode {
       return choice;
     }
     this.#few?.delete(series);
-    while (this.#places.length < index) this.#places.push(undefined);
-    this.#places[index] = choice;
+    while (this.#bySeries.length < index) this.#bySeries.push(undefined);
+    this.#bySeries[index] = choice;
     return choice;
   }
 
-  #choose(series: Series): Group | Misfit {
+  #choose(series: Series): Group | NoMatch {
     const { database, retentionPolicy, measurement } = this.#options;
     const fits =
       (database === "" || database === series.db) &&
       (retentionPolicy === "" || retentionPolicy === series.rp) &&
       (measurement === "" || measurement === series.name);
-    return fits ? this.#grouping.find(series, false) : this.#misfit;
+    return fits ? this.#grouping.find(series, false) : this.#noMatch;
   }
 
   #passes(point: Point): boolean {

@@ -181,7 +181,7 @@ class HttpPost extends BatchCollectingNode {
     const { buffered } = this.#context;
     let code = 0;
     const taken = this.#queue.add({
-      lane: group,
+      queueKey: group,
       points,
       run: async () => {
         code = await this.#send(content);

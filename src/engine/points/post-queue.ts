@@ -1,7 +1,7 @@
 /**
  * Runs asynchronous jobs without blocking the task, and delivers their results in order.
  *
- * Jobs in one lane run sequentially, and up to `POSTS_IN_FLIGHT_MAX` lanes run concurrently. The
+ * Jobs in one queue run sequentially, and up to `POSTS_IN_FLIGHT_MAX` queues run concurrently. The
  * queue is bounded by jobs and points. When it is full, new jobs are rejected, because one slow
  * server must not stall other tasks.
  */
@@ -9,8 +9,8 @@
 import { POST_POINTS_WAITING_MAX, POSTS_IN_FLIGHT_MAX, POSTS_WAITING_MAX } from "../limits.ts";
 
 export interface PostJob {
-  /** Jobs with the same lane run sequentially. It is usually a group. */
-  readonly lane: object;
+  /** Jobs with the same key run sequentially. It is usually a group. */
+  readonly queueKey: object;
   /** Number of points held. */
   readonly points: number;
   /** Does the work; never rejects. */
@@ -26,7 +26,7 @@ interface Entry {
   done: boolean;
 }
 
-interface Lane {
+interface SerialQueue {
   readonly key: object;
   readonly entries: Fifo<Entry>;
 }
@@ -39,8 +39,8 @@ export interface PostQueueOptions {
 export class PostQueue {
   readonly #options: PostQueueOptions;
   readonly #order = new Fifo<Entry>();
-  readonly #lanes = new Map<object, Lane>();
-  readonly #ready = new Fifo<Lane>();
+  readonly #queues = new Map<object, SerialQueue>();
+  readonly #ready = new Fifo<SerialQueue>();
   #jobs = 0;
   #points = 0;
   #inFlight = 0;
@@ -65,13 +65,13 @@ export class PostQueue {
     this.#jobs++;
     this.#points += job.points;
     this.#order.push(entry);
-    let lane = this.#lanes.get(job.lane);
-    if (lane === undefined) {
-      lane = { key: job.lane, entries: new Fifo() };
-      this.#lanes.set(job.lane, lane);
-      this.#ready.push(lane);
+    let queue = this.#queues.get(job.queueKey);
+    if (queue === undefined) {
+      queue = { key: job.queueKey, entries: new Fifo() };
+      this.#queues.set(job.queueKey, queue);
+      this.#ready.push(queue);
     }
-    lane.entries.push(entry);
+    queue.entries.push(entry);
     this.#start();
     return true;
   }
@@ -107,21 +107,21 @@ export class PostQueue {
 
   #start(): void {
     while (this.#inFlight < POSTS_IN_FLIGHT_MAX) {
-      const lane = this.#ready.shift();
-      const entry = lane?.entries.shift();
-      if (lane === undefined || entry === undefined) return;
+      const queue = this.#ready.shift();
+      const entry = queue?.entries.shift();
+      if (queue === undefined || entry === undefined) return;
       this.#inFlight++;
-      void this.#run(lane, entry);
+      void this.#run(queue, entry);
     }
   }
 
-  async #run(lane: Lane, entry: Entry): Promise<void> {
+  async #run(queue: SerialQueue, entry: Entry): Promise<void> {
     await entry.job?.run();
     this.#inFlight--;
     entry.done = true;
     if (this.#closed) return;
-    if (lane.entries.size > 0) this.#ready.push(lane);
-    else this.#lanes.delete(lane.key);
+    if (queue.entries.size > 0) this.#ready.push(queue);
+    else this.#queues.delete(queue.key);
     this.#start();
     if (this.#order.first === entry) this.#options.resume(() => this.#deliver());
   }

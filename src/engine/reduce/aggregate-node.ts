@@ -53,9 +53,9 @@ export class AggregateNode extends BucketNode<Aggregator> {
 
   folded(group: Group, begin: BatchBegin, batch: FoldedBatch): void {
     this.sawBatch(group);
-    const { type, sum, points, firstMs, firstNs, misfits } = batch;
-    if (misfits !== undefined) {
-      for (const { point, expected } of misfits) this.input.read(point, expected);
+    const { type, sum, points, firstMs, firstNs, mismatches } = batch;
+    if (mismatches !== undefined) {
+      for (const { point, expected } of mismatches) this.input.read(point, expected);
     }
     const series = groupSeries(group, begin.name);
     const result = points === 0 ? undefined : this.#fn.ofSum?.(sum, points);

@@ -33,8 +33,8 @@ export class SumFold implements BatchFold {
   addFolded(batch: FoldedBatch, point: Point): boolean {
     const held = this.#input.find(point, batch.type);
     if (held === undefined) {
-      batch.misfits ??= [];
-      batch.misfits.push({ point, expected: batch.type });
+      batch.mismatches ??= [];
+      batch.mismatches.push({ point, expected: batch.type });
       return false;
     }
     const { type } = this.#input;
@@ -49,23 +49,23 @@ export class SumFold implements BatchFold {
   }
 
   saveFolded(batch: FoldedBatch, out: SnapshotWriter): unknown {
-    const { type, sum, points, firstMs, firstNs, misfits = [] } = batch;
-    const held = misfits.map(({ point, expected }) => [expected ?? null, out.point(point)]);
+    const { type, sum, points, firstMs, firstNs, mismatches = [] } = batch;
+    const held = mismatches.map(({ point, expected }) => [expected ?? null, out.point(point)]);
     return [this.#of, type ?? null, points, saveValue(sum), firstMs, firstNs, held];
   }
 
   loadFolded(batch: FoldedBatch, saved: unknown, from: SnapshotReader): void {
-    const [of, type, points, sum, ms, ns, misfits] = savedTuple(saved, 7);
+    const [of, type, points, sum, ms, ns, mismatches] = savedTuple(saved, 7);
     if (of !== this.#of) return;
     const loaded = loadValue(sum);
     if (typeof loaded !== "number" && typeof loaded !== "bigint") {
       throw new SnapshotError("a sum wanted");
     }
     batch.type = savedType(type);
-    for (const misfit of savedList(misfits)) {
-      const [expected, point] = savedTuple(misfit, 2);
-      batch.misfits ??= [];
-      batch.misfits.push({ point: from.point(point), expected: savedType(expected) });
+    for (const mismatch of savedList(mismatches)) {
+      const [expected, point] = savedTuple(mismatch, 2);
+      batch.mismatches ??= [];
+      batch.mismatches.push({ point: from.point(point), expected: savedType(expected) });
     }
     batch.points = savedNumber(points);
     batch.sum = loaded;

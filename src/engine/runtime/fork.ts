@@ -16,7 +16,7 @@ import { OwnedMemo } from "../groups/series-memo.ts";
 import { ROUTES_MAX } from "../limits.ts";
 import { atOnce, type FieldNeeds, NO_FIELDS, unionOf } from "./projection.ts";
 import type { TagCondition } from "./tag-condition.ts";
-import { type PointTally, TagIndex, type TagLane } from "./tag-index.ts";
+import { type PointTally, type TagBucket, TagIndex } from "./tag-index.ts";
 
 /** A task as the fork sees it: the points that it wants, and the ways to hand them over. */
 export interface ForkTarget {
@@ -45,7 +45,7 @@ export interface ForkTarget {
 }
 
 /** Points of the run for targets that get the same ones. */
-interface Lane {
+interface Bucket {
   readonly targets: ForkTarget[];
   readonly points: Point[];
   count: number;
@@ -59,7 +59,7 @@ interface Route {
    * One lane for all targets that only this route feeds, plus one for each target with several
    * routes, which must see all its points in order.
    */
-  readonly lanes: readonly Lane[];
+  readonly buckets: readonly Bucket[];
   /** The index of targets that have a tag condition. */
   readonly tagged: TagIndex | undefined;
   /** Nothing, everything, or the fields that some task looks at. */
@@ -78,10 +78,10 @@ export class Fork {
   readonly #slot = takeSlot();
   readonly #memo = new OwnedMemo<Route>(this.#slot, this);
   /** Lanes of targets that several routes feed. */
-  #mixed = new Map<ForkTarget, Lane>();
+  #mixed = new Map<ForkTarget, Bucket>();
   /** Lanes that got points of the run being processed. */
-  readonly #busy: Lane[] = [];
-  readonly #busyTagged: TagLane[] = [];
+  readonly #busy: Bucket[] = [];
+  readonly #busyTagged: TagBucket[] = [];
   readonly #scratch: Point[] = [];
   #version = 0;
 
@@ -148,9 +148,9 @@ export class Fork {
     if (tagged === undefined) return;
     const busy = this.#busyTagged;
     tagged.deal(point, busy);
-    for (const lane of busy) {
-      lane.count = 0;
-      for (const target of lane.targets) target.push(point);
+    for (const bucket of busy) {
+      bucket.count = 0;
+      for (const target of bucket.targets) target.push(point);
     }
     busy.length = 0;
   }
@@ -162,28 +162,28 @@ export class Fork {
     for (let i = from; i < end; i++) {
       const point = points[i] as Point;
       point.runIndex = i - from;
-      const { lanes, tagged } = this.#routeOf(point.series);
+      const { buckets, tagged } = this.#routeOf(point.series);
       if (tagged !== undefined) tagged.deal(point, tags);
-      for (let l = 0; l < lanes.length; l++) {
-        const lane = lanes[l] as Lane;
-        if (lane.count === 0) busy.push(lane);
-        lane.points[lane.count++] = point;
+      for (let l = 0; l < buckets.length; l++) {
+        const bucket = buckets[l] as Bucket;
+        if (bucket.count === 0) busy.push(bucket);
+        bucket.points[bucket.count++] = point;
       }
     }
-    for (let b = 0; b < busy.length; b++) this.#serve(busy[b] as Lane);
+    for (let b = 0; b < busy.length; b++) this.#serve(busy[b] as Bucket);
     busy.length = 0;
     for (let t = 0; t < tags.length; t++) {
-      const { targets, points: found, count } = tags[t] as TagLane;
-      (tags[t] as TagLane).count = 0;
+      const { targets, points: found, count } = tags[t] as TagBucket;
+      (tags[t] as TagBucket).count = 0;
       for (const target of targets) this.#give(target, found, count);
     }
     tags.length = 0;
     for (let i = from; i < end; i++) (points[i] as Point).runIndex = -1;
   }
 
-  #serve(lane: Lane): void {
-    const { targets, points, count } = lane;
-    lane.count = 0;
+  #serve(bucket: Bucket): void {
+    const { targets, points, count } = bucket;
+    bucket.count = 0;
     for (let t = 0; t < targets.length; t++) this.#give(targets[t] as ForkTarget, points, count);
   }
 
@@ -256,7 +256,7 @@ export class Fork {
         owner: this,
         version: this.#version,
         targets,
-        lanes: this.#lanesOf(targets),
+        buckets: this.#bucketsOf(targets),
         tagged,
         wants: needs !== undefined && namesOf(atOnce(needs)),
         wantsFirst: needs !== undefined && namesOf(needs),
@@ -266,23 +266,23 @@ export class Fork {
     return route;
   }
 
-  #lanesOf(targets: readonly ForkTarget[]): readonly Lane[] {
-    const own: Lane = { targets: [], points: [], count: 0 };
-    const lanes: Lane[] = [];
+  #bucketsOf(targets: readonly ForkTarget[]): readonly Bucket[] {
+    const own: Bucket = { targets: [], points: [], count: 0 };
+    const buckets: Bucket[] = [];
     for (const target of targets) {
       if (hasOneRoute(target)) own.targets.push(target);
-      else lanes.push(this.#mixedLane(target));
+      else buckets.push(this.#mixedBucket(target));
     }
-    return own.targets.length === 0 ? lanes : [own, ...lanes];
+    return own.targets.length === 0 ? buckets : [own, ...buckets];
   }
 
-  #mixedLane(target: ForkTarget): Lane {
-    let lane = this.#mixed.get(target);
-    if (lane === undefined) {
-      lane = { targets: [target], points: [], count: 0 };
-      this.#mixed.set(target, lane);
+  #mixedBucket(target: ForkTarget): Bucket {
+    let bucket = this.#mixed.get(target);
+    if (bucket === undefined) {
+      bucket = { targets: [target], points: [], count: 0 };
+      this.#mixed.set(target, bucket);
     }
-    return lane;
+    return bucket;
   }
 
   #targetsOf(db: string, rp: string, measurement: string): readonly ForkTarget[] {

@@ -13,10 +13,10 @@ import type { Shape } from "#model/shape.ts";
 import type { ForkTarget } from "./fork.ts";
 import { type FieldNeeds, NO_FIELDS, unionOf } from "./projection.ts";
 import type { TagCondition } from "./tag-condition.ts";
-import { type TimedLane, TimedLanes } from "./time-triggered-tasks.ts";
+import { type TimedTask, TimedTasks } from "./time-triggered-tasks.ts";
 
 /** Tasks that get the same points of a run. */
-export interface TagLane extends TimedLane {
+export interface TagBucket extends TimedTask {
   readonly points: Point[];
   count: number;
 }
@@ -26,8 +26,8 @@ export interface PointTally {
   readonly points: number;
 }
 
-const NO_LANE = newLane(false);
-const ALL_LANES = newLane(false);
+const NO_BUCKET = newBucket(false);
+const ALL_BUCKETS = newBucket(false);
 const NO_HOME: SeriesOwner = { slots: [] };
 
 export class TagIndex implements PointTally {
@@ -38,7 +38,7 @@ export class TagIndex implements PointTally {
   #list: readonly TagForm[] = [];
   /** The union of the fields that the targets need. It never shrinks. */
   #needs: FieldNeeds = NO_FIELDS;
-  readonly #timed = new TimedLanes();
+  readonly #timed = new TimedTasks();
 
   constructor(measurement: string) {
     this.measurement = measurement;
@@ -62,8 +62,8 @@ export class TagIndex implements PointTally {
       this.#forms.set(key, form);
       this.#list = [...this.#forms.values()];
     }
-    const lane = form.add(target, condition.values);
-    if (lane.isTimed) this.#timed.plan(lane);
+    const bucket = form.add(target, condition.values);
+    if (bucket.isTimed) this.#timed.plan(bucket);
     const before = this.#needs;
     this.#needs = unionOf(before, target.fieldsOf(this.measurement));
     return this.#needs !== before;
@@ -78,30 +78,30 @@ export class TagIndex implements PointTally {
   }
 
   /** Adds a point to the matching lanes. Lanes that were empty are appended to `busy`. */
-  deal(point: Point, busy: TagLane[]): void {
+  deal(point: Point, busy: TagBucket[]): void {
     this.points++;
     const forms = this.#list;
     for (let i = 0; i < forms.length; i++) {
       const form = forms[i] as TagForm;
-      const lane = form.laneOf(point);
-      if (lane === NO_LANE) continue;
-      if (lane === ALL_LANES) for (const each of form.lanes()) this.#put(point, each, busy);
-      else this.#put(point, lane, busy);
+      const bucket = form.bucketOf(point);
+      if (bucket === NO_BUCKET) continue;
+      if (bucket === ALL_BUCKETS) for (const each of form.buckets()) this.#put(point, each, busy);
+      else this.#put(point, bucket, busy);
     }
     if (point.timeMs >= this.#timed.next) this.#timed.pushToDue(point, this.points);
   }
 
-  #put(point: Point, lane: TagLane, busy: TagLane[]): void {
-    if (lane.isTimed) {
-      this.#timed.give(lane, point, this.points);
+  #put(point: Point, bucket: TagBucket, busy: TagBucket[]): void {
+    if (bucket.isTimed) {
+      this.#timed.give(bucket, point, this.points);
       return;
     }
-    if (lane.count === 0) busy.push(lane);
-    lane.points[lane.count++] = point;
+    if (bucket.count === 0) busy.push(bucket);
+    bucket.points[bucket.count++] = point;
   }
 }
 
-function newLane(isTimed: boolean): TagLane {
+function newBucket(isTimed: boolean): TagBucket {
   return { targets: new Set(), points: [], count: 0, isTimed, due: undefined, given: 0 };
 }
 
@@ -114,14 +114,14 @@ class TagForm {
   readonly #tags: readonly string[];
   readonly #numbers: readonly string[];
   readonly #isTimed: boolean;
-  readonly #lanes = new Map<string, TagLane>();
+  readonly #buckets = new Map<string, TagBucket>();
   /**
    * Caches the lane for each series of `#home`, by series index. An entry is valid if its
    * generation in `#rounds` equals `#found`, or `#missed` for a series without a lane. Adding a
    * lane invalidates only the latter.
    */
   #home: SeriesOwner = NO_HOME;
-  #places: (TagLane | undefined)[] = [];
+  #places: (TagBucket | undefined)[] = [];
   #rounds: number[] = [];
   #found = 1;
   #missed = 2;
@@ -136,42 +136,42 @@ class TagForm {
     this.#isTimed = isTimed;
   }
 
-  lanes(): Iterable<TagLane> {
-    return this.#lanes.values();
+  buckets(): Iterable<TagBucket> {
+    return this.#buckets.values();
   }
 
-  add(target: ForkTarget, values: readonly string[]): TagLane {
+  add(target: ForkTarget, values: readonly string[]): TagBucket {
     const key = keyOf(values);
-    let lane = this.#lanes.get(key);
-    if (lane === undefined) {
-      lane = newLane(this.#isTimed);
-      this.#lanes.set(key, lane);
+    let bucket = this.#buckets.get(key);
+    if (bucket === undefined) {
+      bucket = newBucket(this.#isTimed);
+      this.#buckets.set(key, bucket);
       this.#missed++;
     }
-    lane.targets.add(target);
-    return lane;
+    bucket.targets.add(target);
+    return bucket;
   }
 
   /** Returns true if no targets are left. */
   remove(target: ForkTarget, values: readonly string[]): boolean {
     const key = keyOf(values);
-    const lane = this.#lanes.get(key);
-    lane?.targets.delete(target);
-    if (lane?.targets.size === 0) {
-      this.#lanes.delete(key);
+    const bucket = this.#buckets.get(key);
+    bucket?.targets.delete(target);
+    if (bucket?.targets.size === 0) {
+      this.#buckets.delete(key);
       this.#found = this.#missed + 1;
       this.#missed = this.#found + 1;
     }
-    return this.#lanes.size === 0;
+    return this.#buckets.size === 0;
   }
 
-  laneOf({ shape, series }: Point): TagLane {
+  bucketOf({ shape, series }: Point): TagBucket {
     if (shape !== this.#shape || series.tagKeys !== this.#tagKeys) {
       this.#shape = shape;
       this.#tagKeys = series.tagKeys;
       this.#isPlain = this.#canEvaluate(shape, series.tagKeys);
     }
-    if (!this.#isPlain) return ALL_LANES;
+    if (!this.#isPlain) return ALL_BUCKETS;
     const { home, index } = series;
     if (home === undefined) return this.#find(series);
     if (home !== this.#home) {
@@ -180,15 +180,15 @@ class TagForm {
       this.#rounds = [];
     }
     const round = this.#rounds[index];
-    if (round === this.#found || round === this.#missed) return this.#places[index] as TagLane;
+    if (round === this.#found || round === this.#missed) return this.#places[index] as TagBucket;
     while (this.#places.length < index) {
       this.#places.push(undefined);
       this.#rounds.push(0);
     }
-    const lane = this.#find(series);
-    this.#places[index] = lane;
-    this.#rounds[index] = lane === NO_LANE ? this.#missed : this.#found;
-    return lane;
+    const bucket = this.#find(series);
+    this.#places[index] = bucket;
+    this.#rounds[index] = bucket === NO_BUCKET ? this.#missed : this.#found;
+    return bucket;
   }
 
   #canEvaluate(shape: Shape, tagKeys: readonly string[]): boolean {
@@ -201,9 +201,9 @@ class TagForm {
     );
   }
 
-  #find(series: Series): TagLane {
+  #find(series: Series): TagBucket {
     const values = this.#tags.map((tag) => series.tag(tag) ?? "");
-    return this.#lanes.get(keyOf(values)) ?? NO_LANE;
+    return this.#buckets.get(keyOf(values)) ?? NO_BUCKET;
   }
 }
 

@@ -317,7 +317,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
 
   /** True if no point, batch or timer has reached the nodes, so there is no new state to save. */
   get isUntouched(): boolean {
-    return this.#received === 0 && this.pipeline.isAtRest;
+    return this.#received === 0 && this.pipeline.isIdle;
   }
 
   /**

@@ -12,11 +12,11 @@ import type { ForkTarget } from "./fork.ts";
 
 interface Due {
   readonly ms: number;
-  readonly lane: TimedLane;
+  readonly timedTask: TimedTask;
 }
 
 /** Tasks that get the same points. */
-export interface TimedLane {
+export interface TimedTask {
   readonly targets: Set<ForkTarget>;
   readonly isTimed: boolean;
   /** The lane's current deadline. Its other entries in the heap are stale. */
@@ -25,42 +25,42 @@ export interface TimedLane {
   given: number;
 }
 
-export class TimedLanes {
+export class TimedTasks {
   readonly #heap = new Heap<Due>((a, b) => a.ms - b.ms);
   /** The earliest deadline of any lane, in ms. */
   next = Number.POSITIVE_INFINITY;
 
   /** Gives a point at once to the tasks of a lane. */
-  give(lane: TimedLane, point: Point, number: number): void {
-    lane.given = number;
-    for (const target of lane.targets) target.push(point);
-    this.plan(lane);
+  give(timedTask: TimedTask, point: Point, number: number): void {
+    timedTask.given = number;
+    for (const target of timedTask.targets) target.push(point);
+    this.plan(timedTask);
   }
 
   /** Pushes the point to all lanes whose deadline it has reached, unless they already got it. */
   pushToDue(point: Point, number: number): void {
-    const reached: TimedLane[] = [];
+    const reached: TimedTask[] = [];
     for (let due = this.#heap.first; due !== undefined; due = this.#heap.first) {
       if (due.ms > point.timeMs) break;
       this.#heap.take();
-      if (due.lane.due === due) reached.push(due.lane);
+      if (due.timedTask.due === due) reached.push(due.timedTask);
     }
-    for (const lane of reached) {
-      lane.due = undefined;
-      if (lane.given === number) this.plan(lane);
-      else this.give(lane, point, number);
+    for (const timedTask of reached) {
+      timedTask.due = undefined;
+      if (timedTask.given === number) this.plan(timedTask);
+      else this.give(timedTask, point, number);
     }
     this.next = this.#heap.first?.ms ?? Number.POSITIVE_INFINITY;
   }
 
   /** Updates the lane's deadline. */
-  plan(lane: TimedLane): void {
+  plan(timedTask: TimedTask): void {
     let ms = Number.POSITIVE_INFINITY;
-    for (const target of lane.targets) ms = Math.min(ms, target.nextTime?.() ?? ms);
-    if (ms === lane.due?.ms) return;
-    lane.due = ms === Number.POSITIVE_INFINITY ? undefined : { ms, lane };
-    if (lane.due === undefined) return;
-    this.#heap.add(lane.due);
+    for (const target of timedTask.targets) ms = Math.min(ms, target.nextTime?.() ?? ms);
+    if (ms === timedTask.due?.ms) return;
+    timedTask.due = ms === Number.POSITIVE_INFINITY ? undefined : { ms, timedTask };
+    if (timedTask.due === undefined) return;
+    this.#heap.add(timedTask.due);
     if (ms < this.next) this.next = ms;
   }
 }

@@ -32,7 +32,7 @@ export class MessageTimer {
   /** Messages until the next timed one. */
   #left = 1;
   /** No message of a run is timed before this, monotonic ms. */
-  #restsUntil = Number.NEGATIVE_INFINITY;
+  #pausedUntil = Number.NEGATIVE_INFINITY;
   /** Time spent in finished calls below the current one. */
   #belowMs = 0;
 
@@ -55,8 +55,8 @@ export class MessageTimer {
     this.#left -= messages;
     if (this.#left > 0) return false;
     const now = this.#clock.monoMs();
-    const isDue = now >= this.#restsUntil;
-    if (isDue) this.#restsUntil = now + TIMED_MESSAGE_GAP_MS;
+    const isDue = now >= this.#pausedUntil;
+    if (isDue) this.#pausedUntil = now + TIMED_MESSAGE_GAP_MS;
     this.#left = isDue ? 1 : TIMED_MESSAGE_EVERY;
     return isDue;
   }

@@ -15,7 +15,7 @@ const CRITICAL_MS = 24 * 60 * 60_000;
 export interface RotaCheckDeps {
   rotas(): readonly { readonly id: string; readonly zone: string }[];
   comingProblems(): Promise<readonly CoverageGap[]>;
-  readonly roster: { onChange(listener: () => void): void };
+  readonly directory: { onChange(listener: () => void): void };
 }
 
 export class RotaCheck {
@@ -29,7 +29,7 @@ export class RotaCheck {
   constructor(deps: RotaCheckDeps, now: () => number) {
     this.#deps = deps;
     this.#now = now;
-    deps.roster.onChange(() => {
+    deps.directory.onChange(() => {
       this.#countedMs = Number.NEGATIVE_INFINITY;
     });
   }

@@ -8,7 +8,7 @@ import type { ClusterDoctor, Problem } from "./report.ts";
 
 export interface AlertFindingsDeps {
   readonly openAlerts: Pick<OpenAlerts, "all">;
-  readonly stuck: Pick<OrphanedAlerts, "learn" | "why">;
+  readonly orphans: Pick<OrphanedAlerts, "learn" | "why">;
 }
 
 /** Wraps a doctor so that its report includes these findings. */
@@ -16,7 +16,7 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
   return {
     async examine() {
       const [report, open] = await Promise.all([doctor.examine(), deps.openAlerts.all()]);
-      const found = [...healthFindings(open), ...(await orphanFindings(open, deps.stuck))];
+      const found = [...healthFindings(open), ...(await orphanFindings(open, deps.orphans))];
       return { ...report, problems: [...report.problems, ...found] };
     },
   };
@@ -25,10 +25,10 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
 /** Returns one finding per reason, because a single task can leave thousands of alerts. */
 export async function orphanFindings(
   open: readonly OpenAlert[],
-  stuck: AlertFindingsDeps["stuck"],
+  orphans: AlertFindingsDeps["orphans"],
 ): Promise<readonly Problem[]> {
-  await stuck.learn(open);
-  const byReason = Map.groupBy(open, (alert) => stuck.why(alert));
+  await orphans.learn(open);
+  const byReason = Map.groupBy(open, (alert) => orphans.why(alert));
   byReason.delete("");
   return [...byReason].map(([why, alerts]) => ({
     from: "all",

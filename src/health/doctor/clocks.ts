@@ -9,7 +9,7 @@ import type { ClockOffset, Problem } from "./report.ts";
 /** The tolerated clock skew in ms, in addition to the measurement error. */
 const CLOCK_MAX_MS = 1_000;
 
-const ADVICE =
+const HINT =
   "synchronize the clocks with NTP or chrony; clock skew affects logs but not notifications";
 
 export interface ClockContext {
@@ -29,11 +29,11 @@ export function clockProblems(
   if (first !== undefined && others > 1 && wrong.length === others && areAlike(wrong)) {
     const offset = shown({ ...first, offsetMs: -first.offsetMs });
     const problem = `its clock is ${offset} those of all others`;
-    return [{ from: "all", to: reference, check: "clock", problem, advice: ADVICE }];
+    return [{ from: "all", to: reference, check: "clock", problem, advice: HINT }];
   }
   return wrong.map((one) => {
     const problem = `its clock is ${shown(one)} that of ${reference}`;
-    return { from: reference, to: nameOf(one.to), check: "clock", problem, advice: ADVICE };
+    return { from: reference, to: nameOf(one.to), check: "clock", problem, advice: HINT };
   });
 }
 

@@ -7,8 +7,8 @@
 
 import type { ClusterView, MemberId, MemberView } from "#cluster/ports.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
-import { pathAdvice } from "./advice.ts";
 import { clockProblems } from "./clocks.ts";
+import { pathHint } from "./hints.ts";
 import { inventoryProblems } from "./inventory.ts";
 import {
   type Fault,
@@ -21,7 +21,7 @@ import {
 import { singleFailureDomain } from "./single-failure-domain.ts";
 
 /** A member's report, or the error from requesting it. */
-export interface Gathered {
+export interface CollectedReport {
   readonly id: MemberId;
   readonly report?: MemberReport;
   readonly error?: string;
@@ -33,13 +33,16 @@ type Seen = PathCheck & { readonly from: MemberId };
  * Returns the findings, most severe first: unreachable members, cluster-wide problems,
  * connectivity, and configuration differences.
  */
-export function diagnose(view: ClusterView, gathered: readonly Gathered[]): readonly Problem[] {
-  return new Diagnosis(view, gathered).problems();
+export function diagnose(
+  view: ClusterView,
+  collected: readonly CollectedReport[],
+): readonly Problem[] {
+  return new Diagnosis(view, collected).problems();
 }
 
 class Diagnosis {
   readonly #view: ClusterView;
-  readonly #gathered: readonly Gathered[];
+  readonly #collected: readonly CollectedReport[];
   readonly #checks: readonly Seen[];
   readonly #names: ReadonlyMap<string, string>;
   /** Members that nobody can reach on any port. */
@@ -47,10 +50,10 @@ class Diagnosis {
   /** Facts about each member, from itself if possible. */
   readonly #facts: ReadonlyMap<string, MemberFacts>;
 
-  constructor(view: ClusterView, gathered: readonly Gathered[]) {
+  constructor(view: ClusterView, collected: readonly CollectedReport[]) {
     this.#view = view;
-    this.#gathered = gathered;
-    this.#checks = gathered.flatMap(({ id, report }) =>
+    this.#collected = collected;
+    this.#checks = collected.flatMap(({ id, report }) =>
       (report?.checks ?? []).map((check) => ({ from: id, ...check })),
     );
     this.#names = new Map(view.members.map(({ id, apiAddress }) => [id, apiAddress]));
@@ -60,11 +63,11 @@ class Diagnosis {
         .map(({ to }) => to),
     );
     this.#gone = new Set(
-      gathered
+      collected
         .filter(({ id, report }) => report === undefined && !reached.has(id))
         .map(({ id }) => id),
     );
-    const reports = gathered.flatMap(({ report }) => report ?? []);
+    const reports = collected.flatMap(({ report }) => report ?? []);
     this.#facts = new Map(
       [...reports.flatMap(({ heard }) => heard), ...reports.map(({ facts }) => facts)].map(
         (facts) => [facts.id, facts],
@@ -86,10 +89,10 @@ class Diagnosis {
   }
 
   #inventories(): readonly Problem[] {
-    const members = this.#gathered.flatMap(({ id, report }) =>
+    const members = this.#collected.flatMap(({ id, report }) =>
       report?.holdings === undefined || this.#isElsewhere(id)
         ? []
-        : { name: this.#name(id), holdings: report.holdings },
+        : { name: this.#name(id), inventory: report.holdings },
     );
     return inventoryProblems(members);
   }
@@ -99,7 +102,7 @@ class Diagnosis {
   }
 
   #about(id: string, check: string, problem: string, advice: string): Problem {
-    const reporters = this.#gathered.filter(({ report }) => report !== undefined);
+    const reporters = this.#collected.filter(({ report }) => report !== undefined);
     const [only] = reporters;
     const from = reporters.length === 1 && only !== undefined ? this.#name(only.id) : "all";
     return { from, to: this.#name(id), check, problem, advice };
@@ -113,12 +116,12 @@ class Diagnosis {
       if (this.#isLocked(member.id)) {
         const what =
           "it rejects the other members: it may have no encryption key in common with them";
-        return [this.#about(member.id, "keys", what, LOCKED_ADVICE)];
+        return [this.#about(member.id, "keys", what, LOCKED_HINT)];
       }
       if (this.#isReplaced(member.id)) return [this.#replacedProblem(member)];
       if (this.#isElsewhere(member.id)) return [];
       const found: Problem[] = [];
-      const { error } = this.#gathered.find(({ id }) => id === member.id) ?? {};
+      const { error } = this.#collected.find(({ id }) => id === member.id) ?? {};
       if (error !== undefined) {
         const what = `it returned no report: ${error}`;
         found.push(
@@ -173,7 +176,7 @@ class Diagnosis {
       const seen = this.#checks.filter((one) => one.to === id && one.check === check);
       return seen.length > 0 && seen.every(({ fault }) => fault !== undefined && AWAY.has(fault));
     };
-    const { report } = this.#gathered.find((one) => one.id === id) ?? {};
+    const { report } = this.#collected.find((one) => one.id === id) ?? {};
     return report === undefined && isTurnedAway("rpc") && isTurnedAway("gossip-tcp");
   }
 
@@ -214,7 +217,7 @@ class Diagnosis {
   #views(): readonly Problem[] {
     const found: Problem[] = [];
     const here = new Set<string>(this.#view.members.map(({ id }) => id));
-    for (const { id, report } of this.#gathered) {
+    for (const { id, report } of this.#collected) {
       if (report === undefined || this.#isElsewhere(id)) continue;
       const there = new Map(report.members.map((member) => [member.id, member.status]));
       const missing = [...here].filter((member) => !there.has(member));
@@ -278,7 +281,7 @@ class Diagnosis {
 
   #clocks(): readonly Problem[] {
     const { localId, members } = this.#view;
-    const report = this.#gathered.find(({ id }) => id === localId)?.report;
+    const report = this.#collected.find(({ id }) => id === localId)?.report;
     return clockProblems(report?.clocks ?? [], {
       reference: this.#name(localId),
       others: members.length - 1,
@@ -302,7 +305,7 @@ class Diagnosis {
       }
     }
     return [...rows.values()].map(({ seen, from }) => {
-      const { problem, advice } = pathAdvice(seen, this.#facts.get(seen.to));
+      const { problem, advice } = pathHint(seen, this.#facts.get(seen.to));
       const others = this.#checks.filter(
         ({ to, check, from: by }) => to === seen.to && check === seen.check && by !== seen.to,
       );
@@ -320,5 +323,5 @@ class Diagnosis {
 
 const AWAY: ReadonlySet<Fault> = new Set(["closed", "refused-us", "wrong-answer"]);
 
-const LOCKED_ADVICE =
+const LOCKED_HINT =
   "compare [cluster] encryption-keys and [rpc] TLS settings with the others', and see its log";

@@ -14,7 +14,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { checkMembers } from "../calls/check-members.ts";
 import { memberFacts } from "../calls/member-facts.ts";
 import { auditWithin, overdueProblems } from "./delivery-audit.ts";
-import { diagnose, type Gathered } from "./diagnose.ts";
+import { type CollectedReport, diagnose } from "./diagnose.ts";
 import type { Inventory } from "./inventory.ts";
 import { CHECK_MS, checkOthers, type GossipPaths, type MemberCheckDeps } from "./member-checks.ts";
 import { type Defined, missingCapabilityProblems } from "./missing-capabilities.ts";
@@ -33,7 +33,7 @@ export interface DoctorDeps extends Omit<MemberCheckDeps, "facts"> {
   /** Facts that do not change while the daemon runs. */
   readonly own: Pick<MemberFacts, "version" | "build" | "keys" | "apiTls" | "redundancy">;
   /** Returns this member's current inventory of local tasks and settings. */
-  readonly holdings: () => Inventory;
+  readonly inventory: () => Inventory;
   /** Sweeps this member's notification log. */
   readonly audit: () => Promise<DeliveryAudit>;
   /** Definitions that all members share. */
@@ -62,7 +62,7 @@ export class Doctor implements ClusterDoctor {
   async examine(): Promise<DoctorReport> {
     const { membership, rpc } = this.#deps;
     const { localId, members } = membership.view();
-    const gathered: Gathered[] = await Promise.all(
+    const collected: CollectedReport[] = await Promise.all(
       members.map(async ({ id }) => {
         if (id === localId) return { id, report: await this.#checkOthers() };
         try {
@@ -75,7 +75,7 @@ export class Doctor implements ClusterDoctor {
     );
     const others = (await this.#deps.others?.()) ?? [];
     const view = membership.view();
-    const reports = gathered.flatMap(({ id, report }) =>
+    const reports = collected.flatMap(({ id, report }) =>
       report === undefined ? [] : { id, report },
     );
     const versions = new Map(
@@ -106,7 +106,7 @@ export class Doctor implements ClusterDoctor {
         report.clocks.map((one) => ({ from: id, ...one })),
       ),
       problems: [
-        ...diagnose(view, gathered),
+        ...diagnose(view, collected),
         ...missingCapabilityProblems(view.members, this.#deps.defined),
         ...overdueProblems(summaries),
         ...others,
@@ -115,12 +115,12 @@ export class Doctor implements ClusterDoctor {
   }
 
   #checkOthers(): Promise<MemberReport> {
-    const { audit, clock, holdings } = this.#deps;
+    const { audit, clock, inventory } = this.#deps;
     this.#running ??= Promise.all([
       checkOthers(this.#checks),
       auditWithin(clock, 2 * CHECK_MS, audit()),
     ])
-      .then(([report, delivery]) => ({ ...report, holdings: holdings(), delivery }))
+      .then(([report, delivery]) => ({ ...report, holdings: inventory(), delivery }))
       .finally(() => {
         this.#running = undefined;
       });

@@ -11,7 +11,7 @@ import type { Problem } from "./report.ts";
  * Advice by issue kind. Members, clocks and rotas are omitted, because the doctor checks them
  * itself.
  */
-const ADVICE: Readonly<Record<string, string>> = {
+const HINT: Readonly<Record<string, string>> = {
   handler: "fix its receiver or its service's configuration; test it with kapacitor service-tests",
   task: "see its errors: kapacitor show, kapacitor watch",
   input: "check the sender and the log",
@@ -21,7 +21,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 
 export function healthFindings(open: readonly OpenAlert[]): readonly Problem[] {
   return open.flatMap(({ topic, state: { tags, message } }) => {
-    const advice = topic === HEALTH_TOPIC ? ADVICE[tags?.["kind"] ?? ""] : undefined;
+    const advice = topic === HEALTH_TOPIC ? HINT[tags?.["kind"] ?? ""] : undefined;
     if (advice === undefined) return [];
     return { from: "all", to: "all", check: "alerting", problem: message, advice };
   });

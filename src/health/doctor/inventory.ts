@@ -57,29 +57,29 @@ const NAMED_MAX = 5;
 interface Member {
   /** The member's display name, its API address. */
   readonly name: string;
-  readonly holdings: Inventory;
+  readonly inventory: Inventory;
 }
 
 /** Members without an inventory, such as older releases, are not included. */
 export function inventoryProblems(members: readonly Member[]): readonly Problem[] {
   return [
-    ...missing(members, "task", ({ tasks }) => tasks, TASK_ADVICE),
-    ...missing(members, "handler", ({ handlers }) => handlers, HANDLER_ADVICE),
-    ...missing(members, "section", ({ sections }) => Object.keys(sections), SECTION_ADVICE),
+    ...missing(members, "task", ({ tasks }) => tasks, TASK_HINT),
+    ...missing(members, "handler", ({ handlers }) => handlers, HANDLER_HINT),
+    ...missing(members, "section", ({ sections }) => Object.keys(sections), SECTION_HINT),
     ...differing(members),
-    ...(members.some(({ holdings }) => holdings.oneReceiver === true) ? [ONE_RECEIVER] : []),
-    ...members.flatMap(({ name, holdings }) =>
-      holdings.waiting.length === 0
+    ...(members.some(({ inventory }) => inventory.oneReceiver === true) ? [ONE_RECEIVER] : []),
+    ...members.flatMap(({ name, inventory }) =>
+      inventory.waiting.length === 0
         ? []
         : {
             from: name,
             to: name,
             check: "restart",
-            problem: `changed settings need a restart: ${few(holdings.waiting)}`,
+            problem: `changed settings need a restart: ${few(inventory.waiting)}`,
             advice: "restart it",
           },
     ),
-    ...members.flatMap(({ name, holdings: { mistakes = [] } }) =>
+    ...members.flatMap(({ name, inventory: { mistakes = [] } }) =>
       mistakes.length === 0
         ? []
         : {
@@ -90,7 +90,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             advice: "correct the file, check it with kapacitord config -check, then send SIGHUP",
           },
     ),
-    ...members.flatMap(({ name, holdings: { silent = [] } }) =>
+    ...members.flatMap(({ name, inventory: { silent = [] } }) =>
       silent.length === 0
         ? []
         : {
@@ -98,10 +98,10 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             to: name,
             check: "subscriptions",
             problem: `no writes come from ${few(silent)}: only InfluxDB 1 supports subscriptions`,
-            advice: SILENT_ADVICE,
+            advice: SILENT_HINT,
           },
     ),
-    ...members.flatMap(({ name, holdings: { protocolMismatches = [] } }) =>
+    ...members.flatMap(({ name, inventory: { protocolMismatches = [] } }) =>
       protocolMismatches.map((problem) => ({
         from: name,
         to: name,
@@ -110,7 +110,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
         advice: "remove subscription-protocol, so that it follows https-enabled",
       })),
     ),
-    ...members.flatMap(({ name, holdings: { aside } }) =>
+    ...members.flatMap(({ name, inventory: { aside } }) =>
       aside === undefined
         ? []
         : {
@@ -121,7 +121,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             advice: "stop it, or run it standalone: kapacitorctl member resume",
           },
     ),
-    ...members.flatMap(({ name, holdings: { isOpen } }) =>
+    ...members.flatMap(({ name, inventory: { isOpen } }) =>
       isOpen === undefined
         ? []
         : {
@@ -130,13 +130,13 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             check: "login",
             problem:
               "[http] public-url is set, and anyone who can reach that address has full access",
-            advice: OPEN_ADVICE,
+            advice: OPEN_HINT,
           },
     ),
     ...members
-      .filter(({ holdings }) => holdings.lacksAdmin)
+      .filter(({ inventory }) => inventory.lacksAdmin)
       .map(({ name }) => noAdministrator(name)),
-    ...members.flatMap(({ name, holdings: { keyless } }) =>
+    ...members.flatMap(({ name, inventory: { keyless } }) =>
       keyless === undefined
         ? []
         : {
@@ -147,7 +147,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             advice: "set it on all members; Twilio has to reach /ack/ at the public address",
           },
     ),
-    ...members.flatMap(({ name, holdings: { contested = [] } }) =>
+    ...members.flatMap(({ name, inventory: { contested = [] } }) =>
       contested.length === 0
         ? []
         : {
@@ -155,10 +155,10 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             to: name,
             check: "subscriptions",
             problem: `subscription-mode = "cluster" for ${few(contested)}: only one member receives the points, and none while it is down`,
-            advice: CONTESTED_ADVICE,
+            advice: CONTESTED_HINT,
           },
     ),
-    ...members.flatMap(({ name, holdings: { behind = [] } }) =>
+    ...members.flatMap(({ name, inventory: { behind = [] } }) =>
       behind.length === 0
         ? []
         : {
@@ -166,7 +166,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             to: name,
             check: "source",
             problem: `it is lagging on ${few(behind)}`,
-            advice: BEHIND_ADVICE,
+            advice: BEHIND_HINT,
           },
     ),
   ];
@@ -190,29 +190,29 @@ const ONE_RECEIVER: Problem = {
   problem: `all handlers of the topic ${HEALTH_TOPIC} use the same receiver: if it fails, nobody is notified`,
   advice: "add a handler with another receiver to the topic",
 };
-const OPEN_ADVICE =
+const OPEN_HINT =
   "set [http] auth-enabled = true and add users, even if a proxy exposes only /ack/";
-const BEHIND_ADVICE =
+const BEHIND_HINT =
   "add members with the same group, up to the number of partitions; kapacitor_kafka_lag at /metrics shows the lag";
-const CONTESTED_ADVICE =
+const CONTESTED_HINT =
   "remove the key from [[influxdb]] on all members and send SIGHUP, so that each member has its own subscription";
-const SILENT_ADVICE =
+const SILENT_HINT =
   "have Telegraf write to this member, too, or use batch tasks; disable-subscriptions = true removes this finding";
-const TASK_ADVICE =
+const TASK_HINT =
   "define them with -cluster, or on all members; a task on a single member raises no alerts while that member is down";
-const HANDLER_ADVICE = "wait for the next sync (5m) and run doctor again";
-const SECTION_ADVICE =
+const HANDLER_HINT = "wait for the next sync (5m) and run doctor again";
+const SECTION_HINT =
   "enable it in the configuration of all members, then SIGHUP: any of them may have to send an alert";
 
 /** Reports items that only some members have, with one finding per set of members. */
 function missing(
   members: readonly Member[],
   check: string,
-  namesIn: (holdings: Inventory) => readonly string[] | undefined,
+  namesIn: (inventory: Inventory) => readonly string[] | undefined,
   advice: string,
 ): readonly Problem[] {
-  const known = members.flatMap(({ name, holdings }) => {
-    const names = namesIn(holdings);
+  const known = members.flatMap(({ name, inventory }) => {
+    const names = namesIn(inventory);
     return names === undefined ? [] : [{ name, names: new Set(names) }];
   });
   const groups = new Map<string, string[]>();
@@ -230,11 +230,11 @@ function missing(
 }
 
 function differing(members: readonly Member[]): readonly Problem[] {
-  const names = new Set(members.flatMap(({ holdings }) => Object.keys(holdings.sections)));
+  const names = new Set(members.flatMap(({ inventory }) => Object.keys(inventory.sections)));
   return [...names].flatMap((section) => {
     const digests = new Map<string, string[]>();
-    for (const { name, holdings } of members) {
-      const digest = holdings.sections[section];
+    for (const { name, inventory } of members) {
+      const digest = inventory.sections[section];
       if (digest !== undefined) digests.set(digest, [...(digests.get(digest) ?? []), name]);
     }
     if (digests.size < 2) return [];

@@ -26,7 +26,7 @@ export interface InventoryDeps {
   /** Changed settings that take effect only after a restart. */
   readonly waiting: readonly string[];
   /** The errors for which the last reload rejected the configuration file. */
-  readonly mistakes: readonly string[];
+  readonly configErrors: readonly string[];
   /** InfluxDB servers that cannot send their writes here by subscription. */
   readonly silent: readonly string[];
   /** Authentication is on, and there is no administrator yet. */
@@ -50,7 +50,7 @@ export function inventoryOf({
   handlers,
   overrides,
   waiting,
-  mistakes,
+  configErrors,
   silent,
   lacksAdmin,
   isSuspended,
@@ -74,7 +74,7 @@ export function inventoryOf({
     ...(names.length > INVENTORY_MAX ? {} : { handlers: names }),
     sections: enabledServices(overrides),
     waiting: waiting.slice(0, INVENTORY_MAX),
-    ...(mistakes.length === 0 ? {} : { mistakes: mistakes.slice(0, INVENTORY_MAX) }),
+    ...(configErrors.length === 0 ? {} : { mistakes: configErrors.slice(0, INVENTORY_MAX) }),
     ...(silent.length === 0 ? {} : { silent: silent.slice(0, INVENTORY_MAX) }),
     ...(mismatches.length === 0 ? {} : { protocolMismatches: mismatches }),
     ...(lacksAdmin ? { lacksAdmin: true as const } : {}),

@@ -15,11 +15,11 @@ export async function rotaFindings(
     to: "all",
     check: "rota",
     problem: formatGap(problem, zones.get(problem.rota) ?? "UTC"),
-    advice: adviceOn(problem),
+    advice: hintOn(problem),
   }));
 }
 
-function adviceOn({ kind, rota, who }: CoverageGap): string {
+function hintOn({ kind, rota, who }: CoverageGap): string {
   if (kind === "no-way")
     return `fix the contact methods of ${who}, then: kapacitor oncall rehearse ${rota}`;
   return `arrange a swap: kapacitor oncall give ${rota} PERSON -from TIME -until TIME`;

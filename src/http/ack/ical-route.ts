@@ -21,7 +21,7 @@ export function calendarResponse(
   if (!path.endsWith(CALENDAR_END)) return undefined;
   const token = path.slice(CALENDAR_PATH.length, -CALENDAR_END.length);
   const rota = oncall.calendars.rotaOf(token);
-  if (rota === undefined || !oncall.roster.has(rota)) return undefined;
-  const calendar = rotaCalendar(oncall.roster, rota, oncall.people(), clock.now().ms);
+  if (rota === undefined || !oncall.directory.has(rota)) return undefined;
+  const calendar = rotaCalendar(oncall.directory, rota, oncall.people(), clock.now().ms);
   return new Response(method === "HEAD" ? null : calendarText(calendar), { headers: HEADERS });
 }

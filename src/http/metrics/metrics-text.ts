@@ -1,6 +1,6 @@
 /** Renders statistics in the Prometheus and OpenMetrics text formats. */
 
-import type { Pace } from "#lib/yield.ts";
+import type { TimeSlice } from "#lib/yield.ts";
 import { LongText } from "../middleware/long-list.ts";
 import type { Statistic } from "../services.ts";
 import type { MetricFamily } from "./metric-families.ts";
@@ -16,7 +16,7 @@ export interface Metric extends Pick<MetricFamily, "name" | "type" | "help"> {
 export async function metricsOf(
   families: readonly MetricFamily[],
   statistics: readonly Statistic[],
-  pace: Pace,
+  slice: TimeSlice,
 ): Promise<readonly Metric[]> {
   const found = families.map((family) => ({ family, samples: new Map<string, number>() }));
   const byStatistic = Map.groupBy(found, ({ family }) => family.statistic);
@@ -24,7 +24,7 @@ export async function metricsOf(
     for (const { family, samples } of byStatistic.get(statistic.name) ?? []) {
       addSamples(samples, family, statistic);
     }
-    await pace.yieldIfDue();
+    await slice.yieldIfDue();
   }
   return found.map(({ family: { name, type, help }, samples }) => ({ name, type, help, samples }));
 }
@@ -70,7 +70,7 @@ function escaped(value: string): string {
 export async function metricsText(
   metrics: readonly Metric[],
   form: MetricsFormat,
-  pace: Pace,
+  slice: TimeSlice,
 ): Promise<LongText> {
   const text = new LongText();
   for (const { name, type, help, samples } of metrics) {
@@ -80,7 +80,7 @@ export async function metricsText(
     text.add(`# HELP ${family} ${help}\n# TYPE ${family} ${type}\n`);
     for (const [labels, value] of samples) {
       text.add(`${sample}${labels} ${value}\n`);
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     }
   }
   if (form === "openmetrics") text.add("# EOF\n");

@@ -4,7 +4,7 @@
  */
 
 import { OK } from "#alert/level.ts";
-import type { Pace } from "#lib/yield.ts";
+import type { TimeSlice } from "#lib/yield.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { HttpServices, Statistic } from "../services.ts";
 import { httpStatistic } from "./http-counters.ts";
@@ -28,15 +28,15 @@ export function statisticsOf(
  */
 export async function gatherStatistics(
   services: StatisticSources,
-  pace: Pace,
+  slice: TimeSlice,
 ): Promise<readonly Statistic[]> {
   const found: Statistic[] = [];
   for (const tasks of services.tasks.slices(ALL_TASKS)) {
     for (const task of tasks) {
       found.push(...nodeStatistics(task, services));
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     }
-    await pace.yieldIfDue();
+    await slice.yieldIfDue();
   }
   return found.concat(otherStatistics(services, () => true));
 }

@@ -7,7 +7,7 @@
 
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { WHOLE_LIST_LENGTH_MAX } from "../limits.ts";
 import { NO_COMPRESSION, textResponse } from "../response.ts";
 
@@ -79,7 +79,7 @@ const INDENT = "    ";
 
 async function* chunksOf<Row>(list: LongList<Row>) {
   const { name, slices, item, before = {}, more = {}, clock } = list;
-  const pace = new Pace(clock);
+  const slice = new TimeSlice(clock);
   const first = Object.entries(before).map((property) => `\n${INDENT}${propertyText(property)},`);
   yield `{${first.join("")}\n${INDENT}${encodeJson(name)}: [`;
   let isEmpty = true;
@@ -93,10 +93,10 @@ async function* chunksOf<Row>(list: LongList<Row>) {
         yield text;
         text = "";
       }
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     }
     yield text;
-    await pace.yieldIfDue();
+    await slice.yieldIfDue();
   }
   yield isEmpty ? "]" : `\n${INDENT}]`;
   for (const property of Object.entries(more)) yield `,\n${INDENT}${propertyText(property)}`;

@@ -78,7 +78,7 @@ function showCluster(_call: RouteRequest, services: HttpServices): Response {
     id: view.clusterId,
     state: view.initialized ? "initialized" : "uninitialized",
     "local-member-id": view.localId,
-    ...(services.aside.isSuspended ? { "sends-alerts": false } : {}),
+    ...(services.suspension.isSuspended ? { "sends-alerts": false } : {}),
     members: view.members.filter((member) => member.status !== "removed").map(memberJson),
     encryption: keysJson(services.keyReport()),
   });
@@ -117,8 +117,8 @@ function issueToken({ user }: RouteRequest, { joinTokens }: HttpServices): Respo
   return jsonResponse({ token, valid: `${validMs / 1000}s` });
 }
 
-async function resume(_call: RouteRequest, { aside }: HttpServices): Promise<Response> {
-  await aside.resume();
+async function resume(_call: RouteRequest, { suspension }: HttpServices): Promise<Response> {
+  await suspension.resume();
   return noContent();
 }
 

@@ -8,7 +8,7 @@
 import { formatGoDuration } from "#lib/duration.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { uuid4 } from "#lib/uuid.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { goMemory } from "../metrics/go-memory.ts";
 import { gatherStatistics } from "../metrics/statistics.ts";
 import { LongText } from "../middleware/long-list.ts";
@@ -75,13 +75,13 @@ async function addStatistics(text: LongText, services: HttpServices): Promise<vo
     cluster_id: identity.clusterId(),
     server_id: identity.serverId,
   };
-  const pace = new Pace(services.clock);
+  const slice = new TimeSlice(services.clock);
   let before = "{";
-  for (const { name, tags, values } of await gatherStatistics(services, pace)) {
+  for (const { name, tags, values } of await gatherStatistics(services, slice)) {
     const entry = { name, tags: sorted({ ...tags, ...own }), values: shownValues(values) };
     text.add(`${before}"${uuid4(random)}":${encodeJson(entry)}`);
     before = ",";
-    await pace.yieldIfDue();
+    await slice.yieldIfDue();
   }
   text.add(before === "{" ? "{}" : "}");
 }

@@ -86,7 +86,7 @@ async function listEvents(call: RouteRequest, services: HttpServices): Promise<R
   const timelines = await timelinesOf(topics, services);
   const show = presenter(services, timelines);
   const shown = found.slice(0, EVENTS_LISTED_MAX);
-  await services.stuck.learn(shown.filter(({ state }) => state.level !== OK));
+  await services.orphans.learn(shown.filter(({ state }) => state.level !== OK));
   const listed = shown.map(show);
   return compactJsonResponse({ total: found.length, levels, events: listed });
 }
@@ -158,7 +158,7 @@ function recoveredMs(text: string): number {
  * Returns a function that converts an event to JSON. Data shared by all events is collected once.
  */
 function presenter(
-  { acks, delivery, silences, stuck, clock }: HttpServices,
+  { acks, delivery, silences, orphans, clock }: HttpServices,
   timelines: ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>,
 ): (found: ListedAlert) => unknown {
   const now = clock.now();
@@ -194,7 +194,7 @@ function presenter(
       duration: formatGoDuration(duration),
       tags: tags ?? null,
       task: state.task ?? "",
-      stuck: level === OK ? "" : stuck.why({ topic, state }),
+      stuck: level === OK ? "" : orphans.why({ topic, state }),
       silence: activeSilences.find(({ covers }) => covers(matched))?.id ?? "",
       changes: (timeline?.changes ?? []).map((change) => ({
         time: formatTime(change.time.ms, change.time.ns),

@@ -1,7 +1,7 @@
 /** `/alerts/kinds`: the handler kinds and their options, for the web UI's forms. */
 
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { optionWords } from "#handlers/options/option-words.ts";
+import { optionDocs } from "#handlers/options/option-docs.ts";
 import { jsonResponse } from "../response.ts";
 import { defineResource } from "../route.ts";
 
@@ -23,7 +23,7 @@ function list(): Response {
   const kinds = HANDLER_KINDS.map((kind) => ({
     name: kind.kind,
     doc: kind.doc,
-    options: optionWords(kind),
+    options: optionDocs(kind),
   }));
   return jsonResponse({ kinds });
 }

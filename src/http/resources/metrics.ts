@@ -1,6 +1,6 @@
 /** `/metrics`: the daemon's own metrics in the Prometheus format. */
 
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { METRIC_FAMILIES } from "../metrics/metric-families.ts";
 import { labelText, type Metric, metricsOf, metricsText } from "../metrics/metrics-text.ts";
 import { gatherStatistics } from "../metrics/statistics.ts";
@@ -29,9 +29,9 @@ export const metrics = defineResource({
 async function showMetrics({ request }: RouteRequest, services: HttpServices): Promise<Response> {
   const accepted = request.headers.get("accept") ?? "";
   const form = accepted.includes("application/openmetrics-text") ? "openmetrics" : "prometheus";
-  const pace = new Pace(services.clock);
-  const families = await metricsOf(METRIC_FAMILIES, await gatherStatistics(services, pace), pace);
-  const text = await metricsText([...own(services), ...families], form, pace);
+  const slice = new TimeSlice(services.clock);
+  const families = await metricsOf(METRIC_FAMILIES, await gatherStatistics(services, slice), slice);
+  const text = await metricsText([...own(services), ...families], form, slice);
   return text.toResponse({ "Content-Type": TYPES[form] });
 }
 

@@ -93,7 +93,7 @@ export const oncall = defineResource({
 
 async function showOncall({ query }: RouteRequest, services: HttpServices): Promise<Response> {
   const { clock, oncall: service } = services;
-  const nowMs = service.roster.now(clock.now().ms);
+  const nowMs = service.directory.now(clock.now().ms);
   const span = spanOf(query, nowMs);
   const wanted = query.get("rota");
   const selected = service.rotas().filter(({ id }) => wanted === null || id === wanted);
@@ -102,7 +102,7 @@ async function showOncall({ query }: RouteRequest, services: HttpServices): Prom
   const finder = service.gapFinder(await services.topicReads.health());
   const [shown, problems]: [object[], CoverageGap[]] = [[], []];
   for await (const rota of withYields(withOffHoursRotas(service, selected), clock)) {
-    const turns = shiftsBetween(service.roster, rota.id, span);
+    const turns = shiftsBetween(service.directory, rota.id, span);
     problems.push(...finder.find(rota, turns, nowMs));
     if (selected.includes(rota)) shown.push(rotaJson(service, rota, turns, nowMs));
   }
@@ -126,12 +126,12 @@ function withOffHoursRotas(service: OncallService, rotas: readonly Rota[]): read
 }
 
 function rotaJson(
-  { roster, swaps }: OncallService,
+  { directory, swaps }: OncallService,
   rota: Rota,
   turns: readonly Shift[],
   nowMs: number,
 ): object {
-  const { now, next } = nowAndNext(roster, rota.id, nowMs);
+  const { now, next } = nowAndNext(directory, rota.id, nowMs);
   return {
     ...rota,
     now: shiftJson(now),

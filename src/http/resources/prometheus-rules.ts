@@ -11,7 +11,7 @@ import type { ActiveAlert, Evaluation } from "#engine/prometheus/rule-report.ts"
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import { SECOND } from "#lib/duration.ts";
 import { formatTime, ZERO_TIME } from "#lib/time.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { ruleReportOf, usesPromql } from "#tasks/orphans/rule-reports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { compactJsonResponse, jsonResponse } from "../response.ts";
@@ -151,7 +151,7 @@ function timeOf(evaluation: Evaluation | undefined): string {
 /** Works in batches and yields in between, because there may be thousands of rules. */
 async function rulesOf(services: HttpServices): Promise<readonly Rule[]> {
   const { tasks, clock } = services;
-  const pace = new Pace(clock);
+  const slice = new TimeSlice(clock);
   const known = new Map<string, ParsedRules>();
   const rules: Rule[] = [];
   for (const all of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
@@ -162,11 +162,11 @@ async function rulesOf(services: HttpServices): Promise<readonly Rule[]> {
         const parsed = parseRules(task, services);
         known.set(task.id, parsed);
         batch.push(rulesIn(task, parsed.rules, services));
-        await pace.yieldIfDue();
+        await slice.yieldIfDue();
       }
       rules.push(...(await Promise.all(batch)).flat());
     }
-    await pace.yieldIfDue();
+    await slice.yieldIfDue();
   }
   parsedRulesCache.set(tasks, known);
   return rules;

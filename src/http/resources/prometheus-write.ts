@@ -8,7 +8,7 @@
 import { WriteRequestCursor } from "#ingest/prometheus/write-request.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { unpackedSize, unpackSteps } from "#lib/formats/snappy.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { ApiError, asText, badRequest, errorResponse, tooLarge } from "../errors.ts";
 import { WRITE_BODY_BYTES_MAX } from "../limits.ts";
 import { handleWrite } from "../middleware/write-handler.ts";
@@ -34,7 +34,7 @@ const response: RouteHandler = async (call, services) => {
         precision: "ns",
       }),
       async read(_call, sent) {
-        const message = await decompress(sent, new Pace(services.clock));
+        const message = await decompress(sent, new TimeSlice(services.clock));
         return {
           size: message.length,
           mark: () => `${message.length} ${Bun.hash.xxHash64(message)}`,
@@ -88,7 +88,7 @@ function checkStored({ histograms, exemplars }: WriteRequestCursor): void {
 }
 
 /** Yields to the event loop, because a message can expand to a hundred megabytes. */
-async function decompress(sent: Uint8Array, pace: Pace): Promise<Uint8Array> {
+async function decompress(sent: Uint8Array, slice: TimeSlice): Promise<Uint8Array> {
   const size = unpackedSize(sent) ?? 0;
   if (size > WRITE_BODY_BYTES_MAX) {
     throw tooLarge(`the message is larger than ${WRITE_BODY_BYTES_MAX} bytes`);
@@ -98,7 +98,7 @@ async function decompress(sent: Uint8Array, pace: Pace): Promise<Uint8Array> {
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     }
   } catch (error) {
     throw badRequest(`the message cannot be read: ${errorMessage(error)}`);

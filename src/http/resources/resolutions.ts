@@ -51,7 +51,7 @@ export const resolutions = defineResource({
 });
 
 async function resolveAlerts(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const { openAlerts, settings, stuck } = services;
+  const { openAlerts, settings, orphans } = services;
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid end json: ${body.error}`);
   if (!Value.Check(ResolveBody, body.value)) {
@@ -59,8 +59,8 @@ async function resolveAlerts(call: RouteRequest, services: HttpServices): Promis
   }
   const { force = false, user = "" } = body.value;
   const wanted = await selectAlerts(body.value, services);
-  await stuck.learn(wanted);
-  const canResolve = (alert: OpenAlert): boolean => force || stuck.why(alert) !== "";
+  await orphans.learn(wanted);
+  const canResolve = (alert: OpenAlert): boolean => force || orphans.why(alert) !== "";
   // A changed task may also have newer alerts. Leave those for the task to resolve.
   const resolvable = body.value.task === undefined ? [] : wanted.filter(canResolve);
   const alerts = resolvable.length > 0 ? resolvable : wanted;
@@ -93,9 +93,9 @@ async function selectAlerts(
   );
 }
 
-function rejectIfTaskRuns(alert: OpenAlert, force: boolean, { stuck }: HttpServices): void {
+function rejectIfTaskRuns(alert: OpenAlert, force: boolean, { orphans }: HttpServices): void {
   const { id, task = "" } = alert.state;
-  if (force || task === "" || stuck.why(alert) !== "") return;
+  if (force || task === "" || orphans.why(alert) !== "") return;
   const why = `task ${task} is running and will resolve event ${JSON.stringify(id)} itself`;
   const how = "use force to resolve it now, but it fires again if its condition still holds";
   throw new ApiError(409, `${why}; ${how}`);

@@ -1,6 +1,6 @@
 /** Combines messages from a broker into one engine write. */
 
-import type { ChunkPlace, EngineHost, WriteOutcome } from "#engine/ports.ts";
+import type { EngineHost, WriteDestination, WriteOutcome } from "#engine/ports.ts";
 import { ChainedCursor } from "#model/line-protocol/chained-cursor.ts";
 import { StructuredPointsCursor } from "#model/line-protocol/structured-points.ts";
 import { openWriteRequest } from "../prometheus/write-request.ts";
@@ -21,7 +21,7 @@ export type MessageFormat =
 /** After a partial write, `refused.first` is the index of the first invalid message. */
 export type MessageWriter = (
   messages: readonly Message[],
-  place: ChunkPlace,
+  place: WriteDestination,
 ) => Promise<WriteOutcome>;
 
 export function messageWriter(

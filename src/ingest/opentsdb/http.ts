@@ -7,7 +7,7 @@ import { gunzip } from "node:zlib";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
 import { OPENTSDB_BODY_BYTES_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
@@ -23,7 +23,7 @@ interface Refused {
   readonly error: string;
 }
 
-interface Refusal {
+interface Rejection {
   readonly status: number;
   readonly error: string;
 }
@@ -54,7 +54,7 @@ export class OpentsdbHttp {
   async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? "/", "http://host");
     const body = await bodyOf(request).catch(
-      (error: unknown): Refusal => ({ status: 400, error: errorMessage(error) }),
+      (error: unknown): Rejection => ({ status: 400, error: errorMessage(error) }),
     );
     if (request.method !== "POST" || !/^\/api\/put\/?$/.test(url.pathname)) {
       respondJson(response, 404, { error: { code: 404, message: "only POST /api/put is served" } });
@@ -81,7 +81,7 @@ export class OpentsdbHttp {
   /** Adds the points with backpressure, yielding to the event loop. Returns the rejected ones. */
   async #take(items: readonly unknown[]): Promise<readonly Refused[]> {
     const points = this.#points;
-    const pace = new Pace(this.#clock);
+    const slice = new TimeSlice(this.#clock);
     const errors: Refused[] = [];
     for (let at = 0; at < items.length; at += ITEMS_PER_STEP) {
       const taken: StructuredPoint[] = [];
@@ -96,7 +96,7 @@ export class OpentsdbHttp {
         errors.push({ datapoint: item, error: read.error });
       }
       await points.addAll(taken);
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     }
     return errors;
   }
@@ -106,7 +106,7 @@ function respondJson(response: ServerResponse, status: number, body: unknown): v
   response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
 }
 
-async function bodyOf(request: IncomingMessage): Promise<{ readonly text: string } | Refusal> {
+async function bodyOf(request: IncomingMessage): Promise<{ readonly text: string } | Rejection> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -125,7 +125,7 @@ async function bodyOf(request: IncomingMessage): Promise<{ readonly text: string
   return { text: unpacked.toString() };
 }
 
-function itemsOf(text: string): { readonly items: readonly unknown[] } | Refusal {
+function itemsOf(text: string): { readonly items: readonly unknown[] } | Rejection {
   const parsed = parseJson(text);
   if (!parsed.ok) return { status: 400, error: `Unable to parse the given JSON: ${parsed.error}` };
   return { items: Array.isArray(parsed.value) ? parsed.value : [parsed.value] };

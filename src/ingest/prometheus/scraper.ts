@@ -12,7 +12,7 @@ import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { Semaphore } from "#lib/semaphore.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
 import { SCRAPE_TARGETS_MAX, SCRAPES_IN_FLIGHT_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
@@ -202,12 +202,12 @@ export class Scraper {
     series: TargetSeries,
     atMs: number,
   ): Promise<[points: StructuredPoint[], samples: number]> {
-    const pace = new Pace(this.#options.clock);
+    const slice = new TimeSlice(this.#options.clock);
     const points: StructuredPoint[] = [];
     const isKnown = (text: string): boolean => series.has(text);
     let samples = 0;
     for (const sample of readMetrics(text, isOpenMetrics, isKnown)) {
-      if (++samples % SAMPLES_PER_YIELD === 0) await pace.yieldIfDue();
+      if (++samples % SAMPLES_PER_YIELD === 0) await slice.yieldIfDue();
       const { series: name, metric, value, timeMs = atMs } = sample;
       // Exporters use NaN for missing values.
       if (!Number.isNaN(value)) points.push(series.point(name, metric, value, timeMs));

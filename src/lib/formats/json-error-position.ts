@@ -5,14 +5,14 @@ const MARK = /[{}[\],:]/y;
 const TEXT = /"(?:[^"\\\p{Cc}]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/uy;
 const OTHER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?(?![\w.])|(?:true|false|null)(?!\w)/y;
 
-type Wanted = "value" | "value or ]" | "key" | "key or }" | ":" | ", or end";
+type Expected = "value" | "value or ]" | "key" | "key or }" | ":" | ", or end";
 
 /**
  * Returns the 1-based line of the first invalid token, or the last line if the text is truncated.
  */
 export function jsonErrorLine(text: string): number {
   const open: string[] = [];
-  let wanted: Wanted = "value";
+  let wanted: Expected = "value";
   let at = 0;
   const take = (pattern: RegExp): string | undefined => {
     pattern.lastIndex = at;
@@ -26,7 +26,7 @@ export function jsonErrorLine(text: string): number {
     const mark = take(MARK);
     const isText = mark === undefined && take(TEXT) !== undefined;
     const isValue = isText || (mark === undefined && take(OTHER) !== undefined);
-    const next: Wanted | undefined = isValue
+    const next: Expected | undefined = isValue
       ? afterValue(wanted, isText)
       : afterMark(wanted, mark, open);
     if (next === undefined) return lineAt(text, start);
@@ -39,12 +39,16 @@ export function jsonErrorLine(text: string): number {
 }
 
 /** Returns the next expected token after a value, or `undefined` if no value is allowed here. */
-function afterValue(wanted: Wanted, isText: boolean): Wanted | undefined {
+function afterValue(wanted: Expected, isText: boolean): Expected | undefined {
   if (wanted === "key" || wanted === "key or }") return isText ? ":" : undefined;
   return wanted === "value" || wanted === "value or ]" ? ", or end" : undefined;
 }
 
-function afterMark(wanted: Wanted, mark: string | undefined, open: string[]): Wanted | undefined {
+function afterMark(
+  wanted: Expected,
+  mark: string | undefined,
+  open: string[],
+): Expected | undefined {
   const isValue = wanted === "value" || wanted === "value or ]";
   switch (mark) {
     case "{":

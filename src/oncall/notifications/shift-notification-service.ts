@@ -45,7 +45,7 @@ export interface ShiftNotificationDeps {
   readonly log: Log;
   readonly sender: ShiftNotificationSender;
   readonly oncall: {
-    readonly roster: DirectoryService;
+    readonly directory: DirectoryService;
     people(): readonly PersonDefinition[];
     rotas(): readonly Rota[];
   };
@@ -63,7 +63,7 @@ export class ShiftNotificationService {
 
   constructor(deps: ShiftNotificationDeps) {
     this.#deps = deps;
-    deps.oncall.roster.onChange(() => {
+    deps.oncall.directory.onChange(() => {
       this.#plannedMs = Number.NEGATIVE_INFINITY;
     });
   }
@@ -100,17 +100,17 @@ export class ShiftNotificationService {
 
   async #plan(): Promise<readonly ShiftNotification[]> {
     const { clock, oncall } = this.#deps;
-    const { roster } = oncall;
+    const { directory } = oncall;
     const nowMs = clock.now().ms;
     for (const [id, until] of this.#submitted) if (until <= nowMs) this.#submitted.delete(id);
     const people = oncall.people();
     const named = namesOf(people);
-    const notifications = roster
+    const notifications = directory
       .changedSwaps(nowMs - SWAP_NOTIFICATION_MS)
-      .flatMap((swap) => swapNotifications(roster, swap, named));
+      .flatMap((swap) => swapNotifications(directory, swap, named));
     const span = { from: nowMs, until: nowMs + DAY_MS + 2 * SHIFT_REMINDERS_PLAN_MS };
     for await (const { id } of withYields(oncall.rotas(), clock)) {
-      notifications.push(...shiftReminders(roster, id, span, named));
+      notifications.push(...shiftReminders(directory, id, span, named));
     }
     const known = new Set(people.map(({ id }) => id));
     return notifications.filter(({ who }) => known.has(who));

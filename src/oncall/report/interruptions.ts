@@ -56,7 +56,7 @@ interface Track {
   taskName: string;
   beganMs: number;
   readonly notices: PersonNotification[];
-  readonly holders: NonNullable<HistoryEvent["holders"]>[number][];
+  readonly assignees: NonNullable<HistoryEvent["assignees"]>[number][];
   /** At least one handler has sent it. */
   wasSent: boolean;
 }
@@ -85,7 +85,7 @@ export class InterruptionReader {
       taskName,
       beganMs: dataTime.ms,
       notices: [],
-      holders: [],
+      assignees: [],
       wasSent: false,
     };
     if (level === OK) {
@@ -100,7 +100,7 @@ export class InterruptionReader {
     if (taskName !== "") track.taskName = taskName;
     const notices = this.#notificationsOf(event);
     track.notices.push(...notices);
-    track.holders.push(...(event.holders ?? []));
+    track.assignees.push(...(event.assignees ?? []));
     track.wasSent ||= event.ends.some((end) => outcomeOf(end) === "told");
     if (notices.length > 0 || track.message === "") track.message = event.message;
     if (previousLevel === OK) this.#end(key);
@@ -127,14 +127,14 @@ export class InterruptionReader {
     const track = this.#tracks.get(key);
     this.#tracks.delete(key);
     if (track === undefined) return;
-    const { notices, holders, wasSent, ...known } = track;
+    const { notices, assignees, wasSent, ...known } = track;
     const sorted = notices.toSorted((a, b) => a.atMs - b.atMs);
     const [first] = sorted;
     if (first === undefined) {
       if (wasSent) this.#others.push(track.beganMs);
       return;
     }
-    const holder = mergeAssignees(holders).find(({ atMs }) => atMs >= first.atMs);
+    const holder = mergeAssignees(assignees).find(({ atMs }) => atMs >= first.atMs);
     this.#interruptions.push({
       ...known,
       notices: sorted,

@@ -12,7 +12,7 @@ import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topic-table.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { Clock } from "#lib/clock.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
 import { ORPHAN_CACHE_MAX, ORPHAN_CACHE_MS } from "../limits.ts";
 import type { Language } from "../ports.ts";
@@ -137,14 +137,14 @@ export class OrphanedAlerts {
   async #isRenamed(id: string, before: Pick<StoredTask, "script" | "vars">): Promise<boolean> {
     const { clock, tasks } = this.#deps;
     if (tasks.get(id) !== undefined) return false;
-    const pace = new Pace(clock);
+    const slice = new TimeSlice(clock);
     for (const rows of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
       const isSuspended = rows.some(
         ({ script, status, vars }) =>
           status === "enabled" && script === before.script && Bun.deepEquals(vars, before.vars),
       );
       if (isSuspended) return true;
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     }
     return false;
   }

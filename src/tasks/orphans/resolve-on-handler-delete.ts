@@ -19,7 +19,7 @@ export interface ResolveOnDeleteDeps {
   /** Returns an alert's timeline on this member, or `undefined` if it has none. */
   readonly timeline: (topic: string, id: string) => AlertTimeline | undefined;
   readonly openAlerts: Pick<OpenAlerts, "end" | "whole">;
-  readonly stuck: Pick<OrphanedAlerts, "learn" | "whyLeft">;
+  readonly orphans: Pick<OrphanedAlerts, "learn" | "whyLeft">;
 
   readonly clock: Clock;
 }
@@ -46,7 +46,7 @@ export function withResolveOnDelete(deps: ResolveOnDeleteDeps): HandlerDefinitio
 async function orphanedAlerts(
   topic: string,
   handler: string,
-  { handlers, openAlerts, reads, timeline, stuck }: ResolveOnDeleteDeps,
+  { handlers, openAlerts, reads, timeline, orphans }: ResolveOnDeleteDeps,
 ): Promise<readonly OpenAlert[]> {
   const states = (await reads.events(topic, INFO)) ?? [];
   if (states.length === 0) return [];
@@ -62,9 +62,9 @@ async function orphanedAlerts(
     return own ?? known.handlers.find((one) => isGone(one.handler))?.outcome;
   };
   const open = states.map((state) => openAlerts.whole({ topic, state }));
-  await stuck.learn(open);
+  await orphans.learn(open);
   const wanted = open.filter((alert) => (outcomeAt(alert) ?? "unwanted") !== "unwanted");
-  return wanted.filter((alert) => stuck.whyLeft(alert) !== "");
+  return wanted.filter((alert) => orphans.whyLeft(alert) !== "");
 }
 
 async function resolveOrphans(
@@ -73,7 +73,7 @@ async function resolveOrphans(
   left: readonly OpenAlert[],
   deps: ResolveOnDeleteDeps,
 ): Promise<void> {
-  const reasons = Map.groupBy(left, (alert) => deps.stuck.whyLeft(alert));
+  const reasons = Map.groupBy(left, (alert) => deps.orphans.whyLeft(alert));
   for (const [why, alerts] of reasons) {
     await deps.openAlerts.end(alerts, `The handler ${handler} was deleted, and ${why}.`);
   }

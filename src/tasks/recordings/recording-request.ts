@@ -19,7 +19,7 @@ import type { BatchRequest, QueryRequest, StreamRequest } from "./recording-serv
 const Text = maybe(Type.String());
 const id = maybe(Type.String({ description: "Random when empty." }));
 const time = maybe(Type.String({ description: "RFC 3339." }));
-const pace = {
+const timing = {
   "recording-time": maybe(Type.Boolean({ description: "Keep the recorded times." })),
   clock: maybe(Type.String({ description: "fast or real." })),
 };
@@ -33,9 +33,9 @@ export const QueryBody = Type.Object({
   type: maybe(Type.String({ description: "stream or batch." })),
   cluster,
 });
-export const ReplayBody = Type.Object({ id, task: Text, recording: Text, ...pace });
-export const LiveBatchBody = Type.Object({ id, task: Text, start: time, stop: time, ...pace });
-export const LiveQueryBody = Type.Object({ id, task: Text, query: Text, cluster, ...pace });
+export const ReplayBody = Type.Object({ id, task: Text, recording: Text, ...timing });
+export const LiveBatchBody = Type.Object({ id, task: Text, start: time, stop: time, ...timing });
+export const LiveQueryBody = Type.Object({ id, task: Text, query: Text, cluster, ...timing });
 
 /** Throws an `invalid` `TaskError`, like all parsers in this file. */
 export function parseStreamRequest(input: unknown): StreamRequest {

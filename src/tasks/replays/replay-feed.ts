@@ -26,7 +26,7 @@ export interface FeedOptions {
   /** The start time of the replay. */
   readonly zero: Time;
   readonly recordingTime: boolean;
-  readonly pace: ReplayClock;
+  readonly speed: ReplayClock;
   readonly signal: AbortSignal;
   /**
    * Returns a promise that resolves when the task has caught up, or `undefined` if it already has.
@@ -41,7 +41,7 @@ export async function feedStream(
   push: (point: Point) => void,
 ): Promise<void> {
   const reader = new LineProtocolReader(new SeriesTable());
-  const pace = new ReplayPacer(options);
+  const pacer = new ReplayPacer(options);
   let shift: Shift | undefined;
   for await (const { db, rp, body } of recorded) {
     const now = options.clock.now();
@@ -50,7 +50,7 @@ export async function feedStream(
     for (const point of points) {
       shift ??= new Shift(options.zero, { ms: point.timeMs, ns: point.timeNs });
       const due = shift.time(point.timeMs, point.timeNs);
-      if (pace.mustWait(due)) await pace.wait(due);
+      if (pacer.mustWait(due)) await pacer.wait(due);
       push(options.recordingTime ? point : at(point, due));
     }
   }
@@ -62,14 +62,14 @@ export async function feedBatches(
   options: FeedOptions,
   push: (query: number, batch: TaskBatch | Time) => void,
 ): Promise<void> {
-  const pace = new ReplayPacer(options);
+  const pacer = new ReplayPacer(options);
   const queues = await Promise.all(queries.map((batches) => BatchQueue.open(batches)));
   const feeds = queues.map((queue, query) => new BatchFeed(queue, query, options));
   try {
     for (;;) {
       const [first] = feeds.filter((feed) => feed.due !== undefined).sort(compareFeeds);
       if (first?.due === undefined) return;
-      if (pace.mustWait(first.due)) await pace.wait(first.due);
+      if (pacer.mustWait(first.due)) await pacer.wait(first.due);
       const batch = first.batch();
       if (batch !== undefined) push(first.query, batch);
       await first.queue.advance();
@@ -164,16 +164,16 @@ class ReplayPacer {
   }
 
   mustWait(due: Time): boolean {
-    const { clock, pace, signal } = this.#options;
+    const { clock, speed, signal } = this.#options;
     if (signal.aborted || clock.monoMs() >= this.#sliceEndMs) return true;
-    return pace === "real" && this.#untilMs(due) > 0;
+    return speed === "real" && this.#untilMs(due) > 0;
   }
 
   /** Rejects with the signal's reason. */
   async wait(due: Time): Promise<void> {
-    const { clock, pace, signal } = this.#options;
+    const { clock, speed, signal } = this.#options;
     signal.throwIfAborted();
-    const delayMs = pace === "real" ? Math.max(0, this.#untilMs(due)) : 0;
+    const delayMs = speed === "real" ? Math.max(0, this.#untilMs(due)) : 0;
     // Remove the abort listener after each wait, because a replay can wait once per point.
     await new Promise<void>((resolve, reject) => {
       const stop = (): void => {

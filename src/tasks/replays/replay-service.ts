@@ -290,10 +290,10 @@ export class ReplayService {
       this.#running.set(replay.id, { task: run.task.id, engine });
       const signal = AbortSignal.any([run.signal, died.signal]);
       const { zero } = run;
-      const { recordingTime, clock: pace } = replay;
+      const { recordingTime, clock: speed } = replay;
       const target = { engine, task: run.task.id, queries };
       const caughtUp = (): Promise<void> | undefined => engine.caughtUp();
-      await run.data.feed({ clock, zero, recordingTime, pace, signal, caughtUp }, target);
+      await run.data.feed({ clock, zero, recordingTime, speed, signal, caughtUp }, target);
       died.signal.throwIfAborted();
       const stats = engine.stats(run.task.id);
       await engine.stop(run.task.id);

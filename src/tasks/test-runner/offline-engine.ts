@@ -25,7 +25,7 @@ import type { Time } from "#lib/time.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { NULL_TOPIC_STORE } from "#storage/topic-states.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
-import { OfflinePorts } from "./offline-outside.ts";
+import { OfflinePorts } from "./offline-ports.ts";
 
 /** The registries and functions that offline runs need. They can be reused across runs. */
 export interface OfflineDeps {

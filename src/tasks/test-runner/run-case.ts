@@ -40,7 +40,7 @@ import {
   type OfflineOptions,
   type RaisedEvent,
 } from "./offline-engine.ts";
-import { postLine } from "./offline-outside.ts";
+import { postLine } from "./offline-ports.ts";
 import { queriesOf } from "./offline-script.ts";
 import { openRecording, pushBatch, type RecordingFeed } from "./recording-feed.ts";
 import { batchLine, eventLine, nanosOf, pointLine, timeText } from "./text-forms.ts";
@@ -181,7 +181,7 @@ class CaseRun {
       case "events":
         return lines(this.#offline?.events.map(({ event }) => eventLine(event)) ?? []);
       case "told":
-        return lines(this.#offline?.events.flatMap(toldLines) ?? []);
+        return lines(this.#offline?.events.flatMap(notifiedLines) ?? []);
       case "sent":
         return lines(this.#offline?.events.flatMap(sentLines) ?? []);
       case "errors":
@@ -434,10 +434,10 @@ function withTime(line: string): string {
 }
 
 /** Lines with the event as JSON, one for each handler that gets it, or one with `(nobody)`. */
-function toldLines({ event, previousLevel, handlers }: RaisedEvent): readonly string[] {
-  const told = handlers.length === 0 ? ["(nobody)"] : handlers;
+function notifiedLines({ event, previousLevel, handlers }: RaisedEvent): readonly string[] {
+  const names = handlers.length === 0 ? ["(nobody)"] : handlers;
   const data = encodeAlertData({ event, previousLevel });
-  return told.map((handler) => `${event.topic} ${handler} ${data}`);
+  return names.map((handler) => `${event.topic} ${handler} ${data}`);
 }
 
 /** Lines with the event's message, one for each handler that sends it. */

@@ -20,7 +20,7 @@ export interface RuleOptions {
 
 /** The alert property for each level, which is also the name of its var. */
 export const PROPERTIES = { INFO: "info", WARNING: "warn", CRITICAL: "crit" } as const;
-const LEVEL_WORDS = { INFO: "Information", WARNING: "Warning", CRITICAL: "Critical" } as const;
+const LEVEL_LABELS = { INFO: "Information", WARNING: "Warning", CRITICAL: "Critical" } as const;
 
 /** Formats floats with full precision and without digit grouping. */
 const DIGITS = { useGrouping: false, maximumFractionDigits: 20 } as const;
@@ -48,18 +48,18 @@ interface Var {
   readonly value: number;
 }
 
-const UNIT_WORDS = new Map([
+const UNIT_LABELS = new Map([
   [1000, "seconds"],
   [60_000, "minutes"],
   [3_600_000, "hours"],
 ]);
 
-const unitWord = ({ counts, "unit-ms": ms }: Held): string =>
-  counts === "points" ? "points" : (UNIT_WORDS.get(ms) ?? `times ${duration(ms)}`);
+const unitLabel = ({ counts, "unit-ms": ms }: Held): string =>
+  counts === "points" ? "points" : (UNIT_LABELS.get(ms) ?? `times ${duration(ms)}`);
 
 function varsOf({ held, levels }: Rule): readonly Var[] {
   const varOf = ({ level, value }: LevelThreshold, when: string): Var => ({
-    comment: `${LEVEL_WORDS[level]} ${when}`,
+    comment: `${LEVEL_LABELS[level]} ${when}`,
     name: PROPERTIES[level],
     value,
   });
@@ -69,7 +69,7 @@ function varsOf({ held, levels }: Rule): readonly Var[] {
   const { operator, value } = held;
   return [
     { comment: `Bad ${OPERATOR_WORDS[operator]} this`, name: "limit", value },
-    ...levels.map((one) => varOf(one, `after so many ${unitWord(held)}`)),
+    ...levels.map((one) => varOf(one, `after so many ${unitLabel(held)}`)),
   ];
 }
 

@@ -211,7 +211,7 @@ test("who took an alert stands with the level that it had, once, with the last c
   await raise(OK);
   take("late");
   const { events } = await read(history, clock);
-  expect(events.map(({ holders }) => holders)).toEqual([
+  expect(events.map(({ assignees }) => assignees)).toEqual([
     undefined,
     [
       { who: "anna", comment: "on it", atMs: ms },

@@ -96,5 +96,5 @@ test("who took an alert is known to all, by the clock of the one that is asked",
   const at = { ms: NOW_MS + 120_000, ns: 0 };
   b.own.recorder.recordAck({ ...of, who: "anna", comment: "on it", at });
   const [one] = (await read(a.history, clock)).events;
-  expect(one?.holders).toEqual([{ who: "anna", comment: "on it", atMs: NOW_MS }]);
+  expect(one?.assignees).toEqual([{ who: "anna", comment: "on it", atMs: NOW_MS }]);
 });

@@ -71,7 +71,7 @@ test("a query goes to the default database unless it names another", async () =>
 test("a hanging database does not block queries to another", async () => {
   const queries = queriesOf(both());
   const stop = new AbortController();
-  const stuck = queries.open({ text: "up", cluster: "there" }).run(now, take, stop.signal);
+  const orphans = queries.open({ text: "up", cluster: "there" }).run(now, take, stop.signal);
   const answered = await queries.open({ text: "up", cluster: "" }).run(now, take, never);
   expect(answered).toEqual({ isWhole: true, remarks: [] });
   await until("it was asked", () => hanging.questions.length > 0);
@@ -79,7 +79,7 @@ test("a hanging database does not block queries to another", async () => {
   expect(question?.path).toBe("/select/0/prometheus/api/v1/query");
   expect(question?.headers.get("Authorization")).toBe("Bearer t0ken");
   stop.abort(new Error("the task was stopped"));
-  await expect(stuck).rejects.toThrow("the task was stopped");
+  await expect(orphans).rejects.toThrow("the task was stopped");
 });
 
 test("the default Prometheus is on localhost, and can be disabled", () => {

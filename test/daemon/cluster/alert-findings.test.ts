@@ -51,7 +51,7 @@ test("the doctor lists health alerts, except those it checks itself", async () =
   const nothing = { clusterId: "", localId: "a", members: [], checks: [], clocks: [] } as const;
   const doctor = withAlertFindings(
     { examine: async () => ({ ...nothing, localId: "a" as MemberId, problems: [] }) },
-    { openAlerts: { all: async () => open }, stuck: { learn: async () => {}, why: () => "" } },
+    { openAlerts: { all: async () => open }, orphans: { learn: async () => {}, why: () => "" } },
   );
   const { problems } = await doctor.examine();
   expect(problems.map(({ check, problem }) => `${check}: ${problem}`)).toEqual([

@@ -7,7 +7,7 @@ import { RULE_REPORT, readRuleReport } from "#engine/prometheus/rule-report.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
 import type { FakeAlerts } from "#test/support/fake-alerts.ts";
-import { type FakeResult, type FakeSeries, giving } from "#test/support/fake-outside.ts";
+import { type FakeResult, type FakeSeries, giving } from "#test/support/fake-ports.ts";
 
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 50; i++) await Promise.resolve();

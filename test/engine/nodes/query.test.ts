@@ -8,7 +8,7 @@ import { ForwardingNode } from "#engine/receiver.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
-import { type FakeResult, giving } from "#test/support/fake-outside.ts";
+import { type FakeResult, giving } from "#test/support/fake-ports.ts";
 
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 50; i++) await Promise.resolve();

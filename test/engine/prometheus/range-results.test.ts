@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import type { OpenPromQuery, PromRange } from "#engine/io-ports.ts";
 import { RangeResults } from "#engine/prometheus/range-results.ts";
 import { makeSeries } from "#model/series.ts";
-import { giving } from "#test/support/fake-outside.ts";
+import { giving } from "#test/support/fake-ports.ts";
 import fc from "#test/support/fc.ts";
 
 const EVERY_MS = 10_000;

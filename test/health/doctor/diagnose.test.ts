@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberId, MemberStatus, MemberView } from "#cluster/ports.ts";
-import { diagnose, type Gathered } from "#health/doctor/diagnose.ts";
+import { type CollectedReport, diagnose } from "#health/doctor/diagnose.ts";
 import type { MemberFacts, MemberReport, PathCheck, PathCheckName } from "#health/doctor/report.ts";
 import { singleFailureDomain } from "#health/doctor/single-failure-domain.ts";
 
@@ -66,7 +66,7 @@ function checks(
   );
 }
 
-const report = (id: MemberId, more: Partial<MemberReport> = {}): Gathered => ({
+const report = (id: MemberId, more: Partial<MemberReport> = {}): CollectedReport => ({
   id,
   report: {
     facts: facts(id),
@@ -81,8 +81,8 @@ const report = (id: MemberId, more: Partial<MemberReport> = {}): Gathered => ({
 const ALL = view(viewed(A), viewed(B), viewed(C));
 
 /** `from > to check: problem`. */
-const lines = (cluster: ClusterView, gathered: readonly Gathered[]): readonly string[] =>
-  diagnose(cluster, gathered).map(
+const lines = (cluster: ClusterView, collected: readonly CollectedReport[]): readonly string[] =>
+  diagnose(cluster, collected).map(
     ({ from, to, check, problem }) => `${from} > ${to} ${check}: ${problem}`,
   );
 
@@ -97,17 +97,17 @@ describe("members that are gone", () => {
     ["unresolved", `all > ${C} member: it is unreachable (failed): its host name does not resolve`],
   ] as const)("%s: one line, not one per check", (fault, wanted) => {
     const faults = { [`${C} *`]: fault };
-    const gathered = [
+    const collected = [
       report(A, { checks: checks([B, C], faults) }),
       report(B, { checks: checks([A, C], faults) }),
       { id: C, error: "timeout" },
     ];
-    expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), gathered)).toEqual([wanted]);
+    expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), collected)).toEqual([wanted]);
   });
 
   test("a reachable member that sends no report is listed", () => {
-    const gathered = [report(A), report(B), { id: C, error: "no answer in time" }];
-    expect(lines(ALL, gathered)).toEqual([
+    const collected = [report(A), report(B), { id: C, error: "no answer in time" }];
+    expect(lines(ALL, collected)).toEqual([
       `all > ${C} member: it returned no report: no answer in time`,
     ]);
   });
@@ -143,19 +143,19 @@ describe("members that are gone", () => {
       [`${C} gossip-tcp`]: "closed",
       [`${C} rpc`]: "closed",
     } as const;
-    const gathered = [
+    const collected = [
       report(A, { checks: checks([B, C], faults) }),
       report(B, { checks: checks([A, C], faults) }),
       { id: C, error: "the peer closed before its hello" },
     ];
-    expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), gathered)).toEqual([
+    expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), collected)).toEqual([
       `all > ${C} keys: it rejects the other members: it may have no encryption key in common with them`,
     ]);
   });
 
   test("a member that responds although it is marked dead", () => {
-    const gathered = [report(A), report(B), report(C)];
-    expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), gathered)).toEqual([
+    const collected = [report(A), report(B), report(C)];
+    expect(lines(view(viewed(A), viewed(B), viewed(C, "dead")), collected)).toEqual([
       `all > ${C} member: it responds, but its status here is failed`,
     ]);
   });
@@ -163,12 +163,12 @@ describe("members that are gone", () => {
 
 describe("connectivity between members", () => {
   test("a failure seen by all members is one finding, and one seen by a single member names it", () => {
-    const gathered = [
+    const collected = [
       report(A, { checks: checks([B, C], { [`${C} api`]: "refused", [`${B} rpc`]: "silent" }) }),
       report(B, { checks: checks([A, C], { [`${C} api`]: "refused" }) }),
       report(C),
     ];
-    expect(lines(ALL, gathered)).toEqual([
+    expect(lines(ALL, collected)).toEqual([
       `${A} > ${B} rpc: RPC fails at ${B}:1: timed out`,
       `all > ${C} api: the API fails at ${C}:1: connection refused`,
     ]);
@@ -181,12 +181,12 @@ describe("connectivity between members", () => {
       ]),
     );
     for (const fault of Object.values(faults)) {
-      const gathered = [
+      const collected = [
         report(A, { checks: checks([B, C], { [`${C} gossip-udp`]: fault }) }),
         report(B),
         report(C),
       ];
-      for (const { advice } of diagnose(ALL, gathered)) expect(advice.length).toBeGreaterThan(10);
+      for (const { advice } of diagnose(ALL, collected)) expect(advice.length).toBeGreaterThan(10);
     }
   });
 });
@@ -199,8 +199,8 @@ describe("members that disagree", () => {
     ["keys", { keys: ["22", "0011aabb"] }, `0011aabb on ${A}, ${B}; 22,0011aabb on ${C}`],
     ["redundancy", { redundancy: 0 }, `2 on ${A}, ${B}; 0 on ${C}`],
   ])("%s", (check, more, wanted) => {
-    const gathered = [report(A), report(B), report(C, { facts: facts(C, more) })];
-    expect(lines(ALL, gathered)).toEqual([
+    const collected = [report(A), report(B), report(C, { facts: facts(C, more) })];
+    expect(lines(ALL, collected)).toEqual([
       `all > all ${check}: the members do not have the same ${check}: ${wanted}`,
     ]);
   });
@@ -208,12 +208,12 @@ describe("members that disagree", () => {
   test("a different cluster ID is reported once, without its consequences", () => {
     const strange = facts(C, { clusterId: "c2", version: "9" });
     const faults = { [`${C} gossip-udp`]: "silent", [`${C} gossip-tcp`]: "other-member" } as const;
-    const gathered = [
+    const collected = [
       report(A, { heard: [strange], checks: checks([B, C], faults) }),
       report(B),
       { id: C, error: "the peer belongs to another cluster" },
     ];
-    expect(lines(ALL, gathered)).toEqual([
+    expect(lines(ALL, collected)).toEqual([
       `all > ${C} cluster: it belongs to cluster c2, not to c1`,
     ]);
   });
@@ -221,12 +221,12 @@ describe("members that disagree", () => {
   test("lists of members", () => {
     const known = [A, B].map((id) => ({ id, status: "alive" as const }));
     const D = "dddddddd";
-    const gathered = [
+    const collected = [
       report(A),
       report(B, { members: [...known, { id: C, status: "alive" }, { id: D, status: "alive" }] }),
       report(C, { members: known }),
     ];
-    expect(lines(ALL, gathered)).toEqual([
+    expect(lines(ALL, collected)).toEqual([
       `all > ${B} cluster: it also knows ${D}`,
       `all > ${C} cluster: it does not know ${C}`,
     ]);

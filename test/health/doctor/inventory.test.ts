@@ -14,7 +14,7 @@ const same: Inventory = {
 
 const told = (...members: readonly Partial<Inventory>[]): readonly string[] =>
   inventoryProblems(
-    members.map((one, i) => ({ name: "abc".charAt(i), holdings: { ...same, ...one } })),
+    members.map((one, i) => ({ name: "abc".charAt(i), inventory: { ...same, ...one } })),
   ).map(({ from, to, check, problem }) => `${from}→${to} ${check}: ${problem}`);
 
 test("no findings if all members agree or there is only one", () => {
@@ -36,9 +36,9 @@ test("missing items give one finding per set of members", () => {
 
 test("too many tasks to compare are not compared", () => {
   const { tasks: _, ...others } = same;
-  const members = [others, { ...same, tasks: ["x"] }].map((holdings, i) => ({
+  const members = [others, { ...same, tasks: ["x"] }].map((inventory, i) => ({
     name: `${i}`,
-    holdings,
+    inventory,
   }));
   expect(inventoryProblems(members)).toEqual([]);
 });

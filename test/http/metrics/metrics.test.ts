@@ -6,7 +6,7 @@ import { METRIC_FAMILIES, type MetricFamily } from "#http/metrics/metric-familie
 import { type MetricsFormat, metricsOf, metricsText } from "#http/metrics/metrics-text.ts";
 import type { Statistic } from "#http/services.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 
 const statistics: readonly Statistic[] = [
   { name: "m", tags: { task: 'a"\\\n', node: "x" }, values: { good: 2, bad: 1 } },
@@ -22,10 +22,10 @@ const family: MetricFamily = {
   value: { result: { good: "good", bad: "bad" } },
 };
 
-const pace = new Pace(new VirtualClock());
+const slice = new TimeSlice(new VirtualClock());
 
 async function textOf(form: MetricsFormat): Promise<string> {
-  const text = await metricsText(await metricsOf([family], statistics, pace), form, pace);
+  const text = await metricsText(await metricsOf([family], statistics, slice), form, slice);
   return text.toResponse().text();
 }
 
@@ -47,7 +47,7 @@ k_things_total{task="a\\"\\\\\\n",result="bad"} 1
 
   test("come in base units", async () => {
     const seconds = { ...family, value: "good", per: 1_000 } as const;
-    const [metric] = await metricsOf([seconds], statistics, pace);
+    const [metric] = await metricsOf([seconds], statistics, slice);
     expect([...(metric?.samples.values() ?? [])]).toEqual([0.005]);
   });
 });
@@ -72,7 +72,7 @@ const promtool = Bun.which("promtool");
 describe.skipIf(promtool === null)("promtool", () => {
   test("finds nothing wrong with names, units and rules", async () => {
     const metrics = METRIC_FAMILIES.map((each) => ({ ...each, samples: new Map([["", 1]]) }));
-    const text = await (await metricsText(metrics, "prometheus", pace)).toResponse().bytes();
+    const text = await (await metricsText(metrics, "prometheus", slice)).toResponse().bytes();
     const check = (...words: string[]) =>
       Bun.spawnSync([promtool ?? "", "check", ...words], {
         stdin: text,

@@ -17,7 +17,7 @@ const NO_HANDLERS = { list: () => [], topics: () => [] };
 export function openAlertsOf(
   { topics, tasks, language, clock, handlers = NO_HANDLERS }: Base,
   publish: (event: AlertEvent, scope: "cluster" | "local") => void = () => {},
-): Pick<HttpServices, "openAlerts" | "stuck"> {
+): Pick<HttpServices, "openAlerts" | "orphans"> {
   return {
     openAlerts: new OpenAlerts({
       clock,
@@ -27,7 +27,7 @@ export function openAlertsOf(
       settled: async () => {},
       isDeleted: () => false,
     }),
-    stuck: new OrphanedAlerts({
+    orphans: new OrphanedAlerts({
       tasks,
       language,
       clock,

@@ -61,7 +61,7 @@ export interface AlertOptions {
   /** Events that may wait for one handler, and requests of one at a time. */
   readonly waitingMax: number;
   readonly inFlightMax: number;
-  readonly planted: ReadonlySet<InjectedAlertBug>;
+  readonly injected: ReadonlySet<InjectedAlertBug>;
 }
 
 /** A busy member refuses one call of so many. */
@@ -218,7 +218,7 @@ export class AlertProgram implements Program {
         boot: processBoot,
         delayMs,
         fullSyncMs,
-        injectedBugs: options.planted,
+        injectedBugs: options.injected,
         isInline: (topic) => topic.startsWith("main:"),
       },
     );

@@ -9,7 +9,7 @@
 import { type Random, SeededRandom, shuffle } from "#lib/random.ts";
 import { CALM, type NetworkFaults } from "../world/network.ts";
 import { type AlertPlan, drawAlertPlan } from "./alert-plan.ts";
-import { drawOutage, drawPlaces, drawUpgrade, type Outage, type Place } from "./places.ts";
+import { drawOutage, drawPlaces, drawUpgrade, type Outage, type Place } from "./failure-domains.ts";
 
 /** The faults of members, their hosts and the network. */
 export const FAULT_KINDS = [

@@ -6,7 +6,7 @@ import type { ClusterView } from "#cluster/ports.ts";
 import { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import type { Action } from "#cluster/swim/io.ts";
 import type { Swim } from "#cluster/swim/swim.ts";
-import type { ClusterParts } from "#daemon/cluster/cluster-parts.ts";
+import type { ClusterComponents } from "#daemon/cluster/cluster-components.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
@@ -50,7 +50,7 @@ export class SimMembership {
     });
   }
 
-  open({ replication }: ClusterParts): void {
+  open({ replication }: ClusterComponents): void {
     const member = this.#member;
     this.rpc.open(this);
     this.#join = new Join({

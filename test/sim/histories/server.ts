@@ -10,7 +10,11 @@ import { SilenceService } from "#alert/silences/silence-service.ts";
 import { AckLinks } from "#auth/ack-links.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
-import { type ClusterParts, makeParts, openParts } from "#daemon/cluster/cluster-parts.ts";
+import {
+  type ClusterComponents,
+  createComponents,
+  openComponents,
+} from "#daemon/cluster/cluster-components.ts";
 import type { OpenCluster } from "#daemon/cluster/open-cluster.ts";
 import type { Alerting } from "#daemon/start/alerting.ts";
 import type { Base } from "#daemon/start/base.ts";
@@ -31,7 +35,7 @@ import { StoredHistory } from "#storage/stored-history.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import { StoredSnapshots } from "#storage/task-snapshots.ts";
 import { StoredTopics } from "#storage/topic-states.ts";
-import { OfflinePorts } from "#tasks/test-runner/offline-outside.ts";
+import { OfflinePorts } from "#tasks/test-runner/offline-ports.ts";
 import { MemberClock } from "../world/member-clock.ts";
 import type { Program, SimMember, World } from "../world/sim-member.ts";
 import { KillableStore } from "./disk.ts";
@@ -57,7 +61,7 @@ export class Server implements Program {
   readonly membership: SimMembership;
   readonly alerts: AlertService;
   readonly silences: SilenceService;
-  readonly cluster: ClusterParts;
+  readonly cluster: ClusterComponents;
   readonly engine: InProcessEngine;
   readonly tasks: Tasks;
   /** The API would be listening. */
@@ -103,8 +107,8 @@ export class Server implements Program {
       marks: new MarkService({ ...common, store: new StoredRecords(store, markKind) }),
       history: new AlertHistory({ ...common, ...noHistory }),
     };
-    this.cluster = makeParts(services, SETTINGS as ClusterSettings, closers);
-    openParts(this.cluster);
+    this.cluster = createComponents(services, SETTINGS as ClusterSettings, closers);
+    openComponents(this.cluster);
     this.membership.open(this.cluster);
 
     const environment = makeTickEnvironment({ handlers: alerts.handlers.properties() });
@@ -159,7 +163,7 @@ export class Server implements Program {
 }
 
 /** The part of `OpenCluster` that the task services use. */
-function faceOf(parts: ClusterParts): OpenCluster {
+function faceOf(parts: ClusterComponents): OpenCluster {
   const face: Partial<OpenCluster> = {
     ownership: parts.ownership,
     handlers: parts.replication,

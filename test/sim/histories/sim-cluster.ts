@@ -36,7 +36,7 @@ export class SimCluster {
       options: LAN,
       keys: [],
       seed,
-      planted: new Set(),
+      injected: new Set(),
       disks: true,
       onStep: () => {},
       program: (member) => new Server(world, member, depsOf(member)),

@@ -40,7 +40,7 @@ export interface World {
   readonly options: SwimOptions;
   readonly keys: readonly Uint8Array[];
   readonly seed: number;
-  readonly planted: ReadonlySet<InjectedBug>;
+  readonly injected: ReadonlySet<InjectedBug>;
   /** False: no disk at all, for runs about size. */
   readonly disks: boolean;
   onStep(member: SimMember, input: Input, actions: readonly Action[]): void;
@@ -183,7 +183,7 @@ export class SimMember implements Host {
         random,
         crypto: world.crypto,
         ids: world.ids,
-        injected: world.planted,
+        injected: world.injected,
         ...(world.mischief === undefined ? {} : { chaos: world.mischief() }),
       },
       image?.entries ?? [],

@@ -81,7 +81,7 @@ export class Town {
       alerts,
     };
     const checker = new Checker(LAN);
-    const frame = { plan, checker, planted: new Set<string>(), trace: () => {} };
+    const frame = { plan, checker, injected: new Set<string>(), trace: () => {} };
     this.#run = new AlertRun(alerts, frame);
     this.world = {
       clock: this.clock,
@@ -91,7 +91,7 @@ export class Town {
       options: LAN,
       keys: [],
       seed,
-      planted: new Set<InjectedBug>(),
+      injected: new Set<InjectedBug>(),
       disks: true,
       onStep: () => {},
       program: (member, boot) => {

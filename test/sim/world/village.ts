@@ -17,7 +17,7 @@ export interface VillageOptions {
   readonly keys?: readonly Uint8Array[];
   readonly crypto?: Crypto;
   readonly options?: Partial<SwimOptions>;
-  readonly planted?: readonly InjectedBug[];
+  readonly injected?: readonly InjectedBug[];
   readonly disks?: boolean;
 }
 
@@ -39,7 +39,7 @@ export class Village {
       options: { ...LAN, ...options.options },
       keys: options.keys ?? [],
       seed,
-      planted: new Set(options.planted ?? []),
+      injected: new Set(options.injected ?? []),
       disks: options.disks ?? true,
       onStep: (member, input, actions) => this.onStep(member, input, actions),
     };

@@ -13,7 +13,7 @@ import {
   PROGRESS_KEPT_MS,
 } from "#tasks/backtest/limits.ts";
 import type { RawQueries } from "#tasks/recordings/record-query.ts";
-import { FakeQueries } from "#test/support/fake-outside.ts";
+import { FakeQueries } from "#test/support/fake-ports.ts";
 import { RecordingWorld, until } from "../recording-world.ts";
 
 /** Backtests that never end by themselves. */

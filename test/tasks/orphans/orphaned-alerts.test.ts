@@ -45,7 +45,7 @@ function siteOf(site: Site) {
     language,
     clock,
   };
-  return { had, clock, stuck: new OrphanedAlerts(parts as unknown as OrphanedAlertsDeps) };
+  return { had, clock, orphans: new OrphanedAlerts(parts as unknown as OrphanedAlertsDeps) };
 }
 
 function alertIn(topic: string, task?: string) {
@@ -54,9 +54,9 @@ function alertIn(topic: string, task?: string) {
 }
 
 async function reasonOf(site: Site, alert: OpenAlert = alertIn("system", "cpu")): Promise<string> {
-  const { stuck } = siteOf(site);
-  await stuck.learn([alert]);
-  return stuck.why(alert);
+  const { orphans } = siteOf(site);
+  await orphans.learn([alert]);
+  return orphans.why(alert);
 }
 
 test.each<[string, string, Site]>([
@@ -116,10 +116,10 @@ test.each([
 
 test("an alert is permanently orphaned by a deleted or changed task, but not by a paused one", async () => {
   const left = async (site: Site, topic: string): Promise<string> => {
-    const { stuck } = siteOf(site);
+    const { orphans } = siteOf(site);
     const alert = alertIn(topic, "cpu");
-    await stuck.learn([alert]);
-    return stuck.whyLeft(alert);
+    await orphans.learn([alert]);
+    return orphans.whyLeft(alert);
   };
   expect(await left({}, "system")).toBe("task cpu is gone");
   expect(await left({ owners: ["b"] }, "system")).toBe("");
@@ -134,15 +134,15 @@ test("alerts without a known task and in inline topics are not reported", async 
 });
 
 test("other members are queried before an alert is reported, and again periodically", async () => {
-  const { clock, had, stuck } = siteOf({});
+  const { clock, had, orphans } = siteOf({});
   const alert = alertIn("system", "cpu");
-  expect(stuck.why(alert)).toBe("");
+  expect(orphans.why(alert)).toBe("");
   await Promise.resolve();
-  expect(stuck.why(alert)).toBe("task cpu is gone");
+  expect(orphans.why(alert)).toBe("task cpu is gone");
   had.owners = ["b"];
   clock.advance(ORPHAN_CACHE_MS);
-  await stuck.learn([alert]);
-  expect(stuck.why(alert)).toBe("");
+  await orphans.learn([alert]);
+  expect(orphans.why(alert)).toBe("");
 });
 
 test.each<[string, string, Partial<StoredTask>]>([
@@ -151,9 +151,9 @@ test.each<[string, string, Partial<StoredTask>]>([
   ["other vars", "task cpu is gone", { vars: { a: { type: "int", value: 1 } } }],
   ["the same script that does not run", "task cpu is gone", { status: "disabled" }],
 ])("a deleted task beside one with %s: %p", async (_, why, other) => {
-  const { stuck } = siteOf({ others: [{ id: "new", ...other }] });
+  const { orphans } = siteOf({ others: [{ id: "new", ...other }] });
   const alert = alertIn("system", "cpu");
-  stuck.deleted({ id: "cpu", script: CPU, vars: {} });
-  await stuck.learn([alert]);
-  expect(stuck.why(alert)).toBe(why);
+  orphans.deleted({ id: "cpu", script: CPU, vars: {} });
+  await orphans.learn([alert]);
+  expect(orphans.why(alert)).toBe(why);
 });

@@ -4,7 +4,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { VirtualClock } from "#lib/clock.ts";
 import { put } from "#storage/store.ts";
 import { recordingKind, replayKind, type StoredReplay } from "#tasks/recordings/recording-store.ts";
-import { FakeQueries, giving } from "#test/support/fake-outside.ts";
+import { FakeQueries, giving } from "#test/support/fake-ports.ts";
 import { RecordingWorld, until, type WorldOptions } from "../recording-world.ts";
 import { unzip } from "../unzip.ts";
 

@@ -101,7 +101,7 @@ function eventLines(event: HistoryEvent): readonly string[] {
   return [
     encodeEntry({ kind: "event", event }),
     ...event.ends.map((end) => encodeEntry({ kind: "end", end: { ...of, ...end } })),
-    ...(event.holders ?? []).map((one) =>
+    ...(event.assignees ?? []).map((one) =>
       encodeEntry({ kind: "holder", holder: { ...of, ...one } }),
     ),
   ];
@@ -110,8 +110,8 @@ function eventLines(event: HistoryEvent): readonly string[] {
 function joinEntries([first, ...others]: readonly (HistoryEntry | undefined)[]): HistoryEvent {
   if (first?.kind !== "event") throw new Error("expected an event in the first line");
   const ends = others.flatMap((entry) => (entry?.kind === "end" ? [entry.end] : []));
-  const holders = others.flatMap((entry) => (entry?.kind === "holder" ? [entry.holder] : []));
-  return { ...first.event, ends, ...(holders.length === 0 ? {} : { holders }) };
+  const assignees = others.flatMap((entry) => (entry?.kind === "holder" ? [entry.holder] : []));
+  return { ...first.event, ends, ...(assignees.length === 0 ? {} : { assignees }) };
 }
 
 /** JSON cannot represent Infinity, so an unbounded end of the range is sent as null. */

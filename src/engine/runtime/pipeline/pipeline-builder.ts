@@ -25,7 +25,7 @@ interface Link {
 
 /** The links and receivers of the nodes while the pipeline is built, by the places of the nodes. */
 interface Plan {
-  readonly places: ReadonlyMap<NodeDefinition, number>;
+  readonly indexes: ReadonlyMap<NodeDefinition, number>;
   /** In the order of the script. */
   readonly links: (Link[] | undefined)[];
   readonly receivers: (NodeInput | readonly NodeInput[])[];
@@ -42,7 +42,7 @@ export class PipelineBuilder {
   constructor(pipeline: Pipeline, definitions: readonly NodeDefinition[]) {
     this.#pipeline = pipeline;
     this.#plan = {
-      places: new Map(definitions.map((definition, place) => [definition, place])),
+      indexes: new Map(definitions.map((definition, place) => [definition, place])),
       links: new Array<Link[] | undefined>(definitions.length),
       receivers: [],
       watched: [],
@@ -62,24 +62,24 @@ export class PipelineBuilder {
 
   /** The counts of the edge that a node watches. */
   watchedBy({ parents }: NodeDefinition): GroupCounts {
-    const counts = this.#plan.watched[this.#placeOf(parents[0])];
+    const counts = this.#plan.watched[this.#indexOf(parents[0])];
     assert(counts !== undefined, "the node watches its parent");
     return counts;
   }
 
-  #placeOf(definition: NodeDefinition | undefined): number {
-    return definition === undefined ? -1 : (this.#plan.places.get(definition) ?? -1);
+  #indexOf(definition: NodeDefinition | undefined): number {
+    return definition === undefined ? -1 : (this.#plan.indexes.get(definition) ?? -1);
   }
 
   #place(definition: NodeDefinition, child: number): void {
     const { parents } = definition;
     if (this.#nodeAt(child).spec.observesParent === true) {
-      this.#watch(this.#placeOf(parents[0]));
+      this.#watch(this.#indexOf(parents[0]));
       return;
     }
     const { links } = this.#plan;
     parents.forEach((parent, input) => {
-      const place = this.#placeOf(parent);
+      const place = this.#indexOf(parent);
       const known = links[place];
       if (known === undefined) links[place] = [{ child, input }];
       else known.push({ child, input });

@@ -30,7 +30,7 @@ import { TaskBudget, type TaskLimits } from "../task-budget.ts";
 import type { MessageTimer } from "../timer.ts";
 import { outlineOf } from "./outline.ts";
 import { PipelineBuilder } from "./pipeline-builder.ts";
-import type { NodeHost, RunningNode } from "./running-node.ts";
+import type { NodeDeps, RunningNode } from "./running-node.ts";
 
 /** The parts of the engine that a pipeline uses. */
 export interface PipelineDeps {
@@ -75,7 +75,7 @@ const STILL: TaskTicks = { now: 0 };
 
 const NO_ENDPOINTS: ReadonlyMap<string, () => Result> = new Map();
 
-export class Pipeline implements NodeHost {
+export class Pipeline implements NodeDeps {
   readonly nodes: readonly RunningNode[];
   /** Takes what enters the task. */
   readonly source: NodeInput;
@@ -228,7 +228,7 @@ export class Pipeline implements NodeHost {
   }
 
   /** True when it never had a timer or a batch, and its nodes have nothing to save. */
-  get isAtRest(): boolean {
+  get isIdle(): boolean {
     if (this.#isAwake) return false;
     return this.nodes.every(({ parts }) => parts.every(({ isBlank }) => isBlank === true));
   }

@@ -41,7 +41,7 @@ import { NodeJournal } from "./node-journal.ts";
 import type { PipelineDeps, Stopper } from "./pipeline.ts";
 
 /** The pipeline as its nodes see it: the parts that all nodes of a task share. */
-export interface NodeHost {
+export interface NodeDeps {
   readonly task: RunningTask;
   readonly deps: PipelineDeps;
   readonly gate: BatchGate;
@@ -93,11 +93,11 @@ export class RunningNode implements NodeContext {
   /** The node's state that snapshots save. */
   states: readonly GroupState<unknown>[] = NONE;
   parts: readonly SavedPart[] = NONE;
-  readonly #host: NodeHost;
+  readonly #host: NodeDeps;
   #timer: NodeTimer | undefined = undefined;
   #journal: NodeJournal | undefined = undefined;
 
-  constructor(definition: NodeDefinition, host: NodeHost) {
+  constructor(definition: NodeDefinition, host: NodeDeps) {
     this.definition = definition;
     this.#host = host;
   }

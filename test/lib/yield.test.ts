@@ -1,17 +1,17 @@
 import { expect, test } from "bun:test";
 import { systemClock } from "#daemon/process/system.ts";
-import { Pace } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 
 test("of many readers one goes on in each turn of the event loop, the first one first", async () => {
   let now = 0;
   const clock = { ...systemClock, monoMs: () => now };
   const steps: number[][] = [[]];
   const read = async (reader: number): Promise<void> => {
-    const pace = new Pace(clock);
+    const slice = new TimeSlice(clock);
     for (let i = 0; i < 3; i++) {
       now += 10;
       steps.at(-1)?.push(reader);
-      await pace.yieldIfDue();
+      await slice.yieldIfDue();
     }
   };
   let isOver = false;

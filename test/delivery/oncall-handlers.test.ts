@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
 import { bench, event, FakeKind, quiet, spec } from "../alert/support.ts";
-import { begin, person } from "./people-on-call.ts";
+import { begin, person } from "../oncall/people-on-call.ts";
 
 test("the acknowledgement URL identifies the person notified", async () => {
   const asked: (readonly [handler: string, person: string | undefined])[] = [];
@@ -80,10 +80,10 @@ describe("on call", () => {
   });
 
   test("a takeover transfers the firing alerts", async () => {
-    const { raise, pass, heard, roster, change } = begin({ rota: "storage" });
+    const { raise, pass, heard, directory, change } = begin({ rota: "storage" });
     await raise(CRITICAL);
     expect(heard()).toEqual(["anna-0 3"]);
-    roster.line = ["chris"];
+    directory.line = ["chris"];
     change();
     await pass(0.1);
     expect(heard()).toEqual(["chris-0 3"]);

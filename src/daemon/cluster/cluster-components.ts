@@ -1,6 +1,6 @@
 /**
  * Creates the cluster services: alert ownership, and the replication of handlers, topic states,
- * silences and cluster tasks. They do not communicate until `openParts` is called.
+ * silences and cluster tasks. They do not communicate until `openComponents` is called.
  */
 
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
@@ -69,7 +69,7 @@ export interface ClusterDeps {
   readonly history: Pick<AlertHistory, "read" | "recorder">;
 }
 
-export interface ClusterParts extends Omit<ClusterDeps, "silences" | "marks" | "history"> {
+export interface ClusterComponents extends Omit<ClusterDeps, "silences" | "marks" | "history"> {
   readonly stamps: EventStamps;
   readonly ownership: OwnershipService;
   readonly replication: HandlerReplication;
@@ -90,11 +90,11 @@ export interface ClusterParts extends Omit<ClusterDeps, "silences" | "marks" | "
   readonly watch: MemberWatch;
 }
 
-export function makeParts(
+export function createComponents(
   { silences: silenceTable, marks: markTable, history: own, ...services }: ClusterDeps,
   settings: ClusterSettings,
   closers: Closers,
-): ClusterParts {
+): ClusterComponents {
   const { alerts } = services;
   const stamps = new EventStamps(services);
   const parts = { ...services, stamps };
@@ -152,7 +152,7 @@ export function makeParts(
     },
   });
   closers.push(() => oncall.close());
-  alerts.setDirectory(oncall.roster);
+  alerts.setDirectory(oncall.directory);
   const shiftNotifications = new ShiftNotificationService({
     ...services,
     oncall,
@@ -218,7 +218,7 @@ function shiftNotificationSender({
 }
 
 /** Makes the services handle RPC calls and membership changes. */
-export function openParts(parts: ClusterParts): void {
+export function openComponents(parts: ClusterComponents): void {
   parts.alerts.setOwnership(parts.ownership);
   for (const part of [
     parts.ownership,

@@ -1,4 +1,4 @@
-/** Single stories, each the shortest that shows its rule. All in virtual time. */
+/** Single scenarios, each the shortest that shows its rule. All in virtual time. */
 
 import { describe, expect, test } from "bun:test";
 import { DEAD, LEFT, REMOVED } from "#cluster/messages/message.ts";
@@ -49,13 +49,13 @@ describe("detection", () => {
   });
 
   test("a local send error is a failed ping: an unreachable member is declared dead", () => {
-    for (const planted of [[], ["stops-probing-on-local-error"]] as const) {
-      const village = new Village(2, { planted });
+    for (const injected of [[], ["stops-probing-on-local-error"]] as const) {
+      const village = new Village(2, { injected });
       village.form();
       village.world.network.sendErrors.set(0, "no-route");
       village.at(1).crash(true);
       village.run(30_000);
-      expect(village.rank(1, 0)).toBe(planted.length === 0 ? DEAD : ALIVE);
+      expect(village.rank(1, 0)).toBe(injected.length === 0 ? DEAD : ALIVE);
     }
   });
 

@@ -24,11 +24,11 @@ const CHECK_LABELS: Readonly<Record<PathCheck["check"], string>> = {
 };
 
 /** `facts` describe the target member, if they are known. */
-export function pathAdvice(check: PathCheck, facts: MemberFacts | undefined): Advice {
+export function pathHint(check: PathCheck, facts: MemberFacts | undefined): Advice {
   const { fault = "silent", address, detail } = check;
   return {
     problem: `${CHECK_LABELS[check.check]} fails at ${address}: ${detail === "" ? FAULT_LABELS[fault] : detail}`,
-    advice: adviceFor(check, fault, facts),
+    advice: hintFor(check, fault, facts),
   };
 }
 
@@ -45,7 +45,7 @@ const FAULT_LABELS: Readonly<Record<Fault, string>> = {
   "wrong-answer": "invalid response",
 };
 
-function adviceFor(
+function hintFor(
   { check, address }: PathCheck,
   fault: Fault,
   facts: MemberFacts | undefined,
@@ -69,11 +69,11 @@ function adviceFor(
     case "refused-us":
     case "closed":
     case "wrong-answer":
-      return keysAdvice(check, facts);
+      return keysHint(check, facts);
   }
 }
 
-function keysAdvice(check: PathCheck["check"], facts: MemberFacts | undefined): string {
+function keysHint(check: PathCheck["check"], facts: MemberFacts | undefined): string {
   if (check === "api")
     return "something else listens there, or TLS differs: check [http] of the member";
   if (facts !== undefined && facts.keys.length === 0) {

@@ -3,7 +3,7 @@
 import type { TSchema } from "@sinclair/typebox";
 import type { HandlerKind } from "#alert/handler.ts";
 
-export interface OptionWords {
+export interface OptionDoc {
   readonly name: string;
   /** "text", "duration", "list of texts" and others. */
   readonly takes: string;
@@ -22,7 +22,7 @@ const TYPES: Readonly<Record<string, string>> = {
   any: "value",
 };
 
-export function optionWords({ options }: Pick<HandlerKind, "options">): readonly OptionWords[] {
+export function optionDocs({ options }: Pick<HandlerKind, "options">): readonly OptionDoc[] {
   const schemas: Readonly<Record<string, TSchema>> = options["properties"] ?? {};
   return Object.entries(schemas).map(([name, schema]) => ({
     name,
