@@ -9,8 +9,10 @@
  */
 
 import { createCipheriv, createDecipheriv } from "node:crypto";
+import { type Static, Type } from "@sinclair/typebox";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { Clock } from "#lib/clock.ts";
+import { convert, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { ACK_PATH } from "#lib/http/ack-path.ts";
 import type { Log } from "#lib/log.ts";
@@ -19,26 +21,20 @@ import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { ACK_CLAIM_BYTES_MAX, ACK_TOKEN_LENGTH_MAX } from "./limits.ts";
 
-export interface AckKey {
+const AckKey = Type.Object({
   /** A random ID. */
-  readonly id: string;
+  id: Text,
   /** Wall-clock time, ms. */
-  readonly madeMs: number;
+  madeMs: Type.Number(),
   /** 32 bytes, base64. */
-  readonly secret: string;
-}
-
-export const ackKeys = sharedRecord<AckKey>({
-  name: "ack-key",
-  idOf: ({ id }) => id,
-  decode({ id, madeMs, secret }) {
-    if (typeof id !== "string" || typeof madeMs !== "number") throw new Error("a key expected");
-    if (typeof secret !== "string" || Buffer.from(secret, "base64").length !== KEY_BYTES) {
-      throw new Error(`a secret of ${KEY_BYTES} bytes expected`);
-    }
-    return { id, madeMs, secret };
-  },
+  secret: convert(Text, (secret) => {
+    if (Buffer.from(secret, "base64").length === KEY_BYTES) return secret;
+    throw new Error(`expected ${KEY_BYTES} bytes`);
+  }),
 });
+export type AckKey = Static<typeof AckKey>;
+
+export const ackKeys = sharedRecord({ name: "ack-key", idOf: ({ id }) => id, schema: AckKey });
 
 const CIPHER = "aes-256-gcm";
 const KEY_BYTES = 32;

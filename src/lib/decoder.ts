@@ -3,8 +3,8 @@
  *
  * `decoder(schema)` validates parsed JSON, drops unknown properties and applies the conversions
  * that `convert` has attached. `Static<>` of a schema is the decoded type. TypeBox's own `Decode`
- * and `Clean` are not used because they interpret the schema for every value, which is several
- * times slower (see `test/bench/codecs.ts`).
+ * and `Clean` are not used because they interpret the schema for every value, which takes
+ * twice as long (see `test/bench/codecs.ts`).
  */
 
 import { KindGuard, type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
@@ -63,10 +63,29 @@ function decodeError(error: ValueError | undefined): DecodeError {
 function conversionOf(schema: TSchema): Conversion | undefined {
   if (schema["conversion"] !== undefined) return schema["conversion"]();
   if (schema["anyOf"] !== undefined) return unionConversion(schema["anyOf"]);
-  if (schema["type"] === "object") return objectConversion(schema);
-  // The items of a `Type.Tuple` are not converted. `tuple` does that.
-  const item = KindGuard.IsArray(schema) ? conversionOf(schema.items) : undefined;
-  return item && ((items: unknown[]) => items.map((value, i) => convertAt(i, item, value)));
+  if (KindGuard.IsArray(schema)) {
+    const item = conversionOf(schema.items);
+    return item && ((items: unknown[]) => items.map((value, i) => convertAt(i, item, value)));
+  }
+  const others = schema["additionalProperties"];
+  if (KindGuard.IsObject(schema) && others === undefined)
+    return objectConversion(schema.properties);
+  if (KindGuard.IsSchema(others)) return mapConversion(others);
+  if (hasConversion(schema))
+    throw new Error("conversions need Type.Object, listOf, mapOf or tuple");
+  return undefined;
+}
+
+function hasConversion(part: unknown): boolean {
+  if (typeof part !== "object" || part === null) return typeof part === "function";
+  return Object.values(part).some(hasConversion);
+}
+
+function mapConversion(schema: TSchema): Conversion | undefined {
+  const item = conversionOf(schema);
+  if (item === undefined) return undefined;
+  return (input: object) =>
+    Object.fromEntries(Object.entries(input).map(([key, v]) => [key, convertAt(key, item, v)]));
 }
 
 function unionConversion(variants: readonly TSchema[]): Conversion | undefined {
@@ -79,9 +98,8 @@ function unionConversion(variants: readonly TSchema[]): Conversion | undefined {
   };
 }
 
-function objectConversion({ properties, additionalProperties }: TSchema): Conversion | undefined {
-  if (additionalProperties !== undefined) return undefined;
-  const fields = Object.entries<TSchema>(properties).map(([name, schema]) => {
+function objectConversion(properties: TProperties): Conversion {
+  const fields = Object.entries(properties).map(([name, schema]) => {
     return { name, conversion: conversionOf(schema), fallback: schema.default };
   });
   return (input) => {
@@ -131,21 +149,14 @@ export function nullable<T>(schema: Schema<T>): Schema<T | null> {
   return Type.Union([Type.Null(), schema]);
 }
 
-/** An object that is validated but not converted, so that its unknown properties are preserved. */
+/** An object that is validated and returned as it is, with its unknown properties. */
 export function openObject<P extends TProperties>(properties: P) {
   return Type.Object(properties, { additionalProperties: true });
 }
 
 /** An object with arbitrary keys. `Type.Record` would not check keys that contain a newline. */
 export function mapOf<T>(schema: Schema<T>): Schema<Readonly<Record<string, T>>> {
-  const map = Type.Object({}, { additionalProperties: schema }) as Schema<Record<string, T>>;
-  const conversion = (): Conversion | undefined => {
-    const item = conversionOf(schema);
-    if (item === undefined) return undefined;
-    return (input: object) =>
-      Object.fromEntries(Object.entries(input).map(([k, v]) => [k, convertAt(k, item, v)]));
-  };
-  return { ...map, conversion };
+  return Type.Object({}, { additionalProperties: schema }) as Schema<Record<string, T>>;
 }
 
 /**
@@ -196,7 +207,7 @@ export const Unknown = Type.Unknown();
 export const Text = Type.String();
 export const Integer = Type.Integer({ minimum: -maximum, maximum });
 export const Count = Type.Integer({ minimum: 0, maximum });
-export const AnyObject = mapOf(Unknown);
+export const AnyObject: Schema<Readonly<Record<string, unknown>>> = openObject({});
 
 /** A property that is false unless it is `true`. */
 export const Flag = withDefault(

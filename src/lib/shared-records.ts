@@ -1,7 +1,7 @@
 /**
  * Shared records: typed tables that are replicated to every member.
  *
- * Declare a kind next to the code that owns it, with `sharedRecord({ name, idOf, decode })`. The
+ * Declare a kind next to the code that owns it, with `sharedRecord({ name, idOf, schema })`. The
  * daemon then opens its `SharedTable` once, with `cluster.shared.of(kind)`. Kinds that alerts
  * depend on must be opened in `daemon/cluster/cluster-components.ts`, before messages from other members
  * are processed.
@@ -9,9 +9,10 @@
  * Storage, backup, replication and membership changes are handled for all kinds by
  * `cluster/replication/shared/`. Reads come from memory. Of two concurrent edits, the later one
  * wins. Older releases store and forward kinds that they do not know, and preserve unknown fields
- * when they edit a record. To add a field, make it optional in `decode`.
+ * when they edit a record. To add a field, make it optional in `schema`.
  */
 
+import { decoder, type Schema } from "#lib/decoder.ts";
 import { SHARED_RECORD_LENGTH_MAX, SHARED_RECORDS_MAX } from "./limits.ts";
 
 /** The declaration of a kind of shared records. */
@@ -22,7 +23,9 @@ export interface SharedRecord<T extends object> {
   idOf(value: T): string;
   /** Converts the record to a JSON-compatible object. */
   encode(value: T): object;
-  /** Throws if the fields are invalid. Integers beyond 2^53 arrive as `bigint`. */
+  /** Describes the encoded record (see `lib/decoder.ts`). Integers beyond 2^53 are `bigint`. */
+  readonly schema: Schema<T>;
+  /** Applies `schema`. Throws if the fields are invalid. */
   decode(fields: Fields): T;
   /** Maximum number of records. */
   readonly countMax: number;
@@ -32,8 +35,8 @@ export interface SharedRecord<T extends object> {
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-type Spec<T extends object> = Pick<SharedRecord<T>, "name" | "idOf" | "decode"> &
-  Partial<SharedRecord<T>>;
+type Spec<T extends object> = Pick<SharedRecord<T>, "name" | "idOf" | "schema"> &
+  Partial<Omit<SharedRecord<T>, "decode">>;
 
 /** Declares a kind. `encode` is needed only for values that are not plain JSON. */
 export function sharedRecord<T extends object>(spec: Spec<T>): SharedRecord<T> {
@@ -43,6 +46,7 @@ export function sharedRecord<T extends object>(spec: Spec<T>): SharedRecord<T> {
     countMax: SHARED_RECORDS_MAX,
     lengthMax: SHARED_RECORD_LENGTH_MAX,
     ...spec,
+    decode: decoder(spec.schema),
   };
 }
 

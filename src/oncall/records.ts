@@ -1,11 +1,24 @@
 /** The replicated records of people, rotas and swaps, including their earlier revisions. */
 
+import { Type } from "@sinclair/typebox";
 import { PEOPLE_MAX, ROTA_LENGTH_MAX, ROTAS_MAX, SWAPS_MAX } from "#alert/limits.ts";
+import {
+  AnyObject,
+  convert,
+  decoder,
+  Flag,
+  Integer,
+  listOf,
+  Marker,
+  nullable,
+  Text,
+  withDefault,
+} from "#lib/decoder.ts";
 import type { Read } from "#lib/input/validation.ts";
 import { upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { type Fields, sharedRecord } from "#lib/shared-records.ts";
 import { absencesOf, type PersonDefinition, readPerson, type Span } from "./person.ts";
-import { nextRevisionTime, pastAt, type Revision, type Revisions } from "./revisions.ts";
+import { nextRevisionTime, pastAt, type Revisions } from "./revisions.ts";
 import { type Rota, readRota, ruleOf } from "./rota.ts";
 import type { PersonState, RotaState, Swapped } from "./schedule.ts";
 
@@ -67,13 +80,13 @@ export const people = sharedRecord<PersonRecord>({
   idOf: ({ definition }) => definition.id,
   countMax: PEOPLE_MAX,
   encode: ({ definition, ...edited }) => ({ ...definition, ...edited }),
-  decode: ({ id, name, zone, ways, away, ...edited }) => ({
+  schema: convert(AnyObject, ({ id, name, zone, ways, away, ...edited }) => ({
     definition: accepted(readPerson({ id, name, zone, ways, away })),
     ...readEdited(edited, (past) => {
       const { zone: before, away: days } = accepted(readPerson({ id, ...past }));
       return { zone: before, away: days };
     }),
-  }),
+  })),
 });
 
 export const rotas = sharedRecord<RotaRecord>({
@@ -82,34 +95,37 @@ export const rotas = sharedRecord<RotaRecord>({
   countMax: ROTAS_MAX,
   lengthMax: ROTA_LENGTH_MAX,
   encode: ({ definition, start, ...edited }) => ({ ...definition, ...start, ...edited }),
-  decode: ({ id, zone, people: line, turn, hours, rest, day, place, ...edited }) => ({
-    definition: accepted(
-      readRota({ id, zone, people: line, turn, hours: upgradeStoredHours(hours), rest }),
-    ),
-    start: readStart({ day, place }),
-    ...readEdited(edited, ({ day: first, place: at, hours: pastHours, ...past }) => {
-      const { id: _, ...before } = accepted(
-        readRota({ id, ...past, hours: upgradeStoredHours(pastHours) }),
-      );
-      return { ...before, ...readStart({ day: first, place: at }) };
+  schema: convert(
+    AnyObject,
+    ({ id, zone, people: line, turn, hours, rest, day, place, ...edited }) => ({
+      definition: accepted(
+        readRota({ id, zone, people: line, turn, hours: upgradeStoredHours(hours), rest }),
+      ),
+      start: readStart({ day, place }),
+      ...readEdited(edited, ({ day: first, place: at, hours: pastHours, ...past }) => {
+        const { id: _, ...before } = accepted(
+          readRota({ id, ...past, hours: upgradeStoredHours(pastHours) }),
+        );
+        return { ...before, ...readStart({ day: first, place: at }) };
+      }),
     }),
-  }),
+  ),
 });
 
 export const swaps = sharedRecord<Swap>({
   name: "swap",
   idOf: ({ id }) => id,
   countMax: SWAPS_MAX,
-  decode: ({ id, rota, who, from, until, at, by, isAsked, undone }) => ({
-    id: readText(id),
-    rota: readText(rota),
-    who: readText(who),
-    by: readText(by),
-    from: readNumber(from),
-    until: readNumber(until),
-    at: readNumber(at),
-    ...(isAsked === true ? { isAsked } : {}),
-    ...(undone === undefined ? {} : { undone: readUndone({ ...Object(undone) }) }),
+  schema: Type.Object({
+    id: Text,
+    rota: Text,
+    who: Text,
+    by: Text,
+    from: Integer,
+    until: Integer,
+    at: Integer,
+    isAsked: Marker,
+    undone: Type.Optional(Type.Object({ from: Integer, until: Integer, at: Integer, by: Text })),
   }),
 });
 
@@ -156,38 +172,26 @@ function revisionsOf<T, State>(
   );
 }
 
-function readEdited<T>({ since, isGone, past }: Fields, read: (value: Fields) => T): Edited<T> {
-  const revisions = Array.isArray(past) ? past.map((one) => readRevision(one, read)) : [];
-  return { since: readNumber(since), isGone: isGone === true, past: revisions };
-}
+const readStart = decoder(Type.Object({ day: Integer, place: Integer }));
 
-function readRevision<T>(given: unknown, read: (value: Fields) => T): Revision<T> {
-  const { since, value }: Fields = { ...Object(given) };
-  if (value == null) return { since: readNumber(since) };
-  return { since: readNumber(since), value: read({ ...Object(value) }) };
-}
+const StoredRevision = Type.Object({ since: Integer, value: Type.Optional(nullable(AnyObject)) });
 
-function readUndone({ at, by, from, until }: Fields): Undone {
-  const span = { from: readNumber(from), until: readNumber(until) };
-  return { ...span, at: readNumber(at), by: readText(by) };
-}
+const readEdits = decoder(
+  Type.Object({ since: Integer, isGone: Flag, past: withDefault(listOf(StoredRevision), []) }),
+);
 
-function readStart({ day, place }: Fields): RotaStart {
-  return { day: readNumber(day), place: readNumber(place) };
+function readEdited<T>(fields: Fields, read: (value: Fields) => T): Edited<T> {
+  const { past, ...edited } = readEdits(fields);
+  return {
+    ...edited,
+    past: past.map(({ since, value }) =>
+      value == null ? { since } : { since, value: read(value) },
+    ),
+  };
 }
 
 /** Throws if validation failed. */
 function accepted<T>(read: Read<T>): T {
   if (read.ok) return read.value;
   throw new Error(read.error);
-}
-
-function readText(input: unknown): string {
-  if (typeof input === "string") return input;
-  throw new Error("a text expected");
-}
-
-function readNumber(input: unknown): number {
-  if (typeof input === "number" && Number.isSafeInteger(input)) return input;
-  throw new Error("a whole number expected");
 }

@@ -7,19 +7,12 @@
  * gone.
  */
 
-import { type Static, type TSchema, Type } from "@sinclair/typebox";
-import { type TypeCheck, TypeCompiler } from "@sinclair/typebox/compiler";
-import { Value } from "@sinclair/typebox/value";
+import { type Static, type TObject, Type } from "@sinclair/typebox";
+import { decoder, openObject } from "#lib/decoder.ts";
 import { compareBytes, encodeJson, parseJson } from "#lib/formats/json.ts";
 import { compileGlob, type Glob, GlobError } from "#lib/glob.ts";
 import { formatTime, type Time, ZERO_TIME } from "#lib/time.ts";
-import {
-  StorageError,
-  type Store,
-  type Table,
-  type TableCodec,
-  type Write,
-} from "#storage/store.ts";
+import type { Store, Table, TableCodec, Write } from "#storage/store.ts";
 import { KEYS_AT_ONCE, ROWS_AT_ONCE, SLICE_LENGTH_MAX } from "./limits.ts";
 
 const Text = Type.String();
@@ -70,22 +63,16 @@ export function stamp(time: Time): string {
   return formatTime(time.ms, time.ns);
 }
 
-/**
- * A JSON table codec that preserves integers beyond 2^53. `decode` throws `StorageError` for an
- * invalid row.
- */
-export function exactJsonKind<T extends TSchema>(name: string, schema: T): TableCodec<Static<T>> {
-  // Compiled on first use, because interpreting the schema is slower than parsing a row.
-  let check: TypeCheck<T> | undefined;
+/** A JSON table codec that preserves integers beyond 2^53 and unknown properties. */
+export function exactJsonKind<T extends TObject>(name: string, schema: T): TableCodec<Static<T>> {
+  const decode = decoder(openObject(schema.properties));
   return {
     name,
     encode: (value) => encodeJson(value),
     decode(text) {
       const parsed = parseJson(text);
-      check ??= TypeCompiler.Compile(schema);
-      if (parsed.ok && check.Check(parsed.value)) return parsed.value;
-      const why = parsed.ok ? Value.Errors(schema, parsed.value).First()?.message : parsed.error;
-      throw new StorageError(`stored ${name} entry cannot be read: ${why ?? "unknown shape"}`);
+      if (!parsed.ok) throw new Error(parsed.error);
+      return decode(parsed.value) as Static<T>;
     },
   };
 }

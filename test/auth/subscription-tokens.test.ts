@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { SUBSCRIPTION_TOKEN_LENGTH_MAX } from "#auth/limits.ts";
 import { SubscriptionTokenStore, subscriptionTokenKind } from "#auth/subscription-tokens.ts";
 import type { SubscriptionTokens } from "#ingest/subscriptions/link.ts";
+import { DecodeError } from "#lib/decoder.ts";
 import { MemoryStore } from "#storage/memory.ts";
 import { put } from "#storage/store.ts";
 
@@ -28,7 +29,7 @@ test("a legacy token without a database allows all databases", async () => {
 test("a stored token of another form is rejected", () => {
   for (const bad of [{}, { database: 5 }, false, null, "x"])
     expect(() => subscriptionTokenKind.decode(subscriptionTokenKind.encode(bad as never))).toThrow(
-      "stored subscription token of unknown form",
+      DecodeError,
     );
 });
 

@@ -5,22 +5,24 @@ import { TypeCompiler } from "@sinclair/typebox/compiler";
 import { Value } from "@sinclair/typebox/value";
 import { stateOf } from "#alert/event.ts";
 import { decodeEntry, encodeEntry } from "#alert/history/entry.ts";
+import { LevelSchema, Tags } from "#alert/schemas.ts";
 import { deliverAlerts, encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
-import { decoder, nanoTime, Text } from "#lib/decoder.ts";
+import { decimal, decoder, Integer, mapOf, nanoTime, Text, tuple } from "#lib/decoder.ts";
 import { timeFromNanos } from "#lib/time.ts";
 import { topicEvents } from "#storage/kinds/topic-events.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import { sampleAlert } from "#test/delivery/ownership/sample-alert.ts";
 
-/** Prints the best of several rounds. Each decoder is measured together with `JSON.parse`. */
+/** Prints the CPU time of the best round. Each decoder is measured together with `JSON.parse`. */
 function measure(name: string, text: string, decode: (text: string) => unknown, items = 1): void {
   const repeats = 10_000 / items;
   const rounds = Array.from({ length: 15 }, () => {
-    const start = performance.now();
+    const start = process.threadCpuUsage();
     for (let i = 0; i < repeats; i++) decode(text);
-    return performance.now() - start;
+    const { user, system } = process.threadCpuUsage(start);
+    return user + system;
   });
-  console.log(`${name.padEnd(40)} ${Math.round(Math.min(...rounds) * 100)} ns per item`);
+  console.log(`${name.padEnd(40)} ${Math.round(Math.min(...rounds) / 10)} ns per item`);
 }
 
 const hundred = <T>(item: T): T[] => Array.from({ length: 100 }, () => item);
@@ -37,7 +39,26 @@ measure("topic_events row", row, topicEvents.decode);
 
 const event = { ...sampleAlert, dataTime: sampleAlert.time, atMs: 1, fields: { value: 1.5 } };
 const line = encodeEntry({ kind: "event", event: { ...event, previousLevel: 0, ends: [] } });
-measure("history entry", line, decodeEntry);
+measure("history entry, hand-written", line, decodeEntry);
+const decodeLine = decoder(
+  tuple({
+    kind: Text,
+    topic: Text,
+    id: Text,
+    time: nanoTime(),
+    dataTime: Type.Union([Type.Literal(0), nanoTime()]),
+    atMs: Integer,
+    level: LevelSchema,
+    previousLevel: LevelSchema,
+    duration: decimal(),
+    message: Text,
+    tags: Tags,
+    name: Text,
+    taskName: Text,
+    fields: mapOf(Type.Union([Text, Type.Number(), Type.Boolean()])),
+  }),
+);
+measure("history entry, schema", line, (text) => decodeLine(JSON.parse(text)));
 
 const small = '{"id":"i","time":"1500000000123456789"}';
 const decode = decoder(Type.Object({ id: Text, time: nanoTime() }));

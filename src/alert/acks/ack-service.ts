@@ -5,20 +5,22 @@
  * escalate.
  */
 
+import { Type } from "@sinclair/typebox";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { Flag, listOf, nanoTime, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import {
-  type Fields,
   type SharedChange,
   SharedRecordError,
   type SharedTable,
   sharedRecord,
 } from "#lib/shared-records.ts";
-import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
+import { nanosText, type Time } from "#lib/time.ts";
 import type { EventState } from "../event.ts";
-import { type Level, OK } from "../level.ts";
+import { OK } from "../level.ts";
 import { ACK_CALLS_MAX, ACK_KEPT_MS, ACKS_MAX, ACKS_SWEEP_MS } from "../limits.ts";
+import { LevelSchema } from "../schemas.ts";
 import {
   type AckEnd,
   type Acknowledgement,
@@ -288,44 +290,23 @@ export const acknowledgements = sharedRecord<Acknowledgement>({
     ...(until === undefined ? {} : { until: textOf(until) }),
     ...(asked === undefined ? {} : { asked: { handler: asked.handler, at: textOf(asked.at) } }),
   }),
-  decode(fields) {
-    const { until, asked, via, browser, calls, ended } = fields;
-    const who = asked as Fields | undefined;
-    return {
-      topic: readText(fields["topic"]),
-      id: readText(fields["id"]),
-      seen: readTime(fields["seen"]),
-      level: readLevel(fields["level"]),
-      who: readText(fields["who"]),
-      isVerified: fields["isVerified"] === true,
-      at: readTime(fields["at"]),
-      comment: readText(fields["comment"]),
-      ...(until === undefined ? {} : { until: readTime(until) }),
-      ...(via === undefined ? {} : { via: readText(via) }),
-      ...(browser === undefined ? {} : { browser: readText(browser) }),
-      ...(Array.isArray(calls) ? { calls: calls.map(readText) } : {}),
-      ...(who === undefined
-        ? {}
-        : { asked: { handler: readText(who["handler"]), at: readTime(who["at"]) } }),
-      // An unknown reason from a newer release still ends the acknowledgement.
-      ...(ended === undefined ? {} : { ended: readText(ended) as AckEnd }),
-    };
-  },
+  schema: Type.Object({
+    topic: Text,
+    id: Text,
+    seen: nanoTime(20),
+    level: LevelSchema,
+    who: Text,
+    isVerified: Flag,
+    at: nanoTime(20),
+    comment: Text,
+    until: Type.Optional(nanoTime(20)),
+    via: Type.Optional(Text),
+    browser: Type.Optional(Text),
+    calls: Type.Optional(listOf(Text)),
+    asked: Type.Optional(Type.Object({ handler: Text, at: nanoTime(20) })),
+    // An unknown reason from a newer release still ends the acknowledgement.
+    ended: Type.Optional(Type.Unsafe<AckEnd>(Text)),
+  }),
 });
 
 const textOf = ({ ms, ns }: Time): string => nanosText(ms, ns);
-
-function readText(input: unknown): string {
-  if (typeof input !== "string") throw new Error("a text expected");
-  return input;
-}
-
-function readTime(input: unknown): Time {
-  if (!/^-?\d{1,20}$/.test(readText(input))) throw new Error("a time expected");
-  return timeFromNanos(BigInt(readText(input)));
-}
-
-function readLevel(input: unknown): Level {
-  if (input === 0 || input === 1 || input === 2 || input === 3) return input;
-  throw new Error("a level expected");
-}

@@ -163,7 +163,12 @@ function cut(text: string): string {
   return text.length <= HISTORY_TEXT_MAX ? text : `${text.slice(0, HISTORY_TEXT_MAX).trimEnd()}…`;
 }
 
-/** Returns `undefined` for an unknown kind. Throws if the line is malformed. */
+/**
+ * Returns `undefined` for an unknown kind. Throws if the line is malformed.
+ *
+ * This reader is hand-written because one history query decodes thousands of lines, and a schema
+ * takes about twice as long (see `test/bench/codecs.ts`).
+ */
 export function decodeEntry(line: string): HistoryEntry | undefined {
   const row: unknown = JSON.parse(line);
   if (!Array.isArray(row)) return undefined;

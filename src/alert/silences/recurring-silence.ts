@@ -5,6 +5,7 @@
  * honor. An occurrence's ID is a hash of its content, so all members create the same silence.
  */
 
+import { AnyObject, convert } from "#lib/decoder.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import {
   type Read,
@@ -82,7 +83,7 @@ export const silencePlans = sharedRecord<RecurringSilence>({
   idOf: ({ id }) => id,
   countMax: RECURRING_SILENCES_MAX,
   lengthMax: RECURRING_SILENCE_LENGTH_MAX,
-  decode({ id, matchers, zone, hours, author, comment }) {
+  schema: convert(AnyObject, ({ id, matchers, zone, hours, author, comment }) => {
     const read = readRecurringSilence({
       id,
       matchers,
@@ -93,7 +94,7 @@ export const silencePlans = sharedRecord<RecurringSilence>({
     });
     if (read.ok) return read.value;
     throw new Error(read.error);
-  },
+  }),
 });
 
 /** Returns the occurrences that overlap the range from `fromMs` to `untilMs`. */

@@ -268,12 +268,13 @@ export class RpcConnection {
 
   #handlePong({ call, payload }: RpcFrame): void {
     if (payload.length === 0 || call !== this.#ping.number) return;
-    const theirNowMs = parseClock(decodePayload(payload, false));
+    const theirNowMs = parsePong({ clock: decodePayload(payload, false) }).clock;
     this.#deps.onClock(this, readClock(this.#deps.clock, theirNowMs, this.#ping.sentAt));
   }
 }
 
-const parseClock = payloadParser(Type.Number());
+/** The payload is a bare number. It is wrapped so that an error names it. */
+const parsePong = payloadParser(Type.Object({ clock: Type.Number() }));
 
 /** An empty payload, which decodes to `null`. */
 const EMPTY_PAYLOAD = new Uint8Array();

@@ -6,11 +6,14 @@
  * members add each other concurrently, the smaller cluster ID wins.
  */
 
+import { Type } from "@sinclair/typebox";
+import { AnyObject, convert, decoder, listOf, Text, Unknown } from "#lib/decoder.ts";
 import { formatHostPort, isLoopback, isWildcard } from "../messages/ip.ts";
 import { REMOVED } from "../messages/message.ts";
 import type { SyncEntry } from "../messages/sync.ts";
 import type { Address, MemberId } from "../ports.ts";
-import { PROTOCOL_MAX, PROTOCOL_MIN, parseMemberId } from "../transport/hello.ts";
+import { MemberSchema } from "../rpc/wire-member.ts";
+import { PROTOCOL_MAX, PROTOCOL_MIN } from "../transport/hello.ts";
 import type { Adoption } from "./io.ts";
 import { type EntryJson, entryFromJson, entryToJson } from "./snapshot.ts";
 
@@ -67,30 +70,20 @@ export function makeOffer(
   };
 }
 
+const decodeOffer = decoder(
+  Type.Object({
+    clusterId: Type.String({ minLength: 1, maxLength: 64 }),
+    adder: MemberSchema,
+    protocol: convert(listOf(Unknown), ([min, max]) => [Number(min), Number(max)] as const),
+    members: listOf(Type.Unsafe<EntryJson>(AnyObject)),
+    token: Type.Optional(Text),
+  }),
+);
+
 /** Throws if the payload is not a valid offer. */
 export function parseOffer(payload: unknown): { offer: JoinOffer; entries: SyncEntry[] } {
-  const offer = payload as Partial<JoinOffer> | null;
-  if (
-    typeof offer !== "object" ||
-    offer === null ||
-    typeof offer.clusterId !== "string" ||
-    offer.clusterId === "" ||
-    offer.clusterId.length > 64 ||
-    typeof offer.adder !== "string" ||
-    !Array.isArray(offer.protocol) ||
-    !Array.isArray(offer.members)
-  ) {
-    throw new Error("not a join offer");
-  }
-  const { clusterId, members } = offer;
-  const adder = parseMemberId(offer.adder);
-  if (adder === undefined) throw new Error("not a join offer");
-  const protocol = [Number(offer.protocol[0]), Number(offer.protocol[1])] as const;
-  const token = typeof offer.token === "string" ? { token: offer.token } : {};
-  return {
-    offer: { clusterId, adder, protocol, members, ...token },
-    entries: members.map(entryFromJson),
-  };
+  const offer = decodeOffer(payload);
+  return { offer, entries: offer.members.map(entryFromJson) };
 }
 
 export function decideJoin(

@@ -6,14 +6,14 @@
  * before a crash.
  */
 
-import { isRecord } from "#lib/is-record.ts";
+import { Type } from "@sinclair/typebox";
+import { convert, decoder, Flag, listOf, type Schema, Text, Unknown } from "#lib/decoder.ts";
 import type { Random } from "#lib/random.ts";
 import { INCARNATION_RESERVE } from "../limits.ts";
 import { formatHostPort, parseIp, splitHostPort } from "../messages/ip.ts";
-import { DEAD, LEFT, type Profile, REMOVED, type Reason } from "../messages/message.ts";
+import { DEAD, LEFT, REMOVED } from "../messages/message.ts";
 import type { SyncEntry } from "../messages/sync.ts";
-import type { MemberId } from "../ports.ts";
-import { parseMemberId } from "../transport/hello.ts";
+import { MemberSchema } from "../rpc/wire-member.ts";
 
 export interface Snapshot {
   readonly clusterId: string;
@@ -49,6 +49,77 @@ export interface EntryJson {
 
 const FORMAT = 1;
 
+/** The wire format has a one-byte length prefix. */
+const ShortText = Type.String({ maxLength: 255 });
+const Uint32 = Type.Integer({ minimum: 0, maximum: 0xffffffff });
+const Boot = convert(Type.String({ pattern: "^[0-9a-f]{1,16}$" }), (hex) => BigInt(`0x${hex}`));
+
+const GossipAddress = convert(ShortText, (text) => {
+  const address = splitHostPort(text);
+  if (address !== undefined && parseIp(address.host) !== undefined) return address;
+  throw new Error("expected an IP address and a port");
+});
+
+const RemovedEntry = Type.Object({
+  rank: Type.Literal(REMOVED),
+  epoch: Uint32,
+  id: MemberSchema,
+  remover: MemberSchema,
+});
+
+const MemberEntry = Type.Object({
+  id: MemberSchema,
+  rank: Type.Union([Type.Literal(0), Type.Literal(1), Type.Literal(DEAD), Type.Literal(LEFT)]),
+  epoch: Uint32,
+  incarnation: Uint32,
+  reason: Type.Optional(Unknown),
+  boot: Boot,
+  gossip: GossipAddress,
+  gossipText: ShortText,
+  rpc: ShortText,
+  api: ShortText,
+  roles: listOf(Text),
+  protocol: listOf(Unknown),
+  redundancy: convert(Uint32, (redundancy) => redundancy & 0xffff),
+  joined: Uint32,
+  reclaimed: Flag,
+});
+
+/** Decodes an `EntryJson`. */
+const EntrySchema: Schema<SyncEntry> = Type.Union([
+  RemovedEntry,
+  convert(
+    MemberEntry,
+    ({ rank, epoch, incarnation, reason, protocol, ...profile }): SyncEntry => ({
+      rank,
+      version: { epoch, incarnation },
+      reason: reason === "refused" ? "refused" : "silent",
+      profile: {
+        ...profile,
+        protocolMin: Number(protocol[0]) & 255,
+        protocolMax: Number(protocol[1]) & 255,
+        tcpOnly: false,
+        leaving: false,
+      },
+    }),
+  ),
+]);
+
+/** Throws if the input is not a valid entry. */
+export const entryFromJson = decoder(EntrySchema);
+
+const decodeFile = decoder(
+  Type.Object({
+    clusterId: ShortText,
+    initialized: Flag,
+    epoch: Uint32,
+    joined: Uint32,
+    incarnation: Uint32,
+    boot: Boot,
+    members: listOf(EntrySchema),
+  }),
+);
+
 export function encodeSnapshot(snapshot: Snapshot): Uint8Array {
   const { clusterId, initialized, epoch, joined, incarnation } = snapshot;
   const members = snapshot.entries.map(entryToJson);
@@ -61,19 +132,9 @@ export function encodeSnapshot(snapshot: Snapshot): Uint8Array {
 /** Throws if the file is invalid, which aborts startup. */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot {
   const json: unknown = JSON.parse(new TextDecoder().decode(bytes));
-  const fields = record(json, "membership file");
-  if (fields["format"] !== FORMAT) throw new Error("membership file has an unknown format");
-  const members = fields["members"];
-  if (!Array.isArray(members)) throw new Error("membership file: members must be a list");
-  return {
-    clusterId: string(fields, "clusterId"),
-    initialized: fields["initialized"] === true,
-    epoch: integer(fields, "epoch"),
-    joined: integer(fields, "joined"),
-    incarnation: integer(fields, "incarnation"),
-    boot: hex(fields, "boot"),
-    entries: members.map(entryFromJson),
-  };
+  if (Object(json).format !== FORMAT) throw new Error("membership file has an unknown format");
+  const { members, ...snapshot } = decodeFile(json);
+  return { ...snapshot, entries: members };
 }
 
 export function entryToJson(entry: SyncEntry): EntryJson {
@@ -97,49 +158,6 @@ export function entryToJson(entry: SyncEntry): EntryJson {
     redundancy: profile.redundancy,
     joined: profile.joined,
     ...(profile.reclaimed ? { reclaimed: true } : {}),
-  };
-}
-
-/** Throws if the input is not a valid entry. */
-export function entryFromJson(input: unknown): SyncEntry {
-  const json = record(input, "member");
-  const id = memberId(json, "id");
-  const rank = integer(json, "rank");
-  const epoch = integer(json, "epoch");
-  if (rank === REMOVED) return { rank, epoch, id, remover: memberId(json, "remover") };
-  if (rank !== 0 && rank !== 1 && rank !== DEAD && rank !== LEFT)
-    throw new Error("member: bad rank");
-  const reason: Reason = json["reason"] === "refused" ? "refused" : "silent";
-  const version = { epoch, incarnation: integer(json, "incarnation") };
-  return { rank, version, reason, profile: profileFromJson(id, json) };
-}
-
-function profileFromJson(id: MemberId, json: Record<string, unknown>): Profile {
-  const gossip = splitHostPort(string(json, "gossip"));
-  if (gossip === undefined || parseIp(gossip.host) === undefined) {
-    throw new Error("member: gossip address is not literal");
-  }
-  const roles = json["roles"];
-  const protocol = json["protocol"];
-  if (!Array.isArray(roles) || !roles.every((role) => typeof role === "string")) {
-    throw new Error("member: roles must be texts");
-  }
-  if (!Array.isArray(protocol)) throw new Error("member: protocol must be a list");
-  return {
-    id,
-    boot: hex(json, "boot"),
-    gossip,
-    gossipText: string(json, "gossipText"),
-    rpc: string(json, "rpc"),
-    api: string(json, "api"),
-    roles,
-    protocolMin: Number(protocol[0]) & 255,
-    protocolMax: Number(protocol[1]) & 255,
-    redundancy: integer(json, "redundancy") & 0xffff,
-    joined: integer(json, "joined"),
-    tcpOnly: false,
-    leaving: false,
-    reclaimed: json["reclaimed"] === true,
   };
 }
 
@@ -170,44 +188,4 @@ export function nextStart(
   const boot = last !== undefined && fresh <= last.boot ? last.boot + 1n + jitter : fresh;
   const incarnation = (last?.incarnation ?? 0) + 1;
   return { boot, incarnation, reserved: incarnation + INCARNATION_RESERVE };
-}
-
-function record(input: unknown, what: string): Record<string, unknown> {
-  if (!isRecord(input)) {
-    throw new Error(`${what} must be an object`);
-  }
-  return input as Record<string, unknown>;
-}
-
-/** Maximum string length, because the wire format has a one-byte length prefix. */
-const TEXT_MAX = 255;
-
-function string(json: Record<string, unknown>, field: string): string {
-  const value = json[field];
-  if (typeof value !== "string" || value.length > TEXT_MAX)
-    throw new Error(`${field} must be a text`);
-  return value;
-}
-
-function integer(json: Record<string, unknown>, field: string): number {
-  const value = json[field];
-  if (typeof value !== "number" || !Number.isInteger(value) || value < 0 || value > 0xffffffff) {
-    throw new Error(`${field} must be a whole number`);
-  }
-  return value;
-}
-
-function hex(json: Record<string, unknown>, field: string): bigint {
-  const value = json[field];
-  if (typeof value !== "string" || !/^[0-9a-f]{1,16}$/.test(value)) {
-    throw new Error(`${field} must be a hexadecimal number`);
-  }
-  return BigInt(`0x${value}`);
-}
-
-function memberId(json: Record<string, unknown>, field: string): MemberId {
-  const value = json[field];
-  const id = typeof value === "string" ? parseMemberId(value) : undefined;
-  if (id === undefined) throw new Error(`${field} must be a member ID`);
-  return id;
 }

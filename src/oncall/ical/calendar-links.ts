@@ -4,26 +4,26 @@
  * A rota has at most one link. Creating a new one revokes the old one.
  */
 
+import { type Static, Type } from "@sinclair/typebox";
 import { ROTAS_MAX } from "#alert/limits.ts";
+import { Text } from "#lib/decoder.ts";
 import type { Random } from "#lib/random.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 
-export interface CalendarLink {
+const CalendarLink = Type.Object({
   /** ID of the rota. */
-  readonly rota: string;
-  readonly token: string;
+  rota: Text,
+  token: Text,
   /** The user who created the link. Empty without authentication, absent in older links. */
-  readonly issuedTo?: string;
-}
+  issuedTo: Type.Optional(Text),
+});
+export type CalendarLink = Static<typeof CalendarLink>;
 
 export const calendarLinks = sharedRecord<CalendarLink>({
   name: "calendar-link",
   idOf: ({ rota }) => rota,
   countMax: ROTAS_MAX,
-  decode({ rota, token, issuedTo }) {
-    if (typeof rota !== "string" || typeof token !== "string") throw new Error("a link expected");
-    return { rota, token, ...(typeof issuedTo === "string" ? { issuedTo } : {}) };
-  },
+  schema: CalendarLink,
 });
 
 /** Long enough to be unguessable. The token is hex, so that no client cuts the URL short. */

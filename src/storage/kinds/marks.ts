@@ -1,39 +1,32 @@
 /** The table of history marks, keyed by ID. Cluster replication uses the same encoding. */
 
+import { Type } from "@sinclair/typebox";
 import type { MarkChange } from "#alert/history/mark.ts";
-import { nanosText, timeFromNanos } from "#lib/time.ts";
-import { StorageError } from "../store.ts";
+import { convert, Marker, nanoTime, Text, withDefault } from "#lib/decoder.ts";
+import { nanosText } from "#lib/time.ts";
+import { jsonCodec } from "../store.ts";
 import type { RecordKind } from "../stored-records.ts";
 
+const Row = convert(
+  Type.Object({
+    id: Text,
+    time: nanoTime(),
+    text: Text,
+    user: Text,
+    isNow: Marker,
+    isRemoved: withDefault(Type.Boolean(), false),
+  }),
+  ({ isRemoved, ...mark }): MarkChange => ({ mark, isRemoved }),
+);
+
 export const marks: RecordKind<MarkChange> = {
-  name: "marks",
+  ...jsonCodec("marks", Row, ({ mark: { id, time, text, user, isNow }, isRemoved }) => ({
+    id,
+    time: nanosText(time.ms, time.ns),
+    text,
+    user,
+    ...(isNow ? { isNow } : {}),
+    ...(isRemoved ? { isRemoved } : {}),
+  })),
   idOf: ({ mark }) => mark.id,
-  encode: ({ mark: { id, time, text, user, isNow }, isRemoved }) =>
-    JSON.stringify({
-      id,
-      time: nanosText(time.ms, time.ns),
-      text,
-      user,
-      ...(isNow ? { isNow } : {}),
-      ...(isRemoved ? { isRemoved } : {}),
-    }),
-  decode(row) {
-    const read: unknown = JSON.parse(row);
-    const { id, time, text, user, isNow, isRemoved = false } = Object.assign({}, read) as MarkRow;
-    const isTime = typeof time === "string" && /^-?\d{1,30}$/.test(time);
-    const isKnown = typeof isRemoved === "boolean" && isTime;
-    if (!isKnown || !isText(id) || !isText(text) || !isText(user)) {
-      throw new StorageError("stored mark of an unknown form");
-    }
-    const now = isNow === true ? { isNow: true as const } : {};
-    return { mark: { id, time: timeFromNanos(BigInt(time)), text, user, ...now }, isRemoved };
-  },
 };
-
-type MarkRow = Readonly<
-  Partial<Record<"id" | "time" | "text" | "user" | "isNow" | "isRemoved", unknown>>
->;
-
-function isText(input: unknown): input is string {
-  return typeof input === "string";
-}

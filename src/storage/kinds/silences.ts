@@ -3,66 +3,38 @@
  * encoding.
  */
 
-import type { SilenceChange, SilenceMatcher } from "#alert/silences/silence.ts";
-import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
-import { StorageError } from "../store.ts";
+import { Type } from "@sinclair/typebox";
+import type { SilenceChange } from "#alert/silences/silence.ts";
+import { convert, Integer, listOf, Marker, nanoTime, Text } from "#lib/decoder.ts";
+import { nanosText } from "#lib/time.ts";
+import { jsonCodec } from "../store.ts";
 import type { RecordKind } from "../stored-records.ts";
 
+const Row = convert(
+  Type.Object({
+    id: Text,
+    matchers: listOf(
+      Type.Object({ name: Text, value: Text, isRegex: Type.Boolean(), isEqual: Type.Boolean() }),
+    ),
+    starts: nanoTime(),
+    ends: nanoTime(),
+    author: Text,
+    comment: Text,
+    plannedEnds: nanoTime(),
+    startsNow: Marker,
+    endsByClock: Marker,
+    version: Type.Object({ counter: Integer, member: Text }),
+  }),
+  ({ version, ...silence }): SilenceChange => ({ silence, version }),
+);
+
 export const silences: RecordKind<SilenceChange> = {
-  name: "silences",
+  ...jsonCodec("silences", Row, ({ silence, version }) => ({
+    ...silence,
+    starts: nanosText(silence.starts.ms, silence.starts.ns),
+    ends: nanosText(silence.ends.ms, silence.ends.ns),
+    plannedEnds: nanosText(silence.plannedEnds.ms, silence.plannedEnds.ns),
+    version,
+  })),
   idOf: ({ silence }) => silence.id,
-  encode: ({ silence, version }) =>
-    JSON.stringify({
-      ...silence,
-      starts: nanosText(silence.starts.ms, silence.starts.ns),
-      ends: nanosText(silence.ends.ms, silence.ends.ns),
-      plannedEnds: nanosText(silence.plannedEnds.ms, silence.plannedEnds.ns),
-      version,
-    }),
-  decode: (text) => {
-    const row = recordOf(JSON.parse(text));
-    const version = recordOf(row["version"]);
-    const counter = version["counter"];
-    const matchers: unknown = row["matchers"];
-    if (!Number.isSafeInteger(counter) || !Array.isArray(matchers)) throw unknownForm();
-    return {
-      silence: {
-        id: textOf(row["id"]),
-        matchers: matchers.map(matcherOf),
-        starts: timeOf(row["starts"]),
-        ends: timeOf(row["ends"]),
-        author: textOf(row["author"]),
-        comment: textOf(row["comment"]),
-        plannedEnds: timeOf(row["plannedEnds"]),
-        ...(row["startsNow"] === true ? { startsNow: true } : {}),
-        ...(row["endsByClock"] === true ? { endsByClock: true } : {}),
-      },
-      version: { counter: Number(counter), member: textOf(version["member"]) },
-    };
-  },
 };
-
-function matcherOf(input: unknown): SilenceMatcher {
-  const { name, value, isRegex, isEqual } = recordOf(input);
-  if (typeof isRegex !== "boolean" || typeof isEqual !== "boolean") throw unknownForm();
-  return { name: textOf(name), value: textOf(value), isRegex, isEqual };
-}
-
-function recordOf(input: unknown): Readonly<Record<string, unknown>> {
-  if (typeof input !== "object" || input === null) throw unknownForm();
-  return Object.fromEntries(Object.entries(input));
-}
-
-function textOf(input: unknown): string {
-  if (typeof input !== "string") throw unknownForm();
-  return input;
-}
-
-function timeOf(input: unknown): Time {
-  if (typeof input !== "string" || !/^-?\d{1,30}$/.test(input)) throw unknownForm();
-  return timeFromNanos(BigInt(input));
-}
-
-function unknownForm(): StorageError {
-  return new StorageError("stored silence of an unknown form");
-}

@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import type { MarkChange } from "#alert/history/mark.ts";
 import { MarkService } from "#alert/history/mark-service.ts";
 import { MARK_TEXT_MAX, MARKS_MAX } from "#alert/limits.ts";
+import { DecodeError } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { marks } from "#storage/kinds/marks.ts";
@@ -91,5 +92,5 @@ describe("marks", () => {
 
 test.each(["{}", "null", "[]", '{"id":"x","time":"noon","text":"","user":""}'])(
   "stored text %p is refused",
-  (text) => expect(() => marks.decode(text)).toThrow("stored mark of an unknown form"),
+  (text) => expect(() => marks.decode(text)).toThrow(DecodeError),
 );

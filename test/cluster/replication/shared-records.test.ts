@@ -1,9 +1,11 @@
 /** Records of a made-up kind on all members: the kind is one declaration, as any other would be. */
 
 import { describe, expect, test } from "bun:test";
+import { Type } from "@sinclair/typebox";
 import { pushShared } from "#cluster/calls/push-shared.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { Count, Text, Unknown, withDefault } from "#lib/decoder.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { type SharedChange, sharedRecord } from "#lib/shared-records.ts";
@@ -20,15 +22,10 @@ interface Boat {
   readonly crew: number;
 }
 
-function textOf(input: unknown): string {
-  if (typeof input !== "string") throw new Error("a text is missing");
-  return input;
-}
-
 const boats = sharedRecord<Boat>({
   name: "boat",
   idOf: ({ id }) => id,
-  decode: ({ id, crew = 0 }) => ({ id: textOf(id), crew: Number(crew) }),
+  schema: Type.Object({ id: Text, crew: withDefault(Count, 0) }),
   countMax: 3,
   lengthMax: 100,
 });
@@ -37,7 +34,7 @@ const boats = sharedRecord<Boat>({
 const paintedBoats = sharedRecord<Boat & { readonly colour: string }>({
   ...boats,
   encode: (boat) => boat,
-  decode: (fields) => ({ ...boats.decode(fields), colour: String(fields["colour"] ?? "") }),
+  schema: Type.Object({ id: Text, crew: withDefault(Count, 0), colour: withDefault(Text, "") }),
 });
 
 const DAY = 24 * 60 * 60 * 1000;
@@ -308,14 +305,14 @@ describe("a member of another release", () => {
       sharedRecord({
         name: "boat",
         idOf: ({ n }: { n: unknown }) => String(n),
-        decode: ({ n }) => ({ n }),
+        schema: Type.Object({ n: Unknown }),
       }),
     );
     const b = site(2).boats();
     await (await strange.put({ n: 5 })).everywhere();
     expect(b.list()).toEqual([]);
     const { fields } = site(2).log.find(({ level }) => level === "warn") ?? {};
-    expect(fields).toMatchObject({ kind: "boat", id: "5", err: "a text is missing" });
+    expect(fields).toMatchObject({ kind: "boat", id: "5", err: "id: expected required property" });
     await (await b.put(ark)).everywhere();
     expect([b.list(), strange.size]).toEqual([[ark], 1]);
   });

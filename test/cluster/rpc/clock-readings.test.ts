@@ -117,7 +117,7 @@ describe("the clock of the other member", () => {
       encodeRpcFrame({ kind: "pong", call: 1, type: 0, deadlineMs: 0 }, '"noon"'),
     );
     await theirs.passTo(ours);
-    expect(ours.closed).toEqual(["clock: a whole number expected"]);
+    expect(ours.closed).toEqual(["clock: expected number"]);
   });
 });
 

@@ -105,10 +105,10 @@ export function statesOf(
   payload: Static<TObject<ReturnType<typeof stateList>>>,
 ): readonly EventState[] {
   const { states } = payload;
-  const extras = (Object.keys(EXTRAS) as (keyof typeof EXTRAS)[]).map((name) => {
+  const extras = (Object.keys(EXTRAS) as (keyof typeof EXTRAS)[]).flatMap((name) => {
     const items = payload[name] ?? [];
     if (items.length > states.length) throw new Error(`${name}: more items than states`);
-    return items;
+    return items.length === 0 ? [] : [items];
   });
   return states.map((state, i) => Object.assign(state, ...extras.map((items) => items[i])));
 }
