@@ -10,7 +10,7 @@ import { bashCompletion } from "#cli/completion/bash.ts";
 import { fishCompletion } from "#cli/completion/fish.ts";
 import { completionPrograms } from "#cli/completion/programs.ts";
 import { zshCompletion } from "#cli/completion/zsh.ts";
-import { initialConfig, PACKAGED } from "#cli/init/first-config.ts";
+import { initialConfig, PACKAGED } from "#cli/init/initial-config.ts";
 import { printServiceUnit } from "#cli/process/service-unit.ts";
 import { manPages } from "./man-pages.ts";
 

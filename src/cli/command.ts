@@ -1,15 +1,18 @@
 /**
- * The definition of a command. Each file in `commands/` creates one, and `commands/registry.ts`
- * lists them.
+ * Defines and runs citty commands. Each file in `commands/` defines one, and `commands/registry.ts`
+ * lists them. A command can have verbs (subcommands), such as `list` in `alert list`.
  */
 
-import type { CommandDef } from "citty";
+import { type CommandDef, defineCommand, runCommand } from "citty";
 import type { ApiClient } from "./api-client/api.ts";
 import type { DryRun } from "./api-client/dry-run.ts";
-import type { FlagSpec, Flags } from "./arguments/flags.ts";
-import type { CommandPositionals, Positional, Positionals } from "./arguments/positionals.ts";
+import type { Args, Parsed } from "./arguments/definitions.ts";
+import { translate, valuesOf } from "./arguments/flags.ts";
+import { DRY_RUN_ARGS } from "./arguments/global-flags.ts";
 import type { CliEnvironment } from "./environment.ts";
-import type { OutputFormat } from "./output/output-form.ts";
+import { UsageError } from "./errors.ts";
+
+export type OutputFormat = "table" | "json";
 
 export interface CommandContext {
   readonly environment: CliEnvironment;
@@ -20,96 +23,89 @@ export interface CommandContext {
    * Set with `-dry-run`. `api` then blocks changes itself, but commands that write files must check
    * this.
    */
-  readonly dryRun?: DryRun;
+  readonly dryRun?: DryRun | undefined;
 }
 
-interface CommandInfo {
+/** What help and completion know about a command. */
+export interface CommandInfo {
   readonly name: string;
+  /** The default is `kapacitor`. */
+  readonly program?: "kapacitorctl" | "kapacitord";
   /** One line for the list of commands. */
   readonly summary: string;
-  /** The text of `help NAME`, without a final line feed. */
-  readonly help: string;
-  /**
-   * Describes the output of `-output json` in `help NAME`. Omitted if the command has no JSON
-   * output.
-   */
+  readonly description?: string;
+  readonly examples?: readonly string[];
+  /** Describes the output of `-output json`. Omitted if the command has no JSON output. */
   readonly json?: string;
-  /** The kinds of flag values, for completion. The default is free text. */
-  readonly flagValues?: Readonly<Record<string, Positional>>;
   /** The command changes something, so it accepts `-dry-run`. */
   readonly changes?: true;
   /** Not in the list of commands. */
   readonly hidden?: true;
+  readonly args?: Args;
+  readonly verbs?: Readonly<Record<string, Verb>>;
+  /** The verb to run when none is given. */
+  readonly default?: string;
+}
+
+export interface Command extends CommandInfo {
   /** The command works without a server, so the URL is not validated in advance. */
   readonly offline?: true;
   /** Overrides the exit code of all failures, for commands in which 2 or 3 has another meaning. */
   readonly failureCode?: number;
   /** The default is no timeout. */
   readonly requestTimeoutMs?: number;
+  /** With `verbs`, these are the flags of all verbs. */
+  readonly args: Args;
+  /** Runs when no verb matches. */
+  readonly main: Verb;
+}
+
+export interface Verb extends CommandDef {
+  readonly meta: { readonly description: string };
+  readonly args: Args;
 }
 
 /** Throws `UsageError` for wrong arguments; any other error is the command's failure. */
-type Run = (flags: Flags, context: CommandContext) => Promise<void> | void;
+type Run<T extends Args> = (args: Parsed<T>, context: CommandContext) => Promise<void> | void;
 
-/** A subcommand, such as `list` in `alert list`. */
-export interface Verb {
-  readonly flags?: FlagSpec;
-  readonly positionals: Positionals;
-  readonly run: Run;
+export function verb<const T extends Args>(description: string, args: T, run: Run<T>): Verb {
+  const definition = defineCommand({
+    run: ({ args: parsed, rawArgs, data }) => run(valuesOf(args, parsed, rawArgs), data),
+  });
+  return { ...definition, meta: { description }, args };
 }
 
-/** A command has either positionals and `run`, or verbs. */
-export interface CommandSpec extends CommandInfo {
-  /** Flags may appear before, between and after positionals. */
-  readonly flags?: FlagSpec;
-  readonly positionals?: CommandPositionals;
-  readonly verbs?: Readonly<Record<string, Verb>>;
-  /** The verb to run when none is given. */
-  readonly default?: string;
-  /** With `verbs`, this runs when no verb matches, to give a custom error. */
-  readonly run?: Run;
+export function command<const T extends Args = Record<never, never>>({
+  run,
+  ...spec
+}: Omit<Command, "args" | "main"> & { readonly args?: T; readonly run?: Run<T> }): Command {
+  const { summary, verbs = {} } = spec;
+  const rejectMissingVerb = (): never => {
+    throw new UsageError(`Must provide one of ${Object.keys(verbs).join(", ")}.`);
+  };
+  const verbFlags = Object.values(verbs).flatMap(({ args }) =>
+    Object.entries(args).filter(([, { type }]) => type !== "positional"),
+  );
+  const args = Object.assign(Object.fromEntries(verbFlags), spec.args);
+  return { ...spec, args, main: verb(summary, args, run ?? rejectMissingVerb) };
 }
 
-export interface Runnable extends Omit<CommandDef, "subCommands" | "default"> {
-  readonly flags: FlagSpec;
-}
-
-export interface Command extends CommandInfo, Runnable {
-  readonly positionals: CommandPositionals;
-  readonly subCommands?: Readonly<Record<string, Runnable>>;
-  readonly default?: string;
-}
-
-/** Invalid arguments. The message and the usage go to standard error, with exit code 2. */
-export class UsageError extends Error {
-  override name = "UsageError";
-}
-
-/** `-h` was given to a command that does not declare it. */
-export class HelpRequested extends UsageError {}
-
-/** The server URL is invalid. Exit code 4. */
-export class UrlError extends Error {
-  override name = "UrlError";
-}
-
-/** A checking command found problems and has already printed them. Exit code 1. */
-export class ProblemsFound extends Error {
-  override name = "FaultsFound";
-}
-
-/** `diff` found differences and has already printed them. Exit code 2. */
-export class DifferencesFound extends Error {
-  override name = "DifferencesFound";
-}
-
-/** An error with details to print below the message. JSON output contains only the message. */
-export class DetailedError extends Error {
-  override name = "DetailedError";
-  readonly detail: string;
-
-  constructor(message: string, detail: string, options?: ErrorOptions) {
-    super(message, options);
-    this.detail = detail;
-  }
+/**
+ * Selects the verb and lets citty run it. `skip` is the number of leading positionals that name the
+ * command itself. Rejects with `UsageError` for invalid arguments, or with the command's own error.
+ */
+export async function dispatch(
+  { verbs = {}, default: defaultVerb = "", args, main, changes }: Command,
+  argv: readonly string[],
+  data: CommandContext,
+  skip = 0,
+): Promise<void> {
+  // `-dry-run` has been removed from `argv`, but it should still be suggested for a typo.
+  const global = changes ? DRY_RUN_ARGS : {};
+  const name = translate(argv, { ...args, ...global }, "anywhere").positionals[skip] ?? defaultVerb;
+  const found = Object.hasOwn(verbs, name) ? verbs[name] : undefined;
+  const selected = found ?? main;
+  const { flags, positionals } = translate(argv, { ...selected.args, ...global }, "anywhere");
+  const own = positionals.slice(found === undefined ? skip : skip + 1);
+  await runCommand(selected, { rawArgs: [...flags, "--", ...own], data });
 }

@@ -8,29 +8,16 @@
 import { errorMessage } from "#lib/errors.ts";
 import { suggestCommand } from "./aliases.ts";
 import type { ApiClient } from "./api-client/api.ts";
-import { CONNECTION_FLAGS, connect } from "./api-client/connection.ts";
-import { DryRun, formatSteps, readOnlyClient } from "./api-client/dry-run.ts";
-import {
-  didYouMean,
-  type FlagSpec,
-  type Flags,
-  parseArgv,
-  toFlags,
-  UnknownFlagError,
-  unknownFlagText,
-} from "./arguments/flags.ts";
-import { asksForHelp } from "./arguments/help.ts";
-import {
-  type Command,
-  DetailedError,
-  DifferencesFound,
-  ProblemsFound,
-  UrlError,
-  UsageError,
-} from "./command.ts";
-import { dispatch } from "./command-tree.ts";
+import { connect } from "./api-client/connection.ts";
+import { DryRun, formatSteps } from "./api-client/dry-run.ts";
+import type { Parsed } from "./arguments/definitions.ts";
+import { didYouMean, parse, parseGlobal, unknownFlagText } from "./arguments/flags.ts";
+import { DRY_RUN_ARGS, OUTPUT_ARGS, ROOT_ARGS } from "./arguments/global-flags.ts";
+import type { Command, OutputFormat } from "./command.ts";
+import { dispatch } from "./command.ts";
 import { COMMAND_GROUPS, COMMANDS } from "./commands/registry.ts";
 import { type CliEnvironment, processEnvironment } from "./environment.ts";
+import { DetailedError, DifferencesFound, ProblemsFound, UrlError, UsageError } from "./errors.ts";
 import {
   EXIT_BAD_URL,
   EXIT_DIFFERENCES,
@@ -40,39 +27,32 @@ import {
   EXIT_PROBLEMS,
   EXIT_USAGE,
 } from "./exit-codes.ts";
-import { helpOf, synopsisOf } from "./help.ts";
+import { commandTable, helpOf, optionsOf, paragraphs, synopsisOf } from "./help.ts";
 import { mentionsOf, showManual } from "./manual.ts";
+import { escapeControls } from "./output/escape-controls.ts";
 import { hintFor } from "./output/hints.ts";
-import { printMessage } from "./output/messages.ts";
-import {
-  errorLine,
-  extractDryRun,
-  extractOutputFormat,
-  type OutputFormat,
-} from "./output/output-form.ts";
+import { errorLine, printMessage } from "./output/messages.ts";
 
 /** Runs one command line (without the program's name) and returns the exit code. Never rejects. */
 export async function runKapacitor(
-  args: readonly string[],
+  argv: readonly string[],
   environment: CliEnvironment = processEnvironment(),
 ): Promise<number> {
   let output: OutputFormat = "table";
-  let isDry = false;
-  let flags: Flags;
+  let dryRun: DryRun | undefined;
+  let root: Parsed<typeof ROOT_ARGS>;
   try {
-    const taken = extractOutputFormat(args);
-    output = taken.output;
-    const dry = extractDryRun(taken.rest);
-    isDry = dry.isDry;
-    flags = toFlags(parseArgv(dry.rest, FLAGS, "first"), FLAGS);
+    // The format is parsed first, because it applies to errors in the other flags.
+    const format = parseGlobal(argv, OUTPUT_ARGS);
+    if (format.output === "json") output = "json";
+    const dry = parseGlobal(format.rest, DRY_RUN_ARGS);
+    if (dry["dry-run"]) dryRun = new DryRun();
+    root = parse(dry.rest, ROOT_ARGS);
   } catch (error) {
     return new ErrorReporter(environment, output).usage(errorMessage(error), USAGE);
   }
-  const [name, ...rest] = flags.isSet("version") ? ["version"] : flags.rest;
-  if (flags.isSet("h") || flags.isSet("help")) {
-    environment.out(`${usage()}\n`);
-    return EXIT_OK;
-  }
+  const [name, ...rest] = root.version ? ["version"] : root.rest;
+  if (root.help) return showHelp(["help"], environment);
   const errors = new ErrorReporter(environment, output);
   if (name === undefined) return errors.noCommand("Must pass a command.");
   if (name === "help") return showHelp(rest, environment);
@@ -83,31 +63,18 @@ export async function runKapacitor(
       other === undefined ? unknownCommandText(name) : `Unknown command ${name}; try ${other}`;
     return errors.unknown(text);
   }
-  if (asksForHelp(rest)) {
-    environment.out(`${helpOf(command)}\n`);
-    return EXIT_OK;
+  const flags = rest.includes("--") ? rest.slice(0, rest.indexOf("--")) : rest;
+  if (flags.some((arg) => /^--?h(elp)?$/.test(arg))) return showHelp([name], environment);
+  if (dryRun !== undefined && command.changes !== true) {
+    return errors.usage(unknownFlagText("dry-run", command.args), synopsisOf(command));
   }
-  if (isDry && command.changes !== true) {
-    return errors.usage(
-      unknownFlagText("dry-run", Object.keys(command.flags)),
-      synopsisOf(command),
-    );
-  }
-  const dryRun = isDry ? new DryRun() : undefined;
-  const code = await runCommand(command, rest, { flags, environment, output, errors, dryRun });
+  const code = await runCommand(command, rest, { root, environment, output, errors, dryRun });
   if (dryRun !== undefined) environment.out(formatSteps(dryRun, output));
   return code;
 }
 
-const FLAGS: FlagSpec = {
-  ...CONNECTION_FLAGS,
-  h: "boolean",
-  help: "boolean",
-  version: "boolean",
-};
-
 interface RunDeps {
-  readonly flags: Flags;
+  readonly root: Parsed<typeof ROOT_ARGS>;
   readonly environment: CliEnvironment;
   readonly output: OutputFormat;
   readonly errors: ErrorReporter;
@@ -117,19 +84,14 @@ interface RunDeps {
 async function runCommand(
   command: Command,
   args: readonly string[],
-  { flags, environment, output, errors, dryRun }: RunDeps,
+  { root, environment, output, errors, dryRun }: RunDeps,
 ): Promise<number> {
   let client: ApiClient | undefined;
-  const { requestTimeoutMs } = command;
-  const limits = requestTimeoutMs === undefined ? {} : { requestTimeoutMs };
-  const connected = (): ApiClient => {
-    const api = connect(flags, environment, limits);
-    return dryRun === undefined ? api : readOnlyClient(api, dryRun);
-  };
+  const connected = (): ApiClient => connect(root, environment, command.requestTimeoutMs, dryRun);
   const context = {
     environment,
     output,
-    ...(dryRun === undefined ? {} : { dryRun }),
+    dryRun,
     get api() {
       client ??= connected();
       return client;
@@ -144,21 +106,15 @@ async function runCommand(
     return failed(errors.plain(errorMessage(error), code));
   }
   try {
-    await dispatch(command, parseArgv(args, command.flags, "anywhere"), context);
+    await dispatch(command, args, context);
     return EXIT_OK;
   } catch (error) {
     if (error instanceof ProblemsFound) return EXIT_PROBLEMS;
     if (error instanceof DifferencesFound) return EXIT_DIFFERENCES;
     if (error instanceof UsageError)
-      return failed(errors.usage(usageMessage(error, command), synopsisOf(command, args[0])));
+      return failed(errors.usage(error.message, synopsisOf(command, args[0])));
     return failed(errors.failed(error));
   }
-}
-
-/** `-dry-run` is not among a command's own flags, but it should still be suggested for a typo. */
-function usageMessage(error: UsageError, { changes }: Command): string {
-  if (!(error instanceof UnknownFlagError) || changes !== true) return error.message;
-  return unknownFlagText(error.flag, [...error.known, "dry-run"]);
 }
 
 /** Prints an error in the selected output format and returns the exit code. */
@@ -180,7 +136,7 @@ class ErrorReporter {
   }
 
   noCommand(message: string): Promise<number> {
-    return this.#print(message, `Error: ${message}\n${usage()}`, EXIT_NO_COMMAND);
+    return this.#print(message, `${message}\n${usage()}`, EXIT_NO_COMMAND, "Error: ");
   }
 
   unknown(message: string): Promise<number> {
@@ -192,12 +148,12 @@ class ErrorReporter {
     const step = hintFor(error);
     const hint = step === undefined ? "" : `\n  hint: ${step}`;
     const detail = error instanceof DetailedError ? `\n${error.detail}` : hint;
-    return this.#print(message, `Error: ${message}${detail}`, EXIT_FAILED);
+    return this.#print(message, message + detail, EXIT_FAILED, "Error: ");
   }
 
-  async #print(message: string, text: string, code: number): Promise<number> {
+  async #print(message: string, text: string, code: number, prefix = ""): Promise<number> {
     if (this.#output === "json") this.#environment.err(errorLine(message));
-    else await printMessage(this.#environment, "error", text);
+    else await printMessage(this.#environment, "error", text, prefix);
     return code;
   }
 }
@@ -215,7 +171,7 @@ async function showHelp(args: readonly string[], environment: CliEnvironment): P
   }
   if (topic !== undefined && (await showManual(args.join(" "), environment))) return EXIT_OK;
   const message = topic === undefined ? usage() : await searchResults(args.join(" "));
-  await printMessage(environment, "error", message);
+  environment.err(`${escapeControls(message)}\n`);
   return EXIT_NO_COMMAND;
 }
 
@@ -230,37 +186,18 @@ function unknownCommandText(name: string): string {
   return `Unknown command ${name}${didYouMean(name, [...names, "help"])}`;
 }
 
-const NAME_COLUMN = 22;
-
 const SYNOPSIS = "Usage: kapacitor [options] command [args]";
 
 /** The short usage printed after an error. */
 const USAGE = `${SYNOPSIS}\nRun "kapacitor help" for a list of commands and options.`;
 
 function usage(): string {
-  const line = (name: string, summary: string): string => `  ${name.padEnd(NAME_COLUMN)}${summary}`;
-  const commands = COMMAND_GROUPS.flatMap(([title, group]) => [
-    `${title}:`,
-    ...group.map(({ name, summary }) => line(name, summary)),
-    "",
-  ]);
-  return [
-    SYNOPSIS,
-    "",
-    ...commands.slice(0, -1),
-    line("help", "Show help for a command, or a topic of the manual, such as: help window."),
-    "",
-    "Options:",
-    "",
-    "  -url string",
-    "        URL of the server, http(s)://host:port. Add user:password@ to authenticate.",
-    "        Default http://localhost:9092, or KAPACITOR_URL.",
-    "  -skipVerify",
-    "        Do not verify the server's certificate. Default false, or KAPACITOR_UNSAFE_SSL.",
-    "  -output table|json",
-    "        Output format. Can also follow the command. Default table.",
-    '        json: the API\'s JSON on standard output, {"error": …} on standard error.',
-    "  -version",
-    "        Show the version of this program.",
-  ].join("\n");
+  const summary = "Show help for a command, or a topic of the manual, such as: help window.";
+  const groups = COMMAND_GROUPS.map(([title, group], i) =>
+    commandTable(
+      title,
+      i === COMMAND_GROUPS.length - 1 ? [...group, { name: "help", summary }] : group,
+    ),
+  );
+  return paragraphs([SYNOPSIS, ...groups, optionsOf(ROOT_ARGS, OUTPUT_ARGS)]);
 }

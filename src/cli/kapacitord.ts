@@ -9,17 +9,19 @@ import { type LoadedConfig, type LoadOptions, loadConfig } from "#config/load.ts
 import { printConfig } from "#config/print.ts";
 import { instanceNumber } from "#config/sections/instance.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { didYouMean, type Flags, parseArgv, toFlags } from "./arguments/flags.ts";
-import { HelpRequested } from "./command.ts";
+import type { Parsed } from "./arguments/definitions.ts";
+import { didYouMean, parse } from "./arguments/flags.ts";
+import { HelpRequested, UsageError } from "./errors.ts";
+import { commandTable, HELP_COMMAND, paragraphs, referenceOf } from "./help.ts";
 import type { Prompt } from "./init/questions.ts";
 import {
-  CONFIG_FLAGS,
-  type DaemonFlag,
-  flagUsage,
-  INIT_FLAGS,
-  RUN_FLAGS,
-  UNIT_FLAGS,
-} from "./kapacitord-flags.ts";
+  CONFIG_ARGS,
+  type CONFIG_SOURCE_ARGS,
+  DAEMON_COMMANDS,
+  INIT_ARGS,
+  RUN_ARGS,
+  UNIT_ARGS,
+} from "./kapacitord-commands.ts";
 import { ProcessSignals } from "./process/process-signals.ts";
 import { programFile } from "./process/program-file.ts";
 import type { Environment } from "./process/runtime-environment.ts";
@@ -43,9 +45,15 @@ const processShell: DaemonShell = {
   // A getter, because checking stdin is slow and only `init` needs it.
   get ask() {
     if (!process.stdin.isTTY || !process.stdout.isTTY) return undefined;
-    return async (...args: Parameters<Prompt>) =>
-      (await import("./init/ask.ts")).promptOnTerminal(...args);
+    return promptOnTerminal;
   },
+};
+
+const promptOnTerminal: Prompt = async (question, placeholder) => {
+  const { consola } = await import("consola");
+  const reply = await consola.prompt(question, { type: "text", placeholder, cancel: "null" });
+  // An empty reply is `undefined`, and Ctrl-C is `null`.
+  return reply === null ? undefined : (reply ?? "");
 };
 
 /** Writes synchronously, and ignores a closed pipe. */
@@ -61,88 +69,24 @@ function writeAll(file: number, text: string): void {
   }
 }
 
-const MAIN_USAGE = `Usage: kapacitord [[command] [arguments]]
-
-The commands are:
-
-    init        write an initial configuration, test the receiver, and start
-    config      print the effective configuration
-    run         run the daemon (default)
-    unit        print or install a systemd unit
-    version     print the version
-    downgrade   rewrite topic states for older releases (not needed by this program)
-    help        show this help
-
-"kapacitord help COMMAND" shows the flags of a command.
-`;
-
-const RUN_USAGE = `Usage: kapacitord run [flags]
-
-Runs the daemon.
-
-${flagUsage(RUN_FLAGS)}`;
-
-const INIT_USAGE = `Usage: kapacitord init [flags]
-
-Writes a short configuration, sends a test notification, starts the daemon, and prints the URL of the web UI. On a
-terminal it prompts for values that the flags do not give. It replaces an existing configuration only with -force.
-
-${flagUsage(INIT_FLAGS)}
-Examples:
-  kapacitord init
-  kapacitord init -notify https://hooks.slack.com/services/T0000/B0000/XXXX
-  kapacitord init -notify you@example.com -mail-server smtp://you@example.com:PASSWORD@smtp.example.com:587
-`;
-
-const CONFIG_USAGE = `Usage: kapacitord config [flags]
-       kapacitord config -check FILE
-
-Prints the effective configuration, merged from the defaults, the file and the environment.
-With -check, it lists every error in FILE with its line and column and exits with code 1, or prints "FILE is valid" and
-exits with code 0.
-
-${flagUsage(CONFIG_FLAGS)}`;
-
-const UNIT_USAGE = `Usage: kapacitord unit [flags]
-
-Prints a systemd unit that runs this program as a daemon. With -install, it does what a package does: it creates the user
-kapacitor, the directories, a configuration if there is none, and the service, and starts it.
-
-${flagUsage(UNIT_FLAGS)}
-Examples:
-  sudo kapacitord unit -install
-  kapacitord unit | sudo tee /etc/systemd/system/kapacitor.service
-  kapacitord unit -instances | sudo tee /etc/systemd/system/kapacitor@.service
-`;
-
-const VERSION_USAGE = `Usage: kapacitord version
-
-Prints the version.
-`;
-
-/** The texts of help, for the manual. */
-export const KAPACITORD_HELP: readonly string[] = [
-  MAIN_USAGE,
-  INIT_USAGE,
-  RUN_USAGE,
-  CONFIG_USAGE,
-  UNIT_USAGE,
-];
-
-interface DaemonCommand {
-  readonly flags: readonly DaemonFlag[];
-  readonly usage: string;
-  /** Resolves with the exit code. */
-  run(flags: Flags, shell: DaemonShell): Promise<number>;
+export function kapacitordUsage(): string {
+  return paragraphs([
+    "Usage: kapacitord [[command] [arguments]]",
+    commandTable("Commands", [...DAEMON_COMMANDS, HELP_COMMAND]),
+    '"kapacitord help COMMAND" shows the flags of a command.\n',
+  ]);
 }
 
-const COMMANDS: ReadonlyMap<string, DaemonCommand> = new Map([
-  ["init", { flags: INIT_FLAGS, usage: INIT_USAGE, run: init }],
-  ["config", { flags: CONFIG_FLAGS, usage: CONFIG_USAGE, run: config }],
-  ["run", { flags: RUN_FLAGS, usage: RUN_USAGE, run }],
-  ["unit", { flags: UNIT_FLAGS, usage: UNIT_USAGE, run: unit }],
-  ["version", { flags: [], usage: VERSION_USAGE, run: version }],
-]);
+/** Each parses its arguments, and resolves with the exit code. */
+const RUNNERS: Readonly<
+  Record<string, (argv: readonly string[], shell: DaemonShell) => Promise<number>>
+> = {
+  init: (argv, shell) => init(parse(argv, INIT_ARGS), shell),
+  config: (argv, shell) => config(parse(argv, CONFIG_ARGS), shell),
+  run: (argv, shell) => run(parse(argv, RUN_ARGS), shell),
+  unit: (argv, shell) => unit(parse(argv, UNIT_ARGS), shell),
+  version: (argv, shell) => version(parse(argv, {}), shell),
+};
 
 /** Runs the daemon's command line; resolves with the exit code. */
 export async function runKapacitord(
@@ -154,7 +98,7 @@ export async function runKapacitord(
     case "-h":
     case "-help":
     case "--help":
-      shell.out(MAIN_USAGE);
+      shell.out(kapacitordUsage());
       return 0;
     case "-version":
     case "--version":
@@ -166,64 +110,52 @@ export async function runKapacitord(
       return 1;
   }
   if (first.startsWith("-")) return runKapacitord(["run", ...args], shell);
-  const command = COMMANDS.get(first);
-  if (command === undefined) {
-    const names = [...COMMANDS.keys(), "downgrade", "help"];
+  const command = DAEMON_COMMANDS.find(({ name }) => name === first);
+  const runner = command && RUNNERS[first];
+  if (command === undefined || runner === undefined) {
+    const names = [...DAEMON_COMMANDS, HELP_COMMAND].map(({ name }) => name);
     const near = /^(re)?start$/.test(first) ? "; did you mean run?" : didYouMean(first, names);
     shell.err(`unknown command ${JSON.stringify(first)}${near}\nRun 'kapacitord help' for usage\n`);
     return 1;
   }
-  const flags = readFlags(first, rest, command, shell);
-  return flags === undefined ? 1 : command.run(flags, shell);
+  try {
+    return await runner(rest, shell);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    // The last line and the exit code match upstream's, for scripts.
+    if (error instanceof HelpRequested) shell.out(`${referenceOf(command)}\n`);
+    else shell.err(`${error.message}\n${referenceOf(command)}\n`);
+    shell.err(`${first}: ${error.message}\n`);
+    return 1;
+  }
 }
 
 async function help(args: readonly string[], shell: DaemonShell): Promise<number> {
   const [topic] = args;
   if (topic === undefined || topic === "help") {
-    shell.out(MAIN_USAGE);
+    shell.out(kapacitordUsage());
     return 0;
   }
   return runKapacitord([topic, "-h"], shell);
 }
 
-/** Returns `undefined` after printing an error or the help. */
-function readFlags(
-  name: string,
-  args: readonly string[],
-  { flags, usage }: DaemonCommand,
-  shell: DaemonShell,
-): Flags | undefined {
-  const spec = Object.fromEntries(flags.map((flag) => [flag.name, flag.kind]));
-  const hidden = flags.flatMap((flag) => (flag.hidden === true ? [flag.name] : []));
-  try {
-    return toFlags(parseArgv(args, spec, "first", hidden), spec);
-  } catch (error) {
-    const message = errorMessage(error);
-    // The last line and the exit code match upstream's, for scripts.
-    if (error instanceof HelpRequested) shell.out(`${usage}\n`);
-    else shell.err(`${message}\n${usage}\n`);
-    shell.err(`${name}: ${message}\n`);
-    return undefined;
-  }
-}
-
-async function version(_flags: Flags, shell: DaemonShell): Promise<number> {
+async function version(_args: Parsed, shell: DaemonShell): Promise<number> {
   const { ORIGIN, PLATFORM, VERSION } = await import("#daemon/process/version.ts");
   shell.out(`Kapacitor ${PLATFORM} version ${VERSION} ${ORIGIN}\n`);
   return 0;
 }
 
-async function init(flags: Flags, shell: DaemonShell): Promise<number> {
-  const given = flags.rest[0];
+async function init(args: Parsed<typeof INIT_ARGS>, shell: DaemonShell): Promise<number> {
+  const given = args.rest[0];
   if (given !== undefined) return fail(shell, "init", `unexpected argument ${quoted(given)}`);
   const { initialise } = await import("./init/init.ts");
-  return initialise(flags, shell);
+  return initialise(args, shell);
 }
 
-async function unit(flags: Flags, shell: DaemonShell): Promise<number> {
+async function unit(args: Parsed<typeof UNIT_ARGS>, shell: DaemonShell): Promise<number> {
   const { unit, UnitError } = await import("./host/unit.ts");
   try {
-    shell.out(unit(flags, shell.executable));
+    shell.out(unit(args, shell.executable));
     return 0;
   } catch (error) {
     if (error instanceof UnitError) return fail(shell, "unit", error.message);
@@ -233,13 +165,13 @@ async function unit(flags: Flags, shell: DaemonShell): Promise<number> {
 
 const quoted = (text: string): string => JSON.stringify(text);
 
-async function config(flags: Flags, shell: DaemonShell): Promise<number> {
-  const checked = flags.text("check");
-  if (checked !== undefined) return check(checked, flags, shell);
+async function config(args: Parsed<typeof CONFIG_ARGS>, shell: DaemonShell): Promise<number> {
+  const checked = args.check;
+  if (checked !== undefined) return check(checked, args, shell);
   try {
-    const path = findConfigFile(flags.text("config"), shell.environment);
+    const path = findConfigFile(args.config, shell.environment);
     if (path !== undefined) shell.err(`Merging with configuration at: ${path}\n`);
-    const { config } = load(flags, path, { shell, rooted: true });
+    const { config } = load(args, path, { shell, rooted: true });
     shell.out(printConfig(config));
     return 0;
   } catch (error) {
@@ -253,11 +185,15 @@ async function config(flags: Flags, shell: DaemonShell): Promise<number> {
  * `config -check`: prints the errors that would prevent startup, and the warnings that startup
  * would log.
  */
-async function check(path: string, flags: Flags, shell: DaemonShell): Promise<number> {
+async function check(
+  path: string,
+  args: Parsed<typeof CONFIG_ARGS>,
+  shell: DaemonShell,
+): Promise<number> {
   const { preflightErrors } = await import("#daemon/preflight.ts");
   const { endpointTemplateWarnings } = await import("#daemon/endpoint-templates.ts");
   try {
-    const { config, notes } = load(flags, path, {
+    const { config, notes } = load(args, path, {
       shell,
       rooted: false,
       validate: preflightErrors,
@@ -275,7 +211,7 @@ async function check(path: string, flags: Flags, shell: DaemonShell): Promise<nu
 
 /** With `rooted`, default paths are under the user's directory instead of the working directory. */
 function load(
-  flags: Flags,
+  args: Parsed<typeof CONFIG_SOURCE_ARGS> & Partial<Parsed<typeof RUN_ARGS>>,
   path: string | undefined,
   options: {
     readonly shell: DaemonShell;
@@ -284,8 +220,7 @@ function load(
   },
 ): LoadedConfig {
   const { environment } = options.shell;
-  const given = ["hostname", "log-file", "log-level", "instance"].map((name) => flags.text(name));
-  const [hostname, logFile, logLevel, number] = given;
+  const { hostname, "log-file": logFile, "log-level": logLevel, instance: number } = args;
   const instance = number === undefined ? undefined : instanceNumber(number);
   if (number !== undefined && instance === undefined) {
     const expected = `-instance: expected a number from 1 to ${INSTANCES_MAX}`;
@@ -306,18 +241,18 @@ function load(
   });
 }
 
-async function run(flags: Flags, shell: DaemonShell): Promise<number> {
-  if (flags.rest.length > 0)
-    return fail(shell, "run", `unexpected argument ${quoted(flags.rest[0] ?? "")}`);
-  for (const name of ["cpuprofile", "memprofile"])
-    if (flags.text(name) !== undefined)
+async function run(args: Parsed<typeof RUN_ARGS>, shell: DaemonShell): Promise<number> {
+  if (args.rest.length > 0)
+    return fail(shell, "run", `unexpected argument ${quoted(args.rest[0] ?? "")}`);
+  for (const name of ["cpuprofile", "memprofile"] as const)
+    if (args[name] !== undefined)
       return fail(
         shell,
         "run",
         `-${name} is not available; set BUN_OPTIONS=--${name === "cpuprofile" ? "cpu" : "heap"}-prof`,
       );
   let blocked: BlockList | undefined;
-  const cidrs = flags.text("blacklist-cidrs");
+  const cidrs = args["blacklist-cidrs"];
   if (cidrs !== undefined) {
     const { parseCidrs } = await import("#daemon/adapters/cidrs.ts");
     try {
@@ -326,9 +261,9 @@ async function run(flags: Flags, shell: DaemonShell): Promise<number> {
       return fail(shell, "run", `flag error: improper CIDRs: ${errorMessage(error)}`);
     }
   }
-  const handlers = (flags.text("disable-handlers") ?? "").split(",").map((kind) => kind.trim());
+  const handlers = (args["disable-handlers"] ?? "").split(",").map((kind) => kind.trim());
   const disabled = new Set(handlers.filter((kind) => kind !== ""));
-  return start(flags, shell, { blocked, disabled });
+  return start(args, shell, { blocked, disabled });
 }
 
 function fail(shell: DaemonShell, command: "run" | "init" | "unit", message: string): number {
@@ -341,7 +276,11 @@ interface Limits {
   readonly disabled: ReadonlySet<string>;
 }
 
-async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<number> {
+async function start(
+  args: Parsed<typeof RUN_ARGS>,
+  shell: DaemonShell,
+  limits: Limits,
+): Promise<number> {
   const signals = new ProcessSignals();
   const [{ BANNER, startupLine }, { systemClock, SystemRandom }, { writePidFile }] =
     await Promise.all([
@@ -351,7 +290,7 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
     ]);
   shell.out(BANNER);
   let removePidFile = (): void => {};
-  const pidPath = flags.text("pidfile");
+  const pidPath = args.pidfile;
   if (pidPath !== undefined && pidPath !== "") {
     try {
       removePidFile = writePidFile(pidPath, process.pid);
@@ -359,7 +298,7 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
       return fail(shell, "run", `write pid file: ${systemErrorText(error, pidPath)}`);
     }
   }
-  const path = findConfigFile(flags.text("config"), shell.environment);
+  const path = findConfigFile(args.config, shell.environment);
   const using =
     path === undefined
       ? "No configuration provided, using default settings"
@@ -367,7 +306,7 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
   shell.err(`${startupLine(systemClock.now().ms, using)}\n`);
   const { preflightErrors } = await import("#daemon/preflight.ts");
   const read = (): LoadedConfig =>
-    load(flags, path, { shell, rooted: false, validate: preflightErrors });
+    load(args, path, { shell, rooted: false, validate: preflightErrors });
   let loaded: LoadedConfig;
   try {
     loaded = read();
@@ -384,7 +323,7 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
     reread: read,
     removePidFile,
     signals,
-    isInstance: flags.text("instance") !== undefined,
+    isInstance: args.instance !== undefined,
     ...limits,
   });
 }

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { EventState } from "#alert/event.ts";
 import { COMMANDS } from "#cli/commands/registry.ts";
-import { completionRules } from "#cli/completion/rules.ts";
+import { completionPrograms } from "#cli/completion/programs.ts";
 import { createApp } from "#http/app.ts";
 import { type Listening, listen } from "#http/server.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
@@ -264,7 +264,7 @@ describe("IDs for the scripts", () => {
 });
 
 test("every command has a rule, every verb too, and hidden ones have none", () => {
-  const paths = completionRules(COMMANDS).map(({ path }) => path);
+  const paths = completionPrograms(COMMANDS)[0].rules.map(({ path }) => path);
   expect(paths.filter((path) => path !== "" && !path.includes(" "))).toEqual(ALL);
   expect(paths).toContain("delete topic-handlers");
   expect(paths).not.toContain("__complete");

@@ -163,7 +163,7 @@ describe("help", () => {
     async (args) => {
       const ran = await kapacitord(args);
       expect(ran.code).toBe(0);
-      expect(ran.out).toContain("config      print the effective configuration");
+      expect(ran.out).toContain("config                Print the effective configuration.");
     },
   );
 

@@ -1,9 +1,10 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { ApiClient } from "#cli/api-client/api.ts";
 import { parseDbrp } from "#cli/arguments/dbrp-flag.ts";
-import { UrlError, UsageError } from "#cli/command.ts";
+import { parseGlobal } from "#cli/arguments/flags.ts";
+import { OUTPUT_ARGS } from "#cli/arguments/global-flags.ts";
+import { UrlError, UsageError } from "#cli/errors.ts";
 import { columnWidth, formatLocalTime, formatServerTime, left, right } from "#cli/output/output.ts";
-import { extractOutputFormat } from "#cli/output/output-form.ts";
 import { formatSize } from "#cli/output/size.ts";
 import { formatVar } from "#cli/output/var-value.ts";
 import { readDefinition, readVars } from "#lib/formats/definition-file.ts";
@@ -12,14 +13,15 @@ import { runCli } from "./support.ts";
 
 describe("the output format", () => {
   test.each([
-    [["list", "tasks"], "table", ["list", "tasks"]],
+    [["list", "tasks"], undefined, ["list", "tasks"]],
     [["-output", "json", "list"], "json", ["list"]],
+    [["list", "-o", "json"], "json", ["list"]],
     [["list", "--output=json", "tasks"], "json", ["list", "tasks"]],
     [["-output=json", "list", "-output", "table"], "table", ["list"]],
-    [["a", "--", "-output", "json"], "table", ["a", "--", "-output", "json"]],
-    [["-outputs", "x", "output", "-"], "table", ["-outputs", "x", "output", "-"]],
+    [["a", "--", "-output", "json"], undefined, ["a", "--", "-output", "json"]],
+    [["-outputs", "x", "output", "-"], undefined, ["-outputs", "x", "output", "-"]],
   ] as const)("%j", (args, output, rest) => {
-    expect(extractOutputFormat(args)).toEqual({ output, rest: [...rest] });
+    expect(parseGlobal(args, OUTPUT_ARGS)).toEqual({ output, rest: [...rest] });
   });
 
   test.each([
@@ -27,7 +29,7 @@ describe("the output format", () => {
     [["list", "-output", "yaml"], 'invalid value "yaml" for flag -output: must be table or json'],
     [["-output="], 'invalid value "" for flag -output: must be table or json'],
   ])("%j is rejected", async (args, message) => {
-    expect(() => extractOutputFormat(args)).toThrow(new UsageError(message));
+    expect(() => parseGlobal(args, OUTPUT_ARGS)).toThrow(new UsageError(message));
     const ran = await runCli(["kapacitor", ...args]);
     expect([ran.code, ran.err.split("\n")[0]]).toEqual([2, message]);
   });

@@ -3,8 +3,9 @@
  * registries.
  */
 
+import type { Args } from "#cli/arguments/definitions.ts";
 import { COMMANDS } from "#cli/commands/registry.ts";
-import { RUN_FLAGS, UNIT_FLAGS } from "#cli/kapacitord-flags.ts";
+import { RUN_ARGS, UNIT_ARGS } from "#cli/kapacitord-commands.ts";
 import type { Field } from "#config/field.ts";
 import { declaredGlobals, declaredSections } from "#config/load.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
@@ -14,18 +15,16 @@ import { resources } from "#http/resources/registry.ts";
 import type { PropertySpec } from "#tick/environment.ts";
 import { builtins } from "#tick/functions/builtins.ts";
 
-/** As the first list named them. */
-const DAEMON_KINDS = { text: "text", boolean: "flag", list: "texts" } as const;
-
 export function surface(): readonly string[] {
   return [
     ...resources.flatMap(({ routes }) => routes).flatMap(routeLines),
-    ...COMMANDS.flatMap(({ name, flags }) => [
+    ...COMMANDS.flatMap(({ name, args }) => [
       `command ${name}`,
-      ...Object.entries(flags).map(([flag, kind]) => `command ${name} -${flag} ${kind}`),
+      ...flagLines(name, args, "boolean"),
     ]),
-    ...RUN_FLAGS.map(({ name, kind }) => `command kapacitord run -${name} ${DAEMON_KINDS[kind]}`),
-    ...UNIT_FLAGS.map(({ name, kind }) => `command kapacitord unit -${name} ${DAEMON_KINDS[kind]}`),
+    // The first list named the daemon's booleans differently.
+    ...flagLines("kapacitord run", RUN_ARGS, "flag"),
+    ...flagLines("kapacitord unit", UNIT_ARGS, "flag"),
     ...fieldLines("config", declaredGlobals().fields),
     ...declaredSections().flatMap(({ name, fields }) => fieldLines(`config [${name}]`, fields)),
     ...HANDLER_KINDS.flatMap(handlerLines),
@@ -41,6 +40,13 @@ export function surface(): readonly string[] {
 function routeLines({ method, path, query = {} }: (typeof resources)[number]["routes"][number]) {
   const line = `route ${method} ${path}`;
   return [line, ...Object.keys(query).map((name) => `${line} ?${name}`)];
+}
+
+function flagLines(command: string, args: Args, boolean: string): string[] {
+  return Object.entries(args).flatMap(([name, { type, repeatable }]) => {
+    const kind = type === "boolean" ? boolean : repeatable ? "list" : "text";
+    return type === "positional" ? [] : `command ${command} -${name} ${kind}`;
+  });
 }
 
 function fieldLines(where: string, fields: Readonly<Record<string, Field<unknown>>>): string[] {

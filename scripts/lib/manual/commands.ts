@@ -4,17 +4,20 @@
  */
 
 import { COMMANDS } from "#cli/commands/registry.ts";
-import { KAPACITORCTL_USAGE } from "#cli/kapacitorctl.ts";
-import { KAPACITORD_HELP } from "#cli/kapacitord.ts";
+import { referenceOf } from "#cli/help.ts";
+import { kapacitorctlUsage } from "#cli/kapacitorctl.ts";
+import { kapacitordUsage } from "#cli/kapacitord.ts";
+import { DAEMON_COMMANDS } from "#cli/kapacitord-commands.ts";
 
 export function commandPages(): string {
   const commands = COMMANDS.filter(({ hidden }) => hidden !== true)
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map((command) => `## ${command.name}\n\n${block(command.help)}`);
+    .map((command) => `## ${command.name}\n\n${block(referenceOf(command))}`);
+  const daemon = DAEMON_COMMANDS.filter(({ args }) => args !== undefined).map(referenceOf);
   return [
     ...commands,
-    `## kapacitorctl\n\n${block(KAPACITORCTL_USAGE)}`,
-    `## kapacitord\n\n${KAPACITORD_HELP.map(block).join("\n\n")}`,
+    `## kapacitorctl\n\n${block(kapacitorctlUsage())}`,
+    `## kapacitord\n\n${[kapacitordUsage(), ...daemon].map(block).join("\n\n")}`,
   ].join("\n\n");
 }
 

@@ -1,50 +1,76 @@
 /** `alert ack`, `alert unack`, `alert hand` (reassign) and `alert note`. */
 
 import { record, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type CommandContext, UsageError } from "../command.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional, string } from "../arguments/definitions.ts";
+import type { CommandContext } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
-import { userName } from "../user-name.ts";
+import { USER_FLAG, userName } from "../user-name.ts";
 
-export const NOTE_FLAGS = { user: "text" } as const;
-export const HAND_FLAGS = { comment: "text", ...NOTE_FLAGS } as const;
-export const ACK_FLAGS = { for: "text", ...HAND_FLAGS } as const;
+export const ALERT_ARGS = {
+  topic: positional("TOPIC_ID", "topics"),
+  event: positional("EVENT_ID"),
+};
+const AUTHOR_ARGS = {
+  comment: string("TEXT", "A comment for the acknowledgement."),
+  user: USER_FLAG,
+};
+export const ACK_ARGS = {
+  ...ALERT_ARGS,
+  for: string("DURATION", "Let the acknowledgement expire after this time, such as 4h."),
+  ...AUTHOR_ARGS,
+};
+export const REASSIGN_ARGS = { ...ALERT_ARGS, handler: positional("HANDLER_ID"), ...AUTHOR_ARGS };
+export const NOTE_ARGS = { ...ALERT_ARGS, note: positional("TEXT"), user: USER_FLAG };
 
-export async function acknowledgeAlerts(flags: Flags, context: CommandContext): Promise<void> {
-  const body = { ...userAndComment(flags, context), duration: flags.text("for") };
-  await postAck(flags.rest, body, context, (user) => `acknowledged by ${user}`);
+export async function acknowledgeAlerts(
+  args: Parsed<typeof ACK_ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  const body = { ...userAndComment(args, context), duration: args.for };
+  await postAck(args.rest, body, context, (user) => `acknowledged by ${user}`);
 }
 
-export async function unacknowledgeAlerts({ rest }: Flags, context: CommandContext): Promise<void> {
+export async function unacknowledgeAlerts(
+  { rest }: Parsed,
+  context: CommandContext,
+): Promise<void> {
   await postAck(rest, { action: "give back" }, context, () => "unacknowledged");
 }
 
-export async function reassignAlert(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, event, handler, ...more] = flags.rest;
+export async function reassignAlert(
+  args: Parsed<typeof REASSIGN_ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  const [topic, event, handler, ...more] = args.rest;
   if (topic === undefined || event === undefined || handler === undefined || more.length > 0) {
     throw new UsageError("Must provide a topic ID, an event ID and a handler ID.");
   }
-  const body = { ...userAndComment(flags, context), action: "hand", handler };
+  const body = { ...userAndComment(args, context), action: "hand", handler };
   const formatResult = (user: string) =>
     `reassigned to ${handler}; acknowledged by ${user} until someone else acknowledges it`;
   await postAck([topic, event], body, context, formatResult);
 }
 
-export async function addNote(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, event, comment, ...more] = flags.rest;
+export async function addNote(
+  args: Parsed<typeof NOTE_ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  const [topic, event, comment, ...more] = args.rest;
   if (topic === undefined || event === undefined || comment === undefined || more.length > 0) {
     throw new UsageError("Must provide a topic ID, an event ID and a note.");
   }
   const body = {
     action: "note",
     comment,
-    user: flags.text("user") ?? userName(context.environment),
+    user: args.user ?? userName(context.environment),
   };
   await postAck([topic, event], body, context, (user) => `note added; acknowledged by ${user}`);
 }
 
-function userAndComment(flags: Flags, { environment }: CommandContext) {
-  return { user: flags.text("user") ?? userName(environment), comment: flags.text("comment") };
+function userAndComment(args: Parsed<typeof AUTHOR_ARGS>, { environment }: CommandContext) {
+  return { user: args.user ?? userName(environment), comment: args.comment };
 }
 
 async function postAck(

@@ -1,44 +1,53 @@
 /** `alert history`: level changes and marks, newest first. */
 
 import { type JsonRecord, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { readPastTime } from "../arguments/time-flag.ts";
-import { type CommandContext, UsageError } from "../command.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional, string } from "../arguments/definitions.ts";
+import { PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
+import type { CommandContext } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 
-export const HISTORY_FLAGS = {
-  since: "text",
-  until: "text",
-  level: "text",
-  match: "text",
-  text: "text",
-  limit: "text",
-} as const;
+export const HISTORY_ARGS = {
+  topic: positional("[TOPIC_ID]", "topics"),
+  event: positional("[EVENT_ID]"),
+  ...PERIOD_ARGS,
+  level: string("LEVEL", "Show only changes to these levels, separated by commas."),
+  match: string(
+    "EXPR",
+    "Show only events that match a handler expression, such as level() >= WARNING.",
+  ),
+  text: string("TEXT", "Show only events whose message or ID contains this text."),
+  limit: string("COUNT", "Maximum number of events. Default: 100."),
+};
 
 const PAGE = 1_000;
 const LIMIT = 100;
 
-export async function showHistory(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, id, ...more] = flags.rest;
+export async function showHistory(
+  args: Parsed<typeof HISTORY_ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  const [topic, id, ...more] = args.rest;
   if (more.length > 0) throw new UsageError(`unexpected argument ${more[0]}`);
-  const limit = Number(flags.text("limit") ?? LIMIT);
+  const limit = Number(args.limit ?? LIMIT);
   if (!Number.isInteger(limit) || limit < 1)
     throw new UsageError("-limit must be a positive integer");
   const { environment } = context;
   const times = Object.fromEntries(
     (["since", "until"] as const).flatMap((name) => {
-      const given = flags.text(name);
+      const given = args[name];
       return given === undefined ? [] : [[name, readPastTime(given, environment)]];
     }),
   );
-  const searchText = flags.text("text");
+  const searchText = args.text;
   const query = {
     ...times,
     ...(topic === undefined ? {} : { topic }),
     ...(id === undefined ? {} : { id }),
-    level: (flags.text("level") ?? "").split(",").filter((one) => one !== ""),
-    match: flags.text("match") ?? "",
+    level: (args.level ?? "").split(",").filter((one) => one !== ""),
+    match: args.match ?? "",
     ...(searchText === undefined ? {} : { text: searchText }),
   };
   const { events, next } = await readEvents(context, query, limit);

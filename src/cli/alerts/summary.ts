@@ -3,20 +3,22 @@
  */
 
 import { records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { readPastTime } from "../arguments/time-flag.ts";
-import { type CommandContext, UsageError } from "../command.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { type PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
+import type { CommandContext } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 
-export const SUMMARY_FLAGS = { since: "text", until: "text" } as const;
-
-export async function showSummary(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
+export async function showSummary(
+  args: Parsed<typeof PERIOD_ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}`);
   const { environment, api } = context;
   const query = {
-    since: readPastTime(flags.text("since") ?? "7d", environment),
-    until: readPastTime(flags.text("until") ?? "0s", environment),
+    since: readPastTime(args.since ?? "7d", environment),
+    until: readPastTime(args.until ?? "0s", environment),
   };
   const response = await api.get("/alerts/history/summary", query);
   const [since, until] = [text(response, "since"), text(response, "until")].map((time) =>

@@ -11,7 +11,7 @@ import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import { ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import { isRecord } from "#lib/is-record.ts";
-import { UrlError } from "../command.ts";
+import { UrlError } from "../errors.ts";
 
 /** The server rejected a request or is unreachable. `status` is 0 if there was no response. */
 export class ApiError extends Error {
@@ -53,7 +53,7 @@ export interface ApiOptions {
   /** Called with the warning header of a successful response. */
   readonly warn?: (text: string) => Promise<void>;
   /** The default is no timeout. */
-  readonly requestTimeoutMs?: number;
+  readonly requestTimeoutMs?: number | undefined;
 }
 
 interface RequestOptions {

@@ -1,12 +1,12 @@
 /** Creates the API client from `-url` and `-skipVerify`, the environment, or the defaults. */
 
 import { parseGoBool } from "#config/go-values.ts";
-import type { FlagSpec, Flags } from "../arguments/flags.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import type { CONNECTION_ARGS } from "../arguments/global-flags.ts";
 import type { CliEnvironment } from "../environment.ts";
-import { printMessage } from "../output/messages.ts";
+import { printWarning } from "../output/messages.ts";
 import { ApiClient } from "./api.ts";
-
-export const CONNECTION_FLAGS: FlagSpec = { url: "text", skipVerify: "boolean" };
+import { type DryRun, readOnlyClient } from "./dry-run.ts";
 
 const DEFAULT_URL = "http://localhost:9092";
 const NO_SERVER_HINT =
@@ -14,24 +14,26 @@ const NO_SERVER_HINT =
 
 /** Throws `UrlError`, or `Error` when `KAPACITOR_UNSAFE_SSL` is not a boolean. */
 export function connect(
-  flags: Flags,
+  args: Parsed<typeof CONNECTION_ARGS>,
   environment: CliEnvironment,
-  limits: { readonly requestTimeoutMs?: number } = {},
+  requestTimeoutMs?: number,
+  dryRun?: DryRun,
 ): ApiClient {
   const { variables } = environment;
-  const givenUrl = flags.text("url") ?? (variables["KAPACITOR_URL"] || undefined);
+  const givenUrl = args.url ?? (variables["KAPACITOR_URL"] || undefined);
   const printed = new Set<string>();
-  return new ApiClient({
+  const api = new ApiClient({
     url: givenUrl ?? DEFAULT_URL,
     ...(givenUrl === undefined ? { hint: NO_SERVER_HINT } : {}),
     async warn(text) {
       if (printed.has(text)) return;
       printed.add(text);
-      await printMessage(environment, "warn", `warning: ${text}`);
+      await printWarning(environment, text);
     },
-    skipVerify: flags.isSet("skipVerify") || isUnsafeSsl(variables),
-    ...limits,
+    skipVerify: args.skipVerify || isUnsafeSsl(variables),
+    requestTimeoutMs,
   });
+  return dryRun === undefined ? api : readOnlyClient(api, dryRun);
 }
 
 function isUnsafeSsl(variables: CliEnvironment["variables"]): boolean {

@@ -6,8 +6,8 @@
  */
 
 import { encodeJson } from "#lib/formats/json.ts";
+import type { OutputFormat } from "../command.ts";
 import { escapeControls } from "../output/escape-controls.ts";
-import type { OutputFormat } from "../output/output-form.ts";
 import {
   type ApiClient,
   ApiError,

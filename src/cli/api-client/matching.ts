@@ -3,7 +3,7 @@
 import { nearestName } from "#lib/did-you-mean.ts";
 import type { CommandContext } from "../command.ts";
 import { escapeCell } from "../output/escape-controls.ts";
-import { printMessage } from "../output/messages.ts";
+import { printWarning } from "../output/messages.ts";
 import { type ApiClient, type JsonRecord, link, pathPart, records, text } from "./api.ts";
 
 /** Links and IDs of tasks, templates, recordings or replays that match a glob. */
@@ -32,11 +32,7 @@ export async function warnNoMatch(
   // JSON output shows the empty list.
   if (output !== "table") return;
   const suggestion = nearest === undefined ? "" : `; did you mean ${escapeCell(nearest)}?`;
-  await printMessage(
-    environment,
-    "warn",
-    `warning: no ${what} matches ${escapeCell(pattern)}${suggestion}`,
-  );
+  await printWarning(environment, `no ${what} matches ${escapeCell(pattern)}${suggestion}`);
 }
 
 /** The most task IDs that are fetched to suggest a correction. */

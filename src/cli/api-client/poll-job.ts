@@ -9,14 +9,37 @@ import { parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { neg } from "#lib/int64.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
-import type { Flags } from "../arguments/flags.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, mandatory, string } from "../arguments/definitions.ts";
 import { parseTimeFlag } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
+import { referenceOf } from "../help.ts";
 import { report } from "../output/output.ts";
 import { Progress } from "../output/progress.ts";
 import { type JsonRecord, link, record, text } from "./api.ts";
 
 const POLL_MS = 500;
+
+export const RANGE_ARGS = {
+  start: string("TIME", 'Start of the time range, such as "2026-11-22 14:18" or RFC 3339.'),
+  past: string("DURATION", "Length of the time range, such as 36h, instead of -start."),
+  stop: string("TIME", "End of the time range. Default: now."),
+};
+
+export const QUERY_ARGS = {
+  query: mandatory("TEXT", "An InfluxQL query, which must name the database and retention policy."),
+  cluster: string("NAME", "The [[influxdb]] section to query."),
+};
+
+export const JOB_ARGS = { "no-wait": boolean("Print the ID without waiting.") };
+
+export const REPLAY_ARGS = {
+  task: mandatory("ID", "The task that receives the data.", "tasks"),
+  "replay-id": string("ID", "ID of the replay. Default: random."),
+  "rec-time": boolean("Keep the recorded times. By default they are shifted to the present."),
+  "real-clock": boolean("Replay at the recorded speed. The default is as fast as possible."),
+  ...JOB_ARGS,
+};
 
 /** Posts the request, waits until the work has ended unless `noWait` is set, and prints its ID. */
 export async function runJob(
@@ -58,19 +81,19 @@ export function missingOptionError(
   command: Command,
   context: CommandContext,
 ): Error {
-  if (context.output !== "json") context.environment.err(`${command.help}\n`);
+  if (context.output !== "json") context.environment.err(`${referenceOf(command)}\n`);
   return new Error(message);
 }
 
 /** Converts `-start` or `-past`, and `-stop`, to the time range of a request. */
 export function readRange(
-  flags: Flags,
+  args: Parsed<typeof RANGE_ARGS>,
   { environment }: CommandContext,
 ): { readonly start: string; readonly stop: string } {
-  const [start, past] = [flags.text("start") ?? "", flags.text("past") ?? ""];
+  const [start, past] = [args.start ?? "", args.past ?? ""];
   if (start === "" && past === "") throw new Error("must set one of start or past flags.");
   if (start !== "" && past !== "") throw new Error("cannot set both start and past flags.");
-  const stopText = flags.text("stop") ?? "";
+  const stopText = args.stop ?? "";
   const stop =
     stopText === "" ? timeOf(environment.nowMs()) : readTime("stop", stopText, environment);
   const from =
@@ -88,10 +111,10 @@ export function readDeadline(duration: string, { environment }: CommandContext):
 }
 
 /** The clock and the times of a replay, as the API expects them. */
-export function readReplayClock(flags: Flags): JsonRecord {
+export function readReplayClock(args: Parsed<typeof REPLAY_ARGS>): JsonRecord {
   return {
-    "recording-time": flags.isSet("rec-time"),
-    clock: flags.isSet("real-clock") ? "real" : "fast",
+    "recording-time": args["rec-time"] === true,
+    clock: args["real-clock"] ? "real" : "fast",
   };
 }
 

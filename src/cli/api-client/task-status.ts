@@ -1,7 +1,8 @@
 /** Enabling and disabling tasks by patterns. */
 
 import { errorMessage } from "#lib/errors.ts";
-import { type CommandContext, UsageError } from "../command.ts";
+import type { CommandContext } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { matchingLinks, nearestTask, throwAll, warnNoMatch } from "./matching.ts";
 
 /**

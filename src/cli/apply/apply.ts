@@ -3,11 +3,11 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "#lib/errors.ts";
-import { warnOfOrphansOfTasks } from "../alerts/ends.ts";
+import { warnOfOrphansOfTasks } from "../alerts/orphans.ts";
 import type { CommandContext } from "../command.ts";
 import { fileCall } from "../environment.ts";
 import { escapeCell } from "../output/escape-controls.ts";
-import { printMessage } from "../output/messages.ts";
+import { printError } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 import { type CompareOptions, compare } from "./compare.ts";
 import { checkChanges, executePlan } from "./execute-plan.ts";
@@ -80,9 +80,7 @@ export async function watchDirectory(
   while (true) {
     if (seen !== applied) {
       applied = seen;
-      await run().catch((error) =>
-        printMessage(environment, "error", `Error: ${errorMessage(error)}`),
-      );
+      await run().catch((error) => printError(environment, errorMessage(error)));
     }
     let next = fingerprint(directory);
     do {

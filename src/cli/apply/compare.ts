@@ -2,7 +2,7 @@
 
 import type { CommandContext } from "../command.ts";
 import { escapeCell } from "../output/escape-controls.ts";
-import { printMessage } from "../output/messages.ts";
+import { printMessage, printWarning } from "../output/messages.ts";
 import { userName } from "../user-name.ts";
 import { type Definition, isRuleTask } from "./definition.ts";
 import { type DesiredDefinition, readDirectory } from "./from-files.ts";
@@ -33,8 +33,7 @@ export async function compare(
   });
   if (files.errors.length > 0) throw new Error(files.errors.join("\n"));
   for (const note of files.notes ?? []) await printMessage(environment, "warn", note);
-  for (const unread of unreadFiles(directory))
-    await printMessage(environment, "warn", `warning: ${unread}`);
+  for (const unread of unreadFiles(directory)) await printWarning(environment, unread);
   if (!options.prune) {
     const leftover = tasksOfRemovedRules(files.desired, actual);
     const more =
@@ -45,11 +44,7 @@ export async function compare(
         ? "a rule was removed from its file, but its task keeps"
         : "rules were removed from their files, but their tasks keep";
     if (leftover.length > 0)
-      await printMessage(
-        environment,
-        "warn",
-        `warning: ${what} running without -prune: ${names}${more}`,
-      );
+      await printWarning(environment, `${what} running without -prune: ${names}${more}`);
   }
   return makePlan(files, actual, options);
 }

@@ -1,7 +1,7 @@
 /** Parses `-dbrp`: `db.rp`, where each part may be double-quoted and contain `\"`. */
 
 import type { Dbrp } from "#model/dbrp.ts";
-import { UsageError } from "../command.ts";
+import { UsageError } from "../errors.ts";
 
 /** Throws `UsageError`. */
 export function parseDbrp(value: string): Dbrp {

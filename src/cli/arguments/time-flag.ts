@@ -2,10 +2,16 @@
 
 import { parseTypedTime, type TimeContext, TimeError } from "#lib/input/time.ts";
 import { formatTime, type Time } from "#lib/time.ts";
-import { UsageError } from "../command.ts";
 import type { CliEnvironment } from "../environment.ts";
+import { UsageError } from "../errors.ts";
+import { string } from "./definitions.ts";
 
 type Clock = Pick<CliEnvironment, "nowMs" | "timeZone">;
+
+export const PERIOD_ARGS = {
+  since: string("TIME", "Start of the time range, such as 24h."),
+  until: string("TIME", "End of the time range."),
+};
 
 const EXAMPLES = {
   past: '14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes ago',

@@ -1,83 +1,50 @@
 /** `alert`: lists, explains, acknowledges and resolves alerts. Not in upstream. */
 
 import {
-  ACK_FLAGS,
+  ACK_ARGS,
+  ALERT_ARGS,
   acknowledgeAlerts,
   addNote,
-  HAND_FLAGS,
-  NOTE_FLAGS,
+  NOTE_ARGS,
+  REASSIGN_ARGS,
   reassignAlert,
   unacknowledgeAlerts,
 } from "../alerts/acks.ts";
-import { END_FLAGS, resolveAlerts, warnOfOrphans } from "../alerts/ends.ts";
-import { HISTORY_FLAGS, showHistory } from "../alerts/history.ts";
-import { addMark, listMarks, MARK_FLAGS, MARKS_FLAGS, unmark } from "../alerts/marks.ts";
-import { SUMMARY_FLAGS, showSummary } from "../alerts/summary.ts";
+import { HISTORY_ARGS, showHistory } from "../alerts/history.ts";
+import { addMark, listMarks, MARK_ARGS, unmark } from "../alerts/marks.ts";
+import { RESOLVE_ARGS, resolveAlerts, warnOfOrphans } from "../alerts/orphans.ts";
+import { showSummary } from "../alerts/summary.ts";
 import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { NO_POSITIONALS } from "../arguments/positionals.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional } from "../arguments/definitions.ts";
+import { PERIOD_ARGS } from "../arguments/time-flag.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command, verb } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
+
+const LIST_ARGS = { all: boolean("Also list alerts that resolved in the last day.") };
+const HANDLER_ARGS = {
+  topic: ALERT_ARGS.topic,
+  handler: positional("HANDLER_ID", "topic-handlers"),
+};
 
 export const alert: Command = command({
   name: "alert",
   summary: "List, trace, acknowledge and resolve alerts.",
-  help: `Usage: kapacitor alert list [-all]
-       kapacitor alert history [TOPIC_ID [EVENT_ID]] [options]
-       kapacitor alert summary [-since TIME] [-until TIME]
-       kapacitor alert trace TOPIC_ID EVENT_ID
-       kapacitor alert queue TOPIC_ID HANDLER_ID
-       kapacitor alert test TOPIC_ID HANDLER_ID
-       kapacitor alert ack TOPIC_ID EVENT_ID [-for 4h] [-comment TEXT] [-user NAME]
-       kapacitor alert unack TOPIC_ID EVENT_ID
-       kapacitor alert hand TOPIC_ID EVENT_ID HANDLER_ID
-       kapacitor alert note TOPIC_ID EVENT_ID TEXT [-user NAME]
-       kapacitor alert end TOPIC_ID EVENT_ID [-force] [-user NAME]
-       kapacitor alert end -task TASK_ID [-force] [-user NAME]
-       kapacitor alert mark TEXT [-at TIME] [-user NAME]
-       kapacitor alert marks [-since TIME]
-       kapacitor alert unmark MARK_ID...
-
-  list              Lists firing alerts, most severe and newest first. -all adds alerts resolved in the last day.
-  history           Lists level changes, newest first, and who was notified.
-  summary           Counts the alerts of a time range, by default the last week, and lists the noisiest alerts and tasks.
-  trace             Shows why each handler did or did not send a notification for an alert.
-  queue             Shows a handler's delivery counters, and why notifications are queued.
-  test              Sends a test notification through a handler, and reports whether the receiver accepted it.
-  ack               Acknowledges firing alerts. This stops escalation (after) and reminders (repeat) until the alert
-                    resolves, its level rises, or the -for duration ends. Both IDs can be patterns.
-  unack             Unacknowledges alerts.
-  hand              Reassigns an alert by notifying another handler of the topic. You remain the assignee until someone
-                    else acknowledges the alert.
-  note              Adds a note to an acknowledged alert.
-  end               Resolves orphaned alerts, whose task was deleted, disabled or changed. Handlers that sent the alert
-                    also send the recovery. Both IDs can be patterns. -force also resolves alerts of a running task,
-                    which fire again if their condition still holds.
-  mark              Adds an annotation to the history, now or at TIME, and prints its ID.
-  marks, unmark     List marks, newest first, and remove them.
-
-history, summary, marks, ack and end cover the whole cluster. The other commands cover the member at -url.
-TIME is 14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes ago.
-
-Options for history (summary accepts -since and -until):
-  -since TIME       Start of the time range, such as 24h.
-  -until TIME       End of the time range.
-  -level LEVEL      Show only changes to these levels, separated by commas.
-  -match EXPR       Show only events that match a handler expression, such as level() >= WARNING.
-  -text TEXT        Show only events whose message or ID contains this text.
-  -limit COUNT      Maximum number of events. Default: 100.
-
-Examples:
-  $ kapacitor alert list
-  $ kapacitor alert history system -since 24h -level CRITICAL
-  $ kapacitor alert trace system cpu:host=a
-  $ kapacitor alert queue system slack
-  $ kapacitor alert test system slack
-  $ kapacitor alert ack disk 'disk:host=db-*' -comment "on it"
-  $ kapacitor alert end -task disk_alert
-  $ kapacitor alert mark outage -at 14:18`,
+  description: `history, summary, marks, ack and end cover the whole cluster. The other commands cover the member at -url.
+TIME is 14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes ago.`,
+  examples: [
+    "kapacitor alert list",
+    "kapacitor alert history system -since 24h -level CRITICAL",
+    "kapacitor alert trace system cpu:host=a",
+    "kapacitor alert queue system slack",
+    "kapacitor alert test system slack",
+    "kapacitor alert ack disk 'disk:host=db-*' -comment \"on it\"",
+    "kapacitor alert end -task disk_alert",
+    "kapacitor alert mark outage -at 14:18",
+  ],
   json: `list: the response of GET /kapacitor/v1/alerts/events
 history: the response of GET /kapacitor/v1/alerts/history, with marks
 summary: the response of GET /kapacitor/v1/alerts/history/summary
@@ -91,30 +58,58 @@ mark: {"id", "time", "text", "user"}
 marks: {"marks": [as mark]}`,
   changes: true,
   verbs: {
-    list: { flags: { all: "boolean" }, positionals: NO_POSITIONALS, run: listAlerts },
-    history: { flags: HISTORY_FLAGS, positionals: { each: ["topics", "text"] }, run: showHistory },
-    summary: { flags: SUMMARY_FLAGS, positionals: NO_POSITIONALS, run: showSummary },
-    trace: { positionals: { each: ["topics", "text"] }, run: showTrace },
-    queue: { positionals: { each: ["topics", "text"] }, run: showQueue },
-    test: { positionals: { each: ["topics", "text"] }, run: testHandler },
-    ack: { flags: ACK_FLAGS, positionals: { each: ["topics", "text"] }, run: acknowledgeAlerts },
-    unack: { positionals: { each: ["topics", "text"] }, run: unacknowledgeAlerts },
-    hand: {
-      flags: HAND_FLAGS,
-      positionals: { each: ["topics", "text", "text"] },
-      run: reassignAlert,
-    },
-    note: { flags: NOTE_FLAGS, positionals: { each: ["topics", "text", "text"] }, run: addNote },
-    end: { flags: END_FLAGS, positionals: { each: ["topics", "text"] }, run: resolveAlerts },
-    mark: { flags: MARK_FLAGS, positionals: { each: ["text"] }, run: addMark },
-    marks: { flags: MARKS_FLAGS, positionals: NO_POSITIONALS, run: listMarks },
-    unmark: { positionals: { each: ["text"], rest: "text" }, run: unmark },
+    list: verb("Lists firing alerts, most severe and newest first.", LIST_ARGS, listAlerts),
+    history: verb(
+      "Lists level changes, newest first, and who was notified.",
+      HISTORY_ARGS,
+      showHistory,
+    ),
+    summary: verb(
+      "Counts the alerts of a time range, by default the last week, and lists the noisiest alerts and tasks.",
+      PERIOD_ARGS,
+      showSummary,
+    ),
+    trace: verb(
+      "Shows why each handler did or did not send a notification for an alert.",
+      ALERT_ARGS,
+      showTrace,
+    ),
+    queue: verb(
+      "Shows a handler's delivery counters, and why notifications are queued.",
+      HANDLER_ARGS,
+      showQueue,
+    ),
+    test: verb(
+      "Sends a test notification through a handler, and reports whether the receiver accepted it.",
+      HANDLER_ARGS,
+      testHandler,
+    ),
+    ack: verb(
+      "Acknowledges firing alerts. This stops escalation (after) and reminders (repeat) until the alert resolves, its level rises, or the acknowledgement expires. Both IDs can be patterns.",
+      ACK_ARGS,
+      acknowledgeAlerts,
+    ),
+    unack: verb("Unacknowledges alerts.", ALERT_ARGS, unacknowledgeAlerts),
+    hand: verb(
+      "Reassigns an alert by notifying another handler of the topic. You remain the assignee until someone else acknowledges the alert.",
+      REASSIGN_ARGS,
+      reassignAlert,
+    ),
+    note: verb("Adds a note to an acknowledged alert.", NOTE_ARGS, addNote),
+    end: verb(
+      "Resolves orphaned alerts, whose task was deleted, disabled or changed. Handlers that sent the alert also send the recovery. Both IDs can be patterns.",
+      RESOLVE_ARGS,
+      resolveAlerts,
+    ),
+    mark: verb("Adds an annotation to the history, and prints its ID.", MARK_ARGS, addMark),
+    marks: verb("Lists marks, newest first.", { since: PERIOD_ARGS.since }, listMarks),
+    unmark: verb("Removes marks.", { ids: positional("MARK_ID...") }, unmark),
   },
 });
 
 /** Returns the two positionals: a topic ID, and an event or handler ID. Throws `UsageError`. */
 function topicAndId(
-  { rest: [topic, id, ...more] }: Flags,
+  { rest: [topic, id, ...more] }: Parsed,
   what: string,
 ): readonly [string, string] {
   if (topic === undefined || id === undefined || more.length > 0) {
@@ -123,8 +118,8 @@ function topicAndId(
   return [topic, id];
 }
 
-async function testHandler(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, handler] = topicAndId(flags, "a handler");
+async function testHandler(args: Parsed, context: CommandContext): Promise<void> {
+  const [topic, handler] = topicAndId(args, "a handler");
   const response = record(await context.api.post("/alerts/tests", { topic, handler }));
   const isAccepted = response["success"] === true;
   const line = isAccepted
@@ -133,9 +128,9 @@ async function testHandler(flags: Flags, context: CommandContext): Promise<void>
   report(context, response, [line]);
 }
 
-async function listAlerts(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
-  const recovered = flags.isSet("all") ? "&recovered=1d" : "";
+async function listAlerts(args: Parsed<typeof LIST_ARGS>, context: CommandContext): Promise<void> {
+  if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}`);
+  const recovered = args.all ? "&recovered=1d" : "";
   const response = await context.api.get(`/alerts/events?min-level=INFO${recovered}`);
   const { timeZone } = context.environment;
   const assignees = records(response, "events").map((event) => formatAssignee(event, timeZone));
@@ -187,8 +182,8 @@ function formatOutcome(one: JsonRecord): string {
   return outcome === "told" ? handler : `${handler} (${outcome})`;
 }
 
-async function showTrace(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, id] = topicAndId(flags, "an event").map(pathPart);
+async function showTrace(args: Parsed, context: CommandContext): Promise<void> {
+  const [topic, id] = topicAndId(args, "an event").map(pathPart);
   const response = await context.api.get(`/alerts/topics/${topic}/events/${id}/trace`);
   const { timeZone } = context.environment;
   const rows = records(response, "evaluations").flatMap((evaluation) => {
@@ -214,8 +209,8 @@ function formatNonZero(response: JsonRecord, key: string): string {
   return count === "0" ? "" : count;
 }
 
-async function showQueue(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, id] = topicAndId(flags, "a handler").map(pathPart);
+async function showQueue(args: Parsed, context: CommandContext): Promise<void> {
+  const [topic, id] = topicAndId(args, "a handler").map(pathPart);
   const response = await context.api.get(`/alerts/topics/${topic}/handlers/${id}/queue`);
   const stopped = record(response["stopped"]);
   const counters = ["sent", "failed", "retried", "superseded", "expired", "dropped", "waiting"];

@@ -1,22 +1,25 @@
 /** `apply`: makes the server match a directory of files, or changes nothing. Not in upstream. */
 
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 
-const FLAGS = {
-  prune: "boolean",
-  cluster: "boolean",
-  watch: "boolean",
-  yes: "boolean",
-} as const;
+const ARGS = {
+  directory: positional("DIRECTORY", "directory"),
+  prune: boolean(
+    "Also delete definitions that have no file, for the kinds that have a folder. Asks first on a terminal.",
+  ),
+  cluster: boolean("Create new tasks as cluster tasks, unless their file has cluster: false."),
+  watch: boolean("Apply again whenever files change, until interrupted."),
+  yes: boolean("Do not ask for confirmation."),
+};
 
 export const apply: Command = command({
   name: "apply",
   summary: "Apply tasks, handlers, silences, people and rotas from files.",
-  help: `Usage: kapacitor apply DIRECTORY [-prune] [-cluster] [-watch] [-yes]
-
-Creates and changes the definitions that differ. If one change fails, all changes are rolled back. Unchanged
+  description: `Creates and changes the definitions that differ. If one change fails, all changes are rolled back. Unchanged
 tasks keep running.
 
   templates/ID.tick     A template.
@@ -29,39 +32,32 @@ tasks keep running.
   people/ID.yaml        A person who can be on call: zone; optional name, ways, away.
   rotas/ID.yaml         A rota (on-call schedule): zone, people, turn; optional hours, rest.
 
-kapacitor export writes these files, and kapacitor diff shows the differences.
-
-Options:
-  -prune      Also delete definitions that have no file, for the kinds that have a folder. Asks first on a terminal.
-  -cluster    Create new tasks as cluster tasks, unless their file has cluster: false.
-  -watch      Apply again whenever files change, until interrupted.
-  -yes        Do not ask for confirmation.
-
-Examples:
-  $ kapacitor export alerts && kapacitor diff alerts
-  $ kapacitor -url http://member1:9092 apply alerts -cluster -prune -yes`,
+kapacitor export writes these files, and kapacitor diff shows the differences.`,
+  examples: [
+    "kapacitor export alerts && kapacitor diff alerts",
+    "kapacitor -url http://member1:9092 apply alerts -cluster -prune -yes",
+  ],
   json: '{"changes": [{"kind", "name", "path", "change"}]}; change is create, change or delete',
   changes: true,
-  flags: FLAGS,
-  positionals: { each: ["directory"] },
+  args: ARGS,
   run: applyDirectory,
 });
 
-async function applyDirectory(flags: Flags, context: CommandContext): Promise<void> {
-  const [directory, ...more] = flags.rest;
+async function applyDirectory(args: Parsed<typeof ARGS>, context: CommandContext): Promise<void> {
+  const [directory, ...more] = args.rest;
   if (directory === undefined || more.length > 0) {
     throw new UsageError("Must provide one directory.");
   }
   const { applyOnce, watchDirectory } = await import("../apply/apply.ts");
-  const options = optionsOf(flags);
-  if (!flags.isSet("watch")) return applyOnce(directory, context, options);
+  const options = applyOptionsOf(args);
+  if (!args.watch) return applyOnce(directory, context, options);
   await watchDirectory(directory, context, () => applyOnce(directory, context, options));
 }
 
-function optionsOf(flags: Flags) {
+function applyOptionsOf(args: Parsed<typeof ARGS>) {
   return {
-    prune: flags.isSet("prune"),
-    cluster: flags.isSet("cluster"),
-    skipConfirmation: flags.isSet("yes"),
+    prune: args.prune === true,
+    cluster: args.cluster === true,
+    skipConfirmation: args.yes === true,
   };
 }

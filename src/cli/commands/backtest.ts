@@ -3,64 +3,61 @@
 import { basename } from "node:path";
 import { parseJson } from "#lib/formats/json.ts";
 import { type JsonRecord, record, records, text } from "../api-client/api.ts";
-import { readRange } from "../api-client/poll-job.ts";
+import { RANGE_ARGS, readRange } from "../api-client/poll-job.ts";
 import { parseDbrp } from "../arguments/dbrp-flag.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional, repeatable, string } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { columnWidth, left, report } from "../output/output.ts";
+
+const ARGS = {
+  script: positional("SCRIPT", "file"),
+  recording: string("ID", "Use a recording stored on the server.", "recordings"),
+  ...RANGE_ARGS,
+  dbrp: repeatable("DB.RP", "Database and retention policy, unless the script declares them."),
+  data: repeatable(
+    "FILE",
+    "Use a recording file. A batch task needs one for each query, in order.",
+    "file",
+  ),
+  vars: string("FILE", "Values of the script's vars, as for define -vars.", "file"),
+  case: boolean("Print a test case built from the data around the first alert."),
+};
 
 export const backtest: Command = command({
   name: "backtest",
   summary: "Show the alerts that a script would have raised on past data.",
-  help: `Usage: kapacitor backtest SCRIPT (-recording ID | -past DURATION | -data FILE...) [options]
-
-Runs a script against past data and prints the alerts that it would have raised. It sends no notifications and writes
-no data. With -data, no server is needed.
-
-Options:
-  -recording ID     Use a recording stored on the server.
-  -past DURATION    Query the database for this much recent data, such as 24h.
-  -start, -stop     Query the database for a time range, such as "2026-11-22 14:18". -stop defaults to now.
-  -dbrp DB.RP       Database and retention policy, unless the script declares them. Repeatable.
-  -data FILE        Use a recording file. A batch task needs one for each query, in order.
-  -vars FILE        Values of the script's vars, as for define -vars.
-  -case             Print a test case built from the data around the first alert.
-
-Examples:
-  $ kapacitor backtest cpu.tick -recording e24db07d
-  $ kapacitor backtest cpu.tick -past 24h -dbrp telegraf.autogen
-  $ kapacitor backtest cpu.tick -recording e24db07d -case > cpu.case`,
+  description: `Runs a script against past data and prints the alerts that it would have raised. It sends no notifications and writes
+no data. The data comes from a recording, from the database for a time range, or from files. Files need no server.`,
+  examples: [
+    "kapacitor backtest cpu.tick -recording e24db07d",
+    "kapacitor backtest cpu.tick -past 24h -dbrp telegraf.autogen",
+    "kapacitor backtest cpu.tick -recording e24db07d -case > cpu.case",
+  ],
   json: 'the response of POST /kapacitor/v1/backtests; with -case, {"case"}',
-  flags: {
-    recording: "text",
-    past: "text",
-    start: "text",
-    stop: "text",
-    dbrp: "list",
-    data: "list",
-    vars: "text",
-    case: "boolean",
-  },
-  flagValues: { recording: "recordings", data: "file", vars: "file" },
-  positionals: { each: ["file"] },
+  args: ARGS,
   offline: true,
   run: runBacktestCommand,
 });
 
-async function runBacktestCommand(flags: Flags, context: CommandContext): Promise<void> {
-  const [path, extra] = flags.rest;
+async function runBacktestCommand(
+  args: Parsed<typeof ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  const [path, extra] = args.rest;
   if (path === undefined) throw new UsageError("Must provide a script.");
   if (extra !== undefined) throw new UsageError(`unexpected argument ${JSON.stringify(extra)}`);
   const { environment } = context;
   const common = {
     script: path === "-" ? await environment.readInput() : environment.readFile(path),
-    vars: readVars(flags.text("vars"), environment),
-    dbrps: flags.list("dbrp").map(parseDbrp),
+    vars: readVars(args.vars, environment),
+    dbrps: args.dbrp.map(parseDbrp),
   };
   const task = basename(path).replace(/\.tick$/, "");
-  const files = flags.list("data");
-  const wantsCase = flags.isSet("case");
+  const files = args.data;
+  const wantsCase = args.case === true;
   let found: JsonRecord;
   if (files.length > 0) {
     const offline = await import("#daemon/offline/offline-backtest.ts");
@@ -70,21 +67,19 @@ async function runBacktestCommand(flags: Flags, context: CommandContext): Promis
       : { ...(await offline.backtestOffline(run)) };
   } else {
     const path = wantsCase ? "/backtests/case" : "/backtests";
-    found = record(
-      await context.api.post(path, { ...common, id: task, ...dataOf(flags, context) }),
-    );
+    found = record(await context.api.post(path, { ...common, id: task, ...dataOf(args, context) }));
   }
   if (wantsCase && context.output !== "json") environment.out(text(found, "case"));
   else report(context, found, wantsCase ? [] : linesOf(found));
 }
 
-function dataOf(flags: Flags, context: CommandContext): JsonRecord {
-  const recording = flags.text("recording");
+function dataOf(args: Parsed<typeof ARGS>, context: CommandContext): JsonRecord {
+  const recording = args.recording;
   if (recording !== undefined) return { recording };
-  if (flags.text("past") === undefined && flags.text("start") === undefined) {
+  if (args.past === undefined && args.start === undefined) {
     throw new UsageError("Must select the data with -recording, -past, -start or -data.");
   }
-  return readRange(flags, context);
+  return readRange(args, context);
 }
 
 function readVars(path: string | undefined, environment: CommandContext["environment"]): unknown {

@@ -1,26 +1,25 @@
 /** `backup`: downloads a copy of the server's database. */
 
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
 import type { OutputFile } from "../environment.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 import { Progress } from "../output/progress.ts";
 
 export const backup: Command = command({
   name: "backup",
   summary: "Back up the server's database to a file.",
-  help: `Usage: kapacitor backup PATH
-
-Writes a copy of the server's database to a file while the server keeps running. Recordings are not included.`,
+  description: `Writes a copy of the server's database to a file while the server keeps running. Recordings are not included.`,
   json: '{"path", "bytes"}',
   changes: true,
-  flags: {},
-  positionals: { each: ["file"] },
+  args: { path: positional("PATH", "file") },
   run: downloadBackup,
 });
 
-async function downloadBackup({ rest }: Flags, context: CommandContext) {
+async function downloadBackup({ rest }: Parsed, context: CommandContext) {
   const { api, environment } = context;
   const [path, ...more] = rest;
   if (path === undefined || more.length > 0) throw new UsageError("Must provide file path.");

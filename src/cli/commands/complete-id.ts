@@ -6,30 +6,34 @@
  */
 
 import { type ApiClient, type JsonRecord, pathPart, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { ID_KINDS, type IdKind } from "../arguments/positionals.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { IdKind, Parsed } from "../arguments/definitions.ts";
+import { ID_KINDS, positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 
 const REQUEST_TIMEOUT_MS = 1000;
 
 /** With more matches, the user must type a longer prefix. */
 const IDS_MAX = 500;
 
+const ARGS = {
+  kind: positional("KIND", ID_KINDS),
+  prefix: positional("PREFIX"),
+  before: positional("[WORD_BEFORE]"),
+};
+
 export const completeId: Command = command({
   name: "__complete",
   summary: "Print IDs for completion scripts.",
-  help: `Usage: kapacitor __complete KIND PREFIX [WORD_BEFORE]
-
-Prints the IDs that begin with a prefix, one per line. Used by completion scripts.`,
+  description: `Prints the IDs that begin with a prefix, one per line. Used by completion scripts.`,
   hidden: true,
   requestTimeoutMs: REQUEST_TIMEOUT_MS,
-  flags: {},
-  positionals: { each: [ID_KINDS, "text", "text"] },
+  args: ARGS,
   run: printIds,
 });
 
-async function printIds({ rest }: Flags, { api, environment }: CommandContext) {
+async function printIds({ rest }: Parsed, { api, environment }: CommandContext) {
   const [word, prefix = "", before = ""] = rest;
   const kind = ID_KINDS.find((known) => known === word);
   if (kind === undefined) throw new UsageError(`Must provide one of ${ID_KINDS.join(", ")}.`);

@@ -3,37 +3,36 @@
  * in upstream.
  */
 
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
 import { bashCompletion } from "../completion/bash.ts";
 import { fishCompletion } from "../completion/fish.ts";
-import { completionPrograms } from "../completion/programs.ts";
 import { zshCompletion } from "../completion/zsh.ts";
+import { UsageError } from "../errors.ts";
 
 export const completion: Command = command({
   name: "completion",
   summary: "Print a shell completion script.",
-  help: `Usage: kapacitor completion bash|zsh|fish
-
-Prints a script that completes commands, options, files and IDs of kapacitor, kapacitorctl and kapacitord.
-
-Examples:
-  $ source <(kapacitor completion bash)
-  $ kapacitor completion fish > ~/.config/fish/completions/kapacitor.fish`,
-  flags: {},
-  positionals: { each: [["bash", "zsh", "fish"]] },
+  description: `Prints a script that completes commands, options, files and IDs of kapacitor, kapacitorctl and kapacitord.`,
+  examples: [
+    "source <(kapacitor completion bash)",
+    "kapacitor completion fish > ~/.config/fish/completions/kapacitor.fish",
+  ],
+  args: { shell: positional("bash|zsh|fish", ["bash", "zsh", "fish"]) },
   offline: true,
   run: printScript,
 });
 
-async function printScript({ rest }: Flags, { environment }: CommandContext) {
+async function printScript({ rest }: Parsed, { environment }: CommandContext) {
   const [shell, ...more] = rest;
   if (shell === undefined || more.length > 0) {
     throw new UsageError("Must specify one of bash, zsh, fish.");
   }
   // Imported lazily, because the registry imports this file.
   const { COMMANDS } = await import("./registry.ts");
+  const { completionPrograms } = await import("../completion/programs.ts");
   const programs = completionPrograms(COMMANDS);
   switch (shell) {
     case "bash":

@@ -4,38 +4,47 @@ import { nearestName } from "#lib/did-you-mean.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import { serviceForAlias } from "#lib/service-aliases.ts";
 import { type ApiClient, type JsonRecord, pathPart, record, records } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command, verb } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 
-const EVERYWHERE = { everywhere: "boolean" } as const;
+const CHANGE_ARGS = {
+  section: positional("SECTION[/NAME]"),
+  everywhere: boolean("Apply the change to all members."),
+};
 
 export const config: Command = command({
   name: "config",
   summary: "Show the effective configuration, and change it at run time.",
-  help: `Usage: kapacitor config [show [SECTION[/NAME]]]
-       kapacitor config set SECTION[/NAME] OPTION=VALUE... [-everywhere]
-       kapacitor config reset SECTION[/NAME] [OPTION...] [-everywhere]
-
-  show    Prints one section, or all sections in use. Overridden options also show the value from the file.
-  set     Overrides options immediately. Overrides persist across restarts.
-  reset   Removes the overrides of the given options, or of all options.
-
-NAME selects one element of a repeated section. Strings need no quotes. -everywhere applies the change to all members.
-kapacitord config prints the sections that cannot change at run time.
-
-Examples:
-  $ kapacitor config show smtp
-  $ kapacitor config set smtp host=mail.example.com 'to=["ops@example.com"]'
-  $ kapacitor config set -everywhere ntfy enabled=true topic=ops
-  $ kapacitor config reset smtp host`,
+  description: `NAME selects one element of a repeated section. Strings need no quotes.
+kapacitord config prints the sections that cannot change at run time.`,
+  examples: [
+    "kapacitor config show smtp",
+    "kapacitor config set smtp host=mail.example.com 'to=[\"ops@example.com\"]'",
+    "kapacitor config set -everywhere ntfy enabled=true topic=ops",
+    "kapacitor config reset smtp host",
+  ],
   json: 'show: {"sections": {SECTION: {"elements": [{"link", "options", "redacted", "file", "added"}]}}}',
   changes: true,
   verbs: {
-    show: { positionals: { each: ["text"] }, run: show },
-    set: { flags: EVERYWHERE, positionals: { each: ["text"], rest: "text" }, run: set },
-    reset: { flags: EVERYWHERE, positionals: { each: ["text"], rest: "text" }, run: reset },
+    show: verb(
+      "Prints one section, or all sections in use. Overridden options also show the value from the file.",
+      { section: positional("[SECTION[/NAME]]") },
+      show,
+    ),
+    set: verb(
+      "Overrides options immediately. Overrides persist across restarts.",
+      { ...CHANGE_ARGS, options: positional("OPTION=VALUE...") },
+      set,
+    ),
+    reset: verb(
+      "Removes the overrides of the given options, or of all options.",
+      { ...CHANGE_ARGS, options: positional("[OPTION...]") },
+      reset,
+    ),
   },
   default: "show",
 });
@@ -113,7 +122,7 @@ async function findElement(target: string | undefined, api: ApiClient): Promise<
   throw new UsageError(`${target} has several elements: ${found.map(elementName).join(", ")}`);
 }
 
-async function show({ rest: [target, extra] }: Flags, context: CommandContext): Promise<void> {
+async function show({ rest: [target, extra] }: Parsed, context: CommandContext): Promise<void> {
   if (extra !== undefined) throw new UsageError(`unexpected argument ${extra}`);
   const elements = await elementsOf(context.api);
   const isEnabled = ({ options }: Element): boolean => options["enabled"] !== false;
@@ -152,8 +161,13 @@ function tableOf(element: Element): readonly string[] {
 }
 
 /** With `-everywhere`, throws an `Error` that lists the members on which the change failed. */
-async function change(flags: Flags, api: ApiClient, path: string, body: unknown): Promise<void> {
-  if (!flags.isSet("everywhere")) return void (await api.post(path, body));
+async function change(
+  args: Parsed<typeof CHANGE_ARGS>,
+  api: ApiClient,
+  path: string,
+  body: unknown,
+): Promise<void> {
+  if (!args.everywhere) return void (await api.post(path, body));
   const response = record(await api.post(`${path}?everywhere=true`, body));
   const failed = records(response, "failed").map(
     (findElement) => `${findElement["member"]}: ${findElement["error"]}`,
@@ -162,17 +176,17 @@ async function change(flags: Flags, api: ApiClient, path: string, body: unknown)
   throw new Error(`the change failed on some members:\n${failed.join("\n")}`);
 }
 
-async function set(flags: Flags, { api }: CommandContext): Promise<void> {
-  const [target, ...args] = flags.rest;
+async function set(args: Parsed<typeof CHANGE_ARGS>, { api }: CommandContext): Promise<void> {
+  const [target, ...options] = args.rest;
   const element = await findElement(target, api);
-  if (args.length === 0) throw new UsageError("Must provide OPTION=VALUE.");
-  const values = args.map((arg) => {
+  if (options.length === 0) throw new UsageError("Must provide OPTION=VALUE.");
+  const values = options.map((arg) => {
     const at = arg.indexOf("=");
     if (at < 1) throw new UsageError(`expected OPTION=VALUE, got ${arg}`);
     const option = arg.slice(0, at);
     return [option, readValue(element, option, arg.slice(at + 1))] as const;
   });
-  await change(flags, api, pathOf(element), { set: Object.fromEntries(values) });
+  await change(args, api, pathOf(element), { set: Object.fromEntries(values) });
 }
 
 /** Parses a value by the option's current type. String options take the text literally. */
@@ -194,16 +208,16 @@ function readValue(element: Element, option: string, text: string): unknown {
   throw new Error(`${option} must be a value such as ${like}, not ${text}`);
 }
 
-async function reset(flags: Flags, { api }: CommandContext): Promise<void> {
-  const [target, ...args] = flags.rest;
+async function reset(args: Parsed<typeof CHANGE_ARGS>, { api }: CommandContext): Promise<void> {
+  const [target, ...options] = args.rest;
   const element = await findElement(target, api);
   const { section, name, file, isAdded } = element;
-  if (isAdded && args.length === 0) {
-    await change(flags, api, `/config/${pathPart(section)}`, { remove: [name] });
+  if (isAdded && options.length === 0) {
+    await change(args, api, `/config/${pathPart(section)}`, { remove: [name] });
     return;
   }
-  const options = args.length === 0 ? Object.keys(file) : args;
-  if (options.length > 0) await change(flags, api, pathOf(element), { delete: options });
+  const names = options.length === 0 ? Object.keys(file) : options;
+  if (names.length > 0) await change(args, api, pathOf(element), { delete: names });
 }
 
 const pathOf = ({ section, name }: Element): string =>

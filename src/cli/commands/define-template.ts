@@ -1,43 +1,40 @@
 /** `define-template`: creates a template, or changes it and all its tasks. */
 
 import { pathPart, record } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { TASK_TYPES } from "../arguments/positionals.ts";
-import { typeProperty } from "../arguments/type-flag.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { mandatory, positional } from "../arguments/definitions.ts";
+import { TYPE_FLAG, typeProperty } from "../arguments/type-flag.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 import { withScriptExcerpt } from "../output/script-error.ts";
+
+const ARGS = {
+  id: positional("TEMPLATE_ID", "templates"),
+  tick: mandatory("PATH", "TICKscript file.", "file"),
+  type: TYPE_FLAG,
+};
 
 export const defineTemplate: Command = command({
   name: "define-template",
   summary: "Create or update a template.",
-  help: `Usage: kapacitor define-template TEMPLATE_ID -tick PATH [-type stream|batch]
-
-Creates a template, or updates it and restarts its tasks.
-
-Options:
-  -tick PATH        TICKscript file.
-  -type TYPE        stream or batch; default: inferred from the script.
-
-Examples:
-  $ kapacitor define-template generic_mean -tick mean.tick`,
+  description: `Creates a template, or updates it and restarts its tasks.`,
+  examples: ["kapacitor define-template generic_mean -tick mean.tick"],
   json: "the template, as returned by GET /kapacitor/v1/templates/ID",
   changes: true,
-  flags: { tick: "text", type: "text" },
-  flagValues: { tick: "file", type: TASK_TYPES },
-  positionals: { each: ["templates"] },
+  args: ARGS,
   run: saveTemplate,
 });
 
-async function saveTemplate(flags: Flags, context: CommandContext): Promise<void> {
-  const [id] = flags.rest;
+async function saveTemplate(args: Parsed<typeof ARGS>, context: CommandContext): Promise<void> {
+  const [id] = args.rest;
   if (id === undefined) throw new UsageError("Must provide a template ID.");
   const { api, environment } = context;
-  const tick = flags.text("tick");
+  const tick = args.tick;
   const script = tick === undefined ? undefined : environment.readFile(tick);
   const body = {
-    ...typeProperty(flags),
+    ...typeProperty(args.type),
     ...(script === undefined ? {} : { script }),
   };
   const path = `/templates/${pathPart(id)}`;

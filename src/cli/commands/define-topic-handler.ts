@@ -1,17 +1,22 @@
 /** `define-topic-handler`: creates or replaces a topic handler from a file. */
 
 import { pathPart, record } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
+
+const ARGS = {
+  path: positional("PATH", "file"),
+  force: boolean("Define the handler even if its service is disabled or a member is unreachable."),
+};
 
 export const defineTopicHandler: Command = command({
   name: "define-topic-handler",
   summary: "Create or replace an alert handler of a topic.",
-  help: `Usage: kapacitor define-topic-handler [-force] PATH
-
-Creates or replaces a topic handler. The file is YAML or JSON:
+  description: `Creates or replaces a topic handler. The file is YAML or JSON:
 
   topic: cpu
   id: slack
@@ -21,24 +26,18 @@ Creates or replaces a topic handler. The file is YAML or JSON:
     channel: '#alerts'
   group:                   # optional: one notification for many events
     by: [dc]
-    wait: 30s
-
-Options:
-  -force    Define the handler even if its service is disabled or a member is unreachable.
-
-Examples:
-  $ kapacitor define-topic-handler slack_cpu.yaml`,
+    wait: 30s`,
+  examples: ["kapacitor define-topic-handler slack_cpu.yaml"],
   json: "the handler, as returned by GET /kapacitor/v1/alerts/topics/TOPIC/handlers/ID",
   changes: true,
-  flags: { force: "boolean" },
-  positionals: { each: ["file"] },
+  args: ARGS,
   run: saveHandler,
 });
 
-async function saveHandler({ rest, isSet }: Flags, context: CommandContext) {
+async function saveHandler(args: Parsed<typeof ARGS>, context: CommandContext) {
   const { api, environment } = context;
-  const [path] = rest;
-  if (path === undefined || rest.length !== 1) {
+  const [path] = args.rest;
+  if (path === undefined || args.rest.length !== 1) {
     throw new UsageError("Must provide a path to a handler file.");
   }
   const { readHandler } = await import("#lib/formats/definition-file.ts");
@@ -50,7 +49,7 @@ async function saveHandler({ rest, isSet }: Flags, context: CommandContext) {
   const body = { ...sending, topic, id, kind, match, options };
   const handlers = `/alerts/topics/${pathPart(topic)}/handlers`;
   const existing = await api.find(`${handlers}/${pathPart(id)}`);
-  const query = isSet("force") ? "?force=true" : "";
+  const query = args.force ? "?force=true" : "";
   const defined = await (existing === undefined
     ? api.post(`${handlers}${query}`, body)
     : api.put(`${handlers}/${pathPart(id)}${query}`, body));

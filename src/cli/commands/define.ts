@@ -15,76 +15,66 @@ import {
   text,
 } from "../api-client/api.ts";
 import { parseDbrp } from "../arguments/dbrp-flag.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { TASK_TYPES } from "../arguments/positionals.ts";
-import { typeProperty } from "../arguments/type-flag.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional, repeatable, string } from "../arguments/definitions.ts";
+import { TYPE_FLAG, typeProperty } from "../arguments/type-flag.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 import { type LocalScript, withScriptExcerpt } from "../output/script-error.ts";
 
-const FLAGS = {
-  tick: "text",
-  type: "text",
-  dbrp: "list",
-  template: "text",
-  vars: "text",
-  file: "text",
-  "no-reload": "boolean",
-  cluster: "boolean",
-  force: "boolean",
-} as const;
+const DEFINITION_FLAGS = ["tick", "type", "template", "vars", "file"] as const;
 
-const DEFINITION_FLAGS = ["tick", "type", "dbrp", "template", "vars", "file"] as const;
+const ARGS = {
+  id: positional("TASK_ID", "tasks"),
+  tick: string("PATH", "TICKscript file.", "file"),
+  type: TYPE_FLAG,
+  dbrp: repeatable(
+    "DB.RP",
+    `Database and retention policy, such as telegraf.autogen or "my db"."my rp". Replaces the task's existing dbrps.`,
+  ),
+  template: string("ID", "Use a template instead of a script.", "templates"),
+  vars: string("PATH", "JSON file of values for the template's vars.", "file"),
+  file: string(
+    "PATH",
+    "YAML or JSON file with template-id, dbrps and vars. Replaces the options above.",
+    "file",
+  ),
+  "no-reload": boolean("Do not restart a running task."),
+  force: boolean("Restart the task even if a service that the script uses is disabled."),
+  cluster: boolean(
+    "Create a cluster task, which moves to another member when one fails. All members must receive the points. Otherwise, a new task runs on the member at -url.",
+  ),
+};
 
 export const define: Command = command({
   name: "define",
   summary: "Create or update a task.",
-  help: `Usage: kapacitor define TASK_ID [options]
-
-Creates a task, or updates it. A running task is restarted.
-
-Options:
-  -tick PATH        TICKscript file.
-  -type TYPE        stream or batch; default: inferred from the script.
-  -dbrp DB.RP       Database and retention policy, e.g. telegraf.autogen or "my db"."my rp".
-                    Repeatable; replaces the task's existing dbrps.
-  -template ID      Use a template instead of a script.
-  -vars PATH        JSON file of values for the template's vars.
-  -file PATH        YAML or JSON file with template-id, dbrps and vars; replaces the options above.
-  -no-reload        Do not restart a running task.
-  -force            Restart the task even if a service that the script uses is disabled.
-  -cluster          Create a cluster task, which moves to another member when one fails. All members
-                    must receive the points. Without -cluster, a new task runs on the member at -url.
-
-Examples:
-  $ kapacitor define cpu -tick cpu.tick -dbrp telegraf.autogen
-  $ kapacitor define cpu_host_a -file cpu_host_a.yaml
-  $ kapacitor define cpu -tick cpu.tick -cluster`,
+  description: `Creates a task, or updates it. A running task is restarted.`,
+  examples: [
+    "kapacitor define cpu -tick cpu.tick -dbrp telegraf.autogen",
+    "kapacitor define cpu_host_a -file cpu_host_a.yaml",
+    "kapacitor define cpu -tick cpu.tick -cluster",
+  ],
   json: "the task, as returned by GET /kapacitor/v1/tasks/ID",
   changes: true,
-  flags: FLAGS,
-  flagValues: {
-    tick: "file",
-    type: TASK_TYPES,
-    template: "templates",
-    vars: "file",
-    file: "file",
-  },
-  positionals: { each: ["tasks"] },
+  args: ARGS,
   run: defineTask,
 });
 
-async function defineTask(flags: Flags, context: CommandContext): Promise<void> {
-  const [id, ...more] = flags.rest;
+async function defineTask(args: Parsed<typeof ARGS>, context: CommandContext): Promise<void> {
+  const [id, ...more] = args.rest;
   // Upstream treats `-no-reload` without any definition flag as a usage error.
   const isNoReloadAlone =
-    flags.isSet("no-reload") && !DEFINITION_FLAGS.some((name) => flags.text(name) !== undefined);
+    args["no-reload"] &&
+    !DEFINITION_FLAGS.some((name) => args[name] !== undefined) &&
+    args.dbrp.length === 0;
   if (id === undefined || more.length > 0 || isNoReloadAlone) {
-    throw new UsageError(`Must provide a task ID.${missingFlagHint(flags.rest)}`);
+    throw new UsageError(`Must provide a task ID.${missingFlagHint(args.rest)}`);
   }
-  const shared = flags.isSet("cluster") ? { cluster: true } : {};
-  const definition = { ...(await readDefinitionFlags(id, flags, context)), ...shared };
+  const shared = args.cluster ? { cluster: true } : {};
+  const definition = { ...(await readDefinitionFlags(id, args, context)), ...shared };
   const existing = await findTask(context.api, id);
   const wasRunning = existing !== undefined && text(existing, "status") === "enabled";
   const path = `/tasks/${pathPart(id)}`;
@@ -92,8 +82,8 @@ async function defineTask(flags: Flags, context: CommandContext): Promise<void> 
   await withScriptExcerpt(scriptOf(definition), async () => {
     defined = await (existing === undefined
       ? context.api.post("/tasks", { id, ...definition, status: "disabled" })
-      : wasRunning && !flags.isSet("no-reload")
-        ? context.api.restart(path, definition, flags.isSet("force"))
+      : wasRunning && !args["no-reload"]
+        ? context.api.restart(path, definition, args.force === true)
         : context.api.patch(path, definition)
     ).catch(addDbrpHint);
   });
@@ -130,10 +120,10 @@ function findTask(api: ApiClient, id: string): Promise<JsonRecord | undefined> {
 
 async function readDefinitionFlags(
   id: string,
-  flags: Flags,
+  args: Parsed<typeof ARGS>,
   { environment }: CommandContext,
 ): Promise<Record<string, unknown>> {
-  const file = flags.text("file");
+  const file = args.file;
   if (file !== undefined) {
     const { readDefinition } = await import("#lib/formats/definition-file.ts");
     const definition = readDefinition(file, environment.readFile(file));
@@ -143,17 +133,17 @@ async function readDefinitionFlags(
     }
     return fromFile(definition);
   }
-  const tick = flags.text("tick");
-  const vars = flags.text("vars");
-  const dbrps = flags.list("dbrp").map(parseDbrp);
+  const tick = args.tick;
+  const vars = args.vars;
+  const dbrps = args.dbrp.map(parseDbrp);
   const script = tick === undefined ? {} : { script: environment.readFile(tick) };
   const own = {
-    ...typeProperty(flags),
+    ...typeProperty(args.type),
     ...script,
     ...(dbrps.length > 0 ? { dbrps } : {}),
   };
   const inVars = vars === undefined ? {} : await varsFile(vars, environment.readFile(vars));
-  return { ...inVars, ...own, ...optional("template-id", flags.text("template")) };
+  return { ...inVars, ...own, ...optional("template-id", args.template) };
 }
 
 /** A vars file is a map of vars, or a whole definition without a script. */

@@ -1,7 +1,7 @@
 /** `delete`: tasks, templates, recordings, replays, topics and topic handlers by patterns. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
-import { warnOfOrphansOfTasks } from "../alerts/ends.ts";
+import { warnOfOrphansOfTasks } from "../alerts/orphans.ts";
 import { type JsonRecord, link, text } from "../api-client/api.ts";
 import {
   handlersMatching,
@@ -11,57 +11,60 @@ import {
   topicsMatching,
   warnNoMatch,
 } from "../api-client/matching.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Args, IdKind, Parsed } from "../arguments/definitions.ts";
+import { boolean, positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext, Verb } from "../command.ts";
+import { command, verb } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { escapeCell } from "../output/escape-controls.ts";
 import { report } from "../output/output.ts";
+
+const ARGS = {
+  yes: boolean(
+    "Do not ask for confirmation. By default, a wildcard pattern must be confirmed on a terminal.",
+  ),
+};
+
+function deleteVerb(kind: IdKind, before: Args = {}): Verb {
+  const args = { ...before, patterns: positional("PATTERN...", kind), ...ARGS };
+  return verb(`Deletes ${kind.replace("-", " ")}.`, args, ({ yes, rest }, context) =>
+    deleteMatching({ yes, rest: [kind, ...rest] }, context),
+  );
+}
 
 export const deleteCommand: Command = command({
   name: "delete",
   summary: "Delete tasks, templates, recordings, replays, topics, topic handlers.",
-  help: `Usage: kapacitor delete [-yes] KIND PATTERN...
-       kapacitor delete [-yes] topic-handlers TOPIC PATTERN...
-
-Deletes definitions whose IDs match one of the patterns.
-KIND is tasks, templates, recordings, replays, topics or topic-handlers.
-Alerts of a deleted task keep firing in named topics. The command prints how to resolve them.
-
-  -yes        Do not ask for confirmation. By default, a wildcard pattern must be confirmed on a terminal.
-
-Examples:
-  $ kapacitor delete tasks cpu_alert
-  $ kapacitor delete topic-handlers cpu slack`,
+  description: `Deletes definitions whose IDs match one of the patterns.
+Alerts of a deleted task keep firing in named topics. The command prints how to resolve them.`,
+  examples: ["kapacitor delete tasks cpu_alert", "kapacitor delete topic-handlers cpu slack"],
   json: '{"deleted": […]}: the IDs of the deleted objects',
   changes: true,
-  flags: { yes: "boolean" },
-  positionals: {
-    verbs: {
-      tasks: { each: ["tasks"], rest: "tasks" },
-      templates: { each: ["templates"], rest: "templates" },
-      recordings: { each: ["recordings"], rest: "recordings" },
-      replays: { each: ["replays"], rest: "replays" },
-      topics: { each: ["topics"], rest: "topics" },
-      "topic-handlers": { each: ["topics", "topic-handlers"] },
-    },
+  verbs: {
+    tasks: deleteVerb("tasks"),
+    templates: deleteVerb("templates"),
+    recordings: deleteVerb("recordings"),
+    replays: deleteVerb("replays"),
+    topics: deleteVerb("topics"),
+    "topic-handlers": deleteVerb("topic-handlers", { topic: positional("TOPIC", "topics") }),
   },
+  args: ARGS,
   run: deleteMatching,
 });
 
 const KINDS = ["tasks", "templates", "recordings", "replays", "topics", "topic-handlers"];
 
-async function deleteMatching(flags: Flags, context: CommandContext): Promise<void> {
-  const [kind, ...ids] = flags.rest;
+async function deleteMatching(args: Parsed<typeof ARGS>, context: CommandContext): Promise<void> {
+  const [kind, ...ids] = args.rest;
   if (ids.length === 0) {
     const isId = kind !== undefined && !KINDS.includes(kind);
     const hint = isId ? `. The kind comes first: kapacitor delete tasks ${kind}` : "";
     throw new UsageError(`Must pass at least one ID${hint}`);
   }
-  if (context.dryRun === undefined && !flags.isSet("yes"))
-    await confirmDeletion(flags.rest, context);
+  if (context.dryRun === undefined && !args.yes) await confirmDeletion(args.rest, context);
   const deleted: string[] = [];
   const failures: Error[] = [];
-  for await (const { id, href } of matching(flags.rest, context)) {
+  for await (const { id, href } of matching(args.rest, context)) {
     try {
       await context.api.delete(href);
       deleted.push(id);
@@ -70,7 +73,7 @@ async function deleteMatching(flags: Flags, context: CommandContext): Promise<vo
     }
   }
   report(context, { deleted }, []);
-  if (flags.rest[0] === "tasks") await warnOfOrphansOfTasks(context, deleted);
+  if (args.rest[0] === "tasks") await warnOfOrphansOfTasks(context, deleted);
   throwAll(failures);
 }
 

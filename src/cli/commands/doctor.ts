@@ -2,24 +2,12 @@
 
 import { isRecord } from "#lib/is-record.ts";
 import { type JsonRecord, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { NO_POSITIONALS } from "../arguments/positionals.ts";
-import { type Command, type CommandContext, ProblemsFound, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { ProblemsFound, UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-
-export const DOCTOR_HELP = `Usage: kapacitorctl doctor
-
-Makes every member test its connections to every other member: DNS, gossip over UDP and TCP, RPC and the HTTP API. It
-also compares clocks, versions, encryption keys, settings, member lists, tasks and handlers, and reports health alerts
-such as full disks, unreachable receivers and failing tasks. Each member audits its notification log, to verify that
-every receiver is up to date.
-
-Prints one line per problem, with the fix. Exit codes: 0 no problems, 1 problems found. Notes do not affect the exit
-code. They describe things that may be intentional, such as a task that exists on only some members.
-
-kapacitorctl help lists the options -url, -skipVerify and -output.`;
 
 /** The server finishes its checks within about six seconds, even if members are down. */
 const REQUEST_TIMEOUT_MS = 15_000;
@@ -27,15 +15,20 @@ const REQUEST_TIMEOUT_MS = 15_000;
 export const doctor: Command = command({
   name: "doctor",
   summary: "Diagnose problems in a cluster.",
-  help: DOCTOR_HELP,
+  program: "kapacitorctl",
+  description: `Makes every member test its connections to every other member: DNS, gossip over UDP and TCP, RPC and the HTTP API. It
+also compares clocks, versions, encryption keys, settings, member lists, tasks and handlers, and reports health alerts
+such as full disks, unreachable receivers and failing tasks. Each member audits its notification log, to verify that
+every receiver is up to date.
+
+Prints one line per problem, with the fix. Exit codes: 0 no problems, 1 problems found. Notes do not affect the exit
+code. They describe things that may be intentional, such as a task that exists on only some members.`,
   json: "all checks and problems, as returned by GET /kapacitor/v1/cluster/doctor",
-  flags: {},
-  positionals: NO_POSITIONALS,
   requestTimeoutMs: REQUEST_TIMEOUT_MS,
   run: runDoctor,
 });
 
-async function runDoctor({ rest }: Flags, context: CommandContext): Promise<void> {
+async function runDoctor({ rest }: Parsed, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError("doctor takes no arguments");
   const found = await context.api.get("/cluster/doctor");
   const problems = records(found, "problems");

@@ -1,29 +1,26 @@
 /** `enable`: starts tasks. */
 
 import { CHANGED_TASKS, setStatus } from "../api-client/task-status.ts";
+import { boolean, positional } from "../arguments/definitions.ts";
 import type { Command } from "../command.ts";
-import { command } from "../command-tree.ts";
+import { command } from "../command.ts";
 import { report } from "../output/output.ts";
+
+const ARGS = {
+  patterns: positional("PATTERN...", "tasks"),
+  force: boolean("Start the tasks even if a service that a script uses is disabled."),
+};
 
 export const enable: Command = command({
   name: "enable",
   summary: "Start tasks.",
-  help: `Usage: kapacitor enable [-force] [PATTERN]...
-
-Starts the tasks whose IDs match one of the patterns.
-
-Options:
-  -force    Start the tasks even if a service that a script uses is disabled.
-
-Examples:
-  $ kapacitor enable cpu_alert
-  $ kapacitor enable '*_alert'`,
+  description: `Starts the tasks whose IDs match one of the patterns.`,
+  examples: ["kapacitor enable cpu_alert", "kapacitor enable '*_alert'"],
   json: CHANGED_TASKS,
   changes: true,
-  flags: { force: "boolean" },
-  positionals: { each: ["tasks"], rest: "tasks" },
-  async run({ rest, isSet }, context) {
-    const query = isSet("force") ? "?force=true" : "";
+  args: ARGS,
+  async run({ rest, force }, context) {
+    const query = force ? "?force=true" : "";
     report(context, { tasks: await setStatus(context, rest, "enabled", query) }, []);
   },
 });

@@ -5,35 +5,41 @@
 
 import { compileGlob } from "#lib/glob.ts";
 import type { ApiDefinitions } from "../apply/from-server.ts";
-import { type Command, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import { positional, string } from "../arguments/definitions.ts";
+import type { Command } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
+
+const ARGS = {
+  directory: positional("DIRECTORY", "directory"),
+  backup: string(
+    "BACKUP",
+    "Export from a backup instead of a server. Silences are skipped.",
+    "file",
+  ),
+  only: string(
+    "FILES",
+    "Write only these files: tasks/cpu, or a pattern such as 'handlers/disk.*'.",
+  ),
+};
 
 export const exportCommand: Command = command({
   name: "export",
   summary: "Write tasks, templates, topic handlers, silences, people and rotas to files.",
-  help: `Usage: kapacitor export [-backup BACKUP] [-only FILES] DIRECTORY
-
-Writes the server's definitions to the files that kapacitor apply reads. Handlers and people are written with their
+  description: `Writes the server's definitions to the files that kapacitor apply reads. Handlers and people are written with their
 passwords and tokens. Expired silences are skipped.
 
 Files that are up to date are not rewritten. Files whose definition is not on the server are listed and kept.
-
-Options:
-  -backup BACKUP   Export from a backup instead of a server. Silences are skipped.
-  -only FILES      Write only these files: tasks/cpu, or a pattern such as 'handlers/disk.*'.
 
 To restore a deleted task:
   $ kapacitor export -backup kapacitor.backup -only tasks/cpu old
   $ kapacitor apply old`,
   json: '{"written": […], "left": […]}: paths relative to the directory',
   changes: true,
-  flags: { backup: "text", only: "text" },
-  flagValues: { backup: "file" },
-  positionals: { each: ["directory"] },
-  async run(flags, context) {
-    const { rest } = flags;
-    const [directory, ...more] = rest;
+  args: ARGS,
+  async run(args, context) {
+    const [directory, ...more] = args.rest;
     if (directory === undefined || more.length > 0) {
       throw new UsageError("Must provide one directory.");
     }
@@ -43,19 +49,17 @@ To restore a deleted task:
     const { planFiles, writeFiles } = await import("../apply/write-files.ts");
     const { api, environment, dryRun } = context;
     const nowMs = environment.nowMs();
-    const backup = flags.text("backup");
+    const backup = args.backup;
     const source = backup === undefined ? "the server" : "the backup";
     const all =
       backup === undefined
         ? await readServer(api, nowMs)
         : definitionsOf(await backupOf(backup), nowMs);
-    const isSelected = fileFilter(flags.text("only"));
+    const isSelected = fileFilter(args.only);
     const paths = filePaths(all, []);
     const actual = all.filter((one) => isSelected(paths.get(one) ?? ""));
     if (actual.length === 0 && all.length > 0) {
-      throw new Error(
-        `nothing in ${source} matches ${flags.text("only")}; omit -only to export everything`,
-      );
+      throw new Error(`nothing in ${source} matches ${args.only}; omit -only to export everything`);
     }
     const plan = planFiles(directory, actual, { nowMs, readRules });
     const written = [...plan.texts.keys()];

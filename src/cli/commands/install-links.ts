@@ -2,10 +2,12 @@
 
 import { lstatSync, readlinkSync, renameSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
 import { FileError, fileCall } from "../environment.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 
 const NAMES = ["kapacitord", "kapacitorctl"] as const;
@@ -13,22 +15,17 @@ const NAMES = ["kapacitord", "kapacitorctl"] as const;
 export const installLinks: Command = command({
   name: "install-links",
   summary: "Link kapacitord and kapacitorctl to this program.",
-  help: `Usage: kapacitor install-links DIRECTORY
-
-Creates the symbolic links kapacitord and kapacitorctl to this program in a directory, and prints them.
-Existing links are replaced. If a regular file has one of these names, the command fails and keeps the file.
-
-Examples:
-  $ sudo kapacitor install-links /usr/local/bin`,
+  description: `Creates the symbolic links kapacitord and kapacitorctl to this program in a directory, and prints them.
+Existing links are replaced. If a regular file has one of these names, the command fails and keeps the file.`,
+  examples: ["sudo kapacitor install-links /usr/local/bin"],
   json: '{"links": [{"path", "target"}]}',
   changes: true,
-  flags: {},
-  positionals: { each: ["directory"] },
+  args: { directory: positional("DIRECTORY", "directory") },
   offline: true,
   run: createLinks,
 });
 
-async function createLinks({ rest }: Flags, context: CommandContext): Promise<void> {
+async function createLinks({ rest }: Parsed, context: CommandContext): Promise<void> {
   const [directory, ...more] = rest;
   if (directory === undefined || more.length > 0) throw new UsageError("Must provide a directory.");
   const target = context.environment.executable;

@@ -1,19 +1,18 @@
 /** `level`: sets the server's log level. */
 
-import { type Command, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 
 export const level: Command = command({
   name: "level",
   summary: "Set the server's log level.",
-  help: `Usage: kapacitor level debug|info|error
-
-Sets the server's log level until the next restart.`,
+  description: `Sets the server's log level until the next restart.`,
   json: '{"level"}: the new level',
   changes: true,
-  flags: {},
-  positionals: { each: [["debug", "info", "error"]] },
+  args: { level: positional("debug|info|error", ["debug", "info", "error"]) },
   async run({ rest }, context) {
     const [wanted, ...more] = rest;
     if (wanted === undefined || more.length > 0) throw new UsageError("Must pass a log level");

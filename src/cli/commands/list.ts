@@ -12,9 +12,11 @@ import {
   text,
 } from "../api-client/api.ts";
 import { handlersMatching, LIST_DEFAULTS, topicsMatching } from "../api-client/matching.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Args, Completion, Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext, Verb } from "../command.ts";
+import { command, verb } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import type { Colour } from "../output/messages.ts";
 import {
   columnWidth,
@@ -28,40 +30,60 @@ import {
 import { formatSize } from "../output/size.ts";
 import { fetchTaskHealth, type TaskHealth, taskHealthOf } from "../output/task-status.ts";
 
+const patternsOf = (kind: Completion) => ({ patterns: positional("[PATTERN]...", kind) });
+
 export const list: Command = command({
   name: "list",
   summary: "List tasks, templates, recordings, replays, topics, handlers, measurements.",
-  help: `Usage: kapacitor list KIND [PATTERN]...
-       kapacitor list topic-handlers [TOPIC_PATTERN [HANDLER_PATTERN]...]
-
-Lists all definitions of a kind, or those whose IDs match one of the patterns. The kinds are:
-
-  tasks             in a cluster, with the members that run them
-  templates, recordings, replays, topics
-  topic-handlers    with the health of their receivers: ok, slow or failing
-  service-tests     services that service-tests can test
-  measurements      measurements that the server has received since it started, with fields and tags
-
-Examples:
-  $ kapacitor list tasks
-  $ kapacitor list tasks 'cpu_*'
-  $ kapacitor list topic-handlers cpu`,
+  description: `Lists all definitions of a kind, or those whose IDs match one of the patterns.`,
+  examples: [
+    "kapacitor list tasks",
+    "kapacitor list tasks 'cpu_*'",
+    "kapacitor list topic-handlers cpu",
+  ],
   json: `{"tasks": […]}, {"templates": […]} and so on, with the rows that the API returns for all patterns;
 tasks and templates without script and graph, topic handlers with their "topic"`,
-  flags: {},
-  positionals: {
-    verbs: {
-      tasks: { each: ["tasks"], rest: "tasks" },
-      templates: { each: ["templates"], rest: "templates" },
-      recordings: { each: ["recordings"], rest: "recordings" },
-      replays: { each: ["replays"], rest: "replays" },
-      topics: { each: ["topics"], rest: "topics" },
-      "topic-handlers": { each: ["topics", "topic-handlers"] },
-      "service-tests": { each: ["service-tests"], rest: "service-tests" },
-      measurements: { each: ["text"], rest: "text" },
-    },
+  verbs: {
+    tasks: listVerb(
+      "Tasks. In a cluster, with the members that run them.",
+      "tasks",
+      patternsOf("tasks"),
+      listTasks,
+    ),
+    templates: listVerb(
+      "Templates with their vars.",
+      "templates",
+      patternsOf("templates"),
+      listTemplates,
+    ),
+    recordings: listVerb(
+      "Recordings with their size.",
+      "recordings",
+      patternsOf("recordings"),
+      listRecordings,
+    ),
+    replays: listVerb("Replays with their status.", "replays", patternsOf("replays"), listReplays),
+    topics: listVerb("Topics with their level.", "topics", patternsOf("topics"), listTopics),
+    "topic-handlers": listVerb(
+      "Handlers with the health of their receivers: ok, slow or failing.",
+      "handlers",
+      { topic: positional("[TOPIC_PATTERN]", "topics"), ...patternsOf("topic-handlers") },
+      listHandlers,
+    ),
+    "service-tests": listVerb(
+      "Services that service-tests can test.",
+      "services",
+      patternsOf("service-tests"),
+      listServiceTests,
+    ),
+    measurements: listVerb(
+      "Measurements that the server has received since it started, with fields and tags.",
+      "measurements",
+      patternsOf("text"),
+      listMeasurements,
+    ),
   },
-  run: listKind,
+  run: rejectKind,
 });
 
 interface Listing {
@@ -73,34 +95,24 @@ interface Listing {
 
 type Lister = (patterns: readonly string[], context: CommandContext) => Promise<Listing>;
 
-const LISTERS: ReadonlyMap<string, Lister> = new Map<string, Lister>([
-  ["tasks", listTasks],
-  ["templates", listTemplates],
-  ["recordings", listRecordings],
-  ["replays", listReplays],
-  ["topics", listTopics],
-  ["topic-handlers", listHandlers],
-  ["service-tests", listServiceTests],
-  ["measurements", listMeasurements],
-]);
+/** `key` is the property of the JSON output that holds the rows. */
+function listVerb(description: string, key: string, args: Args, lister: Lister): Verb {
+  return verb(description, args, async ({ rest }, context) => {
+    const { rows, lines, colours } = await lister(rest, context);
+    report(context, { [key]: rows }, lines, colours);
+  });
+}
 
-async function listKind({ rest }: Flags, context: CommandContext): Promise<void> {
-  const [kind, ...patterns] = rest;
+function rejectKind({ rest: [kind] }: Parsed): never {
   if (kind === undefined) {
     throw new UsageError(
       "Must specify 'tasks', 'recordings', 'replays', 'topics', or 'topic-handlers'",
     );
   }
-  const lister = LISTERS.get(kind);
-  if (lister === undefined) {
-    const other = OTHER_LIST_COMMANDS[kind.toLowerCase()];
-    throw new Error(
-      `cannot list '${kind}' did you mean 'tasks', 'recordings', 'replays', 'topics', 'topic-handlers' or 'service-tests'?${other === undefined ? "" : ` Try: kapacitor ${other}`}`,
-    );
-  }
-  const { rows, lines, colours } = await lister(patterns, context);
-  const key = kind === "topic-handlers" ? "handlers" : kind === "service-tests" ? "services" : kind;
-  report(context, { [key]: rows }, lines, colours);
+  const other = OTHER_LIST_COMMANDS[kind.toLowerCase()];
+  throw new Error(
+    `cannot list '${kind}' did you mean 'tasks', 'recordings', 'replays', 'topics', 'topic-handlers' or 'service-tests'?${other === undefined ? "" : ` Try: kapacitor ${other}`}`,
+  );
 }
 
 /** Suggestions for kinds that another command lists, or that have another name. */

@@ -1,65 +1,50 @@
 /** `oncall`: shows who is on call, and manages shift swaps. Not in upstream. */
 
 import { parseClock } from "#lib/input/day-and-clock.ts";
-import { REPORT_FLAGS, showOncallReport } from "../alerts/oncall-report.ts";
+import { REPORT_ARGS, showOncallReport } from "../alerts/oncall-report.ts";
 import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { NO_POSITIONALS } from "../arguments/positionals.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional, string } from "../arguments/definitions.ts";
 import { readFutureTime } from "../arguments/time-flag.ts";
-import { type Command, type CommandContext, ProblemsFound, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command, verb } from "../command.ts";
+import { ProblemsFound, UsageError } from "../errors.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 import { userName } from "../user-name.ts";
 
-const FLAGS = { for: "text", from: "text", until: "text", user: "text" } as const;
+const ROTA = { rota: positional("ROTA", "rotas") };
+
+const SWAP_ARGS = {
+  ...ROTA,
+  for: string("DURATION", "Duration, such as 4h or 2d."),
+  from: string("TIME", "Start time. Default: now."),
+  until: string("TIME", "End time."),
+  user: string("PERSON", "Your name. Default: the USER environment variable.", "people"),
+};
+
+const CALENDAR_ARGS = {
+  ...ROTA,
+  renew: boolean("Replace the calendar URL."),
+  end: boolean("Revoke the calendar URL."),
+};
 
 export const oncall: Command = command({
   name: "oncall",
   summary: "Show who is on call, and swap shifts.",
-  help: `Usage: kapacitor oncall
-       kapacitor oncall take ROTA [-for 4h] [-from TIME] [-until TIME] [-user PERSON]
-       kapacitor oncall give ROTA PERSON [-for 4h] [-from TIME] [-until TIME] [-user NAME]
-       kapacitor oncall swaps
-       kapacitor oncall undo SWAP_ID...
-       kapacitor oncall rehearse ROTA
-       kapacitor oncall calendar ROTA [-renew|-end]
-       kapacitor oncall report [ROTA] [-past 1d]
-
-Without arguments, oncall shows for each rota (on-call schedule) who is on call, until when, and who is next. It also
-lists problems in the next four weeks: coverage gaps, shifts during time off, and people who cannot be notified.
-
-  take              Covers a shift yourself, from now until its end or for the given time. Also accepts a swap that a
-                    colleague has requested.
-  give              Assigns a shift to another person. For the current shift, you stay on call until they accept.
-  swaps             Lists shift swaps.
-  undo              Cancels swaps.
-  rehearse          Sends test notifications to every contact method of everyone in the rota, and shows the results.
-  calendar          Prints the rota's iCalendar URL. Anyone with the URL can see names and times without logging in.
-  report            Lists the alerts that notified people, and suggests rule changes that would reduce the noise.
-
-People and rotas are defined in files: see kapacitor help apply.
+  description: `A rota is an on-call schedule. People and rotas are defined in files: see kapacitor help apply.
 
 TIME is friday, 18:00, "friday 18:00", "2027-04-02 18:00" or 2027-04-02T18:00:00Z. A day without a time starts at the
 rota's handoff time.
 
-Options:
-  -for DURATION     Duration, such as 4h or 2d.
-  -from TIME        Start time. Default: now.
-  -until TIME       End time.
-  -user PERSON      Your name. Default: the USER environment variable.
-  -renew            Replace the calendar URL.
-  -end              Revoke the calendar URL.
-  -past DURATION    Period that the report covers. Default: 1d.
-
-Examples:
-  $ kapacitor oncall
-  $ kapacitor oncall take storage -for 4h
-  $ kapacitor oncall give storage ben -from friday -until monday
-  $ kapacitor oncall rehearse storage
-  $ kapacitor oncall report storage -past 1d
-
 The exit code of rehearse is 1 if a test notification failed.`,
+  examples: [
+    "kapacitor oncall",
+    "kapacitor oncall take storage -for 4h",
+    "kapacitor oncall give storage ben -from friday -until monday",
+    "kapacitor oncall rehearse storage",
+    "kapacitor oncall report storage -past 1d",
+  ],
   json: `no arguments, swaps: the response of GET /kapacitor/v1/oncall
 take, give: {"id", "rota", "who", "from", "until", "by", "asked"}
 calendar: {"path", "url"}
@@ -68,22 +53,42 @@ rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
   changes: true,
   default: "list",
   verbs: {
-    list: { positionals: NO_POSITIONALS, run: listRotas },
-    take: { flags: FLAGS, positionals: { each: ["rotas"] }, run: takeShift },
-    give: { flags: FLAGS, positionals: { each: ["rotas", "people"] }, run: giveShift },
-    swaps: { positionals: NO_POSITIONALS, run: listSwaps },
-    calendar: {
-      flags: { renew: "boolean", end: "boolean" },
-      positionals: { each: ["rotas"] },
-      run: showCalendar,
-    },
-    rehearse: { positionals: { each: ["rotas"] }, run: sendTestNotifications },
-    report: { flags: REPORT_FLAGS, positionals: { each: ["rotas"] }, run: showOncallReport },
-    undo: { positionals: { each: ["text"], rest: "text" }, run: cancelSwaps },
+    list: verb(
+      "Shows for each rota who is on call, until when, and who is next. Also lists problems in the next four weeks: coverage gaps, shifts during time off, and people who cannot be notified.",
+      {},
+      listRotas,
+    ),
+    take: verb(
+      "Covers a shift yourself, from now until its end or for the given time. Also accepts a swap that a colleague has requested.",
+      SWAP_ARGS,
+      takeShift,
+    ),
+    give: verb(
+      "Assigns a shift to another person. For the current shift, you stay on call until they accept.",
+      { ...SWAP_ARGS, person: positional("PERSON", "people") },
+      giveShift,
+    ),
+    swaps: verb("Lists shift swaps.", {}, listSwaps),
+    calendar: verb(
+      "Prints the rota's iCalendar URL. Anyone with the URL can see names and times without logging in.",
+      CALENDAR_ARGS,
+      showCalendar,
+    ),
+    rehearse: verb(
+      "Sends test notifications to every contact method of everyone in the rota, and shows the results.",
+      ROTA,
+      sendTestNotifications,
+    ),
+    report: verb(
+      "Lists the alerts that notified people, and suggests rule changes that would reduce the noise.",
+      REPORT_ARGS,
+      showOncallReport,
+    ),
+    undo: verb("Cancels swaps.", { ids: positional("SWAP_ID...") }, cancelSwaps),
   },
 });
 
-async function listRotas({ rest }: Flags, context: CommandContext): Promise<void> {
+async function listRotas({ rest }: Parsed, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError(`unexpected argument ${rest[0]}`);
   const response = await context.api.get("/oncall");
   const { timeZone } = context.environment;
@@ -132,12 +137,12 @@ function noteOn(shift: JsonRecord): string {
   return instead === "" ? "" : `covering for ${instead}`;
 }
 
-async function takeShift(flags: Flags, context: CommandContext): Promise<void> {
-  const [rota, ...more] = flags.rest;
+async function takeShift(args: Parsed<typeof SWAP_ARGS>, context: CommandContext): Promise<void> {
+  const [rota, ...more] = args.rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
-  const user = flags.text("user") ?? userName(context.environment);
+  const user = args.user ?? userName(context.environment);
   const known = await rotaOf(rota, context);
-  const isAccepting = ["for", "from", "until"].every((name) => !flags.isSet(name));
+  const isAccepting = (args.for ?? args.from ?? args.until) === undefined;
   const requested = records(known, "swaps").find(
     (swap) => swap["asked"] === true && text(swap, "who") === user,
   );
@@ -145,16 +150,16 @@ async function takeShift(flags: Flags, context: CommandContext): Promise<void> {
     const path = `/oncall/swaps/${pathPart(text(requested, "id"))}/accept`;
     return reportSwap(record(await context.api.post(path, {})), context);
   }
-  await swap({ rota, who: user, user }, known, flags, context);
+  await swap({ rota, who: user, user }, known, args, context);
 }
 
-async function giveShift(flags: Flags, context: CommandContext): Promise<void> {
-  const [rota, who, ...more] = flags.rest;
+async function giveShift(args: Parsed<typeof SWAP_ARGS>, context: CommandContext): Promise<void> {
+  const [rota, who, ...more] = args.rest;
   if (rota === undefined || who === undefined || more.length > 0) {
     throw new UsageError("Must provide a rota ID and the ID of a person.");
   }
-  const user = flags.text("user") ?? userName(context.environment);
-  await swap({ rota, who, user }, await rotaOf(rota, context), flags, context);
+  const user = args.user ?? userName(context.environment);
+  await swap({ rota, who, user }, await rotaOf(rota, context), args, context);
 }
 
 async function rotaOf(rota: string, { api }: CommandContext): Promise<JsonRecord> {
@@ -165,20 +170,20 @@ async function rotaOf(rota: string, { api }: CommandContext): Promise<JsonRecord
 async function swap(
   request: JsonRecord,
   rota: JsonRecord,
-  flags: Flags,
+  args: Parsed<typeof SWAP_ARGS>,
   context: CommandContext,
 ): Promise<void> {
   const [handoff = ""] = /\d\d?:\d\d$/.exec(text(rota, "turn")) ?? [];
   const dayStart = { zone: text(rota, "zone"), second: parseClock(handoff) ?? 9 * 3600 };
   const read = (name: "from" | "until", after?: string): string | undefined => {
-    const given = flags.text(name);
+    const given = args[name];
     return given === undefined
       ? undefined
       : readFutureTime(given, context.environment, { after, dayStart });
   };
   const from = read("from");
   const until = read("until", from);
-  const body = { ...request, from, until, duration: flags.text("for") };
+  const body = { ...request, from, until, duration: args.for };
   reportSwap(record(await context.api.post("/oncall/swaps", body)), context);
 }
 
@@ -195,7 +200,7 @@ function reportSwap(created: JsonRecord, context: CommandContext): void {
   report(context, created, [line]);
 }
 
-async function listSwaps({ rest }: Flags, context: CommandContext): Promise<void> {
+async function listSwaps({ rest }: Parsed, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError(`unexpected argument ${rest[0]}`);
   const response = await context.api.get("/oncall");
   const { timeZone } = context.environment;
@@ -210,12 +215,12 @@ async function listSwaps({ rest }: Flags, context: CommandContext): Promise<void
   report(context, response, tableLines(["ID", "Rota", "Person", "From", "Until", "Note"], rows));
 }
 
-async function cancelSwaps({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {
+async function cancelSwaps({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one swap ID.");
   for (const id of ids) await api.delete(`/oncall/swaps/${pathPart(id)}`);
 }
 
-async function sendTestNotifications({ rest }: Flags, context: CommandContext): Promise<void> {
+async function sendTestNotifications({ rest }: Parsed, context: CommandContext): Promise<void> {
   const [rota, ...more] = rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
   const response = record(await context.api.post(`/rotas/${pathPart(rota)}/rehearse`, {}));
@@ -229,15 +234,17 @@ async function sendTestNotifications({ rest }: Flags, context: CommandContext): 
   if (results.some((result) => text(result, "error") !== "")) throw new ProblemsFound();
 }
 
-async function showCalendar(flags: Flags, context: CommandContext): Promise<void> {
-  const [rota, ...more] = flags.rest;
+async function showCalendar(
+  args: Parsed<typeof CALENDAR_ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  const [rota, ...more] = args.rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
-  if (flags.isSet("renew") && flags.isSet("end"))
-    throw new UsageError("-renew and -end cannot be used together.");
+  if (args.renew && args.end) throw new UsageError("-renew and -end cannot be used together.");
   const { api } = context;
   const path = `/rotas/${pathPart(rota)}/calendar`;
-  if (flags.isSet("end")) return api.delete(path);
-  const known = flags.isSet("renew") ? {} : record(await api.get(path));
+  if (args.end) return api.delete(path);
+  const known = args.renew ? {} : record(await api.get(path));
   const address = text(known, "path") === "" ? record(await api.post(path, {})) : known;
   report(context, address, [text(address, "url") || `${api.origin}${text(address, "path")}`]);
 }

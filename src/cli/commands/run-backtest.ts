@@ -6,19 +6,15 @@
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { BacktestJob } from "#tasks/backtest/backtest-service.ts";
 import type { Command } from "../command.ts";
-import { command } from "../command-tree.ts";
+import { command } from "../command.ts";
 
 export const runBacktest: Command = command({
   name: "__backtest",
   summary: "Run a backtest for the daemon.",
-  help: `Usage: kapacitor __backtest < JOB
-
-Runs the backtest job on standard input and writes the report to the job's path. Used internally by the daemon.`,
+  description: `Runs the backtest job on standard input and writes the report to the job's path. Used internally by the daemon.`,
   hidden: true,
   offline: true,
-  flags: {},
-  positionals: { each: [] },
-  async run(_flags, { environment }) {
+  async run(_args, { environment }) {
     const parsed = parseJson(await environment.readInput());
     if (!parsed.ok) throw new Error(parsed.error);
     const { report, wants, ...run } = parsed.value as BacktestJob;

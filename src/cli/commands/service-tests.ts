@@ -11,29 +11,25 @@ import {
   text,
 } from "../api-client/api.ts";
 import { warnNoMatch } from "../api-client/matching.ts";
-import type { Flags } from "../arguments/flags.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
-import { command } from "../command-tree.ts";
+import { command } from "../command.ts";
+import { printMessage } from "../output/messages.ts";
 import { left, report } from "../output/output.ts";
 
 export const serviceTests: Command = command({
   name: "service-tests",
   summary: "Test the server's connections to other services.",
-  help: `Usage: kapacitor service-tests NAME...
-
-Makes the server test the services whose names match one of the patterns. Receivers get a test notification.
-
-Examples:
-  $ kapacitor service-tests slack
-  $ kapacitor service-tests '*'`,
+  description: `Makes the server test the services whose names match one of the patterns. Receivers get a test notification.`,
+  examples: ["kapacitor service-tests slack", "kapacitor service-tests '*'"],
   json: '{"services": [{"name", "success", "message"}]}',
   changes: true,
-  flags: {},
-  positionals: { each: ["service-tests"], rest: "service-tests" },
+  args: { names: positional("NAME...", "service-tests") },
   run: testServices,
 });
 
-async function testServices({ rest: patterns }: Flags, context: CommandContext) {
+async function testServices({ rest: patterns }: Parsed, context: CommandContext) {
   const { api } = context;
   if (patterns.length === 0) {
     throw new Error("must provide at least one service name or pattern.");
@@ -60,14 +56,18 @@ async function testServices({ rest: patterns }: Flags, context: CommandContext) 
   // miss.
   if (failed.length > 0 && context.output === "table") {
     const names = failed.map((service) => text(service, "name")).join(", ");
-    context.environment.err(`${failed.length} of ${services.length} failed: ${names}\n`);
-    const disabled = failed.filter(
+    const [disabled, another] = failed.filter(
       (service) => text(service, "message") === "service is not enabled",
     );
-    if (disabled.length === 1)
-      context.environment.err(
-        `  hint: to enable it, run kapacitor config set ${text(disabled[0] ?? {}, "name")} enabled=true\n`,
-      );
+    const hint =
+      disabled === undefined || another !== undefined
+        ? ""
+        : `\n  hint: to enable it, run kapacitor config set ${text(disabled, "name")} enabled=true`;
+    await printMessage(
+      context.environment,
+      "warn",
+      `${failed.length} of ${services.length} failed: ${names}${hint}`,
+    );
   }
 }
 

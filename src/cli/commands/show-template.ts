@@ -1,28 +1,25 @@
 /** `show-template`: everything about one template. */
 
 import { type JsonRecord, pathPart, record, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { formatServerTime, left, report } from "../output/output.ts";
 import { formatVar } from "../output/var-value.ts";
 
 export const showTemplate: Command = command({
   name: "show-template",
   summary: "Show the details of a template.",
-  help: `Usage: kapacitor show-template TEMPLATE_ID
-
-Shows a template: script, vars with their defaults, and graph.
-
-Examples:
-  $ kapacitor show-template generic_mean`,
+  description: `Shows a template: script, vars with their defaults, and graph.`,
+  examples: ["kapacitor show-template generic_mean"],
   json: "the template, as returned by GET /kapacitor/v1/templates/TEMPLATE_ID",
-  flags: {},
-  positionals: { each: ["templates"] },
+  args: { id: positional("TEMPLATE_ID", "templates") },
   run: printTemplate,
 });
 
-async function printTemplate({ rest }: Flags, context: CommandContext) {
+async function printTemplate({ rest }: Parsed, context: CommandContext) {
   const { api } = context;
   const [id, ...more] = rest;
   if (id === undefined || more.length > 0) throw new UsageError("Must specify one template ID");

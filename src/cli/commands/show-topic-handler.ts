@@ -2,27 +2,24 @@
 
 import { encodeJson } from "#lib/formats/json.ts";
 import { pathPart, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 
 export const showTopicHandler: Command = command({
   name: "show-topic-handler",
   summary: "Show an alert handler of a topic.",
-  help: `Usage: kapacitor show-topic-handler TOPIC_ID HANDLER_ID
-
-Shows a topic handler.
-
-Examples:
-  $ kapacitor show-topic-handler cpu slack`,
+  description: `Shows a topic handler.`,
+  examples: ["kapacitor show-topic-handler cpu slack"],
   json: "the handler, as returned by GET /kapacitor/v1/alerts/topics/TOPIC_ID/handlers/HANDLER_ID",
-  flags: {},
-  positionals: { each: ["topics", "topic-handlers"] },
+  args: { topic: positional("TOPIC_ID", "topics"), id: positional("HANDLER_ID", "topic-handlers") },
   run: printHandler,
 });
 
-async function printHandler({ rest }: Flags, context: CommandContext) {
+async function printHandler({ rest }: Parsed, context: CommandContext) {
   const { api } = context;
   const [topic, id, ...more] = rest;
   if (topic === undefined || id === undefined || more.length > 0) {

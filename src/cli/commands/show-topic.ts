@@ -2,28 +2,25 @@
 
 import { pathPart, record, records, text } from "../api-client/api.ts";
 import { handlersMatching } from "../api-client/matching.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { columnWidth, formatLocalTime, left, report } from "../output/output.ts";
 
 export const showTopic: Command = command({
   name: "show-topic",
   summary: "Show a topic with its events and handlers.",
-  help: `Usage: kapacitor show-topic TOPIC_ID
-
-Shows a topic: its level, its handlers, and the last state of each of its events.
-
-Examples:
-  $ kapacitor show-topic cpu`,
+  description: `Shows a topic: its level, its handlers, and the last state of each of its events.`,
+  examples: ["kapacitor show-topic cpu"],
   json: `the topic, as returned by GET /kapacitor/v1/alerts/topics/TOPIC_ID, plus
 "handlers" and "events" from GET …/handlers and …/events, with events sorted by time`,
-  flags: {},
-  positionals: { each: ["topics"] },
+  args: { id: positional("TOPIC_ID", "topics") },
   run: printTopic,
 });
 
-async function printTopic({ rest }: Flags, context: CommandContext) {
+async function printTopic({ rest }: Parsed, context: CommandContext) {
   const { api, environment } = context;
   const [id, ...more] = rest;
   if (id === undefined || more.length > 0) throw new UsageError("Must specify one topic ID");

@@ -10,45 +10,42 @@ import {
   text,
 } from "../api-client/api.ts";
 import { nearestTask } from "../api-client/matching.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional, string } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { formatDbrps, formatMembers, formatServerTime, left, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 import { fetchNoDataReason, fetchTaskHealth } from "../output/task-status.ts";
 import { formatVar } from "../output/var-value.ts";
 
+const ARGS = {
+  id: positional("TASK_ID", "tasks"),
+  replay: string("ID", "Show the statistics of a running replay of the task.", "replays"),
+  result: string("NAME", "Show the data of httpOut('NAME') instead."),
+};
+
 export const show: Command = command({
   name: "show",
   summary: "Show the details of a task.",
-  help: `Usage: kapacitor show [-replay REPLAY_ID] [-result NAME] TASK_ID
-
-Shows the state, the script, the vars and the graph of a task, with the number of points at each node.
-
-Options:
-  -replay ID        Show the statistics of a running replay of the task.
-  -result NAME      Show the data of httpOut('NAME') instead.
-
-Examples:
-  $ kapacitor show cpu_alert
-  $ kapacitor show -result top10 cpu_alert`,
+  description: `Shows the state, the script, the vars and the graph of a task, with the number of points at each node.`,
+  examples: ["kapacitor show cpu_alert", "kapacitor show -result top10 cpu_alert"],
   json: "the task, as returned by GET /kapacitor/v1/tasks/TASK_ID; with -result, the response of TASK_ID/NAME",
-  flags: { replay: "text", result: "text" },
-  flagValues: { replay: "replays" },
-  positionals: { each: ["tasks"] },
+  args: ARGS,
   run: showTask,
 });
 
-async function showTask(flags: Flags, context: CommandContext) {
+async function showTask(args: Parsed<typeof ARGS>, context: CommandContext) {
   const { api } = context;
-  const [id] = flags.rest;
-  if (id === undefined || flags.rest.length !== 1) throw new UsageError("Must specify one task ID");
-  const result = flags.text("result");
+  const [id] = args.rest;
+  if (id === undefined || args.rest.length !== 1) throw new UsageError("Must specify one task ID");
+  const result = args.result;
   if (result !== undefined) return showResult(id, result, context);
   const task = await api
     .get(`/tasks/${pathPart(id)}`, {
       "dot-view": "attributes",
-      "replay-id": flags.text("replay") ?? "",
+      "replay-id": args.replay ?? "",
       "script-format": "formatted",
     })
     .catch((error: unknown) => failWithSuggestion(error, id, api));

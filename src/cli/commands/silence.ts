@@ -1,82 +1,71 @@
 /** `silence`: mutes the notifications of matching alerts for a period. Not in upstream. */
 
 import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { NO_POSITIONALS } from "../arguments/positionals.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, mandatory, positional, string } from "../arguments/definitions.ts";
 import { readFutureTime } from "../arguments/time-flag.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command, verb } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 import { userName } from "../user-name.ts";
 
-const ADD_FLAGS = {
-  for: "text",
-  starts: "text",
-  ends: "text",
-  author: "text",
-  comment: "text",
-} as const;
+const COMMON = {
+  matchers: positional("MATCHER..."),
+  author: string("NAME", "Default: the USER environment variable."),
+  comment: string("TEXT", "Reason for the silence."),
+};
 
-const PLAN_FLAGS = { hours: "text", zone: "text", author: "text", comment: "text" } as const;
+const ADD_ARGS = {
+  for: string("DURATION", "Duration, such as 30m, 8h or 2d."),
+  ends: string("TIME", 'End time, such as 18:00, "friday 18:00" or 2026-11-22T06:00:00Z.'),
+  starts: string("TIME", "Start time. Default: now."),
+  ...COMMON,
+};
+
+const LIST_ARGS = { all: boolean("Also show expired silences.") };
+
+const PLAN_ARGS = {
+  id: positional("ID", "silence-plans"),
+  hours: mandatory("HOURS", 'Days and times, such as "sun 02:00-04:00, mon-fri 22:00-06:00".'),
+  zone: string("ZONE", "Time zone of the hours. Default: UTC."),
+  ...COMMON,
+};
 
 export const silence: Command = command({
   name: "silence",
   summary: "Mute the notifications of matching alerts.",
-  help: `Usage: kapacitor silence add [options] MATCHER...
-       kapacitor silence list [-all]
-       kapacitor silence expire SILENCE_ID...
-       kapacitor silence plan ID -hours HOURS [-zone ZONE] [-author NAME] [-comment TEXT] MATCHER...
-       kapacitor silence plans
-       kapacitor silence remove-plan ID...
-
-Handlers send no notifications for silenced alerts. When the silence ends, they send any changes that it muted.
+  description: `Handlers send no notifications for silenced alerts. When the silence ends, they send any changes that it muted.
 A silence applies to events that match all its matchers: NAME=VALUE, NAME!=VALUE, NAME=~EXPRESSION or NAME!~EXPRESSION.
-NAME is topic, id, level or tag:KEY. An expression must match the whole value. add prints the silence's ID.
-
-plan creates a recurring silence (a weekly maintenance window).
-HOURS are days and times in ZONE: "sun 02:00-04:00, mon-fri 22:00-06:00".
-remove-plan deletes a recurring silence and expires its current silences.
-
-Options for add:
-  -for DURATION     Duration, such as 30m, 8h or 2d.
-  -ends TIME        End time, such as 18:00, "friday 18:00" or 2026-11-22T06:00:00Z.
-  -starts TIME      Start time. Default: now.
-  -author NAME      Default: the USER environment variable.
-  -comment TEXT     Reason for the silence.
-
-Options for list:
-  -all              Also show expired silences.
-
-Examples:
-  $ kapacitor silence add -for 2h -comment "new disks" tag:host=db1 level!=CRITICAL
-  $ kapacitor silence add -for 8h "id=~disk:.*"
-  $ kapacitor silence plan imports -hours "sun 02:00-04:00" -zone Europe/Berlin topic=disk`,
+NAME is topic, id, level or tag:KEY. An expression must match the whole value.`,
+  examples: [
+    'kapacitor silence add -for 2h -comment "new disks" tag:host=db1 level!=CRITICAL',
+    'kapacitor silence add -for 8h "id=~disk:.*"',
+    'kapacitor silence plan imports -hours "sun 02:00-04:00" -zone Europe/Berlin topic=disk',
+  ],
   json: `add: the silence; list: {"silences": [{"id", "status", "matchers", "starts", "ends",
 "author", "comment"}]}; plan: the plan; plans: {"plans": [{"id", "matchers", "zone", "hours", "author", "comment"}]}`,
   changes: true,
   verbs: {
-    add: { flags: ADD_FLAGS, positionals: { each: ["text"], rest: "text" }, run: addSilence },
-    list: { flags: { all: "boolean" }, positionals: NO_POSITIONALS, run: listSilences },
-    plan: {
-      flags: PLAN_FLAGS,
-      positionals: { each: ["silence-plans", "text"], rest: "text" },
-      run: savePlan,
-    },
-    plans: { positionals: NO_POSITIONALS, run: listPlans },
-    "remove-plan": {
-      positionals: { each: ["silence-plans"], rest: "silence-plans" },
-      run: removePlans,
-    },
-    expire: { positionals: { each: ["text"], rest: "text" }, run: expireSilences },
+    add: verb("Creates a silence, and prints its ID.", ADD_ARGS, addSilence),
+    list: verb("Lists silences.", LIST_ARGS, listSilences),
+    plan: verb("Creates a recurring silence (a weekly maintenance window).", PLAN_ARGS, savePlan),
+    plans: verb("Lists recurring silences.", {}, listPlans),
+    "remove-plan": verb(
+      "Deletes recurring silences, and expires their current silences.",
+      { ids: positional("ID...", "silence-plans") },
+      removePlans,
+    ),
+    expire: verb("Ends silences now.", { ids: positional("SILENCE_ID...") }, expireSilences),
   },
 });
 
-async function addSilence(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length === 0) throw new UsageError("Must provide at least one matcher.");
-  const matchers = flags.rest.map(readMatcher);
+async function addSilence(args: Parsed<typeof ADD_ARGS>, context: CommandContext): Promise<void> {
+  if (args.rest.length === 0) throw new UsageError("Must provide at least one matcher.");
+  const matchers = args.rest.map(readMatcher);
   const read = (name: "starts" | "ends", after?: string): string | undefined => {
-    const given = flags.text(name);
+    const given = args[name];
     return given ? readFutureTime(given, context.environment, { after }) : undefined;
   };
   const starts = read("starts");
@@ -85,9 +74,9 @@ async function addSilence(flags: Flags, context: CommandContext): Promise<void> 
       matchers,
       starts,
       ends: read("ends", starts),
-      duration: flags.text("for"),
-      author: flags.text("author") ?? userName(context.environment),
-      comment: flags.text("comment"),
+      duration: args.for,
+      author: args.author ?? userName(context.environment),
+      comment: args.comment,
     }),
   );
   report(context, created, [text(created, "id")]);
@@ -106,11 +95,14 @@ function readMatcher(arg: string): JsonRecord {
   return { name, value, isRegex: operator.endsWith("~"), isEqual: operator.startsWith("=") };
 }
 
-async function listSilences(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
+async function listSilences(
+  args: Parsed<typeof LIST_ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}`);
   const response = await context.api.get("/alerts/silences");
   const found = records(response, "silences").filter(
-    (one) => flags.isSet("all") || text(one, "status") !== "expired",
+    (one) => args.all || text(one, "status") !== "expired",
   );
   const { timeZone } = context.environment;
   const rows = found.map((one) => [
@@ -132,28 +124,28 @@ function formatMatcher(matcher: JsonRecord): string {
   return `${text(matcher, "name")}${operator}${text(matcher, "value")}`;
 }
 
-async function savePlan(flags: Flags, context: CommandContext): Promise<void> {
-  const [id, ...args] = flags.rest;
-  if (id === undefined || args.length === 0) {
+async function savePlan(args: Parsed<typeof PLAN_ARGS>, context: CommandContext): Promise<void> {
+  const [id, ...matchers] = args.rest;
+  if (id === undefined || matchers.length === 0) {
     throw new UsageError("Must provide an ID and at least one matcher.");
   }
-  const hours = flags.text("hours");
+  const hours = args.hours;
   if (hours === undefined) throw new UsageError("Must provide -hours.");
   const { api, environment } = context;
   const created = record(
     await api.put(`/silences/plans/${pathPart(id)}`, {
-      matchers: args.map(readMatcher),
+      matchers: matchers.map(readMatcher),
       hours,
-      zone: flags.text("zone") ?? environment.timeZone ?? "UTC",
-      author: flags.text("author") ?? userName(environment),
-      comment: flags.text("comment") ?? "",
+      zone: args.zone ?? environment.timeZone ?? "UTC",
+      author: args.author ?? userName(environment),
+      comment: args.comment ?? "",
     }),
   );
   report(context, created, [`${id}: ${text(created, "hours")}, ${text(created, "zone")}`]);
 }
 
-async function listPlans(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
+async function listPlans(args: Parsed, context: CommandContext): Promise<void> {
+  if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}`);
   const plans = records(await context.api.get("/silences/plans"), "plans");
   const rows = plans.map((one) => [
     ...["id", "hours", "zone", "author"].map((key) => text(one, key)),
@@ -164,12 +156,12 @@ async function listPlans(flags: Flags, context: CommandContext): Promise<void> {
   report(context, { plans }, tableLines(headers, rows));
 }
 
-async function removePlans({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {
+async function removePlans({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one recurring silence ID.");
   for (const id of ids) await api.delete(`/silences/plans/${pathPart(id)}`);
 }
 
-async function expireSilences({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {
+async function expireSilences({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one silence ID.");
   for (const id of ids) await api.delete(`/alerts/silences/${pathPart(id)}`);
 }

@@ -2,46 +2,47 @@
 
 import { compareBytes } from "#lib/formats/json.ts";
 import { type JsonRecord, record, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { NO_POSITIONALS } from "../arguments/positionals.ts";
+import type { Parsed } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
-import { command } from "../command-tree.ts";
+import { command, verb } from "../command.ts";
+import { referenceOf } from "../help.ts";
 import { columnWidth, left, report, right } from "../output/output.ts";
 
 export const stats: Command = command({
   name: "stats",
   summary: "Show the server's counters.",
-  help: `Usage: kapacitor stats CATEGORY
-
-Shows counters of the server.
-
-Categories:
-  general           Identity, number of tasks and subscriptions, version.
-  ingress           Points received per database, retention policy and measurement.`,
+  description: `Shows counters of the server.`,
   json: `general: {"cluster_id", "server_id", "host", "num_tasks", "num_enabled_tasks",
           "num_subscriptions", "platform", "version"}
 ingress: {"ingress": [{"database", "retention_policy", "measurement", "points_received"}]}`,
-  flags: {},
-  positionals: { verbs: { general: NO_POSITIONALS, ingress: NO_POSITIONALS } },
-  run: showStats,
+  verbs: {
+    general: verb("Identity, number of tasks and subscriptions, version.", {}, showGeneral),
+    ingress: verb(
+      "Points received per database, retention policy and measurement.",
+      {},
+      showIngress,
+    ),
+  },
+  run: rejectCategory,
 });
 
-async function showStats({ rest }: Flags, context: CommandContext) {
-  const { api, environment, output } = context;
-  const [category] = rest;
-  if (category === undefined) {
-    if (output === "table") environment.err(`${stats.help}\n`);
-    throw new Error("must provide a stats category");
-  }
-  if (category !== "general" && category !== "ingress") {
-    throw new Error(`unknown stats category ${category}`);
-  }
-  const counters = await api.get("/debug/vars");
-  if (category === "general") {
-    const json = Object.fromEntries(GENERAL.map(([, key]) => [key, counters[key]]));
-    return report(context, json, generalLines(counters));
-  }
-  const rows = ingressRows(counters);
+function rejectCategory(
+  { rest: [category] }: Parsed,
+  { environment, output }: CommandContext,
+): never {
+  if (category !== undefined) throw new Error(`unknown stats category ${category}`);
+  if (output === "table") environment.err(`${referenceOf(stats)}\n`);
+  throw new Error("must provide a stats category");
+}
+
+async function showGeneral(_args: Parsed, context: CommandContext): Promise<void> {
+  const counters = await context.api.get("/debug/vars");
+  const json = Object.fromEntries(GENERAL.map(([, key]) => [key, counters[key]]));
+  report(context, json, generalLines(counters));
+}
+
+async function showIngress(_args: Parsed, context: CommandContext): Promise<void> {
+  const rows = ingressRows(await context.api.get("/debug/vars"));
   report(context, { ingress: rows }, ingressLines(rows));
 }
 

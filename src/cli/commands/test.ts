@@ -3,73 +3,66 @@
 import { basename } from "node:path";
 import type { CaseOutcome } from "#daemon/offline/offline-cases.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { TASK_TYPES } from "../arguments/positionals.ts";
-import { type Command, type CommandContext, ProblemsFound, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional, repeatable, string } from "../arguments/definitions.ts";
+import { TASK_TYPES, TYPE_FLAG } from "../arguments/type-flag.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command } from "../command.ts";
+import { ProblemsFound, UsageError } from "../errors.ts";
 import { jsonText } from "../output/output.ts";
+
+const ARGS = {
+  paths: positional("[PATH...]", "file"),
+  update: boolean("Write the actual results into the cases."),
+  run: string("SCRIPT", "Run this script against recordings, instead of test cases.", "file"),
+  data: repeatable(
+    "FILE",
+    "A recording: .srpl of a stream, .brpl of a batch task. A batch task needs one for each query, in order.",
+    "file",
+  ),
+  type: TYPE_FLAG,
+  from: string(
+    "TIME",
+    "Shift all timestamps so that the first point is at this time, such as 1971-01-01T00:00:00Z.",
+  ),
+  precision: string("UNIT", "Unit of the times in a .srpl: ns, u, ms, s, m or h. Default: ns.", [
+    "ns",
+    "u",
+    "ms",
+    "s",
+    "m",
+    "h",
+  ]),
+  vars: string("FILE", "Values of the script's vars, as for define -vars.", "file"),
+  out: string("json", "Output format of -run. Only json is supported.", ["json"]),
+};
 
 export const test: Command = command({
   name: "test",
   summary: "Run TICKscript test cases, or run a script against a recording.",
-  help: `Usage: kapacitor test [-update] PATH...
-       kapacitor test -run SCRIPT -data FILE... [options]
-
-Runs test cases, or all *.case files of a directory, with the real engine, and prints the differences from the expected
+  description: `Runs test cases, or all *.case files of a directory, with the real engine, and prints the differences from the expected
 results. It needs no server, sends no notifications, and writes to no database. Times are in UTC. The exit code is 1 when a
 case fails.
 
 With -run it runs a script against recordings, and prints the results as one JSON object:
 {"outputs": {"<endpoint>": {"series": …}}, "events": [{"topic", "handler", "data"}],
-"stats": {"<node>": {…}}, "errors": [{"node", "error"}]}
-
-Options:
-  -update           Write the actual results into the cases.
-  -run SCRIPT       The script.
-  -data FILE        A recording: .srpl of a stream, .brpl of a batch task. A batch task needs one for each query, in
-                    order.
-  -type TYPE        stream or batch; default: inferred from the script.
-  -from TIME        Shift all timestamps so that the first point is at this time, such as 1971-01-01T00:00:00Z.
-  -precision UNIT   Unit of the times in a .srpl: ns, u, ms, s, m or h; default: ns.
-  -vars FILE        Values of the script's vars, as for define -vars.
-  -out json         Output format of -run. Only json is supported.
-
-Examples:
-  $ kapacitor test tests/
-  $ kapacitor test -run cpu.tick -data cpu.srpl -out json`,
+"stats": {"<node>": {…}}, "errors": [{"node", "error"}]}`,
+  examples: ["kapacitor test tests/", "kapacitor test -run cpu.tick -data cpu.srpl -out json"],
   json: '{"cases": [{"file", "passed", "problem", "differences": [{"section", "lines"}]}], "passed", "failed"}',
-  flags: {
-    update: "boolean",
-    run: "text",
-    data: "list",
-    type: "text",
-    from: "text",
-    precision: "text",
-    vars: "text",
-    out: "text",
-  },
-  flagValues: {
-    run: "file",
-    data: "file",
-    type: TASK_TYPES,
-    vars: "file",
-    out: ["json"],
-    precision: ["ns", "u", "ms", "s", "m", "h"],
-  },
-  positionals: { each: ["file"], rest: "file" },
+  args: ARGS,
   offline: true,
   run: runTests,
 });
 
-async function runTests(flags: Flags, context: CommandContext): Promise<void> {
-  const script = flags.text("run");
-  if (script !== undefined) return runScript(script, flags, context);
-  for (const name of ["data", "type", "from", "precision", "vars", "out"]) {
-    const isGiven = name === "data" ? flags.list(name).length > 0 : flags.text(name) !== undefined;
+async function runTests(args: Parsed<typeof ARGS>, context: CommandContext): Promise<void> {
+  const script = args.run;
+  if (script !== undefined) return runScript(script, args, context);
+  for (const name of ["data", "type", "from", "precision", "vars", "out"] as const) {
+    const isGiven = name === "data" ? args.data.length > 0 : args[name] !== undefined;
     if (isGiven) throw new UsageError(`-${name} requires -run`);
   }
-  if (flags.rest.length === 0) throw new UsageError("Must provide at least one file or directory.");
-  return runAll(flags.rest, flags.isSet("update"), context);
+  if (args.rest.length === 0) throw new UsageError("Must provide at least one file or directory.");
+  return runAll(args.rest, args.update === true, context);
 }
 
 async function runAll(
@@ -122,22 +115,20 @@ function failureText({ file, problem, differences }: CaseOutcome): string {
 
 async function runScript(
   path: string,
-  flags: Flags,
+  args: Parsed<typeof ARGS>,
   { environment }: CommandContext,
 ): Promise<void> {
-  const [extra] = flags.rest;
+  const [extra] = args.rest;
   if (extra !== undefined)
     throw new UsageError(`unexpected argument ${JSON.stringify(extra)} with -run`);
-  if (flags.isSet("update")) throw new UsageError("-update cannot be used with -run");
-  const out = flags.text("out") ?? "json";
+  if (args.update) throw new UsageError("-update cannot be used with -run");
+  const out = args.out ?? "json";
   if (out !== "json") throw new UsageError(`-out must be json, not ${JSON.stringify(out)}`);
-  const type = TASK_TYPES.find((known) => known === flags.text("type"));
-  if (type === undefined && flags.text("type") !== undefined) {
-    throw new UsageError(
-      `-type must be stream or batch, not ${JSON.stringify(flags.text("type"))}`,
-    );
+  const type = TASK_TYPES.find((known) => known === args.type);
+  if (type === undefined && args.type !== undefined) {
+    throw new UsageError(`-type must be stream or batch, not ${JSON.stringify(args.type)}`);
   }
-  const data = flags.list("data");
+  const data = args.data;
   if (data.length === 0) throw new UsageError("-run needs a recording: -data FILE");
   const script = environment.readFile(path);
   const { runOverRecordings } = await import("#daemon/offline/offline-recordings.ts");
@@ -145,9 +136,9 @@ async function runScript(
     script,
     type,
     data,
-    vars: readVars(flags.text("vars"), environment),
-    from: flags.text("from"),
-    precision: flags.text("precision"),
+    vars: readVars(args.vars, environment),
+    from: args.from,
+    precision: args.precision,
     task: basename(path).replace(/\.tick$/, ""),
   });
   environment.out(`${encodeJson(report)}\n`);

@@ -4,15 +4,19 @@
  */
 
 import { type JsonRecord, pathPart, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { command, verb } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 
-export const TOPIC_HELP = `Usage: kapacitorctl topic owners TOPIC
-
-Lists the members that own a topic. The first owner sends the notifications, and the others are on standby.
+export const topic: Command = command({
+  name: "topic",
+  summary: "Show which members own a topic.",
+  program: "kapacitorctl",
+  description: `Lists the members that own a topic. The first owner sends the notifications, and the others are on standby.
 
   Owner       acting     sends notifications or is on standby
               stand-in   temporarily replaces an owner that is down
@@ -21,16 +25,15 @@ Lists the members that own a topic. The first owner sends the notifications, and
   Pending     events that are waiting to be sent
   Sending     events that the member is sending
 
-A ? means that the member did not respond. For a task's own topic, query a member that runs the task.
-
-kapacitorctl help lists the options -url, -skipVerify and -output.`;
-
-export const topic: Command = command({
-  name: "topic",
-  summary: "Show which members own a topic.",
-  help: TOPIC_HELP,
+A ? means that the member did not respond. For a task's own topic, query a member that runs the task.`,
   json: "all members in order, as returned by GET /kapacitor/v1/cluster/owners/TOPIC",
-  verbs: { owners: { positionals: { each: ["topics"] }, run: showOwners } },
+  verbs: {
+    owners: verb(
+      "Lists the owners of a topic.",
+      { topic: positional("TOPIC", "topics") },
+      showOwners,
+    ),
+  },
   run({ rest: [verb] }) {
     throw new UsageError(
       verb === undefined ? "Must provide owners." : `unknown topic command "${verb}"`,
@@ -38,7 +41,7 @@ export const topic: Command = command({
   },
 });
 
-async function showOwners({ rest }: Flags, context: CommandContext): Promise<void> {
+async function showOwners({ rest }: Parsed, context: CommandContext): Promise<void> {
   const [name, ...more] = rest;
   if (name === undefined || more.length > 0) throw new UsageError("Must provide a topic.");
   const found = await context.api.get(`/cluster/owners/${pathPart(name)}`);

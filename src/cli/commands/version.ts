@@ -1,20 +1,15 @@
 /** `version`: prints the version of this executable. */
 
-import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
-import { command } from "../command-tree.ts";
+import { command } from "../command.ts";
 import { report } from "../output/output.ts";
 
 export const version: Command = command({
   name: "version",
   summary: "Show the version of this program.",
-  help: `Usage: kapacitor version
-
-Shows the version of this program, and the version of InfluxData Kapacitor whose API it implements.`,
+  description: `Shows the version of this program, and the version of InfluxData Kapacitor whose API it implements.`,
   json: '{"platform", "version", "branch", "commit", "api"}',
-  flags: {},
-  positionals: NO_POSITIONALS,
-  async run(_flags, context) {
+  async run(_args, context) {
     const { API_LEVEL, BRANCH, COMMIT, ORIGIN, PLATFORM, VERSION } = await import(
       "#daemon/process/version.ts"
     );

@@ -1,31 +1,33 @@
 /** `vet`: checks scripts without a server. Not in upstream. */
 
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional, repeatable } from "../arguments/definitions.ts";
 import type { Command } from "../command.ts";
-import { command } from "../command-tree.ts";
+import { command } from "../command.ts";
+
+const ARGS = {
+  files: positional("FILE...", "file"),
+  udf: repeatable(
+    "NAME",
+    "A user-defined function that the scripts call. NAME=stream or NAME=batch names its output, if that differs from its input.",
+  ),
+  ask: boolean("Fetch the user-defined functions from the server, and check their options."),
+};
+
+export type VetArgs = Parsed<typeof ARGS>;
 
 export const vet: Command = command({
   name: "vet",
   summary: "Check TICKscripts for errors.",
-  help: `Usage: kapacitor vet FILE...
-
-Prints all errors in the scripts, each with its position and a hint. FILE can be - for standard input. No server is needed
-except with -ask. The exit code is 1 if there is an error.
-
-Options:
-  -udf NAME         A user-defined function that the scripts call. NAME=stream or NAME=batch names its output, if that
-                    differs from its input. Repeatable.
-  -ask              Fetch the user-defined functions from the server, and check their options.
-
-Examples:
-  $ kapacitor vet *.tick
-  $ kapacitor vet -udf movingAverage cpu.tick`,
+  description: `Prints all errors in the scripts, each with its position and a hint. FILE can be - for standard input. No server is needed
+except with -ask. The exit code is 1 if there is an error.`,
+  examples: ["kapacitor vet *.tick", "kapacitor vet -udf movingAverage cpu.tick"],
   json: '{"faults": [{"file", "line", "char", "message", "source", "hint"}]}; unknown values are omitted',
-  flags: { udf: "list", ask: "boolean" },
-  positionals: { each: ["file"], rest: "file" },
+  args: ARGS,
   offline: true,
   // Imported lazily, so that other commands do not load the parser.
-  async run(flags, context) {
+  async run(args, context) {
     const { vetFiles } = await import("../scripts/vet-files.ts");
-    await vetFiles(flags, context);
+    await vetFiles(args, context);
   },
 });

@@ -5,17 +5,17 @@
  * word being typed, and looks up in this table what belongs there.
  */
 
-import { CONNECTION_FLAGS } from "../api-client/connection.ts";
-import type { FlagKind } from "../arguments/flags.ts";
-import { ID_KINDS, type Positional, type Positionals } from "../arguments/positionals.ts";
-import type { Command } from "../command.ts";
-import { OUTPUT_FORMATS } from "../output/output-form.ts";
+import type { Args, Completion } from "../arguments/definitions.ts";
+import { ID_KINDS, positionalsOf, visibleFlags } from "../arguments/definitions.ts";
+import { DRY_RUN_ARGS } from "../arguments/global-flags.ts";
+import type { CommandInfo } from "../command.ts";
 
 export interface CompletionRule {
   /** For example `list` or `list tasks`. Empty at the start of the line. */
   readonly path: string;
   readonly flags: readonly CompletionFlag[];
-  readonly words: Positionals;
+  /** The positionals in order, and the kind of any further ones. */
+  readonly words: { readonly each: readonly Completion[]; readonly rest?: Completion | undefined };
   /** The next word is a command or verb that extends the path. */
   readonly isOpen: boolean;
 }
@@ -24,65 +24,53 @@ export interface CompletionFlag {
   /** Including the dash. */
   readonly name: string;
   /** The kind of its value; `undefined` for a flag that takes none. */
-  readonly value: Positional | undefined;
+  readonly value: Completion | undefined;
+}
+
+export interface ProgramFlags {
+  /** Accepted before the command. */
+  readonly first: Args;
+  readonly anywhere: Args;
 }
 
 /** Builds the rules for the start of the line, each command and each verb. */
-export function completionRules(commands: readonly Command[]): readonly CompletionRule[] {
-  const shown = commands.filter(({ hidden }) => hidden !== true);
-  const names = [...shown.map(({ name }) => name), "help"];
+export function completionRules(
+  commands: readonly CommandInfo[],
+  { first, anywhere }: ProgramFlags,
+): readonly CompletionRule[] {
+  const names = [...commands.map(({ name }) => name), "help"];
   return [
-    {
-      path: "",
-      flags: flagsOf(CONNECTION_FLAGS, {}),
-      words: { each: [names] },
-      isOpen: true,
-    },
-    ...shown.flatMap(rulesOf),
-    { path: "help", flags: flagsOf({}, {}), words: { each: [names] }, isOpen: false },
+    { path: "", flags: flagsOf({ ...first, ...anywhere }), words: { each: [names] }, isOpen: true },
+    ...commands.flatMap((command) => rulesOf(command, anywhere)),
+    { path: "help", flags: flagsOf(anywhere), words: { each: [names] }, isOpen: false },
   ];
 }
 
-function rulesOf({
-  name,
-  flags,
-  flagValues = {},
-  positionals,
-  changes,
-}: Command): CompletionRule[] {
-  const dry = changes === true ? ({ "dry-run": "boolean" } as const) : {};
-  const own = flagsOf({ ...flags, ...dry }, flagValues);
-  if (!("verbs" in positionals))
-    return [{ path: name, flags: own, words: positionals, isOpen: false }];
-  const verbs = Object.entries(positionals.verbs);
+function rulesOf({ name, args = {}, verbs, changes }: CommandInfo, global: Args): CompletionRule[] {
+  const flags = flagsOf({ ...args, ...(changes ? DRY_RUN_ARGS : {}), ...global });
+  const leaf = (path: string, own: Args) => ({ path, flags, words: wordsOf(own), isOpen: false });
+  if (verbs === undefined) return [leaf(name, args)];
   return [
-    { path: name, flags: own, words: { each: [verbs.map(([verb]) => verb)] }, isOpen: true },
-    ...verbs.map(([verb, after]) => ({
-      path: `${name} ${verb}`,
-      flags: own,
-      words: after,
-      isOpen: false,
-    })),
+    { path: name, flags, words: { each: [Object.keys(verbs)] }, isOpen: true },
+    ...Object.entries(verbs).map(([verb, one]) => leaf(`${name} ${verb}`, one.args)),
   ];
 }
 
-/** A command's own flags plus the global flags. */
-function flagsOf(
-  kinds: Readonly<Record<string, FlagKind>>,
-  values: Readonly<Record<string, Positional>>,
-): readonly CompletionFlag[] {
-  const own = Object.entries(kinds).map(([name, kind]) => ({
-    name: `-${name}`,
-    value: kind === "boolean" ? undefined : (values[name] ?? "text"),
-  }));
-  return [...own, { name: "-output", value: OUTPUT_FORMATS }, { name: "-help", value: undefined }];
+function flagsOf(args: Args): readonly CompletionFlag[] {
+  return visibleFlags(args).map(([name, { complete }]) => ({ name: `-${name}`, value: complete }));
+}
+
+function wordsOf(args: Args): CompletionRule["words"] {
+  const all = positionalsOf(args);
+  const rest = all.find(({ valueHint }) => valueHint?.includes("..."))?.complete;
+  return { each: all.map(({ complete = "text" }) => complete), rest };
 }
 
 /**
  * Encodes a positional as an action for the scripts: `file`, `directory`, `ids KIND` or `words A
  * B`.
  */
-export function actionOf(word: Positional): readonly string[] {
+export function actionOf(word: Completion): readonly string[] {
   if (typeof word !== "string") return ["words", ...word];
   const kind = ID_KINDS.find((known) => known === word);
   if (kind !== undefined) return ["ids", kind];

@@ -3,8 +3,9 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
 import { SYSTEM_FILE, systemErrorText } from "#config/find-file.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { initialConfig, PACKAGED } from "../init/first-config.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { initialConfig, PACKAGED } from "../init/initial-config.ts";
+import type { UNIT_ARGS } from "../kapacitord-commands.ts";
 import { printServiceUnit, type ServiceUnit } from "../process/service-unit.ts";
 import { HOST_SCRIPTS } from "./scripts.ts";
 
@@ -27,22 +28,22 @@ const CONFIG_TEMPLATE = "/usr/share/kapacitor/kapacitor.conf";
 const quoted = (text: string): string => JSON.stringify(text);
 
 /** Returns the text to print. Throws `UnitError`. */
-export function unit(flags: Flags, program: string | undefined): string {
-  const [given] = flags.rest;
+export function unit(args: Parsed<typeof UNIT_ARGS>, program: string | undefined): string {
+  const [given] = args.rest;
   if (given !== undefined) throw new UnitError(`unexpected argument ${quoted(given)}`);
   if (program === undefined) {
     throw new UnitError("this command works only in the compiled executable; build it first");
   }
-  const config = flags.text("config") || SYSTEM_FILE;
-  const user = flags.text("user") || USER;
+  const config = args.config || SYSTEM_FILE;
+  const user = args.user || USER;
   if (!isAbsolute(config)) {
     throw new UnitError(`-config: expected an absolute path, found ${quoted(config)}`);
   }
   const unprintable = [program, config, user].find((text) => UNPRINTABLE.test(text));
   if (unprintable !== undefined)
     throw new UnitError(`a unit file cannot contain ${quoted(unprintable)}`);
-  const isTemplate = flags.isSet("instances");
-  if (!flags.isSet("install")) return printServiceUnit({ program, config, user, isTemplate });
+  const isTemplate = args.instances === true;
+  if (!args.install) return printServiceUnit({ program, config, user, isTemplate });
   if (config !== SYSTEM_FILE || user !== USER || isTemplate) {
     throw new UnitError(
       `-install creates the user ${USER}, ${SYSTEM_FILE} and both units; it cannot be combined with other flags`,

@@ -10,11 +10,12 @@ import { hostname } from "node:os";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";
 import { splitAtPort } from "#lib/host-port.ts";
-import type { Flags } from "../arguments/flags.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import type { INIT_ARGS } from "../kapacitord-commands.ts";
+import { printMessage } from "../output/messages.ts";
 import type { Environment } from "../process/runtime-environment.ts";
-import { execDaemon, isPid1, type StartOptions, startDaemon } from "./begin-daemon.ts";
-import { type ConfigTarget, findConfigTarget, writeConfig } from "./config-place.ts";
-import { initialConfig } from "./first-config.ts";
+import { type ConfigTarget, findConfigTarget, writeConfig } from "./config-target.ts";
+import { initialConfig } from "./initial-config.ts";
 import {
   type Answers,
   answersOf,
@@ -26,6 +27,7 @@ import {
   type Prompt,
 } from "./questions.ts";
 import { InitError } from "./receiver.ts";
+import { execDaemon, isPid1, type StartOptions, startDaemon } from "./start-daemon.ts";
 
 export interface InitShell {
   readonly environment: Environment;
@@ -36,42 +38,61 @@ export interface InitShell {
 }
 
 /** Resolves with the exit code. */
-export async function initialise(flags: Flags, shell: InitShell): Promise<number> {
+export async function initialise(
+  args: Parsed<typeof INIT_ARGS>,
+  shell: InitShell,
+): Promise<number> {
   try {
-    return await run(flags, shell);
+    return await run(args, shell);
   } catch (error) {
     if (!(error instanceof InitError || error instanceof Interrupted)) throw error;
-    shell.err(`init: ${error.message}\n`);
+    await printStatus(shell, "error", error.message, "init: ");
     return 1;
   }
 }
 
-async function run(flags: Flags, shell: InitShell): Promise<number> {
+async function run(args: Parsed<typeof INIT_ARGS>, shell: InitShell): Promise<number> {
   const { environment } = shell;
-  const target = findConfigTarget(flags.text("config"), environment);
+  const target = findConfigTarget(args.config, environment);
   const exists = target.text !== undefined && !target.isPackageDefault;
-  const shouldStart = !flags.isSet("no-start");
+  const shouldStart = !args["no-start"];
   // A restarted container runs the same command again.
   if (exists && isPid1() && shouldStart) {
     shell.out(`using the existing ${target.path}\n`);
     execDaemon(await startOptionsOf(target, target.text ?? "", shell));
   }
-  if (exists && !flags.isSet("force")) {
+  if (exists && !args.force) {
     throw new InitError(
       `${target.path} already exists; use -force to replace it and keep the current file as ${target.path}.old`,
     );
   }
-  const { text, config } = await resolveConfig(flags, target, shell);
+  const { text, config } = await resolveConfig(args, target, shell);
   writeConfig(target, text, config.data_dir);
-  shell.out(`wrote ${target.path}\n`);
+  await printStatus(shell, "success", `wrote ${target.path}`);
   if (!shouldStart) return 0;
   const startOptions = await startOptionsOf(target, text, shell);
   if (isPid1()) execDaemon(startOptions);
   const { isRunning, message } = await startDaemon(startOptions);
-  (isRunning ? shell.out : shell.err)(`${message}\n`);
+  await printStatus(shell, isRunning ? "success" : "error", message);
   if (!isRunning) return 1;
-  shell.out(`${webUiUrl(config)} is the web UI, which shows firing alerts and who was notified\n`);
+  await printStatus(
+    shell,
+    "info",
+    `${webUiUrl(config)} is the web UI, which shows firing alerts and who was notified`,
+  );
   return 0;
+}
+
+/** Errors go to standard error, and progress to standard output. */
+function printStatus(
+  shell: InitShell,
+  type: "error" | "info" | "success",
+  text: string,
+  prefix = "",
+): Promise<void> {
+  const err = type === "error" ? shell.err : shell.out;
+  const screen = { variables: shell.environment, err, errIsTerminal: shell.ask !== undefined };
+  return printMessage(screen, type, text, prefix);
 }
 
 interface ResolvedConfig {
@@ -84,44 +105,44 @@ interface ResolvedConfig {
  * succeeds.
  */
 async function resolveConfig(
-  flags: Flags,
+  args: Parsed<typeof INIT_ARGS>,
   target: ConfigTarget,
   shell: InitShell,
 ): Promise<ResolvedConfig> {
   const { ask } = shell;
-  let given = answersFromFlags(flags);
+  let given = answersFromFlags(args);
   const isPrompted = given.notify === undefined && ask !== undefined;
   for (;;) {
     if (ask !== undefined) given = await promptForMissing(given, ask, shell.err);
     const answers = answersOf(given);
     const text = initialConfig({ ...target.dataPaths, ...answers });
     const config = configOf(target.path, text, shell.environment);
-    const failure = flags.isSet("no-test") ? undefined : await testReceiver(answers, config, shell);
+    const failure = args["no-test"] ? undefined : await testReceiver(answers, config, shell);
     if (failure === undefined) return { text, config };
     if (!isPrompted)
       throw new InitError(`${failure}; nothing was written. Use -no-test to skip the test`);
-    shell.err(`${failure}\n`);
+    await printStatus(shell, "error", failure);
     given = { ...given, notify: undefined, mailServer: undefined };
   }
 }
 
-function answersFromFlags(flags: Flags): PartialAnswers {
+function answersFromFlags(args: Parsed<typeof INIT_ARGS>): PartialAnswers {
   return {
-    notify: flags.text("notify"),
-    mailServer: flags.text("mail-server"),
-    influxdb: flags.text("influxdb"),
+    notify: args.notify,
+    mailServer: args["mail-server"],
+    influxdb: args.influxdb,
     // In a container, the published ports control access.
-    isShared: flags.isSet("network") || isPid1() || undefined,
+    isShared: args.network || isPid1() || undefined,
   };
 }
 
 async function promptForMissing(
   given: PartialAnswers,
   ask: Prompt,
-  say: (text: string) => void,
+  warn: (text: string) => void,
 ): Promise<PartialAnswers> {
-  const receiver = given.notify === undefined ? await askReceiver(ask, say) : {};
-  const influxdb = given.influxdb ?? (await askInfluxdb(ask, say));
+  const receiver = given.notify === undefined ? await askReceiver(ask, warn) : {};
+  const influxdb = given.influxdb ?? (await askInfluxdb(ask, warn));
   const isShared = given.isShared ?? (await askWhetherShared(ask));
   return { ...given, ...receiver, influxdb, isShared };
 }
@@ -140,7 +161,7 @@ async function testReceiver(
   const { tryReceiver } = await import("#daemon/offline/try-receiver.ts");
   const failure = await tryReceiver(config, receiver.kind);
   if (failure !== undefined) return `the test notification to ${receiver.kind} failed: ${failure}`;
-  shell.out(`${receiver.kind} accepted a test notification\n`);
+  await printStatus(shell, "success", `${receiver.kind} accepted a test notification`);
   return undefined;
 }
 

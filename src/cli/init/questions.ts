@@ -1,7 +1,7 @@
 /** The questions that `init` asks when flags leave something open, and how it reads the answers. */
 
 import { hostname } from "node:os";
-import type { InitialSettings } from "./first-config.ts";
+import type { InitialSettings } from "./initial-config.ts";
 import { InitError, readReceiver } from "./receiver.ts";
 
 /** Prompts for a line. `hint` describes the default. Resolves to `undefined` if interrupted. */
@@ -27,7 +27,7 @@ const isMail = (text: string): boolean => text.includes("@") && !text.includes("
 /** Prompts for the receiver until the answer is valid. */
 export async function askReceiver(
   ask: Prompt,
-  say: (text: string) => void,
+  warn: (text: string) => void,
 ): Promise<Partial<PartialAnswers>> {
   for (;;) {
     const notify = await promptOrThrow(
@@ -47,12 +47,12 @@ export async function askReceiver(
       return { notify, mailServer };
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
-      say(`${error.message}\n`);
+      warn(`${error.message}\n`);
     }
   }
 }
 
-export async function askInfluxdb(ask: Prompt, say: (text: string) => void): Promise<string> {
+export async function askInfluxdb(ask: Prompt, warn: (text: string) => void): Promise<string> {
   for (;;) {
     const text = await promptOrThrow(
       ask,
@@ -64,7 +64,7 @@ export async function askInfluxdb(ask: Prompt, say: (text: string) => void): Pro
       return text;
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
-      say(`${error.message}\n`);
+      warn(`${error.message}\n`);
     }
   }
 }

@@ -1,50 +1,48 @@
 /**
- * Prints errors and warnings through consola.
- *
- * On a terminal the prefix is coloured. In a pipe the text is unchanged, because scripts match on
- * it.
+ * Prints errors, warnings and status lines through consola: with its fancy reporter on a terminal,
+ * and as unchanged text in a pipe, because scripts match on it.
  */
 
 import { styleText } from "node:util";
+import { encodeJson } from "#lib/formats/json.ts";
 import type { CliEnvironment } from "../environment.ts";
 import { escapeControls } from "./escape-controls.ts";
 
 type MessageDeps = Pick<CliEnvironment, "variables" | "err" | "errIsTerminal">;
 
-const COLOURS = { error: "red", warn: "yellow" } as const;
+/** The fancy reporter would remove these characters from names and script excerpts. */
+const MARKUP = /`|\s_/;
 
 /**
- * Prints to standard error. Consola is imported lazily, because most commands print no messages.
+ * Prints to standard error. `prefix` takes the place of the fancy reporter's badge in plain text.
+ * consola is imported lazily, because most commands print no messages.
  */
 export async function printMessage(
-  environment: MessageDeps,
-  type: "error" | "warn",
-  message: string,
+  { variables, err, errIsTerminal }: MessageDeps,
+  type: "error" | "warn" | "info" | "success",
+  text: string,
+  prefix = "",
 ): Promise<void> {
-  const { createConsola, LogLevels } = await import("consola/core");
-  const colours = hasColour(environment.variables, environment.errIsTerminal);
-  const consola = createConsola({
-    level: LogLevels.info,
-    // By default, consola suppresses repeated messages.
-    throttle: 0,
-    reporters: [
-      {
-        log: ({ type, args }) => {
-          const text = escapeControls(args.map(String).join(" "));
-          const colour = Object.entries(COLOURS).find(([name]) => name === type)?.[1];
-          const isPlain = !colours || colour === undefined;
-          environment.err(
-            `${isPlain ? text : text.replace(PREFIX, (head) => paint(colour, head))}\n`,
-          );
-        },
-      },
-    ],
-  });
-  consola[type](message);
+  const message = escapeControls(text);
+  const fancy = hasColour(variables, errIsTerminal) && !MARKUP.test(message);
+  const { createConsola, LogLevels } = await (fancy ? import("consola") : import("consola/basic"));
+  const stream = { write: err } as NodeJS.WriteStream;
+  const options = { fancy, level: LogLevels.info, stdout: stream, stderr: stream };
+  // Without a type, the basic reporter adds no label.
+  const entry = fancy ? { message } : { type: "", message: prefix + message };
+  createConsola(options)[type](entry);
 }
 
-/** `Error:`, `warning:`, or the first line. */
-const PREFIX = /^(?:\w+:|.*)/;
+export const printError = (environment: MessageDeps, text: string): Promise<void> =>
+  printMessage(environment, "error", text, "Error: ");
+
+export const printWarning = (environment: MessageDeps, text: string): Promise<void> =>
+  printMessage(environment, "warn", text, "warning: ");
+
+/** A failure as one line of JSON. */
+export function errorLine(message: string): string {
+  return `${encodeJson({ error: message })}\n`;
+}
 
 export type Colour = "red" | "yellow" | "green" | "cyan";
 

@@ -7,7 +7,7 @@
  */
 
 import { ApiError } from "../api-client/api.ts";
-import { DetailedError } from "../command.ts";
+import { DetailedError } from "../errors.ts";
 
 export interface LocalScript {
   readonly text: string;

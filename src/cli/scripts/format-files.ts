@@ -3,22 +3,23 @@
 import { TickError } from "#tick/diagnostic.ts";
 import { formatScript } from "#tick/syntax/format.ts";
 import type { JsonRecord } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type CommandContext, ProblemsFound, UsageError } from "../command.ts";
+import type { CommandContext } from "../command.ts";
+import type { FmtArgs } from "../commands/fmt.ts";
+import { ProblemsFound, UsageError } from "../errors.ts";
+import { errorLine } from "../output/messages.ts";
 import { jsonText } from "../output/output.ts";
-import { errorLine } from "../output/output-form.ts";
 import {
   type FileDiagnostic,
   fileDiagnostic,
   formatDiagnostic,
   formatDiagnosticLine,
-} from "./script-faults.ts";
+} from "./diagnostics.ts";
 import { type ScriptFile, STDIN, scriptFiles } from "./script-files.ts";
 
-export async function formatFiles(flags: Flags, context: CommandContext): Promise<void> {
+export async function formatFiles(args: FmtArgs, context: CommandContext): Promise<void> {
   const { environment, output } = context;
-  const paths = flags.rest;
-  if (flags.isSet("w") && paths.includes(STDIN)) {
+  const paths = args.rest;
+  if (args.w && paths.includes(STDIN)) {
     throw new UsageError("cannot use -w with standard input");
   }
   const done: JsonRecord[] = [];
@@ -34,20 +35,20 @@ export async function formatFiles(flags: Flags, context: CommandContext): Promis
       continue;
     }
     const { text, changed } = formatted;
-    if (changed && flags.isSet("w")) environment.replaceFile(file.path, text);
-    const shown = isPrinted(flags) ? { script: text } : {};
+    if (changed && args.w) environment.replaceFile(file.path, text);
+    const shown = isPrinted(args) ? { script: text } : {};
     done.push({ file: file.name, changed, ...shown });
-    if (output === "table") environment.out(printed(file.name, formatted, flags));
+    if (output === "table") environment.out(printed(file.name, formatted, args));
   }
   if (output === "json") environment.out(jsonText({ files: done }));
   if (hasErrors) throw new ProblemsFound();
 }
 
-const isPrinted = (flags: Flags): boolean => !flags.isSet("w") && !flags.isSet("l");
+const isPrinted = (args: FmtArgs): boolean => !args.w && !args.l;
 
-function printed(name: string, formatted: Formatted, flags: Flags): string {
-  if (isPrinted(flags)) return formatted.text;
-  return flags.isSet("l") && formatted.changed ? `${name}\n` : "";
+function printed(name: string, formatted: Formatted, args: FmtArgs): string {
+  if (isPrinted(args)) return formatted.text;
+  return args.l && formatted.changed ? `${name}\n` : "";
 }
 
 interface Formatted {

@@ -1,7 +1,7 @@
 /** Reads the script files for `fmt` and `vet`. */
 
-import { UsageError } from "../command.ts";
 import { type CliEnvironment, FileError } from "../environment.ts";
+import { UsageError } from "../errors.ts";
 
 /** The argument that selects standard input. */
 export const STDIN = "-";

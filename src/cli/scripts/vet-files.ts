@@ -7,24 +7,25 @@ import type { TickEnvironment } from "#tick/environment.ts";
 import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { lintScript } from "#tick/lint/errors.ts";
 import { scriptWarnings } from "#tick/lint/warnings.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type CommandContext, ProblemsFound, UsageError } from "../command.ts";
+import type { CommandContext } from "../command.ts";
+import type { VetArgs } from "../commands/vet.ts";
+import { ProblemsFound, UsageError } from "../errors.ts";
 import { manualCommandFor } from "../manual.ts";
-import { printMessage } from "../output/messages.ts";
+import { printWarning } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 import {
   diagnosticJson,
   type FileDiagnostic,
   fileDiagnostic,
   formatDiagnostic,
-} from "./script-faults.ts";
+} from "./diagnostics.ts";
 import { type ScriptFile, scriptFiles } from "./script-files.ts";
 
-export async function vetFiles(flags: Flags, context: CommandContext): Promise<void> {
+export async function vetFiles(args: VetArgs, context: CommandContext): Promise<void> {
   const { environment } = context;
-  const paths = flags.rest;
-  const named = flags.list("udf").map(namedUdf);
-  const known = flags.isSet("ask") ? udfsOf(await context.api.get("/udfs")) : [];
+  const paths = args.rest;
+  const named = args.udf.map(namedUdf);
+  const known = args.ask ? udfsOf(await context.api.get("/udfs")) : [];
   const { offlineEnvironment } = await import("#daemon/offline/offline.ts");
   const language = offlineEnvironment(named, known);
   const faults: FileDiagnostic[] = [];
@@ -38,7 +39,7 @@ export async function vetFiles(flags: Flags, context: CommandContext): Promise<v
   report(context, { faults: faults.map(diagnosticJson) }, lines);
   // Warnings may be intentional, so they do not affect the exit code.
   if (context.output === "table")
-    for (const warning of warnings) await printMessage(environment, "warn", `warning: ${warning}`);
+    for (const warning of warnings) await printWarning(environment, warning);
   if (faults.length > 0) throw new ProblemsFound();
 }
 

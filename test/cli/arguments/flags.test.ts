@@ -1,27 +1,32 @@
 /** Flags are parsed like Go's `flag` package. */
 
 import { describe, expect, test } from "bun:test";
-import { type FlagSpec, type Flags, parseArgv, toFlags } from "#cli/arguments/flags.ts";
-import { HelpRequested, UsageError } from "#cli/command.ts";
-import { CONFIG_FLAGS, flagUsage } from "#cli/kapacitord-flags.ts";
+import { boolean, positional, repeatable, string } from "#cli/arguments/definitions.ts";
+import { parse } from "#cli/arguments/flags.ts";
+import { command, dispatch } from "#cli/command.ts";
+import { HelpRequested, UsageError } from "#cli/errors.ts";
+import { referenceOf } from "#cli/help.ts";
 
-const SPEC: FlagSpec = {
-  config: "text",
-  v: "boolean",
-  dbrp: "list",
-  secret: "text",
-  "no-reload": "boolean",
-};
+const ARGS = {
+  id: positional("ID"),
+  config: string("PATH", "A file."),
+  v: boolean("Verbose."),
+  dbrp: repeatable("DB.RP", "A database."),
+  secret: { ...string("X", ""), hidden: true },
+  "no-reload": boolean("Keep running."),
+} as const;
 
-const read = (words: readonly string[], place: "first" | "anywhere" = "first"): Flags =>
-  toFlags(parseArgv(words, SPEC, place, ["secret"]), SPEC);
+const read = (argv: readonly string[]) => parse(argv, ARGS);
+const found = (args) => ({ ...args, v: args.v === true });
 
-const found = (flags: Flags) => ({
-  config: flags.text("config"),
-  v: flags.isSet("v"),
-  dbrp: flags.list("dbrp"),
-  rest: flags.rest,
-});
+async function dispatched(argv: readonly string[]) {
+  let given: unknown;
+  const run = (args) => {
+    given = args;
+  };
+  await dispatch(command({ name: "x", summary: "", args: ARGS, run }), argv, {});
+  return given;
+}
 
 describe("accepted", () => {
   test.each<[string[], Partial<ReturnType<typeof found>>]>([
@@ -52,13 +57,13 @@ describe("accepted", () => {
     [["x", "-v", "y", "-config", "a"], { v: true, config: "a", rest: ["x", "y"] }],
     [["x", "--", "-v"], { v: false, rest: ["x", "-v"] }],
     [["-", "-v"], { v: true, rest: ["-"] }],
-  ])("between positional arguments: %j", (words, expected) => {
-    expect(found(read(words, "anywhere"))).toMatchObject(expected);
+  ])("between positional arguments: %j", async (words, expected) => {
+    expect(found(await dispatched(words))).toMatchObject(expected);
   });
 
   test("a flag that starts with no- is a separate flag", () => {
     const flags = read(["--no-reload", "-dbrp=--no-reload"]);
-    expect([flags.isSet("no-reload"), flags.list("dbrp")]).toEqual([true, ["--no-reload"]]);
+    expect([flags["no-reload"], flags.dbrp]).toEqual([true, ["--no-reload"]]);
   });
 });
 
@@ -66,6 +71,7 @@ describe("refused", () => {
   test.each([
     [["-x"], "flag provided but not defined: -x"],
     [["--x=1"], "flag provided but not defined: -x"],
+    [["-id", "x"], "flag provided but not defined: -id"],
     [["-toString"], "flag provided but not defined: -toString"],
     [["-config"], "flag needs an argument: -config"],
     [["---config"], "bad flag syntax: ---config"],
@@ -83,17 +89,20 @@ describe("refused", () => {
   });
 
   test("a declared flag named h does not request help", () => {
-    const spec = { h: "boolean" } as const;
-    expect(toFlags(parseArgv(["-h"], spec, "first"), spec).isSet("h")).toBe(true);
+    expect(parse(["-h"], { h: boolean("") }).h).toBe(true);
   });
 });
 
 test("usage lists flags with their values and omits hidden flags", () => {
-  const hidden = { name: "secret", kind: "text", doc: "", hidden: true } as const;
-  const flag = { name: "v", kind: "boolean", doc: "more words" } as const;
-  const [config] = CONFIG_FLAGS;
-  if (config === undefined) throw new Error("there are no flags");
-  expect(flagUsage([config, hidden, flag])).toBe(
-    `  -config path\n    \t${config.doc}\n  -v\n    \tmore words\n`,
-  );
+  expect(referenceOf({ name: "x", summary: "Does x.", args: ARGS }).split("\n")).toEqual([
+    "Usage: kapacitor x ID [-config PATH] [-v] [-dbrp DB.RP] [-no-reload]",
+    "",
+    "Does x.",
+    "",
+    "Options:",
+    "  -config PATH          A file.",
+    "  -v                    Verbose.",
+    "  -dbrp DB.RP           A database. Repeatable.",
+    "  -no-reload            Keep running.",
+  ]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { readPastTime } from "#cli/arguments/time-flag.ts";
-import { UsageError } from "#cli/command.ts";
+import { UsageError } from "#cli/errors.ts";
 
 /** It is 0:10 in Berlin. */
 const at = (timeZone: string, now = "2026-12-20T23:10:00Z") => ({

@@ -7,12 +7,12 @@ import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgv, toFlags } from "#cli/arguments/flags.ts";
-import { initialConfig, PACKAGED } from "#cli/init/first-config.ts";
+import { parse } from "#cli/arguments/flags.ts";
 import { initialise } from "#cli/init/init.ts";
+import { initialConfig, PACKAGED } from "#cli/init/initial-config.ts";
 import { answersOf } from "#cli/init/questions.ts";
 import { readReceiver } from "#cli/init/receiver.ts";
-import { INIT_FLAGS } from "#cli/kapacitord-flags.ts";
+import { INIT_ARGS } from "#cli/kapacitord-commands.ts";
 import { loadConfig } from "#config/load.ts";
 import { preflightErrors } from "#daemon/preflight.ts";
 
@@ -113,8 +113,7 @@ describe("the file", () => {
   afterEach(() => rmSync(home, { recursive: true }));
 
   async function init(words: readonly string[], answers?: readonly string[]) {
-    const spec = Object.fromEntries(INIT_FLAGS.map(({ name, kind }) => [name, kind]));
-    const flags = toFlags(parseArgv(["-no-start", "-no-test", ...words], spec, "first"), spec);
+    const flags = parse(["-no-start", "-no-test", ...words], INIT_ARGS);
     let said = "";
     const say = (text: string): void => {
       said += text;

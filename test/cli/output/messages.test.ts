@@ -4,18 +4,19 @@
  */
 
 import { expect, test } from "bun:test";
-import { printMessage } from "#cli/output/messages.ts";
+import { printError, printWarning } from "#cli/output/messages.ts";
 import { runCli } from "../support.ts";
 
-const RED = "\x1b[31mError:\x1b[39m no\n";
+/** consola adds colours if the test process itself has a terminal. */
+const BADGE = "\n ERROR  no\n\n";
 
 test.each([
   [{}, false, "Error: no\n"],
-  [{}, true, RED],
+  [{}, true, BADGE],
   [{ NO_COLOR: "1" }, true, "Error: no\n"],
   [{ NO_COLOR: "1", FORCE_COLOR: "1" }, true, "Error: no\n"],
-  [{ NO_COLOR: "" }, true, RED],
-  [{ FORCE_COLOR: "1" }, false, RED],
+  [{ NO_COLOR: "" }, true, BADGE],
+  [{ FORCE_COLOR: "1" }, false, BADGE],
   [{ FORCE_COLOR: "0" }, true, "Error: no\n"],
   [{ TERM: "dumb" }, true, "Error: no\n"],
 ])("with %j and a terminal: %p", async (variables, errIsTerminal, said) => {
@@ -23,14 +24,22 @@ test.each([
   const err = (more: string): void => {
     text += more;
   };
-  await printMessage({ variables, errIsTerminal, err }, "error", "Error: no");
-  expect(text).toBe(said);
+  await printError({ variables, errIsTerminal, err }, "no");
+  expect(Bun.stripANSI(text)).toBe(said);
+});
+
+test.each([false, true])("user text stays unchanged with a terminal: %p", async (errIsTerminal) => {
+  for (const text of ["task `a` failed", "task _a_ failed", "100%% %s %d"]) {
+    const lines: string[] = [];
+    await printWarning({ variables: {}, errIsTerminal, err: (line) => lines.push(line) }, text);
+    expect(lines.join("")).toContain(text);
+  }
 });
 
 test("repeated messages are not deduplicated", async () => {
   const said: string[] = [];
   const screen = { variables: {}, errIsTerminal: false, err: (text: string) => said.push(text) };
-  for (let i = 0; i < 10; i++) await printMessage(screen, "warn", "warning: same");
+  for (let i = 0; i < 10; i++) await printWarning(screen, "same");
   expect(said).toEqual(Array(10).fill("warning: same\n"));
 });
 

@@ -24,7 +24,7 @@ import {
 } from "#config/find-file.ts";
 import { loadConfig } from "#config/load.ts";
 import type { Environment } from "../process/runtime-environment.ts";
-import { type InitialSettings, initialConfig, PACKAGED } from "./first-config.ts";
+import { type InitialSettings, initialConfig, PACKAGED } from "./initial-config.ts";
 import { InitError } from "./receiver.ts";
 
 export interface ConfigTarget {

@@ -2,25 +2,42 @@
 
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { type JsonRecord, record, records, text } from "../api-client/api.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type CommandContext, UsageError } from "../command.ts";
+import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, positional, string } from "../arguments/definitions.ts";
+import type { CommandContext } from "../command.ts";
+import { UsageError } from "../errors.ts";
 import { escapeControls } from "../output/escape-controls.ts";
-import { printMessage } from "../output/messages.ts";
+import { printWarning } from "../output/messages.ts";
 import { report } from "../output/output.ts";
-import { userName } from "../user-name.ts";
+import { USER_FLAG, userName } from "../user-name.ts";
 
-export const END_FLAGS = { task: "text", force: "boolean", user: "text" } as const;
+export const RESOLVE_ARGS = {
+  topic: positional("[TOPIC_ID]", "topics"),
+  event: positional("[EVENT_ID]"),
+  task: string(
+    "TASK_ID",
+    "Resolve all orphaned alerts of this task, instead of giving a topic and an event.",
+    "tasks",
+  ),
+  force: boolean(
+    "Also resolve alerts of a running task, which fire again if their condition still holds.",
+  ),
+  user: USER_FLAG,
+};
 
-export async function resolveAlerts(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, event, ...more] = flags.rest;
-  const task = flags.text("task");
+export async function resolveAlerts(
+  args: Parsed<typeof RESOLVE_ARGS>,
+  context: CommandContext,
+): Promise<void> {
+  const [topic, event, ...more] = args.rest;
+  const task = args.task;
   const isNamed = topic !== undefined && event !== undefined && more.length === 0;
   if (task === undefined ? !isNamed : topic !== undefined) {
     throw new UsageError("Must provide a topic ID and an event ID, or a task with -task.");
   }
-  const user = flags.text("user") ?? userName(context.environment);
+  const user = args.user ?? userName(context.environment);
   const which = task === undefined ? { alerts: [{ topic, event }] } : { task };
-  const body = { ...which, user, force: flags.isSet("force") };
+  const body = { ...which, user, force: args.force === true };
   const response = record(await context.api.post("/alerts/ends", body));
   const lines = records(response, "ended").map((one) => `${text(one, "event")}: resolved`);
   report(context, response, lines);
@@ -51,8 +68,7 @@ export async function warnOfOrphans(
   events: readonly JsonRecord[],
 ): Promise<void> {
   if (output !== "table") return;
-  const warn = (line: string): Promise<void> =>
-    printMessage(environment, "warn", `warning: ${escapeControls(line)}`);
+  const warn = (line: string): Promise<void> => printWarning(environment, escapeControls(line));
   const orphans = events.filter((event) => text(event, "stuck") !== "");
   const reasons = [...Map.groupBy(orphans, (event) => text(event, "stuck"))];
   const defaultUrl = environment.variables["KAPACITOR_URL"] || "http://localhost:9092";
