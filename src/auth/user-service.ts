@@ -13,6 +13,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { type Static, Type } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
+import { openObject } from "#lib/decoder.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import type { Random } from "#lib/random.ts";
 import { jsonCodec, put, remove, type Store } from "#storage/store.ts";
@@ -46,7 +47,7 @@ const SALT_BYTES = 16;
 
 const NAME = /^[-._\p{L}0-9@]+$/u;
 
-const StoredUserSchema = Type.Object({
+const StoredUserSchema = openObject({
   name: Type.String(),
   isAdmin: Type.Boolean(),
   permissions: Type.Array(Type.String()),
