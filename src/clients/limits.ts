@@ -12,9 +12,6 @@ export const SIDELOAD_FILE_BYTES_MAX = 16 * 1024 * 1024;
 /** Maximum total size of a sideload source, which is held in memory. */
 export const SIDELOAD_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Reading a sideload source yields to the event loop after this long. */
-export const SIDELOAD_SLICE_MS = 5;
-
 /** Maximum size of a cloud API response. A page of 500 pods takes up to 10 MiB. */
 export const CLOUD_RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 

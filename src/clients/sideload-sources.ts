@@ -9,8 +9,7 @@ import { fileURLToPath } from "node:url";
 import type { SideloadFiles, SideloadSource } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { yieldToEventLoop } from "#lib/yield.ts";
-import { SIDELOAD_SLICE_MS } from "./limits.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { readDirectory, readDocument, type SideloadMap } from "./sideload-files.ts";
 
 export interface SideloadOptions {
@@ -73,13 +72,11 @@ export class SideloadSources implements SideloadSource {
     if (!isFileUrl(source)) return readDocument(source, await this.#options.get(source));
     const { clock } = this.#options;
     const reading = readDirectory(pathOf(source));
-    let sinceMs = clock.monoMs();
+    const slice = new TimeSlice(clock);
     for (;;) {
       const step = reading.next();
       if (step.done === true) return step.value;
-      if (clock.monoMs() - sinceMs < SIDELOAD_SLICE_MS) continue;
-      await yieldToEventLoop(clock);
-      sinceMs = clock.monoMs();
+      if (slice.isDue) await slice.yieldIfDue();
     }
   }
 

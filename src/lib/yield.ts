@@ -7,42 +7,17 @@
 
 import type { Clock } from "./clock.ts";
 
-/** How long a `TimeSlice` lets one task run before it yields. */
+/** The default length of a time slice. */
 const SLICE_MS = 5;
-
-/** How long a `TurnBudget` admits work within one turn of the event loop. */
-const BUDGET_MS = 0.5;
-
-/** Resolves in a later turn of the event loop, after pending I/O and timers. */
-export function yieldToEventLoop(clock: Clock): Promise<void> {
-  return new Promise((resolve) => void clock.after(0, resolve));
-}
-
-/**
- * Splits one long task into time slices. If several tasks have yielded, only one of them resumes in
- * each turn of the event loop.
- */
-export class TimeSlice {
-  readonly #clock: Clock;
-  #sinceMs: number;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-    this.#sinceMs = clock.monoMs();
-  }
-
-  /** Yields if the current time slice is used up. */
-  async yieldIfDue(): Promise<void> {
-    if (this.#clock.monoMs() - this.#sinceMs < SLICE_MS) return;
-    await nextTurn(this.#clock);
-    this.#sinceMs = this.#clock.monoMs();
-  }
-}
 
 /** The tasks that have yielded, in FIFO order. */
 const waiting = new WeakMap<Clock, (() => void)[]>();
 
-function nextTurn(clock: Clock): Promise<void> {
+/**
+ * Resolves in a later iteration of the event loop, after pending I/O and timers. If several tasks
+ * have yielded, only one of them resumes in each iteration.
+ */
+export function yieldToEventLoop(clock: Clock): Promise<void> {
   const queue = waiting.get(clock) ?? [];
   waiting.set(clock, queue);
   const resumeNext = (): void => {
@@ -55,40 +30,27 @@ function nextTurn(clock: Clock): Promise<void> {
   });
 }
 
-/**
- * Spreads many short jobs that become ready together over several turns of the event loop, so that
- * incoming points do not have to wait for all of them.
- */
-export class TurnBudget {
+/** Measures how long a task has run since it last yielded. */
+export class TimeSlice {
   readonly #clock: Clock;
-  readonly #waiting: (() => void)[] = [];
-  /** Whether a job has run in the current turn, starting at `#sinceMs`. */
-  #isTaken = false;
-  #sinceMs = 0;
+  readonly #lengthMs: number;
+  #sinceMs: number;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, lengthMs = SLICE_MS) {
     this.#clock = clock;
+    this.#lengthMs = lengthMs;
+    this.#sinceMs = clock.monoMs();
   }
 
-  /** Returns `undefined` if the caller may run now, or else a promise for its turn. */
-  take(): Promise<void> | undefined {
-    const now = this.#clock.monoMs();
-    if (!this.#isTaken) this.#begin(now);
-    else if (this.#waiting.length > 0 || now - this.#sinceMs >= BUDGET_MS) {
-      return new Promise((done) => this.#waiting.push(done));
-    }
-    return undefined;
+  /** True if the slice is used up. Hot loops can check this to avoid an `await`. */
+  get isDue(): boolean {
+    return this.#clock.monoMs() - this.#sinceMs >= this.#lengthMs;
   }
 
-  #begin(now: number): void {
-    this.#isTaken = true;
-    this.#sinceMs = now;
-    this.#clock.after(0, () => {
-      const next = this.#waiting.shift();
-      this.#isTaken = false;
-      if (next === undefined) return;
-      this.#begin(this.#clock.monoMs());
-      next();
-    });
+  /** Yields if the slice is used up, and then starts a new slice. */
+  async yieldIfDue(): Promise<void> {
+    if (!this.isDue) return;
+    await yieldToEventLoop(this.#clock);
+    this.#sinceMs = this.#clock.monoMs();
   }
 }

@@ -14,7 +14,7 @@ import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { uuid4 } from "#lib/uuid.ts";
-import { TimeSlice, TurnBudget } from "#lib/yield.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
 import type { ScriptResult, Var } from "#tick/environment.ts";
 import { varValues } from "#tick/vars.ts";
@@ -48,18 +48,19 @@ export interface Inspection {
   readonly error: string;
 }
 
+/** A new task yields before it starts, unless its commit took less than this. */
+const START_SLICE_MS = 0.5;
+
 export class TaskService {
   readonly #services: TaskServices;
   readonly #lock = new KeyedLock();
   readonly #index: TaskIndex;
   readonly #rows: SharedTaskRows;
-  readonly #turns: TurnBudget;
 
   constructor(given: TaskServices) {
     this.#index = new TaskIndex(given.store);
     const services = { ...given, store: this.#index.watched() };
     this.#services = services;
-    this.#turns = new TurnBudget(given.clock);
     this.#rows = new SharedTaskRows({
       services,
       index: this.#index,
@@ -308,8 +309,10 @@ export class TaskService {
       lastEnabled: change.status === "enabled" ? now : NEVER,
     };
     if (change.cluster === true) return this.#rows.save(undefined, task, { check, again: false });
+    // Tasks that share a commit would otherwise all start at once, and delay incoming points.
+    const slice = new TimeSlice(clock, START_SLICE_MS);
     await this.#services.store.commit([putTask(task)]);
-    await this.#turns.take();
+    await slice.yieldIfDue();
     return { task, error: task.status === "enabled" ? await this.#start(task, check, result) : "" };
   }
 

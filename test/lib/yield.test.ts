@@ -26,3 +26,23 @@ test("of many readers one goes on in each turn of the event loop, the first one 
   expect(steps.slice(1).every((turn) => turn.length <= 1)).toBe(true);
   expect(steps.slice(1).flat()).toEqual([0, 1, 2, 0, 1, 2]);
 });
+
+test("a task yields only when its time slice is used up, and then gets a new slice", async () => {
+  let now = 0;
+  let yields = 0;
+  const clock = {
+    ...systemClock,
+    monoMs: () => now,
+    after(ms: number, run: () => void) {
+      yields++;
+      return systemClock.after(ms, run);
+    },
+  };
+  const slice = new TimeSlice(clock, 2);
+  const counts: number[] = [];
+  for (now = 1; now <= 4; now++) {
+    await slice.yieldIfDue();
+    counts.push(yields);
+  }
+  expect(counts).toEqual([0, 1, 1, 2]);
+});
