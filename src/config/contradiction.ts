@@ -14,10 +14,11 @@ interface ErrorContext {
 
 /** The text is upstream's, because people search for it. */
 export function validationError(problem: Problem, context: ErrorContext): ConfigError {
-  const { text } = problem;
   const { section, read, path } = context;
+  const text = problem.needsSection ? `${section.name}: ${problem.text}` : problem.text;
   const isWritten = section.name === "" || read.mentioned.has(section.name);
-  const position = path === undefined || !isWritten ? undefined : positionOf(problem, context);
+  const position =
+    path === undefined || !isWritten ? undefined : positionOf({ ...problem, text }, context);
   const source = position === undefined ? undefined : `${path}:${position.line}:${position.column}`;
   const brief = source === undefined ? text : `${source}: ${text}`;
   const message =

@@ -33,10 +33,17 @@ export interface Problem {
   readonly element?: number;
   /** The offending key, if the text does not name it. */
   readonly key?: string;
+  /** True if the text needs the section's name as a prefix when the whole file is validated. */
+  readonly needsSection?: true;
 }
 
-/** The result of a section's validation: nothing, one text, or any number of problems. */
-export type Problems = string | undefined | Iterable<string | Problem>;
+/** Creates a problem whose text does not name the section. */
+export function inSection(text: string): Problem {
+  return { text, needsSection: true };
+}
+
+/** The result of a section's validation: nothing, one problem, or any number of problems. */
+export type Problems = string | Problem | undefined | Iterable<string | Problem>;
 
 /** A declared section; `L` says whether its value is one element or a list. */
 export interface Section<N extends string = string, T = unknown, L extends boolean = boolean> {
@@ -118,7 +125,7 @@ export function isDisabled(element: unknown): boolean {
 /** Normalizes a validation result to a list. */
 export function listed(problems: Problems): readonly Problem[] {
   if (problems === undefined) return [];
-  const all = typeof problems === "string" ? [problems] : [...problems];
+  const all = typeof problems === "string" || "text" in problems ? [problems] : [...problems];
   return all.map((problem) => (typeof problem === "string" ? { text: problem } : problem));
 }
 

@@ -13,7 +13,7 @@ import type { AlertEvent } from "../event.ts";
 import type { Level } from "../level.ts";
 import { HISTORY_FIELDS_MAX, HISTORY_TAGS_MAX, HISTORY_TEXT_MAX } from "../limits.ts";
 import type { StageName, TraceStep } from "../trace.ts";
-import { SUPERSEDED } from "../trace-reasons.ts";
+import { reasonCode } from "../trace-reasons.ts";
 
 /** The outcome of an event at one handler: sent, failed, or stopped by an earlier stage. */
 export interface HistoryEnd extends Omit<TraceStep, "at" | "by"> {
@@ -301,7 +301,7 @@ export function outcomeOf(
 ): HistoryOutcome | undefined {
   const { stage, verdict, reason } = step;
   if (verdict === "sent") return "told";
-  if (verdict === "failed") return reason.startsWith(SUPERSEDED) ? "overtaken" : "failed";
+  if (verdict === "failed") return reasonCode(reason) === "superseded" ? "overtaken" : "failed";
   // A pending escalation is not an outcome. Lists show it separately.
   if (verdict === "passed") return stage === "answer" ? "unwanted" : undefined;
   return STOPPED[stage] ?? "unwanted";

@@ -3,7 +3,7 @@
 import type { Time } from "#lib/time.ts";
 import { type Level, OK } from "../level.ts";
 import type { TraceEvaluation, TraceStep } from "../trace.ts";
-import { ANOTHER_OWNER, SENT_ELSEWHERE } from "../trace-reasons.ts";
+import { reasonCode } from "../trace-reasons.ts";
 import { type HistoryOutcome, outcomeOf } from "./entry.ts";
 
 export type TimelineOutcome = HistoryOutcome | "waiting" | "elsewhere";
@@ -78,7 +78,8 @@ function endsOf(evaluations: readonly TraceEvaluation[]): readonly HandlerEnd[] 
 }
 
 function endOf(step: TraceStep): TimelineOutcome {
-  if (step.stage === "own" && step.reason === SENT_ELSEWHERE) return "told";
-  if (step.stage === "own" && step.reason.startsWith(ANOTHER_OWNER)) return "elsewhere";
+  const code = step.stage === "own" ? reasonCode(step.reason) : undefined;
+  if (code === "sent-elsewhere") return "told";
+  if (code === "other-owner") return "elsewhere";
   return outcomeOf(step) ?? "waiting";
 }

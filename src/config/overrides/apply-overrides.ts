@@ -134,8 +134,5 @@ function validate(
   const problem =
     sectionProblems(section, elements, context, shouldValidate)[0]?.text ??
     (unsupported === undefined ? undefined : `${unsupported} is not available yet`);
-  if (problem === undefined) return;
-  const prefix = `${section.name}: `;
-  const text = problem.startsWith(prefix) ? problem.slice(prefix.length) : problem;
-  throw new OverrideError(`failed validation: ${text}`);
+  if (problem !== undefined) throw new OverrideError(`failed validation: ${problem}`);
 }

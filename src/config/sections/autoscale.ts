@@ -1,7 +1,7 @@
 /** Sections for the clusters whose services autoscale nodes scale. */
 
 import { flag, text, texts } from "../field.ts";
-import { defineListSection } from "../section.ts";
+import { defineListSection, inSection } from "../section.ts";
 import { inEach, tlsClientFields } from "./shared.ts";
 
 const NAME =
@@ -36,12 +36,14 @@ export const kubernetes = defineListSection({
         element["ca-path"] !== "" ||
         element.namespace !== "";
       if (element["in-cluster"] && outside)
-        return "kubernetes: in-cluster cannot be combined with api-servers, token, ca-path or namespace";
+        return inSection(
+          "in-cluster cannot be combined with api-servers, token, ca-path or namespace",
+        );
       if (element.enabled && !element["in-cluster"] && element["api-servers"].length === 0)
-        return "kubernetes: must specify api-servers or in-cluster";
+        return inSection("must specify api-servers or in-cluster");
       return ["", "node", "pod", "service", "endpoint"].includes(element.resource)
         ? undefined
-        : `kubernetes: unknown resource ${JSON.stringify(element.resource)}`;
+        : inSection(`unknown resource ${JSON.stringify(element.resource)}`);
     }),
 });
 
@@ -61,7 +63,7 @@ export const swarm = defineListSection({
   validate: (elements) =>
     inEach(elements, (element) =>
       element.enabled && element.servers.length === 0
-        ? "swarm: must specify at least one server URL"
+        ? inSection("must specify at least one server URL")
         : undefined,
     ),
 });

@@ -4,6 +4,7 @@ import { duration, flag, text, type ValuesOf } from "../field.ts";
 import {
   defineListSection,
   defineSection,
+  inSection,
   type Problem,
   type ValidationContext,
 } from "../section.ts";
@@ -34,7 +35,6 @@ interface Workspace {
  * default. Overrides may add workspaces next to an unnamed one, as Chronograf does.
  */
 function* workspaceProblems(
-  section: string,
   title: string,
   elements: readonly Workspace[],
   { overridden = false }: ValidationContext,
@@ -42,12 +42,12 @@ function* workspaceProblems(
   const several = elements.length > 1;
   const hasNameless = elements.some((element) => element.workspace === "");
   if (several && !(overridden && hasNameless) && !elements.some((element) => element.default))
-    yield { text: `${section}: at least one ${title} config must be set as default` };
+    yield inSection(`at least one ${title} config must be set as default`);
   yield* inEach(elements, (element) => {
     if (several && !overridden && element.workspace === "")
-      return `${section}: must specify workspace`;
+      return inSection("must specify workspace");
     const problem = elementProblem(element);
-    return problem === undefined ? undefined : `${section}: ${problem}`;
+    return problem === undefined ? undefined : inSection(problem);
   });
 }
 
@@ -79,7 +79,7 @@ export const discord = defineListSection({
     "state-changes-only": stateChangesOnlyField(),
     ...tlsClientFields,
   },
-  validate: (elements, context) => workspaceProblems("discord", "Discord", elements, context),
+  validate: (elements, context) => workspaceProblems("Discord", elements, context),
 });
 
 export const hipchat = defineSection({
@@ -95,7 +95,7 @@ export const hipchat = defineSection({
     "state-changes-only": stateChangesOnlyField(),
   },
   validate: ([element]) =>
-    element?.enabled === true && element.url === "" ? "hipchat: must specify url" : undefined,
+    element?.enabled === true && element.url === "" ? inSection("must specify url") : undefined,
 });
 
 const slackFields = {
@@ -121,7 +121,7 @@ export const slack = defineListSection({
   list: { key: "workspace", lone: true },
   overridable: true,
   fields: slackFields,
-  validate: (elements, context) => workspaceProblems("slack", "Slack", elements, context),
+  validate: (elements, context) => workspaceProblems("Slack", elements, context),
 });
 
 export const talk = defineSection({
@@ -130,7 +130,7 @@ export const talk = defineSection({
   overridable: true,
   fields: { enabled: flag(), url: text("", { redacted: true }), author_name: text() },
   validate: ([element]) =>
-    element?.enabled === true && element.url === "" ? "talk: must specify url" : undefined,
+    element?.enabled === true && element.url === "" ? inSection("must specify url") : undefined,
 });
 
 export const teams = defineSection({
@@ -145,7 +145,7 @@ export const teams = defineSection({
   },
   validate: ([element]) =>
     element?.enabled === true && element["channel-url"] === ""
-      ? "teams: must specify channel-url"
+      ? inSection("must specify channel-url")
       : undefined,
 });
 
@@ -171,7 +171,7 @@ export const telegram = defineSection({
     global: globalField(),
     "state-changes-only": stateChangesOnlyField(),
   },
-  validate: ([element]) => needs("telegram", element, ["url", "token"]),
+  validate: ([element]) => needs(element, ["url", "token"]),
 });
 
 export const alerta = defineSection({
@@ -193,5 +193,5 @@ export const alerta = defineSection({
     }),
   },
   validate: ([element]) =>
-    element?.enabled === true && element.url === "" ? "alerta: must specify url" : undefined,
+    element?.enabled === true && element.url === "" ? inSection("must specify url") : undefined,
 });

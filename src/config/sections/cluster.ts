@@ -2,7 +2,7 @@
 
 import { duration, flag, integer, text, texts, type ValuesOf } from "../field.ts";
 import { ZONE_BYTES_MAX } from "../limits.ts";
-import { defineSection } from "../section.ts";
+import { defineSection, inSection } from "../section.ts";
 import { addressProblem, advertiseProblem } from "./shared.ts";
 
 export const ENCRYPTION_KEY_BYTES = 32;
@@ -66,17 +66,19 @@ export const cluster = defineSection({
   fields: clusterFields,
   *validate([element]) {
     if (element === undefined) return;
-    for (const problem of addressProblems(element)) yield `cluster: ${problem}`;
+    for (const problem of addressProblems(element)) yield inSection(problem);
     for (const role of element.roles)
       if (role !== "worker")
-        yield `cluster: unknown role ${JSON.stringify(role)}, the only role is "worker"`;
+        yield inSection(`unknown role ${JSON.stringify(role)}, the only role is "worker"`);
     if (Buffer.byteLength(element.zone) > ZONE_BYTES_MAX || /[\s\p{Cc}]/u.test(element.zone))
-      yield `cluster: zone must be at most ${ZONE_BYTES_MAX} bytes without white space`;
+      yield inSection(`zone must be at most ${ZONE_BYTES_MAX} bytes without white space`);
     for (const [i, key] of element["encryption-keys"].entries())
       if (!isEncryptionKey(key))
-        yield `cluster: encryption-keys: key ${i + 1} is not 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64`;
+        yield inSection(
+          `encryption-keys: key ${i + 1} is not 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64`,
+        );
     const packet = element["udp-packet-max"];
-    if (packet !== 0 && packet < 508) yield "cluster: udp-packet-max must be 0 or 508 to 9000";
+    if (packet !== 0 && packet < 508) yield inSection("udp-packet-max must be 0 or 508 to 9000");
   },
 });
 
@@ -118,9 +120,9 @@ export const rpc = defineSection({
   },
   *validate([element]) {
     if (element === undefined) return;
-    for (const problem of addressProblems(element)) yield `rpc: ${problem}`;
+    for (const problem of addressProblems(element)) yield inSection(problem);
     const problem = tlsProblem(element);
-    if (problem !== undefined) yield `rpc: ${problem}`;
+    if (problem !== undefined) yield inSection(problem);
   },
 });
 

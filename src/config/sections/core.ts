@@ -3,7 +3,7 @@
 import { isAbsolute } from "node:path";
 import { HOUR, MINUTE, SECOND } from "#lib/duration.ts";
 import { duration, flag, float, integer, tableMap, text, textMap, texts } from "../field.ts";
-import { defineSection } from "../section.ts";
+import { defineSection, inSection } from "../section.ts";
 import { addressProblem, advertiseProblem, byteSize, isWebAddress } from "./shared.ts";
 import { isCipherSuite, isTlsVersion } from "./tls-names.ts";
 
@@ -68,7 +68,9 @@ export const alert = defineSection({
     for (const key of ["history-max-size", "disk-free-min", "memory-free-min"] as const) {
       const size = element?.[key] ?? "";
       if (byteSize(size) === undefined)
-        return `alert: ${key}: ${JSON.stringify(size)} is not a size; use a value such as 64m or 1g`;
+        return inSection(
+          `${key}: ${JSON.stringify(size)} is not a size; use a value such as 64m or 1g`,
+        );
     }
     return undefined;
   },
@@ -120,13 +122,15 @@ export const http = defineSection({
   validate([element]) {
     const reached = element?.["public-url"] ?? "";
     if (reached !== "" && !isWebAddress(reached))
-      return `http: public-url: ${JSON.stringify(reached)} is not a valid URL; use a value such as https://kapacitor.example/`;
+      return inSection(
+        `public-url: ${JSON.stringify(reached)} is not a valid URL; use a value such as https://kapacitor.example/`,
+      );
     const advertised = advertiseProblem(element?.["advertise-address"] ?? "");
-    if (advertised !== undefined) return `http: ${advertised}`;
+    if (advertised !== undefined) return inSection(advertised);
     const problem = addressProblem(element?.["bind-address"] ?? "");
     if (problem === undefined) return undefined;
-    const text = `http: invalid http bind address ${element?.["bind-address"]}: ${problem}`;
-    return [{ text, key: "bind-address" }];
+    const invalid = inSection(`invalid http bind address ${element?.["bind-address"]}: ${problem}`);
+    return [{ ...invalid, key: "bind-address" }];
   },
 });
 
@@ -138,7 +142,7 @@ export const replay = defineSection({
       doc: "Directory for recordings. If this key is not set, an existing directory is reused, or one is created in `data_dir`.",
     }),
   },
-  validate: ([element]) => (element?.dir === "" ? "replay: must specify dir" : undefined),
+  validate: ([element]) => (element?.dir === "" ? inSection("must specify dir") : undefined),
 });
 
 export const storage = defineSection({
@@ -150,7 +154,7 @@ export const storage = defineSection({
     }),
   },
   validate: ([element]) =>
-    element?.boltdb === "" ? "storage: must specify storage 'boltdb' path" : undefined,
+    element?.boltdb === "" ? inSection("must specify storage 'boltdb' path") : undefined,
 });
 
 export const task = defineSection({
@@ -190,7 +194,9 @@ export const task = defineSection({
   validate([element]) {
     const size = element?.["memory-limit"] ?? "";
     if (byteSize(size) !== undefined) return undefined;
-    return `task: memory-limit: ${JSON.stringify(size)} is not a size; use a value such as 512m or 2g`;
+    return inSection(
+      `memory-limit: ${JSON.stringify(size)} is not a size; use a value such as 512m or 2g`,
+    );
   },
 });
 
@@ -237,11 +243,11 @@ export const tls = defineSection({
   },
   *validate([element]) {
     for (const name of element?.ciphers ?? [])
-      if (!isCipherSuite(name)) yield `tls: unknown cipher suite: ${JSON.stringify(name)}`;
+      if (!isCipherSuite(name)) yield inSection(`unknown cipher suite: ${JSON.stringify(name)}`);
     for (const key of ["min-version", "max-version"] as const) {
       const version = element?.[key] ?? "";
       if (version !== "" && !isTlsVersion(version))
-        yield { text: `tls: unknown tls version: ${JSON.stringify(version)}`, key };
+        yield { ...inSection(`unknown tls version: ${JSON.stringify(version)}`), key };
     }
   },
 });
@@ -273,7 +279,7 @@ export const stats = defineSection({
   },
   validate: ([element]) =>
     element?.enabled === true && element["stats-interval"] <= 0
-      ? "stats: stats-interval must be greater than zero"
+      ? inSection("stats-interval must be greater than zero")
       : undefined,
 });
 
@@ -323,10 +329,10 @@ export const heartbeat = defineSection({
   validate([element]) {
     for (const key of ["url", "fail-url"] as const) {
       const url = element?.[key] ?? "";
-      if (url !== "" && !isWebAddress(url)) return `heartbeat: ${key} is not an http or https URL`;
+      if (url !== "" && !isWebAddress(url)) return inSection(`${key} is not an http or https URL`);
     }
     if (element !== undefined && Number(element.interval) < SECOND)
-      return "heartbeat: interval must be at least 1s";
+      return inSection("interval must be at least 1s");
     return undefined;
   },
 });
@@ -377,7 +383,7 @@ export const auth = defineSection({
     element.enabled && element["cache-expiration"] === 0 ? { "cache-expiration": 10 * MINUTE } : {},
   validate: ([element]) =>
     element?.enabled === true && element["bcrypt-cost"] < 4
-      ? "auth: bcrypt-cost must be at least 4"
+      ? inSection("bcrypt-cost must be at least 4")
       : undefined,
   unavailable: ([element]) =>
     (element?.["meta-addr"] ?? "") === ""
@@ -404,7 +410,7 @@ export const fluxtask = defineSection({
   },
   validate: ([element]) =>
     element?.["task-run-org"] !== "" && element?.["task-run-orgid"] !== ""
-      ? "fluxtask: only one of task-run-org and task-run-orgid may be set"
+      ? inSection("only one of task-run-org and task-run-orgid may be set")
       : undefined,
   unavailable: ([element]) => (element?.enabled === true ? "running Flux tasks" : undefined),
 });

@@ -2,7 +2,7 @@
 
 import { SECOND } from "#lib/duration.ts";
 import { duration, flag, integer, text, texts } from "../field.ts";
-import { defineListSection, defineSection, type SectionValue } from "../section.ts";
+import { defineListSection, defineSection, inSection, type SectionValue } from "../section.ts";
 import {
   inEach,
   keyPairProblem,
@@ -50,7 +50,7 @@ export const udp = defineListSection({
   validate: (elements) =>
     inEach(elements, (element) => {
       const needed = (["bind-address", "database"] as const).filter((key) => element[key] === "");
-      return element.enabled ? needed.map((key) => `udp: must specify ${key}`) : [];
+      return element.enabled ? needed.map((key) => inSection(`must specify ${key}`)) : [];
     }),
 });
 
@@ -188,7 +188,7 @@ export const mqttInput = defineListSection({
         ...(element.url === "" ? ["url"] : []),
         ...(element.topics.length === 0 ? ["topics"] : []),
       ];
-      return element.enabled ? needed.map((key) => `mqtt-input: must specify ${key}`) : [];
+      return element.enabled ? needed.map((key) => inSection(`must specify ${key}`)) : [];
     }),
 });
 
@@ -253,8 +253,8 @@ export const kafkaInput = defineListSection({
       const needed = (["brokers", "topics"] as const).filter((key) => element[key].length === 0);
       const pair = keyPairProblem(element);
       return [
-        ...needed.map((key) => `kafka-input: must specify ${key}`),
-        ...(pair === undefined ? [] : [`kafka-input: ${pair}`]),
+        ...needed.map((key) => inSection(`must specify ${key}`)),
+        ...(pair === undefined ? [] : [inSection(pair)]),
       ];
     }),
 });

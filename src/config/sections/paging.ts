@@ -20,7 +20,7 @@ export const bigpanda = defineSection({
       doc: "Event data to send as attributes: tags, fields or both.",
     }),
   },
-  validate: ([element]) => needs("bigpanda", element, ["url", "app-key", "token"]),
+  validate: ([element]) => needs(element, ["url", "app-key", "token"]),
 });
 
 export const opsgenie = defineSection({
@@ -36,7 +36,7 @@ export const opsgenie = defineSection({
     recovery_url: text("https://api.opsgenie.com/v1/json/alert/note"),
     global: globalField(),
   },
-  validate: ([element]) => needs("opsgenie", element, ["url", "recovery_url", "api-key"]),
+  validate: ([element]) => needs(element, ["url", "recovery_url", "api-key"]),
 });
 
 export const opsgenie2 = defineSection({
@@ -53,7 +53,7 @@ export const opsgenie2 = defineSection({
     global: globalField(),
     details: flag(),
   },
-  validate: ([element]) => needs("opsgenie2", element, ["url", "api-key"]),
+  validate: ([element]) => needs(element, ["url", "api-key"]),
 });
 
 export const pagerduty = defineSection({
@@ -66,7 +66,7 @@ export const pagerduty = defineSection({
     "service-key": text("", { redacted: true }),
     global: globalField(),
   },
-  validate: ([element]) => needs("pagerduty", element, ["url"]),
+  validate: ([element]) => needs(element, ["url"]),
 });
 
 export const pagerduty2 = defineSection({
@@ -79,7 +79,7 @@ export const pagerduty2 = defineSection({
     "routing-key": text("", { redacted: true }),
     global: globalField(),
   },
-  validate: ([element]) => needs("pagerduty2", element, ["url"]),
+  validate: ([element]) => needs(element, ["url"]),
 });
 
 export const pushover = defineSection({
@@ -92,7 +92,7 @@ export const pushover = defineSection({
     "user-key": text("", { redacted: true }),
     url: text("https://api.pushover.net/1/messages.json"),
   },
-  validate: ([element]) => needs("pushover", element, ["url", "token", "user-key"]),
+  validate: ([element]) => needs(element, ["url", "token", "user-key"]),
 });
 
 export const servicenow = defineSection({
@@ -108,7 +108,7 @@ export const servicenow = defineSection({
     global: globalField(),
     "state-changes-only": stateChangesOnlyField(),
   },
-  validate: ([element]) => needs("servicenow", element, ["url"]),
+  validate: ([element]) => needs(element, ["url"]),
 });
 
 export const victorops = defineSection({
@@ -123,7 +123,7 @@ export const victorops = defineSection({
     global: globalField(),
     "json-data": flag(),
   },
-  validate: ([element]) => needs("victorops", element, ["url"]),
+  validate: ([element]) => needs(element, ["url"]),
 });
 
 export const zenoss = defineSection({
@@ -149,5 +149,5 @@ export const zenoss = defineSection({
       Critical: text("Critical", { numbers: true, apiName: "critical" }),
     }),
   },
-  validate: ([element]) => needs("zenoss", element, ["url"]),
+  validate: ([element]) => needs(element, ["url"]),
 });

@@ -2,7 +2,7 @@
 
 import { SECOND } from "#lib/duration.ts";
 import { duration, flag, text, textMap, type ValuesOf } from "../field.ts";
-import { defineListSection, type Problem } from "../section.ts";
+import { defineListSection, inSection, type Problem } from "../section.ts";
 import { inEach, invalidUrl, isWebAddress, keyPairProblem, tlsClientFields } from "./shared.ts";
 
 const TIMEOUT = 30 * SECOND;
@@ -52,7 +52,7 @@ function* defaults(elements: readonly PrometheusConfig[]): Generator<Problem, vo
 function named(elements: readonly PrometheusConfig[]): Iterable<Problem> {
   const seen = new Set<string>();
   return inEach(elements, ({ name }) => {
-    if (name === "") return "prometheus: must specify name";
+    if (name === "") return inSection("must specify name");
     if (seen.has(name)) return `two [[prometheus]] have the name ${JSON.stringify(name)}`;
     seen.add(name);
     return undefined;

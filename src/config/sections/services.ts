@@ -2,7 +2,7 @@
 
 import { HOUR } from "#lib/duration.ts";
 import { duration, flag, text, texts } from "../field.ts";
-import { defineSection } from "../section.ts";
+import { defineSection, inSection } from "../section.ts";
 import { globalField, needs, stateChangesOnlyField, tlsClientFields } from "./shared.ts";
 
 const global = { global: globalField(), "state-changes-only": stateChangesOnlyField() };
@@ -32,7 +32,7 @@ export const alertmanager = defineSection({
   },
   validate: ([element]) =>
     element?.enabled === true && element.urls.length === 0
-      ? "alertmanager: must specify urls"
+      ? inSection("must specify urls")
       : undefined,
 });
 
@@ -41,7 +41,7 @@ export const googlechat = defineSection({
   doc: "Connection to a Google Chat space.",
   overridable: true,
   fields: { enabled: flag(), url: text("", { redacted: true }), thread: text(), ...global },
-  validate: ([element]) => needs("googlechat", element, ["url"]),
+  validate: ([element]) => needs(element, ["url"]),
 });
 
 export const jsm = defineSection({
@@ -60,7 +60,7 @@ export const jsm = defineSection({
     details: flag(),
     ...global,
   },
-  validate: ([element]) => needs("jsm", element, ["url", "api-key"]),
+  validate: ([element]) => needs(element, ["url", "api-key"]),
 });
 
 export const mattermost = defineSection({
@@ -76,7 +76,7 @@ export const mattermost = defineSection({
     ...global,
     ...tlsClientFields,
   },
-  validate: ([element]) => needs("mattermost", element, ["url"]),
+  validate: ([element]) => needs(element, ["url"]),
 });
 
 export const ntfy = defineSection({
@@ -98,7 +98,7 @@ export const ntfy = defineSection({
     ...global,
     ...tlsClientFields,
   },
-  validate: ([element]) => needs("ntfy", element, ["url"]),
+  validate: ([element]) => needs(element, ["url"]),
 });
 
 export const sensugo = defineSection({
@@ -115,7 +115,7 @@ export const sensugo = defineSection({
     ...global,
     ...tlsClientFields,
   },
-  validate: ([element]) => needs("sensugo", element, ["url", "api-key"]),
+  validate: ([element]) => needs(element, ["url", "api-key"]),
 });
 
 export const sns = defineSection({
@@ -133,7 +133,7 @@ export const sns = defineSection({
     subject: text("", { doc: "Subject line for email subscribers. Supports templates." }),
     ...global,
   },
-  validate: ([element]) => needs("sns", element, ["access-key-id", "secret-access-key"]),
+  validate: ([element]) => needs(element, ["access-key-id", "secret-access-key"]),
 });
 
 export const twilio = defineSection({
@@ -166,12 +166,12 @@ export const twilio = defineSection({
     const isSigned = element["auth-token"] !== "";
     const hasSender = element["messaging-service-sid"] !== "";
     return [
-      ...needs("twilio", element, ["url", "account-sid"]),
-      ...(element["api-key"] !== "" ? needs("twilio", element, ["api-key-secret"]) : []),
+      ...needs(element, ["url", "account-sid"]),
+      ...(element["api-key"] !== "" ? needs(element, ["api-key-secret"]) : []),
       ...(isSigned || element["api-key"] !== ""
         ? []
-        : ["twilio: must specify auth-token or api-key"]),
-      ...(hasSender ? [] : needs("twilio", element, ["from"])),
+        : [inSection("must specify auth-token or api-key")]),
+      ...(hasSender ? [] : needs(element, ["from"])),
     ];
   },
 });
@@ -188,5 +188,5 @@ export const webex = defineSection({
     "to-person-email": text(),
     ...global,
   },
-  validate: ([element]) => needs("webex", element, ["url", "token"]),
+  validate: ([element]) => needs(element, ["url", "token"]),
 });

@@ -3,7 +3,7 @@
 import { SECOND } from "#lib/duration.ts";
 import { splitAtPort } from "#lib/host-port.ts";
 import { duration, type Field, flag, text, textMap, texts } from "../field.ts";
-import { listed, type Problem, type Problems } from "../section.ts";
+import { inSection, listed, type Problem, type Problems } from "../section.ts";
 
 /** The TLS client options that all outgoing connections share. */
 export const tlsClientFields = {
@@ -104,15 +104,14 @@ interface Switch {
   readonly enabled: boolean;
 }
 
-/** `SECTION: must specify KEY` for each key that is empty while the section is enabled. */
+/** Reports each of the keys that is empty while the section is enabled. */
 export function needs<T extends Switch>(
-  section: string,
   element: T | undefined,
   keys: readonly (keyof T)[],
-): readonly string[] {
+): readonly Problem[] {
   if (element?.enabled !== true) return [];
   const missing = keys.filter((key) => element[key] === "");
-  return missing.map((key) => `${section}: must specify ${String(key)}`);
+  return missing.map((key) => inSection(`must specify ${String(key)}`));
 }
 
 const SIZES: Readonly<Record<string, number>> = { "": 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3 };

@@ -3,7 +3,7 @@
 import { isAbsolute } from "node:path";
 import { SECOND } from "#lib/duration.ts";
 import { duration, flag, integer, table, text, textMap, texts, type ValuesOf } from "../field.ts";
-import { defineListSection, defineSection } from "../section.ts";
+import { defineListSection, defineSection, inSection } from "../section.ts";
 import {
   addressProblem,
   globalField,
@@ -48,7 +48,7 @@ export const httppost = defineListSection({
   fields: httppostFields,
   validate: (elements) =>
     inEach(elements, (element) => {
-      if (element.endpoint === "") return "httppost: must specify endpoint";
+      if (element.endpoint === "") return inSection("must specify endpoint");
       const name = JSON.stringify(element.endpoint);
       return [
         element.url === "" ? `httppost ${name}: must specify url` : undefined,
@@ -99,7 +99,7 @@ export const kafka = defineListSection({
   validate: (elements) =>
     inEach(elements, (element) => {
       if (!element.enabled) return undefined;
-      if (element.id === "") return "kafka: id must not be empty";
+      if (element.id === "") return inSection("id must not be empty");
       const name = `kafka ${JSON.stringify(element.id)}`;
       return [
         element.brokers.length === 0 ? "no brokers specified" : undefined,
@@ -129,13 +129,13 @@ export const mqtt = defineListSection({
   },
   *validate(elements) {
     const defaults = elements.filter((element) => element.enabled && element.default);
-    if (defaults.length > 1) yield "mqtt: only one broker may be set as default";
+    if (defaults.length > 1) yield inSection("only one broker may be set as default");
     const enabled = elements.filter((element) => element.enabled);
     if (enabled.length > 1 && defaults.length === 0)
-      yield "mqtt: one of the enabled brokers must be set as default";
+      yield inSection("one of the enabled brokers must be set as default");
     yield* inEach(elements, (element) => {
       if (!element.enabled) return undefined;
-      if (element.name === "") return "mqtt: must specify name";
+      if (element.name === "") return inSection("must specify name");
       const problem = element.url === "" ? "must specify url" : keyPairProblem(element);
       return problem === undefined ? undefined : `mqtt ${JSON.stringify(element.name)}: ${problem}`;
     });
@@ -190,14 +190,15 @@ export const smtp = defineSection({
   fields: smtpFields,
   *validate([element]) {
     if (element?.enabled !== true) return;
-    if (element.host === "") yield "smtp: host cannot be empty";
-    if (element.from === "") yield "smtp: must provide a 'from' address";
+    if (element.host === "") yield inSection("host cannot be empty");
+    if (element.from === "") yield inSection("must provide a 'from' address");
     const tokenUrl = element.oauth["token-url"];
     if (tokenUrl !== "" && !/^https?:\/\/./.test(tokenUrl))
-      yield `smtp: invalid oauth.token-url ${JSON.stringify(tokenUrl)}`;
-    if (tokenUrl !== "" && element.username === "") yield "smtp: oauth needs a username";
+      yield inSection(`invalid oauth.token-url ${JSON.stringify(tokenUrl)}`);
+    if (tokenUrl !== "" && element.username === "") yield inSection("oauth needs a username");
     for (const address of [...(element.from === "" ? [] : [element.from]), ...element.to])
-      if (!address.includes("@")) yield `smtp: invalid email address: ${JSON.stringify(address)}`;
+      if (!address.includes("@"))
+        yield inSection(`invalid email address: ${JSON.stringify(address)}`);
   },
 });
 
@@ -214,7 +215,7 @@ export const snmptrap = defineSection({
   validate([element]) {
     if (element?.enabled !== true) return undefined;
     const problem = addressProblem(element.addr);
-    return problem === undefined ? undefined : `snmptrap: invalid addr: ${problem}`;
+    return problem === undefined ? undefined : inSection(`invalid addr: ${problem}`);
   },
 });
 
@@ -224,5 +225,5 @@ export const sensu = defineSection({
   overridable: true,
   fields: { enabled: flag(), addr: text(), source: text("Kapacitor"), handlers: texts() },
   validate: ([element]) =>
-    element?.enabled === true && element.addr === "" ? "sensu: must specify addr" : undefined,
+    element?.enabled === true && element.addr === "" ? inSection("must specify addr") : undefined,
 });

@@ -6,7 +6,7 @@
 import { Type } from "@sinclair/typebox";
 import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
 import { MemberSchema } from "#cluster/rpc/wire-member.ts";
-import { Count, listOf, oneOf, Text } from "#lib/decoder.ts";
+import { Count, convert, listOf, oneOf, Text } from "#lib/decoder.ts";
 import { Inventory } from "../doctor/inventory.ts";
 import { FAULTS, MemberFacts, type MemberReport, PATH_CHECKS } from "../doctor/report.ts";
 
@@ -16,13 +16,20 @@ const Status = oneOf(["alive", "leaving", "suspect", "dead", "left", "removed"])
 const Clock = Type.Object({ to: MemberSchema, offsetMs: Type.Number(), errorMs: Type.Number() });
 const Audit = Type.Object({ records: Count, overdue: Count, deferred: Count, retrying: Count });
 
-const Check = Type.Object({
+const WireCheck = Type.Object({
   to: MemberSchema,
   check: oneOf(PATH_CHECKS),
   address: Text,
   ms: Type.Number(),
   fault: Type.Optional(oneOf(FAULTS)),
   detail: Text,
+  respondingId: Type.Optional(Text),
+});
+
+/** Released members name the responding member only in `detail`. */
+const Check = convert(WireCheck, (check) => {
+  const id = check.respondingId ?? /^member (\S+) answers there$/.exec(check.detail)?.[1];
+  return id === undefined ? check : { ...check, respondingId: id };
 });
 
 export const checkMembers = defineCall<null, MemberReport>({

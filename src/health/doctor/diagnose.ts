@@ -183,9 +183,9 @@ class Diagnosis {
   /** True if an unknown member responds at this member's address. */
   #isReplaced(id: MemberId): boolean {
     const seen = this.#checks.filter(({ to, check }) => to === id && check === "rpc");
-    const isStrange = ({ fault, detail }: PathCheck): boolean =>
-      fault === "other-member" && !this.#names.keys().some((known) => detail.includes(known));
-    return seen.length > 0 && seen.every(isStrange);
+    const isUnknown = ({ fault, respondingId = "" }: PathCheck): boolean =>
+      fault === "other-member" && !this.#names.has(respondingId);
+    return seen.length > 0 && seen.every(isUnknown);
   }
 
   #replacedProblem({ id, rpcAddress }: MemberView): Problem {

@@ -215,15 +215,16 @@ function missing(
     const names = namesIn(inventory);
     return names === undefined ? [] : [{ name, names: new Set(names) }];
   });
-  const groups = new Map<string, string[]>();
+  const groups = new Map<string, { readonly has: string; readonly names: string[] }>();
   for (const each of new Set(known.flatMap(({ names }) => [...names]))) {
     const having = known.filter(({ names }) => names.has(each)).map(({ name }) => name);
     if (having.length === known.length) continue;
     const key = having.join(", ");
-    groups.set(key, [...(groups.get(key) ?? []), each]);
+    const group = groups.get(key) ?? { has: having.length > 1 ? "have" : "has", names: [] };
+    group.names.push(each);
+    groups.set(key, group);
   }
-  return [...groups].map(([having, names]) => {
-    const has = having.includes(", ") ? "have" : "has";
+  return [...groups].map(([having, { has, names }]) => {
     const problem = `only ${having} ${has} the ${check}${names.length > 1 ? "s" : ""} ${few(names)}`;
     return { from: "all", to: having, check, problem, advice };
   });

@@ -215,9 +215,10 @@ function identityFault(
   facts: MemberFacts,
   id: MemberId,
   own: MemberFacts,
-): Pick<PathCheck, "fault" | "detail"> {
+): Pick<PathCheck, "fault" | "detail" | "respondingId"> {
   if (facts.id !== id) {
-    return { fault: "other-member", detail: `member ${facts.id} answers there` };
+    const detail = `member ${facts.id} answers there`;
+    return { fault: "other-member", detail, respondingId: facts.id };
   }
   if (facts.protocolMin > own.protocolMax || facts.protocolMax < own.protocolMin) {
     const spoken = `protocol ${facts.protocolMin} to ${facts.protocolMax}`;

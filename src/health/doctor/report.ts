@@ -42,6 +42,8 @@ export interface PathCheck {
   readonly fault?: Fault | undefined;
   /** The underlying error message. May be empty. */
   readonly detail: string;
+  /** With the fault `other-member`: the ID of the member that responded, if it is known. */
+  readonly respondingId?: string;
 }
 
 const KEYS_MAX = 1_000;

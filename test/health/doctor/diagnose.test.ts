@@ -118,14 +118,16 @@ describe("members that are gone", () => {
         [`${C} gossip-udp`]: "silent",
         [`${C} gossip-tcp`]: "refused",
         [`${C} rpc`]: "other-member",
-      }).map((check) => (check.fault === "other-member" ? { ...check, detail: answers } : check));
+      }).map((check) =>
+        check.fault === "other-member" ? { ...check, respondingId: answers } : check,
+      );
     const seen = (answers: string) => [
       report(A, { checks: found([B, C], answers) }),
       report(B, { checks: found([A, C], answers) }),
       { id: C, error: "the peer closed before its hello" },
     ];
     const members = view(viewed(A), viewed(B), viewed(C, "dead"));
-    expect(diagnose(members, seen("member dddddddd answers there"))).toEqual([
+    expect(diagnose(members, seen("dddddddd"))).toEqual([
       {
         from: "all",
         to: C,
@@ -134,7 +136,7 @@ describe("members that are gone", () => {
         advice: `kapacitorctl member remove ${C}; then kapacitorctl member add ${C}:9091`,
       },
     ]);
-    expect(lines(members, seen(`member ${B} answers there`)).length).toBeGreaterThan(1);
+    expect(lines(members, seen(B)).length).toBeGreaterThan(1);
   });
 
   test("a member with open ports that rejects everyone points to the keys", () => {
