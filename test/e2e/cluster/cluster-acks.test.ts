@@ -5,7 +5,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { FULL } from "#test/support/full.ts";
-import { quietPeriod, until } from "#test/support/until.ts";
+import { until } from "#test/support/until.ts";
 import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
@@ -58,10 +58,12 @@ test("a second person hears of what nobody has, once, and of its end", async () 
     const count = levelsOf("/second").filter((levels) => levels.length > 0).length;
     return count >= hosts.filter((host) => !isTaken(host)).length || count;
   });
-  await quietPeriod(2_000);
+  await cluster.allSent();
   await write("OK", 5, left);
-  await until("all is over", () => levelsOf("/second").flat().includes("OK"));
-  await quietPeriod(2_000);
+  await until("all is over", () =>
+    levelsOf("/second").every((levels) => levels.at(-1) !== "CRITICAL"),
+  );
+  await cluster.allSent();
   const expected = hosts.map((host) => (isTaken(host) ? [] : ["CRITICAL", "OK"]));
   expect(levelsOf("/second")).toEqual(expected);
 });

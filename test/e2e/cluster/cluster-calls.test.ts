@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { FakeTwilio } from "#test/handlers/fake-twilio.ts";
-import { found, quietPeriod, until } from "#test/support/until.ts";
+import { found, until } from "#test/support/until.ts";
 import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
@@ -71,7 +71,15 @@ test('a person\'s call takes a key as "I have it", and the next person is not ca
   run(1, "alert", "unack", "t", "db1");
   expect(await press()).toContain("This call has already acknowledged the alert.");
   run(1, "alert", "ack", "t", "db1", "-user", who);
-  const told = twilio.sent.length;
-  await quietPeriod(9_000);
-  expect(twilio.sent.slice(told)).toEqual([]);
+  const sentBefore = twilio.sent.length;
+  // An alert that begins now escalates later than the first would have.
+  const now = Math.ceil(Date.now() / 1000) - Number(point("", "OK", 0).split(" ")[2]) / 1e9;
+  await cluster.write(point("db2", "CRITICAL", now), cluster.members);
+  const since = () => twilio.sent.slice(sentBefore).map(({ form }) => form);
+  await until("the second alert reaches the next person", () =>
+    since().some((form) => form.get("To") !== call.form.get("To")),
+  );
+  await cluster.allSent();
+  const texts = since().map((form) => form.get("Body") ?? form.get("Twiml") ?? "");
+  expect(texts.filter((body) => !body.includes("db2 is CRITICAL"))).toEqual([]);
 });

@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { quietPeriod, until } from "#test/support/until.ts";
+import { until } from "#test/support/until.ts";
 import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { fakeClock, fakeClockProblem } from "../../../scripts/lab/fake-clock.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
@@ -139,10 +139,12 @@ test("who is on call is notified, then the next person, once each", async () => 
   await owner?.process.kill("SIGKILL");
   const left = cluster.members.filter((member) => member !== owner);
   await until("the second has heard", () => told(second).flat().length >= ALERTS - 1);
-  await quietPeriod(2_000);
+  await cluster.allSent();
   await raise("OK", 5, left);
-  await until("all is over", () => told(first).every((levels) => levels.includes("OK")));
-  await quietPeriod(1_500);
+  await until("all is over", () =>
+    [...told(first), ...told(second)].every((levels) => levels.at(-1) !== "CRITICAL"),
+  );
+  await cluster.allSent();
   const both = ["CRITICAL", "OK"];
   expect(told(first)).toEqual(hosts.map(() => both));
   expect(told(second)).toEqual(hosts.map((host) => (host === "host7" ? [] : both)));

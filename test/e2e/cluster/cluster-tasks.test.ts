@@ -7,7 +7,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { quietPeriod } from "#test/support/until.ts";
 import {
   type ClusterMember,
   DELAY_MS,
@@ -215,7 +214,7 @@ describe("three members that run each task twice", () => {
       isOver = true;
       await feed;
     }
-    await quietPeriod(500);
+    await cluster.allSent("ct");
     const received = cluster.webhook.received.map(({ time, level }) => `${time} ${level}`);
     // The first point said nothing new when the level was OK before.
     expect(received.sort()).toEqual(told.filter((key) => received.includes(key)).sort());

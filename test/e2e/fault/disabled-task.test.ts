@@ -4,7 +4,6 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { quietPeriod } from "#test/support/until.ts";
 import { Member, mustRun, until, Webhook } from "../../../scripts/lab/lab.ts";
 
 const undo: (() => unknown)[] = [];
@@ -41,14 +40,16 @@ test("a disabled task sends what it had to once it runs again, but for alerts th
   kapacitor("enable", "disk");
 
   webhook.hangs = () => true;
-  const lines = ["web1", "web2", "web3"].map(
-    (host) => `disk,host=${host} used=95 1700000000000000000`,
+  const write = async (lines: readonly string[]): Promise<void> => {
+    const response = await fetch(`${member.url}/kapacitor/v1/write?db=telegraf&rp=autogen`, {
+      method: "POST",
+      body: lines.join("\n"),
+    });
+    expect(response.status).toBe(204);
+  };
+  await write(
+    ["web1", "web2", "web3"].map((host) => `disk,host=${host} used=95 1700000000000000000`),
   );
-  const answer = await fetch(`${member.url}/kapacitor/v1/write?db=telegraf&rp=autogen`, {
-    method: "POST",
-    body: lines.join("\n"),
-  });
-  expect(answer.status).toBe(204);
   await until("the handler tries", () => webhook.requests > 0);
   kapacitor("disable", "disk");
   await member.kill("SIGKILL");
@@ -58,11 +59,17 @@ test("a disabled task sends what it had to once it runs again, but for alerts th
   expect(webhook.received).toEqual([]);
   kapacitor("enable", "disk");
   await until("the others are sent", () => webhook.received.length >= 3 || webhook.received);
-  await quietPeriod(500);
-  expect(webhook.received.map(({ id, level }) => `${id} ${level}`).sort()).toEqual([
-    "web1 CRITICAL",
-    // The request that hung may have reached the receiver.
-    "web2 OK",
-    "web3 CRITICAL",
+  // The events of an alert are sent in order, so a duplicate would arrive before these.
+  const later = ["web1 used=5", "web2 used=95", "web3 used=5"];
+  await write(later.map((line) => `disk,host=${line} ${Date.now() + 1_000}000000`));
+  const sent = (host: string) =>
+    webhook.received.filter(({ id }) => id === host).map(({ level }) => level);
+  const last = () => ["web1", "web2", "web3"].map((host) => sent(host).at(-1)).join();
+  await until("the later events are sent", () => last() === "OK,CRITICAL,OK" || last());
+  expect(["web1", "web2", "web3"].map(sent)).toEqual([
+    ["CRITICAL", "OK"],
+    // The request that hung may have reached the receiver, so the recovery is sent.
+    ["OK", "CRITICAL"],
+    ["CRITICAL", "OK"],
   ]);
 });

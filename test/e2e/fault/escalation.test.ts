@@ -5,7 +5,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { FULL } from "#test/support/full.ts";
-import { quietPeriod, until } from "#test/support/until.ts";
+import { until } from "#test/support/until.ts";
 import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 import { NetLab, netLabProblem } from "../../../scripts/lab/net-lab.ts";
@@ -71,7 +71,7 @@ test.skipIf(problem !== undefined)("a stop and a cut cost no step, and add none"
     const count = waiting.filter((host) => heard.get(host)?.at(-1) === "OK").length;
     return count === waiting.length || count;
   });
-  await quietPeriod(2_000);
+  await cluster.allSent();
   const expected = HOSTS.map((host) => (isTaken(host) ? [] : ["CRITICAL", "CRITICAL", "OK"]));
   expect(HOSTS.map((host) => heard.get(host) ?? [])).toEqual(expected);
 });
