@@ -272,6 +272,24 @@ function checkRpcCalls(): void {
   }
 }
 
+/**
+ * Scripts must not import tests, because the type checker would follow the import. Tests are not
+ * type-checked, so their imports are verified here.
+ */
+function checkScriptsAndTests(): void {
+  for (const file of [...filesBelow("scripts"), ...filesBelow("test")]) {
+    for (const [, path = ""] of readFileSync(file, "utf8").matchAll(LOCAL_IMPORT)) {
+      const target = /^#(test|scripts)\//.test(path) ? path.slice(1) : targetOf(file, path);
+      if (!existsSync(target)) findings.push(`${file}: imports ${path}, which does not exist`);
+      if (file.startsWith("scripts/") && target.startsWith("test/")) {
+        findings.push(`${file}: scripts may not import tests (${path})`);
+      }
+    }
+  }
+}
+
+const LOCAL_IMPORT = /^(?:import|export|\}) (?:[^"\n]* )?from "([#.][^"]+)"/gm;
+
 /** Every file that a comment mentions must exist. A suffix of its path is enough. */
 function checkCommentPaths(): void {
   const all = ["src", "test", "scripts", "docs"].flatMap(allBelow).concat(readdirSync("."));
@@ -358,6 +376,7 @@ export function checkStructure(write: boolean): {
   }
   for (const folder of REGISTRIES) checkRegistry(folder, imported);
   checkRpcCalls();
+  checkScriptsAndTests();
   checkCitedPaths();
   checkCommentPaths();
   updateImportTable(dependencies, write);

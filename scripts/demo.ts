@@ -7,9 +7,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startInfluxd } from "../test/support/influxd.ts";
 import { scriptArguments } from "./arguments.ts";
 import { build } from "./build.ts";
+import { startInfluxd } from "./lab/influxd.ts";
 import { CPU_TASK, CpuFeed, keyOf, Member, mustRun, until, Webhook, write } from "./lab/lab.ts";
 
 const { flags } = scriptArguments({

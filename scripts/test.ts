@@ -11,10 +11,10 @@
 
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { logsOf } from "#test/support/daemon-log.ts";
 import { scriptArguments } from "./arguments.ts";
 import { build } from "./build.ts";
 import { checkStructure } from "./check-structure.ts";
+import { logsOf } from "./lab/daemon-log.ts";
 import { installServers } from "./lib/servers.ts";
 import { readReport, slowest, type TestReport } from "./lib/test-report.ts";
 

@@ -3,9 +3,9 @@
  * rule over many series against a Prometheus mock.
  */
 
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "../lab/influxd.ts";
 import { until } from "../lab/lab.ts";
+import { PrometheusMock } from "../lab/prometheus-mock.ts";
 import { drive, type Prepared } from "./bench-client.ts";
 import { BenchDaemon, DATABASE } from "./bench-daemon.ts";
 import type { Figures, Measurement } from "./bench-figures.ts";

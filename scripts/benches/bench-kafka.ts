@@ -4,13 +4,13 @@
  * keeps 5 MB of a partition, so there are many.
  */
 
-import { bodies } from "#test/bench/scenario-data.ts";
-import { type KafkaMock, kafkaMissing, startKafka } from "#test/support/kafka/mock.ts";
+import { type KafkaMock, kafkaMissing, startKafka } from "../lab/kafka-mock.ts";
 import { BenchDaemon, type Counters, DATABASE } from "./bench-daemon.ts";
 import type { Figures, Measurement } from "./bench-figures.ts";
 import { sizeOf } from "./bench-load.ts";
 import { Receiver } from "./bench-receiver.ts";
 import { counter, SCENARIOS, type Written } from "./bench-scenarios.ts";
+import { bodies } from "./scenario-data.ts";
 
 const TOPIC = "bench";
 const PARTITIONS = 64;

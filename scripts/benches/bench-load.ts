@@ -6,12 +6,12 @@
  * deterministic. A round with unexpected counters fails.
  */
 
-import { type BodyOptions, bodies } from "#test/bench/scenario-data.ts";
 import { type Drive, drive, type Feed, type Prepared, post } from "./bench-client.ts";
 import { BenchDaemon, DATABASE } from "./bench-daemon.ts";
 import { type Figures, type Measurement, quantile } from "./bench-figures.ts";
 import { Receiver } from "./bench-receiver.ts";
 import { counter, type Data, SCENARIOS, type Scenario, type Written } from "./bench-scenarios.ts";
+import { type BodyOptions, bodies } from "./scenario-data.ts";
 
 const CONNECTIONS = 4;
 export const WRITE_PATH = `/kapacitor/v1/write?db=${DATABASE}&rp=autogen&precision=ns`;

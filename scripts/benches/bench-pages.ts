@@ -3,7 +3,7 @@
  * replays them from 100 clients.
  */
 
-import { browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
+import { browserMissing, openBrowser, openPage } from "../lab/browser.ts";
 import { BenchDaemon } from "./bench-daemon.ts";
 import type { Figures, Measurement } from "./bench-figures.ts";
 import { WRITE_PATH } from "./bench-load.ts";

@@ -7,7 +7,6 @@
  * requests and keep-alive connections.
  */
 
-import { HANG_MS } from "#test/support/until.ts";
 import {
   type ClusterMember,
   expected,
@@ -16,6 +15,7 @@ import {
   type TestCluster,
 } from "../lab/cluster-lab.ts";
 import { runWhileServing } from "../lab/lab.ts";
+import { HANG_MS } from "../lab/time-limits.ts";
 import { ConnectionPool, post } from "./bench-client.ts";
 
 /** Write timeout. Hanging writes would exhaust this process's connections. */

@@ -20,8 +20,8 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { RUNTIME_ENVIRONMENT } from "#cli/process/runtime-environment.ts";
-import { daemonLog } from "#test/support/daemon-log.ts";
-import { until } from "#test/support/until.ts";
+import { daemonLog } from "./daemon-log.ts";
+import { until } from "./until.ts";
 
 export { until };
 

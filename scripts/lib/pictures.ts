@@ -8,8 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
-import { type LoneDaemon, startLone } from "#test/e2e/lone-daemon.ts";
-import { CHROMIUM, openBrowser } from "#test/support/browser.ts";
+import { CHROMIUM, openBrowser } from "../lab/browser.ts";
+import { type LoneDaemon, startLone } from "../lab/lone-daemon.ts";
 
 const FOLDER = "docs/pictures";
 const WIDTH = 1120;

@@ -16,10 +16,10 @@ import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { SeriesTable } from "#model/series-table.ts";
+import { bodies } from "#scripts/benches/scenario-data.ts";
 import { POST } from "../support/engine.ts";
 import { FakeAlerts } from "../support/fake-alerts.ts";
 import { FakeIoPorts } from "../support/fake-ports.ts";
-import { bodies } from "./scenario-data.ts";
 
 interface Scenario {
   readonly measurements: readonly string[];

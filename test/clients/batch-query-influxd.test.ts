@@ -8,8 +8,8 @@ import { systemClock } from "#daemon/process/system.ts";
 import type { ResultSeries } from "#engine/io-ports.ts";
 import { SECOND } from "#lib/duration.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
 import { allPoints } from "#test/support/fake-ports.ts";
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 
 const missing = influxdMissing();
 const START_S = 1_600_000_000;

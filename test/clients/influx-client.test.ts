@@ -15,8 +15,8 @@ import { columnStrings, parseCellTime, parseResponse } from "#clients/influx/res
 import { systemClock } from "#daemon/process/system.ts";
 import type { Clock } from "#lib/clock.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
 import { pointsOf } from "#test/support/fake-ports.ts";
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 import { freePort } from "../../scripts/lab/lab.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -9,7 +9,7 @@ import {
   type TopicPartition,
 } from "#clients/kafka/sticky-assigner.ts";
 import { systemClock } from "#daemon/process/system.ts";
-import { type KafkaMock, kafkaMissing, startKafka } from "#test/support/kafka/mock.ts";
+import { type KafkaMock, kafkaMissing, startKafka } from "#scripts/lab/kafka-mock.ts";
 import { Reader } from "#test/support/kafka/wire.ts";
 import { until } from "#test/support/until.ts";
 

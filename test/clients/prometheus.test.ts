@@ -4,10 +4,10 @@ import { afterAll, beforeEach, describe, expect, test } from "bun:test";
 import { listPrometheusNames, queryPrometheus } from "#clients/prometheus/prometheus.ts";
 import { SeriesSplitter } from "#clients/prometheus/series-splitter.ts";
 import { systemClock } from "#daemon/process/system.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { allPoints } from "#test/support/fake-ports.ts";
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
 
 const mock = new PrometheusMock();
 afterAll(() => mock.close());

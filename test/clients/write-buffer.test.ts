@@ -12,8 +12,8 @@ import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo, silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { formatPoint } from "#model/line-protocol/format.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
 import fc from "#test/support/fc.ts";
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 import { point } from "#test/support/points.ts";
 
 const target: WriteTarget = { db: "d", rp: "", precision: "ns", consistency: "" };

@@ -16,10 +16,10 @@ import { type Clock, VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { SeriesTable } from "#model/series-table.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
 import { FakeAlerts } from "#test/support/fake-alerts.ts";
 import { FakeUdfs, LONE_DUTIES } from "#test/support/fake-ports.ts";
 import { sized } from "#test/support/full.ts";
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 import { until as eventually } from "#test/support/until.ts";
 
 const missing = influxdMissing();

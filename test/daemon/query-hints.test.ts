@@ -8,8 +8,8 @@ import { loadConfig } from "#config/load.ts";
 import { PrometheusQueries } from "#daemon/adapters/prometheus-queries.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { queryHints } from "#tasks/lint/query-hints.ts";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 
 const mock = new PrometheusMock();

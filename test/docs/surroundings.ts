@@ -6,7 +6,7 @@
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { SmtpSink } from "#test/support/smtp-sink.ts";
 import { BINARY, freePort, Member } from "../../scripts/lab/lab.ts";
 import { runPage } from "./session.ts";

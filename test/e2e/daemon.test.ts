@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RUNTIME_ENVIRONMENT } from "#cli/process/runtime-environment.ts";
+import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { notifySocket } from "#test/cli/process/notify-socket.ts";
 import { NOBODY } from "#test/support/nobody.ts";
 import {
@@ -19,7 +20,6 @@ import {
   Webhook,
   write,
 } from "../../scripts/lab/lab.ts";
-import { startLone } from "./lone-daemon.ts";
 
 const undo: (() => unknown)[] = [];
 afterEach(async () => {

@@ -8,7 +8,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { influxdMissing, startInfluxd } from "#test/support/influxd.ts";
+import { influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
 import {
   CPU_TASK,
   CpuFeed,

@@ -4,10 +4,10 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { TestCluster } from "../../scripts/lab/cluster-lab.ts";
 import { mustRun, until } from "../../scripts/lab/lab.ts";
 import { FULL } from "../support/full.ts";
-import { startLone } from "./lone-daemon.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-on-call-"));
 let cluster: TestCluster;

@@ -4,8 +4,8 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type LoneDaemon, refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "../../scripts/lab/lab.ts";
-import { type LoneDaemon, refusedLone, startLone } from "./lone-daemon.ts";
 
 const AGENT = join(import.meta.dir, "..", "udf", "agent.ts");
 const directories: string[] = [];

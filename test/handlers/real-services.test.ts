@@ -5,10 +5,10 @@ import { chownSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync }
 import { join } from "node:path";
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
 import { freePort } from "../../scripts/lab/lab.ts";
 import { delivery } from "../alert/support.ts";
 import { EVENTS } from "../conformance/events.ts";
-import { missingProgram, type RealServer, startServer } from "../support/real-server.ts";
 import { until } from "../support/until.ts";
 import { open, send, services } from "./support.ts";
 

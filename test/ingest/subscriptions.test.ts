@@ -10,7 +10,7 @@ import { VirtualClock } from "#lib/clock.ts";
 import { MINUTE, SECOND } from "#lib/duration.ts";
 import { logTo, silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
 import { found } from "#test/support/until.ts";
 import { freePort } from "../../scripts/lab/lab.ts";
 

@@ -18,10 +18,10 @@ import {
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { missingProgram } from "#scripts/lab/real-server.ts";
 import { printed } from "#test/docs/installs.ts";
 import { FULL } from "#test/support/full.ts";
 import { OwnNetwork } from "#test/support/own-network.ts";
-import { missingProgram } from "#test/support/real-server.ts";
 import { found, until } from "#test/support/until.ts";
 import manifest from "../../package.json" with { type: "json" };
 import { makeDeb, type PackageInput } from "../../scripts/packages/deb.ts";

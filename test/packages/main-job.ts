@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { daemonLog } from "#test/support/daemon-log.ts";
+import { daemonLog } from "#scripts/lab/daemon-log.ts";
 import { found, until } from "#test/support/until.ts";
 import { freePort } from "../../scripts/lab/lab.ts";
 

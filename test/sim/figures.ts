@@ -6,8 +6,8 @@
  * members at n = 100, which takes a minute; without sizes it is all that runs. Large sizes run in processes of their own with a small heap.
  */
 
+import { LARGE, SMALL_HEAP } from "#scripts/lab/small-heap.ts";
 import { type Figure, figuresOf, hourOf } from "./figures/figure-table.ts";
-import { LARGE, SMALL_HEAP } from "./world/small-heap.ts";
 
 const words = process.argv.slice(2);
 const seedsAt = words.indexOf("--seeds");

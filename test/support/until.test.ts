@@ -4,8 +4,8 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { logsOf } from "#scripts/lab/daemon-log.ts";
 import { readReport, slowest } from "../../scripts/lib/test-report.ts";
-import { logsOf } from "./daemon-log.ts";
 import { found, until } from "./until.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "until-"));

@@ -10,10 +10,9 @@
 
 import { resolve } from "node:path";
 import { errorMessage } from "#lib/errors.ts";
-import { SMALL_HEAP } from "../../../test/sim/world/small-heap.ts";
+import { SMALL_HEAP } from "../../lab/small-heap.ts";
 import { type CaseName, mean, middle, notMeasured, printHeader, report } from "./gossip-table.ts";
 import { LiveGossip } from "./live-gossip.ts";
-import { simulatedSilence } from "./simulated-gossip.ts";
 
 /** Of a cluster of real members, milliseconds; together below six minutes. */
 const LIMITS = {
@@ -75,7 +74,7 @@ export async function benchGossip(bench: GossipBench): Promise<number> {
   let missed = 0;
   for (const n of bench.members) {
     missed += await live(n, bench.busy);
-    missed += simulatedSilence(n);
+    missed += await simulated(n, SIMULATED_LIMIT_MS, "silence");
   }
   const end = performance.now() + SIMULATED_LIMIT_MS;
   for (const n of bench.simulated) missed += await simulated(n, end - performance.now());
@@ -214,10 +213,10 @@ function most(rounds: Rounds<number>): number {
  * One size in a process of its own, which is killed at the limit; its rows are on the way out by
  * then.
  */
-async function simulated(n: number, limitMs: number): Promise<number> {
+async function simulated(n: number, limitMs: number, rows = "all"): Promise<number> {
   const began = performance.now();
-  const script = resolve(import.meta.dir, "simulated-gossip.ts");
-  const child = Bun.spawn([process.execPath, script, String(n)], {
+  const script = resolve(import.meta.dir, "../../../test/bench/simulated-gossip.ts");
+  const child = Bun.spawn([process.execPath, script, String(n), rows], {
     stdin: "ignore",
     stdout: "inherit",
     stderr: "inherit",

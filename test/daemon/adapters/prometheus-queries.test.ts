@@ -8,7 +8,7 @@ import { loadConfig } from "#config/load.ts";
 import { checkSource } from "#daemon/adapters/check-source.ts";
 import { PrometheusQueries } from "#daemon/adapters/prometheus-queries.ts";
 import { systemClock } from "#daemon/process/system.ts";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 
 const mock = new PrometheusMock();

@@ -5,7 +5,7 @@ import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, writeFileSy
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { daemonLog } from "#test/support/daemon-log.ts";
+import { daemonLog } from "#scripts/lab/daemon-log.ts";
 import { until } from "#test/support/until.ts";
 import { BINARY, cli, freePort } from "../../../scripts/lab/lab.ts";
 

@@ -4,9 +4,9 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type LoneDaemon, refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
 import { COPIED_AT_ONCE_BYTES } from "#storage/limits.ts";
 import { cli, mustRun, until } from "../../../scripts/lab/lab.ts";
-import { type LoneDaemon, refusedLone, startLone } from "../lone-daemon.ts";
 
 const V1 = "/kapacitor/v1";
 const SECRET = "key-0a1b2c3d";

@@ -4,9 +4,9 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
 import { quietPeriod } from "#test/support/until.ts";
 import { mustRun, until } from "../../../scripts/lab/lab.ts";
-import { refusedLone, startLone } from "../lone-daemon.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-disk-"));
 const disks: SmallDisk[] = [];

@@ -4,8 +4,8 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { mustRun, until } from "../../../scripts/lab/lab.ts";
-import { startLone } from "../lone-daemon.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-lookups-"));
 afterAll(() => rmSync(scratch, { recursive: true }));

@@ -7,7 +7,8 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { SignJWT } from "jose";
-import { influxdMissing } from "#test/support/influxd.ts";
+import { influxdMissing } from "#scripts/lab/influxd.ts";
+import { type LoneDaemon, type LoneOptions, startLone } from "#scripts/lab/lone-daemon.ts";
 import { cli, mustRun, until } from "../../../scripts/lab/lab.ts";
 import {
   cleanUp,
@@ -16,7 +17,6 @@ import {
   subscriptions,
   undo,
 } from "../influxdb/influx-lab.ts";
-import { type LoneDaemon, type LoneOptions, startLone } from "../lone-daemon.ts";
 
 afterEach(cleanUp);
 

@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Influxd, startInfluxd } from "#test/support/influxd.ts";
+import { type Influxd, startInfluxd } from "#scripts/lab/influxd.ts";
 import { Member, type MemberOptions, mustRun, until } from "../../../scripts/lab/lab.ts";
 
 /** Undone by `cleanUp`, last first. */

@@ -7,8 +7,8 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { formatTime } from "#lib/time.ts";
+import { influxdMissing } from "#scripts/lab/influxd.ts";
 import { FULL } from "#test/support/full.ts";
-import { influxdMissing } from "#test/support/influxd.ts";
 import { type Member, until } from "../../../scripts/lab/lab.ts";
 import { cleanUp, define, openDirectory, openInfluxd, openMember, shown } from "./influx-lab.ts";
 

@@ -5,7 +5,7 @@
 
 import { afterEach, describe, expect, test } from "bun:test";
 import { createSocket } from "node:dgram";
-import { influxdMissing } from "#test/support/influxd.ts";
+import { influxdMissing } from "#scripts/lab/influxd.ts";
 import { NOBODY } from "#test/support/nobody.ts";
 import { freePort, mustRun, until, Webhook } from "../../../scripts/lab/lab.ts";
 import {

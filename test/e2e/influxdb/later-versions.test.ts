@@ -7,8 +7,8 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { cli, mustRun, until } from "../../../scripts/lab/lab.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-influxdb-"));
 /** `METHOD path?query body` of requests with the right token, but for pings. */

@@ -4,10 +4,10 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "#test/support/until.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const missing = influxdMissing();
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-report-"));

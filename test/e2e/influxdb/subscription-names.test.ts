@@ -4,7 +4,7 @@
  */
 
 import { afterEach, describe, expect, test } from "bun:test";
-import { type Influxd, influxdMissing } from "#test/support/influxd.ts";
+import { type Influxd, influxdMissing } from "#scripts/lab/influxd.ts";
 import { cli, type Member, mustRun, until } from "../../../scripts/lab/lab.ts";
 import {
   cleanUp,

@@ -8,7 +8,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { browserMissing, LARGE_FONT, openBrowser, openPage } from "#test/support/browser.ts";
+import { browserMissing, LARGE_FONT, openBrowser, openPage } from "#scripts/lab/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 

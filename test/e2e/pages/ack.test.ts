@@ -13,9 +13,9 @@ import {
   browserMissing,
   openBrowser,
   openPage,
-} from "#test/support/browser.ts";
+} from "#scripts/lab/browser.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { found, until } from "#test/support/until.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const missing = browserMissing();
 const PHONE = { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true };

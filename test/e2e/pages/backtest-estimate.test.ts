@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
+import { browserMissing, openBrowser, openPage } from "#scripts/lab/browser.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 
 const missing = influxdMissing() ?? browserMissing();
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-quick-"));

@@ -11,9 +11,9 @@ import {
   browserMissing,
   openBrowser,
   openPage,
-} from "#test/support/browser.ts";
+} from "#scripts/lab/browser.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "#test/support/until.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const missing = browserMissing();
 const HOSTILE = `<img src=x onerror="document.title='run'">`;

@@ -5,7 +5,7 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Browser, Page } from "playwright-core";
-import { browserMissing, openBrowser } from "#test/support/browser.ts";
+import { browserMissing, openBrowser } from "#scripts/lab/browser.ts";
 import { until } from "#test/support/until.ts";
 import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 

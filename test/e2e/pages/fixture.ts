@@ -4,8 +4,8 @@
 
 import { rmSync } from "node:fs";
 import type { Browser } from "playwright-core";
-import { openBrowser } from "#test/support/browser.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
+import { openBrowser } from "#scripts/lab/browser.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 
 export interface UiFixture {
   readonly daemon: LoneDaemon;

@@ -10,10 +10,10 @@ import {
   browserMissing,
   openBrowser,
   openPage,
-} from "#test/support/browser.ts";
-import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
+} from "#scripts/lab/browser.ts";
+import { type Influxd, influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "#test/support/until.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const missing = browserMissing() ?? influxdMissing();
 const HOUR = 3_600_000;

@@ -11,7 +11,7 @@ import {
   LARGE_FONT,
   openBrowser,
   openPage,
-} from "#test/support/browser.ts";
+} from "#scripts/lab/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 

@@ -8,9 +8,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
-import { browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
+import { browserMissing, openBrowser, openPage } from "#scripts/lab/browser.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { FULL } from "#test/support/full.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const missing = browserMissing();
 const AWAY = "Kapacitor is not responding";

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { accessibilityViolations, browserMissing, openPage } from "#test/support/browser.ts";
+import { accessibilityViolations, browserMissing, openPage } from "#scripts/lab/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 

@@ -5,7 +5,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { accessibilityViolations, browserMissing, openPage } from "#test/support/browser.ts";
+import { accessibilityViolations, browserMissing, openPage } from "#scripts/lab/browser.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 
 const missing = browserMissing();

@@ -7,7 +7,7 @@ import {
   browserMissing,
   openBrowser,
   openPage,
-} from "#test/support/browser.ts";
+} from "#scripts/lab/browser.ts";
 import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { cli } from "../../../scripts/lab/lab.ts";
 

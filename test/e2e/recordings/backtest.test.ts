@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "#test/support/until.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-backtest-"));
 const SCRIPT = `stream|from().measurement('cpu')|alert().crit(lambda: "v" > 90.0).stateChangesOnly().topic('cpu')`;

@@ -6,7 +6,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { influxdMissing } from "#test/support/influxd.ts";
+import { influxdMissing } from "#scripts/lab/influxd.ts";
 import { type Member, mustRun, until } from "../../../scripts/lab/lab.ts";
 import { cleanUp, openDirectory, openInfluxd, openMember, shown } from "../influxdb/influx-lab.ts";
 

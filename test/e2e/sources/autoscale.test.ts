@@ -4,9 +4,9 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { CloudMock } from "#test/support/cloud/cloud-mock.ts";
 import { mustRun, until, write } from "../../../scripts/lab/lab.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-autoscale-"));
 let cloud: CloudMock;

@@ -1,8 +1,8 @@
 /** A rule is deleted on a member of a cluster: each handler that sent its alert sends the end once, also those of the script. */
 
 import { afterEach, expect, test } from "bun:test";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { backdateDeletions, deletionsResolved } from "#test/support/deletions.ts";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 import { sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";

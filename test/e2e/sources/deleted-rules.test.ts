@@ -1,7 +1,7 @@
 /** The end of open alerts when their rule is deleted, and their continuation when it moves or cannot be read. */
 
 import { afterEach, expect, test } from "bun:test";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 import { type RuleSite, ruleSite } from "./rule-site.ts";
 

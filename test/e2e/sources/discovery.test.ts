@@ -4,9 +4,9 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { DiscoveryMock } from "#test/support/cloud/discovery-mock.ts";
 import { mustRun, until } from "../../../scripts/lab/lab.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const SERVICES = ["azure", "consul", "ec2", "gce", "kubernetes", "marathon", "triton"];
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-discovery-"));

@@ -1,13 +1,13 @@
 /** The compiled daemon reads Kafka over TLS with SCRAM, and its log says which setting keeps it out. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { type KafkaMock, kafkaMissing, startKafka } from "#scripts/lab/kafka-mock.ts";
+import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { Authority } from "#test/cluster/rpc/certificates.ts";
-import { type KafkaMock, kafkaMissing, startKafka } from "#test/support/kafka/mock.ts";
 import { SecureBroker } from "#test/support/kafka/secure-broker.ts";
 import { expected, point, statistics, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { until } from "../../../scripts/lab/lab.ts";
 import { cleanUp, openDirectory, undo } from "../influxdb/influx-lab.ts";
-import { startLone } from "../lone-daemon.ts";
 
 const ACCOUNT = { username: "kapacitor", password: "correct horse" };
 

@@ -4,8 +4,8 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { type KafkaMock, kafkaMissing, startKafka } from "#scripts/lab/kafka-mock.ts";
 import { FULL, sized } from "#test/support/full.ts";
-import { type KafkaMock, kafkaMissing, startKafka } from "#test/support/kafka/mock.ts";
 import { type ClusterMember, statistics, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { until } from "../../../scripts/lab/lab.ts";
 

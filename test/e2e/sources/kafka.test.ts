@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type KafkaMock, kafkaMissing, startKafka } from "#test/support/kafka/mock.ts";
+import { type KafkaMock, kafkaMissing, startKafka } from "#scripts/lab/kafka-mock.ts";
 import {
   expected,
   type LevelName,

@@ -10,10 +10,10 @@ import {
   browserMissing,
   openBrowser,
   openPage,
-} from "#test/support/browser.ts";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
+} from "#scripts/lab/browser.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const missing = browserMissing();
 

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { freePort, mustRun, until } from "../../../scripts/lab/lab.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const program = Bun.which("prometheus");
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-prometheus-"));

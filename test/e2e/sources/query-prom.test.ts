@@ -4,11 +4,11 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { FULL } from "#test/support/full.ts";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
 import { prometheusMissing, startPrometheus } from "#test/support/prometheus/real-prometheus.ts";
 import { until } from "#test/support/until.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const undo: (() => unknown)[] = [];
 afterEach(async () => {

@@ -1,9 +1,9 @@
 /** Prometheus' rule files, by the program as it is shipped: what alerts, and what `/api/v1/rules` answers. */
 
 import { afterEach, expect, test } from "bun:test";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
+import type { LoneDaemon } from "#scripts/lab/lone-daemon.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
-import type { LoneDaemon } from "../lone-daemon.ts";
 import { ruleSite } from "./rule-site.ts";
 
 const undo: (() => unknown)[] = [];

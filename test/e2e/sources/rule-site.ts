@@ -3,8 +3,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { backdateDeletions } from "#test/support/deletions.ts";
-import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 export interface RuleSite {
   readonly daemon: LoneDaemon;

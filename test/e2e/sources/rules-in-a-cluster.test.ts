@@ -4,7 +4,7 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 import { sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";

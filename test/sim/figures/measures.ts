@@ -14,10 +14,10 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { SwimOptions } from "#cluster/swim/options.ts";
 import { HEADER_BYTES } from "#cluster/swim/packets/packet.ts";
 import { encodeSnapshot } from "#cluster/swim/snapshot.ts";
+import { LARGE } from "#scripts/lab/small-heap.ts";
 import { fakeCrypto } from "../world/fake-crypto.ts";
 import { CALM } from "../world/network.ts";
 import type { SimMember } from "../world/sim-member.ts";
-import { LARGE } from "../world/small-heap.ts";
 import { Village } from "../world/village.ts";
 
 /** Bytes of a seal at the end of a packet. */

@@ -5,7 +5,7 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { missingProgram, type RealServer, startServer } from "#test/support/real-server.ts";
+import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
 import { freePort } from "../../../scripts/lab/lab.ts";
 
 const EXPORTER = "prometheus-node-exporter";

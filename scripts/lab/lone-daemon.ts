@@ -4,8 +4,8 @@
 
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { daemonLog } from "#test/support/daemon-log.ts";
-import { BINARY, freePort, until } from "../../scripts/lab/lab.ts";
+import { daemonLog } from "./daemon-log.ts";
+import { BINARY, freePort, until } from "./lab.ts";
 
 export interface LoneOptions {
   readonly directory: string;

@@ -8,7 +8,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "../../scripts/lab/lab.ts";
+import { freePort } from "./lab.ts";
 import { until } from "./until.ts";
 
 export class InfluxdMissing extends Error {

@@ -1,7 +1,9 @@
 /** Timeouts that detect hung tests. They depend on the kind of test file that is running. */
 
 import { relative, resolve } from "node:path";
-import { FULL } from "./full.ts";
+
+/** True under `./scripts/test --full`. */
+export const FULL = process.env["KAPACITOR_TEST_FULL"] === "1";
 
 const UNIT_TEST = /^test\/(?!(bench|docs|e2e|packages|released|sim)\/).*\.test\.ts$/;
 const isQuick = !FULL && UNIT_TEST.test(relative(resolve(import.meta.dir, "../.."), Bun.main));

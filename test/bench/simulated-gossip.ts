@@ -1,10 +1,11 @@
 /**
- * The rows of `bench gossip` that are simulated. As a program, `bun
- * scripts/benches/gossip/simulated-gossip.ts N`: all rows of one size, and the number of missed
- * musts as exit code; in a process of its own, so that its memory is known and bounded.
+ * Measures the simulated rows of `./scripts/bench gossip` for one cluster size. Usage: `bun
+ * test/bench/simulated-gossip.ts N [silence]`. The exit code is the number of missed targets. Each
+ * size gets its own process, so that its memory can be measured.
  */
 
 import { readFileSync } from "node:fs";
+import { mean, middle, report, worst } from "#scripts/benches/gossip/gossip-table.ts";
 import {
   calm,
   detection,
@@ -15,9 +16,8 @@ import {
   pauseMarks,
   quietTraffic,
   spread,
-} from "../../../test/sim/figures/measures.ts";
-import type { Village } from "../../../test/sim/world/village.ts";
-import { mean, middle, report, worst } from "./gossip-table.ts";
+} from "../sim/figures/measures.ts";
+import type { Village } from "../sim/world/village.ts";
 
 /**
  * Up to this size as many silences are taken as a 99th of a hundred needs: 100 of each of three
@@ -27,7 +27,7 @@ const MANY_UP_TO = 100;
 const SEEDS = [1, 2, 3];
 
 /** Detection of hosts that fall silent, which no real process can do alone. */
-export function simulatedSilence(n: number): number {
+function simulatedSilence(n: number): number {
   const took = SEEDS.flatMap((seed) => silences(formed(n, seed).village, 100));
   return report("silentMean", n, mean(took)) + report("silent", n, worst(took));
 }
@@ -75,4 +75,5 @@ function peakMegabytes(): number {
   return Math.round((Number(kilobytes) * 1_024) / 1e6);
 }
 
-if (import.meta.main) process.exit(simulated(Number(process.argv[2])));
+const [, , size, rows] = process.argv;
+process.exit((rows === "silence" ? simulatedSilence : simulated)(Number(size)));

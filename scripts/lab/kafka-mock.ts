@@ -1,7 +1,7 @@
 /** A Kafka cluster for a test, and kcat to write to it: see `mock-process.ts`. */
 
 import { join } from "node:path";
-import { missingProgram } from "../real-server.ts";
+import { missingProgram } from "./real-server.ts";
 
 export interface KafkaMock {
   readonly address: string;
@@ -24,7 +24,7 @@ const DELAY_MS = 20;
 
 /** `topics`: name → partitions. */
 export async function startKafka(topics: Readonly<Record<string, number>>): Promise<KafkaMock> {
-  const script = join(import.meta.dir, "mock-process.ts");
+  const script = join(import.meta.dir, "kafka-mock-process.ts");
   const names = Object.entries(topics).map(([name, partitions]) => `${name}:${partitions}`);
   const child = Bun.spawn([process.execPath, script, String(DELAY_MS), ...names], {
     stdin: "pipe",
