@@ -3,7 +3,7 @@
 export interface ScriptHelp {
   readonly name: string;
   readonly description: string;
-  /** Flag or positional → what it does. */
+  /** The help text of each flag and positional argument. */
   readonly arguments: Readonly<Record<string, string>>;
 }
 
@@ -12,7 +12,7 @@ export interface ParsedArguments {
   readonly rest: readonly string[];
 }
 
-/** Prints help and exits on `--help`; exits 2 on a flag that `help` does not name. */
+/** Prints the help and exits on `--help`. Exits with code 2 on an unknown flag. */
 export function scriptArguments(help: ScriptHelp): ParsedArguments {
   const flags = new Set<string>();
   const rest: string[] = [];

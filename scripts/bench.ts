@@ -21,7 +21,7 @@ interface Figure {
   readonly limit: string;
 }
 
-/** Milliseconds of `kapacitor version` as a whole process. */
+/** Measures the run time of the `kapacitor version` process, in ms. */
 function versionRounds(): Figure {
   const values: number[] = [];
   for (let i = 0; i < ROUNDS; i++) {

@@ -30,7 +30,9 @@ export interface BuildOptions {
   readonly outfile?: string;
   /** The runtime to embed when cross-compiling. */
   readonly runtime?: { readonly target: Bun.Build.CompileTarget; readonly path: string };
-  /** Source maps give stack traces source lines, but make up a sixth of our share of a package. */
+  /**
+   * Source maps add source lines to stack traces. They are a sixth of the size without the runtime.
+   */
   readonly sourcemap?: "inline" | "none";
 }
 
@@ -68,7 +70,7 @@ export async function build(options: BuildOptions = {}): Promise<BuildResult> {
   return { path: "dist/kapacitor", bytes: statSync("dist/kapacitor").size };
 }
 
-/** The same code without a runtime: `main.js` and its chunks in a folder. */
+/** Bundles the program without a runtime, as `main.js` and its chunks in a folder. */
 export async function bundle(outdir: string): Promise<void> {
   const result = await Bun.build({
     ...PROGRAM,

@@ -8,7 +8,7 @@
 
 import type { Socket } from "bun";
 
-/** A whole HTTP request and how many lines of line protocol are in it. */
+/** A complete HTTP request and the number of points in its body. */
 export interface Prepared {
   readonly bytes: Uint8Array;
   readonly lines: number;
@@ -19,7 +19,7 @@ export type Feed = Iterable<Prepared>;
 
 const ENCODER = new TextEncoder();
 
-/** POST of `body` to a path with query; the socket decides about the host. */
+/** Builds a POST request. `path` includes the query string. */
 export function post(path: string, body: Uint8Array, lines: number): Prepared {
   const head = ENCODER.encode(
     `POST ${path} HTTP/1.1\r\nHost: bench\r\nContent-Type: text/plain\r\n` +
@@ -33,12 +33,12 @@ export function post(path: string, body: Uint8Array, lines: number): Prepared {
 
 interface Answer {
   readonly status: number;
-  /** From `Retry-After`, ms; 0 when absent. */
+  /** The `Retry-After` header in ms, or 0 if it is absent. */
   readonly retryAfterMs: number;
   readonly body: string;
 }
 
-/** One connection, one request at a time. */
+/** A connection that carries one request at a time. */
 export class Connection {
   #socket: Socket | undefined;
   #request: Uint8Array = new Uint8Array();
@@ -50,7 +50,7 @@ export class Connection {
 
   private constructor() {}
 
-  /** Until either side has closed it. */
+  /** False once either side has closed the connection. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
@@ -120,7 +120,7 @@ export class ConnectionPool {
   readonly #timeoutMs: number;
   readonly #free: Connection[] = [];
 
-  /** The time-out is that of a request, connecting included. */
+  /** The timeout applies to each request, and includes connecting. */
   constructor(base: string, timeoutMs: number) {
     this.#base = base;
     this.#timeoutMs = timeoutMs;
@@ -162,7 +162,7 @@ export class ConnectionPool {
 }
 
 export interface DriveOptions {
-  /** Over all connections; as fast as possible when absent. */
+  /** The total rate of all connections. If absent, requests are sent as fast as possible. */
   readonly pointsPerSecond?: number;
   readonly stop?: () => boolean;
   /** Called for every response, with the request's latency in ms. */

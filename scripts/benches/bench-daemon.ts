@@ -1,7 +1,4 @@
-/**
- * The daemon that is measured: one member with an empty directory of its own, stopped and removed
- * at the end.
- */
+/** The daemon under test: a single member in a temporary directory, which is removed at the end. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,7 +9,7 @@ import { atExit, CPU_TICK_SECONDS, cpuSeconds, memoryMiB, resetPeak } from "./be
 export const DATABASE = "bench";
 const START_BOUND_MS = 60_000;
 
-/** Node → counter → value, as the task's `stats.node-stats` has them. */
+/** Counter values by node and counter name, as in the task's `stats.node-stats`. */
 export type Counters = Readonly<Record<string, Readonly<Record<string, number>>>>;
 
 export interface DaemonOptions {
@@ -23,10 +20,7 @@ export interface DaemonOptions {
   readonly config?: string;
 }
 
-/**
- * Follows every process of the daemons that benches start, as `./scripts/profile` does to take a
- * profile of each.
- */
+/** Hooks for every daemon process that a benchmark starts. `./scripts/profile` uses them. */
 export interface DaemonWatch {
   /** Command prefix for the next process. */
   launch(): readonly string[];
@@ -142,9 +136,7 @@ export class BenchDaemon implements AsyncDisposable {
     return this.#member.kill(signal);
   }
 
-  /**
-   * Starts again on the same directory; resolves to the ms until `/ping` answered, to about 1 ms.
-   */
+  /** Restarts the daemon with the same data. Returns the time until `/ping` responds, in ms. */
   async restart(): Promise<number> {
     this.#member.launch = watch?.launch() ?? [];
     const start = performance.now();

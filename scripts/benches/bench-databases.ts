@@ -15,7 +15,7 @@ import { counter, type Data } from "./bench-scenarios.ts";
 
 const BOUND_MS = 180_000;
 const INFLUX_PATH = `/write?db=${DATABASE}&rp=autogen&precision=ns`;
-/** From defining the query task to its only run, seconds. */
+/** The delay between defining the query task and its only run, in seconds. */
 const LEAD_SECONDS = 3;
 const CPU: Data = { measurements: ["cpu"], hosts: 1_000, points: 1_000_000, linesPerBody: 5_000 };
 const STREAM: Data = { ...CPU, points: 200_000, linesPerBody: 1_000 };

@@ -2,7 +2,7 @@
 
 const GROWTH_MAX = 1.5;
 
-/** A figure's unit decides which direction is good. */
+/** Whether a higher or a lower value is better, by unit. */
 const BETTER = {
   "points/CPU-s": "more",
   "events/CPU-s": "more",
@@ -40,7 +40,7 @@ const BETTER = {
 
 export type FigureName = keyof typeof BETTER;
 
-/** Figure → value of one round, or target. */
+/** Values by figure name, either measured in one round or set as targets. */
 export type Figures = Readonly<Partial<Record<FigureName, number>>>;
 
 export interface Measurement {
@@ -50,8 +50,7 @@ export interface Measurement {
   /** Returns the reason why the bench cannot run on this machine, such as a missing program. */
   readonly missing?: () => string | undefined;
   /**
-   * One round. `scale` multiplies points, tasks, series and seconds; throws when the outcome is
-   * wrong.
+   * Runs one round, and throws if its result is wrong. `scale` multiplies the size and duration.
    */
   run(scale: number): Promise<Figures>;
 }
@@ -59,7 +58,7 @@ export interface Measurement {
 export interface Row {
   readonly bench: string;
   readonly figure: FigureName;
-  /** One for each round. */
+  /** One value per round. */
   readonly values: readonly number[];
   readonly target?: number;
   readonly verdict: "met" | "missed" | "";
@@ -71,7 +70,7 @@ export interface Result {
   readonly rounds: readonly Figures[];
 }
 
-/** The rows of all that was measured, in the order of the benches. */
+/** Returns a table row for each measured figure, in the order of the benchmarks. */
 export function rowsOf(
   measurements: readonly Measurement[],
   results: readonly Result[],
@@ -99,8 +98,7 @@ function rowOf(bench: string, figure: FigureName, values: readonly number[], tar
 }
 
 /**
- * The cost of a point with so many series, divided by its cost with a tenth of them, where both
- * were measured.
+ * Returns how much more a point costs with ten times as many series, if both sizes were measured.
  */
 function growthOf(rows: readonly Row[]): readonly Row[] {
   const costs = rows.filter(({ figure }) => figure === "ns CPU per point of a known series");
@@ -112,7 +110,7 @@ function growthOf(rows: readonly Row[]): readonly Row[] {
   });
 }
 
-/** Of values in ascending order; NaN when there are none. */
+/** `values` must be sorted in ascending order. Returns NaN for an empty list. */
 export function quantile(sorted: readonly number[], share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
 }
@@ -143,7 +141,7 @@ function cells({ bench, figure, values, target, verdict }: Row): readonly string
   return [bench, figure, shortNumber(median(values)), spread, aim, verdict];
 }
 
-/** Lines for a terminal. */
+/** Formats the rows as a table for the terminal. */
 export function textTable(rows: readonly Row[]): string {
   const all = [HEAD, ...rows.map(cells)];
   const widths = HEAD.map((_, i) => Math.max(...all.map((row) => row[i]?.length ?? 0)));
@@ -157,10 +155,7 @@ export function textTable(rows: readonly Row[]): string {
     .join("\n");
 }
 
-/**
- * Markdown of the figures that have a target, a line for each bench. Users need neither the range
- * nor the target.
- */
+/** Formats the figures that have a target as a Markdown table, without their ranges and targets. */
 export function markdownTable(rows: readonly Row[]): string {
   const benches = Map.groupBy(
     rows.filter(({ target }) => target !== undefined),

@@ -1,7 +1,9 @@
 /**
- * Measures the cost of a point that comes by Kafka: the data and the task of `filter`, with one
- * point in each record, as Telegraf sends them, or ten. The broker is librdkafka's mock, which
- * keeps 5 MB of a partition, so there are many.
+ * Measures the cost of a point that arrives through Kafka.
+ *
+ * It uses the data and task of the `filter` scenario, with one point per record, as Telegraf sends
+ * them, or ten. The broker is librdkafka's mock, which keeps only 5 MB per partition, so the topic
+ * has many partitions.
  */
 
 import { type KafkaMock, kafkaMissing, startKafka } from "../lab/kafka-mock.ts";
@@ -56,7 +58,7 @@ async function measureKafka(scale: number, linesPerRecord: number): Promise<Figu
     const [script = ""] = scenario.scripts(receiver.url, scale);
     await daemon.define("task", script);
     const size = sizeOf(scenario.data, scale);
-    // The figure is the speed of reading a backlog, not that of the sender.
+    // Stop the daemon while sending, to measure how fast it reads a backlog.
     await daemon.stop("SIGTERM");
     await send(kafka, size, linesPerRecord);
     await daemon.restart();

@@ -14,7 +14,7 @@ const SECONDS = 10;
 const SECONDS_MIN = 0.4;
 const WARM_SECONDS = 2;
 const PROBES_PER_SECOND = 50;
-/** The stream of points and its tasks. */
+/** The background load and its tasks. */
 const BACKGROUND = "windows";
 
 async function latency(pointsPerSecond: number, scale: number): Promise<Figures> {

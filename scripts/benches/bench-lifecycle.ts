@@ -9,7 +9,7 @@ import { WRITE_PATH } from "./bench-load.ts";
 /** Time for startup work to finish. */
 const SETTLE_MS = 2_000;
 const RUNNING_BOUND_MS = 120_000;
-/** Tasks defined before the measurement begins, and in it. */
+/** The numbers of tasks that are defined before and during the measurement. */
 const TEXTS_BEFORE = 1_000;
 const TEXTS = 9_000;
 const AT_ONCE = 16;
@@ -95,7 +95,7 @@ async function defineTexts(scale: number): Promise<Figures> {
   };
 }
 
-/** Starts it again and waits until all tasks run. */
+/** Restarts the daemon and waits until all tasks run. */
 async function restarted(daemon: BenchDaemon, tasks: number): Promise<Figures> {
   const begin = performance.now();
   const ping = await daemon.restart();
@@ -115,7 +115,9 @@ function listIn(body: unknown, key: string): readonly unknown[] {
   return Array.isArray(list) ? list : [];
 }
 
-/** Every ID of every topic becomes critical once; all states must be there after the restart. */
+/**
+ * Raises one critical alert per ID and topic, and checks that a restart restores all their states.
+ */
 async function states(count: number): Promise<Figures> {
   await using daemon = await BenchDaemon.start();
   const tasks = Math.ceil(count / IDS_PER_TASK);

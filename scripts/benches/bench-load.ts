@@ -22,7 +22,7 @@ const ENDLESS_POINTS = 100_000;
 const ENDLESS_ROUNDS_MAX = 1_000;
 const LINE_FEED = 10;
 const ZERO = 48;
-/** Digits below the second in a time stamp. */
+/** The number of fractional digits in a nanosecond timestamp. */
 const NANO_DIGITS = 9;
 /**
  * With more tasks, only the first and last are polled during measurement, because polling costs
@@ -54,7 +54,7 @@ export function sizeOf(data: Data, scale: number): Written {
   return { hosts, rounds, each: hosts * rounds };
 }
 
-/** The requests of every connection, made now. */
+/** Prepares the requests of each connection in advance. */
 export function feedsOf(
   { measurements, linesPerBody = LINES_PER_BODY }: Data,
   { hosts, rounds }: Written,
@@ -78,8 +78,8 @@ export function feedsOf(
 }
 
 /**
- * The same data again and again with the times going on, for runs of any length: one feed for each
- * connection. Bodies are changed in place, which is right because a connection sends one at a time.
+ * Returns one endless feed per connection, which repeats its data with advancing timestamps. Bodies
+ * are modified in place, which is safe because a connection has only one request in flight.
  */
 export function endlessFeeds(data: Data, options: FeedOptions = {}): readonly Feed[] {
   const { hosts, measurements } = data;
@@ -124,7 +124,7 @@ export async function defineTasks(
   return scripts.map((_, i) => `t${i}`);
 }
 
-/** One round; throws when points are missing or nodes counted wrongly. */
+/** Runs one round. Throws if points are missing or node counters are wrong. */
 export async function measureLoad(scenario: Scenario, scale: number): Promise<Figures> {
   await using receiver = await Receiver.start();
   await using daemon = await BenchDaemon.start();
@@ -171,7 +171,7 @@ export async function measureLoad(scenario: Scenario, scale: number): Promise<Fi
   return figures;
 }
 
-/** One round of a load; times in seconds. */
+/** The measurements of one round. Times are in seconds unless noted. */
 interface Measured {
   readonly points: number;
   readonly seconds: number;
@@ -182,9 +182,9 @@ interface Measured {
   /** The latency of each write, in ms. */
   readonly answers: readonly number[];
   readonly peakMiB: number;
-  /** Growth of resident memory since before the hosts were known. */
+  /** Growth of resident memory since before the first point of each host. */
   readonly grownMiB: number;
-  /** CPU time of a point after every host has sent one. */
+  /** CPU time per point, once all series exist. */
   readonly cpuPerKnown: number;
 }
 
@@ -221,7 +221,7 @@ function sample(tasks: readonly string[]): ReadonlySet<string> {
   return new Set([...tasks.slice(0, 1), ...tasks.slice(-1)]);
 }
 
-/** Waits until every alert that these tasks raised has arrived; returns how many they were. */
+/** Waits until every alert that these tasks raised has arrived, and returns their number. */
 async function settled(
   daemon: BenchDaemon,
   tasks: readonly string[],
@@ -239,11 +239,11 @@ async function settled(
 interface Outcome {
   readonly written: Written;
   readonly total: number;
-  /** Alerts. */
+  /** The number of alerts raised. */
   readonly raised: number;
 }
 
-/** Throws when a node collected more or less than it must, or alerts are missing. */
+/** Throws if a node's point count is wrong, or alerts are missing. */
 async function check(
   daemon: BenchDaemon,
   { name, data, collected, alerts }: Scenario,

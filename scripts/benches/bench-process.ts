@@ -2,13 +2,13 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 
-/** CLK_TCK of every Linux in use. */
+/** The value of CLK_TCK on all current Linux systems. */
 const TICKS_PER_SECOND = 100;
 
 /** The least CPU time that can be measured, seconds. */
 export const CPU_TICK_SECONDS = 1 / TICKS_PER_SECOND;
 
-/** User and system time since the process began, seconds in steps of 10 ms. */
+/** Returns the process's user and system CPU time in seconds, with a resolution of 10 ms. */
 export function cpuSeconds(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
   // The second field is the program's name in parentheses, which may contain spaces.
@@ -16,7 +16,7 @@ export function cpuSeconds(pid: number): number {
   return (Number(words[11]) + Number(words[12])) / TICKS_PER_SECOND;
 }
 
-/** Resident memory now, or the most since `resetPeak`, MiB. */
+/** Returns the current resident memory, or its peak since `resetPeak`, in MiB. */
 export function memoryMiB(pid: number, which: "now" | "peak"): number {
   const name = which === "now" ? "VmRSS" : "VmHWM";
   const line = new RegExp(`^${name}:\\s+(\\d+) kB`, "m").exec(

@@ -14,25 +14,25 @@ import { atExit } from "./bench-process.ts";
 
 export interface Report {
   readonly received: number;
-  /** Numbered alerts that came after one with a higher number, and those that came twice. */
+  /** The counts of numbered alerts that arrived out of order, and that arrived twice. */
   readonly disordered: number;
   readonly repeated: number;
 }
 
 export interface ProbeOrder {
-  /** Where points are written to: base URL and path with query. */
+  /** The write endpoint: its base URL, and its path with the query string. */
   readonly base: string;
   readonly path: string;
   readonly perSecond: number;
   readonly seconds: number;
 }
 
-/** Ms from sending a point to the arrival of its alert. */
+/** The latency from sending a point to the arrival of its alert, in ms. */
 export interface ProbeReport {
   readonly p50: number;
   readonly p99: number;
   readonly sent: number;
-  /** Without an alert after ten seconds. */
+  /** The number of probes whose alert did not arrive within ten seconds. */
   readonly lost: number;
 }
 
@@ -66,7 +66,7 @@ export class Receiver implements AsyncDisposable {
     return (await fetch(this.url)).json() as Promise<Report>;
   }
 
-  /** Until so many arrived; throws when nothing arrives for `quietMs`. */
+  /** Waits for the given number of alerts. Throws if none arrives for `quietMs`. */
   async arrived(expected: number, quietMs = 30_000): Promise<void> {
     let last = { received: -1, at: performance.now() };
     await until(
@@ -100,7 +100,7 @@ export class Receiver implements AsyncDisposable {
 const PROBE_CONNECTIONS = 16;
 const LATE_MS = 10_000;
 
-/** Number of a probe → when it was sent. */
+/** The send time of each pending probe, by its number. */
 const inFlight = new Map<number, number>();
 const delays: number[] = [];
 
@@ -136,7 +136,7 @@ async function probe({ base, path, perSecond, seconds }: ProbeOrder): Promise<Pr
   const late = performance.now() + LATE_MS;
   while (inFlight.size > 0 && performance.now() < late) await Bun.sleep(10);
   for (const connection of free) connection.close();
-  // Such a probe is among the lost ones below, although the server never had it.
+  // A rejected probe is counted as lost below, although the server never accepted it.
   if (refused !== undefined) console.error(`probe: ${refused}`);
   const sorted = delays.toSorted((a, b) => a - b);
   const report = { p50: quantile(sorted, 0.5), p99: quantile(sorted, 0.99) };

@@ -37,7 +37,7 @@ stream
         .topic('threshold')
 `;
 
-/** Milliseconds of every round, in order. */
+/** Returns the restart time of each round, in ms. */
 export async function restartRounds(rounds = ROUNDS): Promise<readonly number[]> {
   await using daemon = await BenchDaemon.start();
   await daemon.stop("SIGTERM");

@@ -1,12 +1,11 @@
 /**
- * `bench rules`: measures whether a point costs more when there are more rules, although only ten
- * of them are for its host.
+ * `bench rules`: measures whether the cost of a point grows with the total number of rules, when
+ * only ten rules match its host.
  *
- * The tasks are made from one template and differ in their vars, or each has a text of its own that
- * differs from the others in its constants, as tools write them. They are put into the store file
- * directly, so the start with them is measured, too. There are two loads: points of one host, whose
- * ten rules stay in the processor's caches, and points of all hosts that have rules, which are
- * never in the caches.
+ * The tasks either share a template and differ in their vars, or have separate scripts that differ
+ * only in constants. They are written directly to the database, so startup time is measured too.
+ * One load writes points of a single host, whose rules stay in the CPU caches. The other writes
+ * points of all hosts, which causes cache misses.
  */
 
 import { join } from "node:path";
@@ -24,7 +23,7 @@ import { feedsOf, sizeOf } from "./bench-load.ts";
 const COUNTS = [10, 1_000, 10_000, 100_000];
 const RULES_PER_HOST = 10;
 const POINTS = 400_000;
-/** The number is smaller because points whose rules are not in the caches take longer. */
+/** Fewer points are written to all hosts, because cache misses make each point slower. */
 const SPREAD_POINTS = 100_000;
 const START_BOUND_MS = 600_000;
 /** Tasks written in one commit. */
@@ -71,7 +70,7 @@ async function measure(count: number, hasTexts: boolean): Promise<string[]> {
   await seed(join(daemon.directory, "kapacitor.db"), count, hasTexts);
   const begin = performance.now();
   await daemon.restart();
-  // They are started in the order of their IDs.
+  // Tasks start in the order of their IDs.
   await until(`${count} rules run`, () => isRunning(daemon, count - 1), START_BOUND_MS);
   const seconds = (performance.now() - begin) / 1000;
   const cpu = daemon.cpuSeconds();
@@ -94,7 +93,7 @@ async function isRunning(daemon: BenchDaemon, task: number): Promise<boolean> {
   return Reflect.get(Object(answer), "executing") === true;
 }
 
-/** Nanoseconds of CPU for a point of one of so many hosts, each of which ten rules are for. */
+/** Returns the CPU time per point in ns, with points spread over the given number of hosts. */
 async function costOf(daemon: BenchDaemon, hosts: number, points: number): Promise<number> {
   const data = { measurements: ["cpu"], hosts, points };
   const size = sizeOf(data, 1);

@@ -1,9 +1,9 @@
 /**
- * `./scripts/bench`: rounds of every bench, one table of medians beside their targets,
- * `bench/latest.json`, and the table in the manual.
+ * Runs the benchmarks, and prints their medians and targets. It also updates `bench/latest.json`
+ * and the table in the manual.
  *
- * A run replaces what `bench/latest.json` says of the benches that it measured and keeps the
- * others, so that a figure can be measured again by itself. Trial runs (`--scale`) are not kept.
+ * Only the results of the selected benchmarks are replaced, so one figure can be measured again on
+ * its own. Results of trial runs (`--scale`) are not saved.
  */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -50,7 +50,7 @@ const PAGE = "docs/performance.md";
 const ROUNDS = 3;
 const TABLE = /(<!-- speed -->\n)[\s\S]*(<!-- \/speed -->)/;
 
-/** A result and where it comes from. */
+/** A saved result, with details of the run that produced it. */
 interface Kept extends Result {
   readonly when: string;
   readonly build: string;
@@ -62,7 +62,7 @@ export function listBenches(): void {
   for (const { name, what } of MEASUREMENTS) console.log(`${name.padEnd(width)}${what}`);
 }
 
-/** Measures and prints; resolves to the number of benches that failed. */
+/** Runs the benchmarks and prints the results. Returns the number of failed benchmarks. */
 export async function benchRun(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
@@ -151,7 +151,7 @@ function writeFigures(): void {
   writeFileSync(PAGE, withTable(readFileSync(PAGE, "utf8"), text));
 }
 
-/** The document with a new table between its markers; throws when they are missing. */
+/** Replaces the table between the document's markers. Throws if the markers are missing. */
 export function withTable(document: string, table: string): string {
   if (!TABLE.test(document)) throw new Error("no markers <!-- speed --> and <!-- /speed -->");
   return document.replace(TABLE, (_, open: string, close: string) => `${open}${table}\n${close}`);

@@ -1,9 +1,9 @@
 /**
- * The loads of `./scripts/bench` and `./scripts/profile`: tasks, their data, and the results that
- * must come out.
+ * The load scenarios of `./scripts/bench` and `./scripts/profile`: tasks, data and expected
+ * results.
  *
- * Hosts send once per round, a second of data time apart; a point is a host's line of one
- * measurement. Targets are for two cores of an ordinary server.
+ * In each round, every host sends one point per measurement, and the data time advances by one
+ * second. The targets assume two cores of an ordinary server.
  */
 
 import type { SeededRandom } from "#lib/random.ts";
@@ -13,7 +13,7 @@ import type { Figures } from "./bench-figures.ts";
 export interface Data {
   readonly measurements: readonly string[];
   readonly hosts: number;
-  /** In all; a whole number of rounds comes close to it. */
+  /** The total number of points. The actual number is rounded to whole rounds. */
   readonly points: number;
   readonly linesPerBody?: number | ((random: SeededRandom) => number);
 }
@@ -22,7 +22,7 @@ export interface Data {
 export interface Written {
   readonly hosts: number;
   readonly rounds: number;
-  /** Hosts × rounds: the points of each measurement. */
+  /** The number of points per measurement, which is hosts × rounds. */
   readonly each: number;
 }
 
@@ -30,16 +30,16 @@ export interface Scenario {
   readonly name: string;
   readonly what: string;
   readonly data: Data;
-  /** `scale` is below 1 in trial runs: many tasks may then be fewer. */
+  /** Returns the task scripts. In trial runs, `scale` is below 1 and may reduce their number. */
   readonly scripts: (receiver: string, scale: number) => readonly string[];
-  /** Node → what it must have collected; checked on the first and the last task. */
+  /** The expected point count of each node. It is checked on the first and the last task. */
   readonly collected?: (written: Written) => Readonly<Record<string, number>>;
-  /** Alerts that all tasks together must raise, where their number is known beforehand. */
+  /** The expected number of alerts from all tasks, if it is predictable. */
   readonly alerts?: (written: Written) => number;
   readonly targets?: Figures;
-  /** True when hosts are what grows: memory is then given per series. */
+  /** True if the scenario has many hosts. Memory is then reported per series. */
   readonly growsHosts?: true;
-  /** Figures that all load gives are left out: only growth counts. */
+  /** Also reports the CPU time per point and task. */
   readonly perTask?: true;
 }
 
@@ -56,7 +56,7 @@ const MEAN_OF = {
 const none = (): readonly string[] => [];
 const cpu = (hosts: number, points: number): Data => ({ measurements: ["cpu"], hosts, points });
 const all = (node: string) => (written: Written) => ({ from1: written.each, [node]: written.each });
-/** Windows that open with the first point and close every so many rounds. */
+/** Returns how many windows have closed, if the first window opens with the first point. */
 const closed = (every: number, { hosts, rounds }: Written): number =>
   hosts * Math.floor((rounds - 1) / every);
 
@@ -209,7 +209,7 @@ export const SCENARIOS: readonly Scenario[] = [
         |changeDetect('mode')|alert().id('{{ index .Tags "host" }}')
         .crit(lambda: "rate" > 2300000.0).stateChangesOnly().post('${receiver}')`,
     ],
-    // Counters only grow, so the first point of a host is all that has no derivative.
+    // Counters only grow, so only the first point of each host has no derivative.
     collected: ({ each, hosts }) => ({ derivative2: each, eval4: each - hosts }),
     targets: { "points/CPU-s": 705_000 },
   },
@@ -250,7 +250,7 @@ export const SCENARIOS: readonly Scenario[] = [
   series(1_000_000, 2_000_000, { "MiB peak": 1_000, "KiB per series": 0.7 }),
 ];
 
-/** The only one of a name; throws with the names that there are. */
+/** Finds a scenario by name. Throws with the list of valid names. */
 export function scenarioOf(name: string): Scenario {
   const found = SCENARIOS.find((scenario) => scenario.name === name);
   if (found !== undefined) return found;

@@ -1,9 +1,10 @@
 /**
- * `bench soak`: half of the maximum load for an hour. Does memory stay flat, does latency drift?
+ * `bench soak`: runs half of the maximum load for an hour, to detect memory growth and latency
+ * drift.
  *
- * The maximum is measured first, unless a rate is given. Alerts are probed all the time; a line is
- * printed for each minute. The halves are compared at the end, without their extremes: a single
- * slow minute on a shared machine is not a drift.
+ * The maximum is measured first, unless a rate is given. Alert latency is probed continuously and
+ * printed every minute. The two halves of the run are compared without their outliers, because one
+ * slow minute on a shared machine is not a trend.
  */
 
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -19,7 +20,7 @@ const SCENARIO = "windows";
 const MINUTES = 60;
 const MINUTE_SECONDS = 60;
 const MAXIMUM_SECONDS = 15;
-/** Load while the daemon warms up, before the first minute counts, seconds. */
+/** The warm-up time before the first measured minute. */
 const WARM_SECONDS = 10;
 const PROBES_PER_SECOND = 20;
 /** Memory is a sawtooth between garbage collections, so each minute reports a median. */
@@ -50,7 +51,7 @@ export async function benchSoak(args: readonly string[]): Promise<number> {
   await defineTasks(daemon, scenario, receiver);
   await daemon.define("probe", probeTask(receiver));
   const feeds = endlessFeeds(scenario.data).map((feed) => feed[Symbol.iterator]());
-  /** The feeds go on where an earlier drive stopped. */
+  /** Each call resumes the feeds where the previous call stopped. */
   const load = (
     stop: () => boolean,
     pace: { readonly pointsPerSecond?: number },
@@ -112,7 +113,7 @@ export async function benchSoak(args: readonly string[]): Promise<number> {
   }
 }
 
-/** An iterator as an iterable that is not closed when a loop over it is left. */
+/** Wraps an iterator so that leaving a `for` loop does not close it. */
 function unended<T>(iterator: Iterator<T>): Iterable<T> {
   return { [Symbol.iterator]: () => ({ next: () => iterator.next() }) };
 }

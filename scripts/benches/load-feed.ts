@@ -25,20 +25,20 @@ const ENCODER = new TextEncoder();
 
 export interface FeedOptions {
   readonly alerts: number;
-  /** Alerts a second; `Infinity` writes them all in one body per member. */
+  /** Alerts per second. With `Infinity`, each member gets all alerts in one request. */
   readonly perSecond: number;
   /** Prefix of the event IDs. */
   readonly name: string;
-  /** Instead of `WRITE_TIMEOUT_MS`: a write that was given up may still be carried out. */
+  /** Overrides `WRITE_TIMEOUT_MS`. A write that timed out may still be processed. */
   readonly writeTimeoutMs?: number;
 }
 
 export class LoadFeed {
-  /** Event key → when its point was handed over. */
+  /** The time at which each event's point was sent, by event key. */
   readonly written = new Map<string, number>();
   /** Keys that at least one member has acknowledged. */
   readonly taken = new Set<string>();
-  /** All alerts are written; writes may still be unanswered. */
+  /** Resolves when all alerts have been sent. Some writes may still await a response. */
   readonly done: Promise<void>;
   readonly #cluster: TestCluster;
   readonly #options: FeedOptions;
@@ -53,7 +53,7 @@ export class LoadFeed {
     this.done = this.#run();
   }
 
-  /** Resolves when so many alerts are written. */
+  /** Resolves when the given number of alerts has been written. */
   reached(alerts: number): Promise<void> {
     if (this.written.size >= alerts) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -61,14 +61,14 @@ export class LoadFeed {
     return promise;
   }
 
-  /** Writes no more to this member; resolves when no write to it is under way. */
+  /** Stops writing to this member. Resolves when its pending writes have finished. */
   async leaveOut(member: ClusterMember): Promise<void> {
     this.#leftOut.add(member);
     const inFlight = [...this.#writes].filter(([, to]) => to === member);
     await Promise.all(inFlight.map(([write]) => write));
   }
 
-  /** Resolves when every write is answered or given up. */
+  /** Resolves when every write has a response or has timed out. */
   async settled(): Promise<void> {
     await this.done;
     await Promise.all(this.#writes.keys());
@@ -130,10 +130,10 @@ export class LoadFeed {
 
 export interface Outcome {
   readonly alerts: number;
-  /** Sends beyond the first, over all alerts. */
+  /** The total number of duplicate notifications. */
   readonly extra: number;
   readonly lost: number;
-  /** Most sends of one alert. */
+  /** The highest number of notifications for one alert. */
   readonly most: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -142,9 +142,7 @@ export interface Outcome {
   readonly repeats: readonly (readonly number[])[];
 }
 
-/**
- * Waits until all have arrived, within the bound, and then for a while, so that repeats are seen.
- */
+/** Waits until all alerts have arrived or the timeout expires, then waits for duplicates. */
 export async function outcomeOf(
   cluster: TestCluster,
   feed: LoadFeed,
@@ -187,7 +185,7 @@ export async function outcomeOf(
   };
 }
 
-/** Lets code and connections get warm: the first alerts of a process are not what is measured. */
+/** Sends some alerts to warm up the JIT compiler and the connections. */
 export async function warmUp(cluster: TestCluster, alerts = 200): Promise<void> {
   const feed = new LoadFeed(cluster, { alerts, perSecond: 200, name: "warm" });
   await outcomeOf(cluster, feed, { quietMs: 300 });
@@ -199,13 +197,15 @@ export async function warmUp(cluster: TestCluster, alerts = 200): Promise<void> 
  */
 const IN_FLIGHT_MS = 300;
 
-/** Was the first send of an alert that came twice in flight when a member was killed? */
+/**
+ * True if a duplicate is explained by a member that was killed while the first send was in flight.
+ */
 export function isExplained(times: readonly number[], killedAt: readonly number[]): boolean {
   const [first = 0] = times;
   return killedAt.some((at) => first > at - IN_FLIGHT_MS && first < at + IN_FLIGHT_MS);
 }
 
-/** A further member joins and runs the task too. */
+/** Adds a member that also runs the task. */
 export async function addMember(cluster: TestCluster): Promise<void> {
   const added = await cluster.startMember(cluster.members.length);
   const words = ["member", "add", "-url", cluster.at(0).process.url, added.process.rpcAddress];
@@ -214,8 +214,8 @@ export async function addMember(cluster: TestCluster): Promise<void> {
 }
 
 /**
- * The first owner of the topic is taken out. Nothing is written to it any more: it is a cluster of
- * its own then, which would notify the endpoint of everything that it gets.
+ * Removes the topic's first owner from the cluster, and stops writing to it. As a standalone
+ * server, it would otherwise send a duplicate of every alert.
  */
 export async function removeFirstOwner(cluster: TestCluster, feed: LoadFeed): Promise<void> {
   const [first, other] = cluster.ranking();

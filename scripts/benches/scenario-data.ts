@@ -1,8 +1,8 @@
 /**
- * Line protocol as Telegraf agents send it, made before a clock starts: the same bytes in every run.
+ * Generates deterministic, Telegraf-like line protocol before a measurement starts.
  *
- * Numbers have the 15 to 17 digits that Telegraf prints, because reading them is a large part of a point's
- * cost. Counters of `net` grow with the round, so that derivatives mean something.
+ * Numbers have 15 to 17 digits, as Telegraf prints them, because parsing them is a large part of a
+ * point's cost. The `net` counters grow with each round, so that derivatives are meaningful.
  */
 
 import { SeededRandom } from "#lib/random.ts";
@@ -48,7 +48,7 @@ const LINES: Readonly<Record<string, Line>> = {
     `client_ip="10.1.${r.below(256)}.${r.below(256)}",path="/api/v1/items?tag=\\"new\\"",` +
     `resp_ms=${long(r)},slow=${r.below(2) === 0 ? "true" : "false"}`,
   tiny: (host, _, r) => `tiny,host=host-${host} v=${r.below(1e4) / 100}`,
-  /** Numbered from 0 in the order in which they are made. */
+  /** `seq` numbers the points from 0, in the order in which they are generated. */
   event: (host, n) => `event,host=host-${host} seq=${n}i`,
 };
 
@@ -57,10 +57,12 @@ export interface BodyOptions {
   readonly hosts: number;
   readonly rounds: number;
   readonly linesPerBody: number | ((random: SeededRandom) => number);
-  /** Only every so-manieth host, from this one on: several senders keep each series in order. */
+  /**
+   * Selects every n-th host from this index, so that each series has one sender and stays in order.
+   */
   readonly firstHost?: number;
   readonly hostStep?: number;
-  /** The first round's number; times go on by one second per round. */
+  /** The number of the first round. Timestamps advance by one second per round. */
   readonly firstRound?: number;
 }
 
@@ -69,7 +71,7 @@ export interface Body {
   readonly lines: number;
 }
 
-/** Bodies of all hosts, round by round. */
+/** Yields the request bodies for all hosts, round by round. */
 export function* bodies(options: BodyOptions): Generator<Body> {
   const { measurements, hosts, rounds, linesPerBody, firstRound = 0 } = options;
   const { firstHost = 0, hostStep = 1 } = options;

@@ -57,10 +57,10 @@ export interface ClusterOptions {
 
 type Locations = Pick<ClusterOptions, "lab" | "launch" | "rpc">;
 
-/** On a host of its own a member has the usual ports. */
+/** A member in its own network namespace uses the default ports. */
 const USUAL_PORTS = [9090, 9091, 9092] as const;
 
-/** `[alert]` settings of two owners for each topic. */
+/** Returns `[alert]` settings that give each topic two owners. */
 export function sharing(delayMs = DELAY_MS): string {
   return `redundancy = 2
   delay-per-member = "${delayMs}ms"
@@ -90,7 +90,10 @@ stream
         .topic('${topic}')
 `;
 
-/** One point: host, level and second of data time. */
+/**
+ * Returns the line protocol of a point that raises this level for a host, at a data time in
+ * seconds.
+ */
 export function point(host: string, level: LevelName, second: number): string {
   return `m,host=${host} v=${VALUES[level]} ${BASE_SECONDS + second}000000000\n`;
 }
@@ -126,8 +129,8 @@ export class TestCluster {
   }
 
   /**
-   * Starts and joins the members, and runs the task for topic `t` on each; the webhook is handler
-   * `hook` of it.
+   * Starts and joins the members, and runs the task for topic `t` on each. The topic's handler
+   * `hook` posts to the webhook.
    */
   static async open({
     members = 3,
@@ -338,7 +341,7 @@ export async function writeTo(member: Member, body: string): Promise<void> {
   if (answer.status !== 204) throw new Error(`write: ${answer.status} ${await answer.text()}`);
 }
 
-/** The counters of one part of a member, as `debug/vars` names it. */
+/** Returns the counters of one component, by its name in `debug/vars`. */
 export async function statistics(
   member: Member,
   name: string,

@@ -1,8 +1,8 @@
 /**
- * A real InfluxDB 1.x for tests: `influxd` on free loopback ports with a temporary directory.
+ * Starts a real InfluxDB 1.x on free loopback ports, with a temporary directory.
  *
- * `startInfluxd` throws `InfluxdMissing` when there is no binary; tests then skip with that reason,
- * or fail when KAPACITOR_TEST_REQUIRE=1. The process is stopped by the handle that started it.
+ * `startInfluxd` throws `InfluxdMissing` if `influxd` is not installed. Tests then skip with that
+ * reason, or fail if KAPACITOR_TEST_REQUIRE=1.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -17,7 +17,7 @@ export class InfluxdMissing extends Error {
 
 export interface Influxd {
   readonly url: string;
-  /** Of the process that was started first. */
+  /** The process ID before any restart. */
   readonly pid: number;
   /** Runs a statement and returns the parsed JSON; throws InfluxDB's error. */
   query(statement: string, db?: string): Promise<InfluxdResponse>;
@@ -52,9 +52,9 @@ export function influxdMissing(): string | undefined {
 const HOST = "127.0.0.1";
 
 export interface InfluxdOptions {
-  /** Requires this user's password on every request; the user is made on start. */
+  /** Creates this user at startup, and requires authentication on every request. */
   readonly admin?: { readonly user: string; readonly password: string };
-  /** Takes tokens signed with this as well. */
+  /** Also accepts JWTs that are signed with this secret. */
   readonly sharedSecret?: string;
 }
 

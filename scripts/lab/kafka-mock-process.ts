@@ -1,11 +1,10 @@
 /**
- * The mock cluster of librdkafka as a process: real consumer groups, 5 MB kept of each partition.
- * Debian's kcat comes with the library but without the flag that starts one (`-M`), so its own
- * functions are called.
+ * Runs librdkafka's mock cluster as a process. It supports consumer groups, and keeps 5 MB per
+ * partition.
  *
- * Arguments: delay of its answers in ms, then `TOPIC:PARTITIONS`. Prints its address, and ends with
- * its input, each line of which is `TOPIC:ERROR`, the number that it answers for the topic from
- * then on.
+ * Debian's kcat has no `-M` flag to start the mock, so the library is called through FFI. The
+ * arguments are the response delay in ms, then `TOPIC:PARTITIONS`. The process prints its address,
+ * and exits when stdin closes. An input line `TOPIC:ERROR` sets the error code for that topic.
  */
 
 import { CString, dlopen, FFIType, ptr } from "bun:ffi";

@@ -1,11 +1,11 @@
-/** A Kafka cluster for a test, and kcat to write to it: see `mock-process.ts`. */
+/** Starts a mock Kafka cluster (`kafka-mock-process.ts`), and writes to it with kcat. */
 
 import { join } from "node:path";
 import { missingProgram } from "./real-server.ts";
 
 export interface KafkaMock {
   readonly address: string;
-  /** Writes records with kcat: `KEY|VALUE` each, of one line or several. */
+  /** Writes records with kcat. Each has the form `KEY|VALUE`, and may span several lines. */
   produce(topic: string, records: readonly string[], ...flags: readonly string[]): Promise<void>;
   /** Sets the Kafka error code in responses about a topic. 0 means no error. */
   answer(topic: string, error: number): Promise<void>;
@@ -16,13 +16,12 @@ export interface KafkaMock {
 export const kafkaMissing = (): string | undefined => missingProgram("kcat");
 
 /**
- * Delay of its answers, ms. If the leader of a group assigns the partitions before another member
- * has asked for its own, Kafka answers that member when it asks, but the mock refuses it
- * (INVALID_REQUEST).
+ * The mock's response delay, in ms. It gives all consumers time to request their assignment before
+ * the group leader sends it. Unlike Kafka, the mock rejects a later request with INVALID_REQUEST.
  */
 const DELAY_MS = 20;
 
-/** `topics`: name → partitions. */
+/** `topics` maps each topic name to its number of partitions. */
 export async function startKafka(topics: Readonly<Record<string, number>>): Promise<KafkaMock> {
   const script = join(import.meta.dir, "kafka-mock-process.ts");
   const names = Object.entries(topics).map(([name, partitions]) => `${name}:${partitions}`);
@@ -48,7 +47,7 @@ export async function startKafka(topics: Readonly<Record<string, number>>): Prom
   };
 }
 
-/** Ends a record; no line protocol holds it. */
+/** The record separator, which never occurs in line protocol. */
 const END = "\u0003";
 
 async function produce(

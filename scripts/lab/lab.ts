@@ -1,9 +1,8 @@
 /**
- * Members, a webhook and a data feed on this machine, for the demo, the benches and end-to-end
- * tests.
+ * Local members, a webhook and a data feed, for the demo, benchmarks and end-to-end tests.
  *
- * Every member is a real process of dist/kapacitor with its own directory and free ports.
- * Everything is stopped by pid; directories are removed by whoever made them.
+ * Every member is a real process with its own directory and free ports. The caller removes the
+ * directories that it created.
  */
 
 import {
@@ -25,7 +24,7 @@ import { until } from "./until.ts";
 
 export { until };
 
-/** `KAPACITOR_BINARY` names another build than the one in `dist/`. */
+/** `KAPACITOR_BINARY` overrides the binary in `dist/`. */
 export const BINARY = resolve(process.env["KAPACITOR_BINARY"] ?? "dist/kapacitor");
 
 /**
@@ -89,7 +88,7 @@ export interface MemberOptions {
   readonly name: string;
   readonly host: string;
   readonly directory: string;
-  /** Address of an InfluxDB to subscribe to; without it the member has none. */
+  /** The URL of an InfluxDB to subscribe to, if any. */
   readonly influxUrl?: string;
   /** Extra `[[influxdb]]` settings, as TOML. */
   readonly influx?: string;
@@ -98,7 +97,7 @@ export interface MemberOptions {
   readonly rpc?: string;
   /** More TOML, appended. */
   readonly config?: string;
-  /** Ports for gossip, RPC and API; free ones of this machine when absent. */
+  /** The ports for gossip, RPC and the API. If absent, free ports are chosen. */
   readonly ports?: Ports;
   /** Command prefix for the binary, for example to enter a network namespace. */
   readonly launch?: readonly string[];
@@ -310,7 +309,7 @@ export class Webhook {
   delayMs = 0;
   /** The number of requests, including rejected ones. */
   requests = 0;
-  /** Decides the status of the n-th request (from 1) instead of `status`. */
+  /** Overrides `status` for the n-th request, counted from 1. */
   statusOf: ((request: number) => number) | undefined;
   /** Selects the requests that never get a response. */
   hangs: ((request: number) => boolean) | undefined;
@@ -378,8 +377,8 @@ const VALUES = [95, 80, 20];
 const LEVELS = ["CRITICAL", "WARNING", "OK"];
 
 /**
- * Rounds of one point per host whose level changes every time. A round's events are raised when the
- * next round's points close its windows, so `rounds` rounds raise `(rounds − 1) × hosts` events.
+ * Generates rounds of one point per host, with a level change in every round. A round's events are
+ * raised when the next round closes its windows, so n rounds raise `(n − 1) × hosts` events.
  */
 export class CpuFeed {
   readonly hosts: readonly string[];
@@ -411,7 +410,7 @@ export class CpuFeed {
   }
 }
 
-/** The key under which `CpuFeed.raised` knows a notification. */
+/** Returns a notification's key in `CpuFeed.raised`. */
 export function keyOf(notification: Notification): string {
   return `${notification.id} ${notification.time} ${notification.level}`;
 }

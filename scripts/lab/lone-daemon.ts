@@ -16,7 +16,7 @@ export interface LoneOptions {
   readonly scheme?: "http" | "https";
   /** More sections. */
   readonly sections?: string;
-  /** Where the database is; default `directory`. */
+  /** The directory of the database. Defaults to `directory`. */
   readonly disk?: string;
   /** Command prefix for the binary. */
   readonly inside?: readonly string[];
@@ -81,7 +81,7 @@ function command({ inside = [] }: LoneOptions, configuration: string): string[] 
   return [...inside, BINARY, "kapacitord", "-config", configuration];
 }
 
-/** Starts a daemon; throws with its log when it ends instead. */
+/** Starts a daemon. Throws with its log if it exits instead. */
 export async function startLone(options: LoneOptions): Promise<LoneDaemon> {
   const { port, path, log } = await configure(options);
   const url = `${options.scheme ?? "http"}://127.0.0.1:${port}`;

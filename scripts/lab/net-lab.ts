@@ -13,7 +13,7 @@ const SUBNETS = 256;
 /** The last octet of the first member's address. This process has 1. */
 const FIRST_HOST = 11;
 
-/** The reason why there can be no lab here, or `undefined`. */
+/** Returns why network namespaces cannot be used on this machine, or `undefined`. */
 export function netLabProblem(): string | undefined {
   const missing = PROGRAMS.filter((program) => Bun.which(program) === null);
   if (missing.length > 0) return `not installed: ${missing.join(", ")}`;
@@ -86,13 +86,13 @@ export class NetLab {
     return ["nsenter", `--net=${path}`, "setpriv", "--pdeathsig", "KILL", "--"];
   }
 
-  /** Packets of `from` no longer arrive at `to`. */
+  /** Drops packets from `from` to `to`. */
   cutOneWay(from: number, to: number): void {
     this.#filterOf(to).from.add(from);
     this.#apply(to);
   }
 
-  /** Nothing passes between the two groups, either way. */
+  /** Drops packets between the two groups, in both directions. */
   cut(side: readonly number[], other: readonly number[]): void {
     for (const a of side) {
       for (const b of other) {
@@ -103,7 +103,7 @@ export class NetLab {
     for (const member of [...side, ...other]) this.#apply(member);
   }
 
-  /** Packets of `from` to one port of `to` no longer arrive. */
+  /** Drops packets from `from` to one port of `to`. */
   block(from: number, to: number, protocol: "tcp" | "udp", port: number): void {
     const { ports } = this.#filterOf(to);
     const key = `${protocol} dport ${port}`;
@@ -111,7 +111,7 @@ export class NetLab {
     this.#apply(to);
   }
 
-  /** No datagram arrives anywhere. */
+  /** Drops all UDP datagrams. */
   dropUdp(): void {
     for (const [member, filter] of this.#filters.entries()) {
       filter.udp = true;
@@ -127,7 +127,7 @@ export class NetLab {
     }
   }
 
-  /** Everything passes again. */
+  /** Removes all filters. */
   heal(): void {
     for (const member of this.#filters.keys()) {
       this.#filters[member] = newFilter();
@@ -135,7 +135,7 @@ export class NetLab {
     }
   }
 
-  /** Bytes and packets that a member's host has sent and received since it exists. */
+  /** Returns the total bytes and packets that a member's host has sent and received. */
   traffic(member: number): { readonly bytes: number; readonly packets: number } {
     const text = inside(this.#at(member), "ip", "-j", "-s", "link", "show", "dev", "eth0");
     const [link] = JSON.parse(text) as readonly {
@@ -146,7 +146,7 @@ export class NetLab {
     return { bytes: rx.bytes + tx.bytes, packets: rx.packets + tx.packets };
   }
 
-  /** Takes everything down; whatever still runs on these hosts ends. */
+  /** Removes the namespaces, and ends all processes in them. */
   async close(): Promise<void> {
     for (const namespace of [...this.#members, this.#bridge]) await release(namespace);
     // The kernel removes the link asynchronously with its peer. Deleting it here is immediate.
@@ -231,7 +231,7 @@ function takeSubnet(bridgePid: number): number {
   throw new Error(`no network is free: ${last}`);
 }
 
-/** A new network namespace, held by a process that ends when its input does. */
+/** Creates a network namespace, which lives until its holder process's stdin is closed. */
 async function hold(): Promise<Namespace> {
   const holder = Bun.spawn(["unshare", "--net", "--", "sh", "-c", "echo ready; exec cat"], {
     stdin: "pipe",

@@ -13,7 +13,7 @@ export interface MockQuery {
 
 export interface MockSeries {
   readonly metric: Readonly<Record<string, string>>;
-  /** As the API writes them: `0.5`, `NaN`, `+Inf`. */
+  /** The sample value in the API's notation: `0.5`, `NaN` or `+Inf`. */
   readonly value: string;
 }
 
@@ -72,7 +72,7 @@ export class PrometheusMock {
     return Response.json({ status: "success", data: { resultType, result }, ...this.beside });
   }
 
-  /** Metrics, or with a selector the labels of one. */
+  /** Lists the metric names, or the label names of the selected metric. */
   #names(selector: string | null): Response {
     const found = this.series.flatMap(({ metric }) => {
       const name = metric["__name__"] ?? "";

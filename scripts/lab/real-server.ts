@@ -1,7 +1,4 @@
-/**
- * Starts a real server of Debian's for a test, in a temporary directory, and stops it by the handle
- * that started it.
- */
+/** Starts and stops a server from a Debian package, in a temporary directory. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +17,7 @@ export function missingProgram(program: string, needsRoot = false): string | und
   return reason;
 }
 
-/** Debian keeps some where only root's PATH looks. */
+/** Finds a program. Debian installs some servers in directories that are only on root's PATH. */
 function programPath(program: string): string | null {
   return Bun.which(program, { PATH: `${process.env["PATH"] ?? ""}:/usr/sbin:/usr/bin` });
 }
@@ -30,7 +27,7 @@ export interface RealServer {
   close(): Promise<void>;
 }
 
-/** `prepare` writes the configuration into the directory and gives the arguments. */
+/** `prepare` writes the configuration into the directory and returns the arguments. */
 export async function startServer(
   program: string,
   prepare: (directory: string) => readonly string[],

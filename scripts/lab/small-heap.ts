@@ -1,9 +1,9 @@
 /**
- * Environment for processes that simulate large clusters: their garbage collector assumes a small machine, so that the heap
- * grows by a quarter of what lives before it is collected, not to twice that. Costs some seconds, saves a gigabyte.
+ * Environment for processes that simulate large clusters. It makes the garbage collector run after
+ * the heap grows by 25% instead of 100%, which costs a few seconds and saves a gigabyte.
  */
 
-/** From this many members on a simulation gets a process with this environment. */
+/** Simulations with at least this many members use this environment. */
 export const LARGE = 300;
 
 export const SMALL_HEAP = { BUN_JSC_forceRAMSize: String(512 * 1024 * 1024) } as const;

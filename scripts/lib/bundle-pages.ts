@@ -17,7 +17,7 @@ const OUT = ".cache/ui";
  */
 const MODULE = /^kapacitor:pages$/;
 
-/** Characters of a hash; enough for a handful of files. */
+/** The length of the content hash. It only has to distinguish a handful of files. */
 const HASH_LENGTH = 12;
 
 /** Shared styles in cascade order. The styles of individual pages follow them. */

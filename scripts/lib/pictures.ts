@@ -13,7 +13,7 @@ import { type LoneDaemon, startLone } from "../lab/lone-daemon.ts";
 
 const FOLDER = "docs/pictures";
 const WIDTH = 1120;
-/** Sharp enough for letters on most screens, and small files. */
+/** The scale factor, a compromise between sharp text and small files. */
 const SCALE = 1.5;
 const QUALITY = 75;
 
@@ -162,7 +162,7 @@ const PEAKS: readonly (readonly [minute: number, busy: number])[] = [
 ];
 const PEAK_MINUTES = 9;
 
-/** A point a minute for a day, busier by day, and with some peaks. */
+/** Generates a point per minute for one day, with higher load in the daytime and a few peaks. */
 function yesterday(): Uint8Array<ArrayBuffer> {
   const begin = Date.now() - 24 * HOUR_MS;
   // Deterministic noise.

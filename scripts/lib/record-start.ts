@@ -10,7 +10,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-/** Hashes of functions; those that no longer exist do no harm. */
+/** The list of function hashes. Stale entries are harmless. */
 export const ORDER_PATH = "scripts/lib/start.order";
 
 /** Matches the format version and the functions, modules and names that were used. */

@@ -20,7 +20,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "prometheus-node-exporter": "prometheus-node-exporter",
 };
 
-/** Programs that make rpm packages, and the hosts on which packages are tested. */
+/** Programs for building rpm packages and for creating the hosts on which packages are tested. */
 const HOSTS: Readonly<Record<string, string>> = {
   debootstrap: "debootstrap",
   podman: "podman",

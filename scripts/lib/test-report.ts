@@ -60,7 +60,7 @@ export function readReport(path: string): TestReport {
   if (failures.length !== failed) {
     throw new Error(`the report counts ${failed} failures and tells of ${failures.length}`);
   }
-  // Groups of tests are suites inside their file's.
+  // Each `describe` block is a suite nested in its file's suite.
   const files = [...text.matchAll(/<testsuite( [^>]*)>/g)]
     .map(([, start = ""]) => start)
     .filter((start) => attribute(start, "name") === attribute(start, "file"))
@@ -72,7 +72,7 @@ export function readReport(path: string): TestReport {
   return { tests, skips, failures, files, cases: timed };
 }
 
-/** The longest files and tests, as lines. */
+/** Formats the slowest files and tests as lines of text. */
 export function slowest({ files, cases }: TestReport): string {
   const lines = (all: readonly Timed[]): string[] =>
     [...all]
@@ -85,7 +85,7 @@ export function slowest({ files, cases }: TestReport): string {
 const secondsOf = (start: string): number => Number(attribute(start, "time"));
 
 function titleOf(start: string): string {
-  // The innermost group comes first there.
+  // `classname` lists the innermost `describe` block first.
   const group = attribute(start, "classname").split(" > ").reverse().join(" > ");
   return `${group === "" ? "" : `${group} > `}${attribute(start, "name")}`;
 }

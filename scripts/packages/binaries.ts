@@ -25,7 +25,7 @@ export async function compile(architecture: Architecture, folder: string): Promi
   return outfile;
 }
 
-/** Fetched once for each version. */
+/** Returns the Bun runtime for an architecture. Each version is downloaded only once. */
 function runtimeOf(architecture: Architecture): string {
   const name = `bun-linux-${NAMES[architecture].npm}`;
   const { version } = JSON.parse(readFileSync("node_modules/bun/package.json", "utf8")) as {

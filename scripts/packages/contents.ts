@@ -78,7 +78,7 @@ function packagesInside({
   return inside;
 }
 
-/** Development packages that the sources of the pages import. */
+/** Returns the development dependencies that the web UI imports. */
 function bundledPackages(): ReadonlySet<string> {
   const sources = [...new Bun.Glob("src/ui/**/*.{ts,tsx}").scanSync()];
   const text = sources.map((path) => readFileSync(path, "utf8")).join("\n");
@@ -86,7 +86,7 @@ function bundledPackages(): ReadonlySet<string> {
   return new Set(names.filter((name) => new RegExp(`from "${name}["/]`).test(text)));
 }
 
-/** The C library of the images, as it was fetched from Debian. */
+/** Describes the Debian C library in the container images. */
 function libraryOfImages(): readonly SpdxPackage[] {
   const archives = [...new Bun.Glob(".cache/packages/libc-*/libc6_*.deb").scanSync({ dot: true })];
   const versions = archives.map((path) => decodeURIComponent(basename(path).split("_")[1] ?? ""));

@@ -13,7 +13,7 @@ import { run } from "./run.ts";
 export const EPOCH = 1;
 
 export interface PackageInput {
-  /** The tree of an installed host; the package's own files are put into it. */
+  /** The root of the installed file tree. The control files are added to it. */
   readonly root: string;
   readonly architecture: Architecture;
   readonly version: string;

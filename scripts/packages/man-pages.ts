@@ -7,7 +7,7 @@ import { runKapacitorctl } from "#cli/kapacitorctl.ts";
 import { runKapacitord } from "#cli/kapacitord.ts";
 
 export interface ManPage {
-  /** `man1/kapacitor.1` */
+  /** The page's path, such as `man1/kapacitor.1`. */
   readonly name: string;
   readonly text: string;
 }

@@ -1,6 +1,6 @@
 /**
- * A package for npm and bun: our code in one bundle, run by the `bun` package that it depends on,
- * on any platform.
+ * Builds the npm package: one platform-independent bundle, which runs on the `bun` package that it
+ * depends on.
  */
 
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";

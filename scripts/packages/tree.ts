@@ -1,7 +1,4 @@
-/**
- * Lays out the files of an installed host below a folder: deb, rpm, tar and the image all carry
- * them.
- */
+/** Creates the installed file tree that the deb, rpm, tar and image packages share. */
 
 import { copyFileSync, cpSync, linkSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -19,7 +16,7 @@ export const PROGRAM = "/usr/bin/kapacitor";
 const LINKS = ["kapacitord", "kapacitorctl"] as const;
 const COMPLETIONS = "usr/share/bash-completion/completions";
 
-/** `binary` stays where it is. */
+/** The original `binary` is not moved. */
 export async function layOut(root: string, binary: string, version: string): Promise<void> {
   const write = (path: string, text: string | Uint8Array): void => {
     const full = join(root, path);

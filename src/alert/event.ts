@@ -81,7 +81,7 @@ export interface AlertEvent {
 export interface Resend {
   /** The `time` of the event that it repeats. */
   readonly time: Time;
-  /** The receiver may have accepted another level after the notification with this key. */
+  /** Set if it is unknown which level the receiver has after the notification with this key. */
   readonly unsureAfter?: Time;
 }
 

@@ -14,7 +14,7 @@ export interface DeliveryCounters {
   waiting: number;
   /** Attempts that are currently in flight. */
   inFlight: number;
-  /** The reason of the last attempt that failed, without secrets; empty when none did. */
+  /** The error of the last failed attempt, without secrets. Empty if no attempt has failed. */
   lastError: string;
 }
 

@@ -14,7 +14,9 @@ const PROGRAM = "prometheus-alertmanager";
 const HOST = "127.0.0.1";
 const START_BOUND_MS = 15_000;
 
-/** Each alert is a group of its own, with one notification: as events with IDs of their own. */
+/**
+ * Each alert forms its own group, and so causes one notification, like an event with a unique ID.
+ */
 const configuration = (webhookUrl: string): string => `route:
   receiver: hook
   group_by: ['...']
@@ -35,7 +37,7 @@ export class Alertmanagers {
     return Bun.which(PROGRAM) !== null;
   }
 
-  /** Starts them, and waits until each sees all. */
+  /** Starts the Alertmanagers, and waits until they have formed a cluster. */
   static async open(webhook: Webhook): Promise<Alertmanagers> {
     const cluster = new Alertmanagers();
     try {
@@ -51,7 +53,7 @@ export class Alertmanagers {
     return this.#processes.map(({ pid }) => pid);
   }
 
-  /** Hands alerts with labels of their own to each. */
+  /** Posts alerts with unique labels to every Alertmanager. */
   async raise(...names: readonly string[]): Promise<void> {
     const body = JSON.stringify(names.map((alertname) => ({ labels: { alertname } })));
     const headers = { "content-type": "application/json" };
@@ -104,7 +106,7 @@ async function peersSeen(url: string): Promise<number> {
     const status = (await (await fetch(`${url}/status`)).json()) as {
       readonly cluster: { readonly status: string; readonly peers?: readonly unknown[] };
     };
-    // Until it is "ready" it holds alerts back.
+    // Alertmanager delays notifications until its status is "ready".
     return status.cluster.status === "ready" ? (status.cluster.peers?.length ?? 0) : 0;
   } catch {
     return 0;

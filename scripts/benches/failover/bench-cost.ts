@@ -12,24 +12,21 @@ const SETTLED_MS = 60_000;
 /** Long enough to make the granularity of Linux's CPU accounting negligible. */
 const IDLE_SAMPLE_MS = 60_000;
 
-/**
- * The longest time until the last alerts of a load arrive, and the time after it in which repeats
- * would arrive, ms.
- */
+/** The timeout for the last alerts of a load, and the extra wait for duplicates, in ms. */
 const ARRIVAL_BOUND_MS = 60_000;
 const REPEATS_MS = 1_000;
 
 const worst = (values: readonly number[]): number => Math.max(...values);
 
 /**
- * The processor time of a process in a cluster: at rest as a share of a core, and seconds per 1,000
- * alerts; `worst` is the largest of all processes, `mean` their mean.
+ * The CPU cost of a cluster member: a share of one core when idle, and seconds per 1,000 alerts.
+ * `worst` is the maximum over all members, and `mean` the average.
  */
 export interface Cost {
-  /** In the first seconds, and once the runtime's collector has come to rest. */
+  /** Idle cost right after startup, and after the garbage collector has settled. */
   readonly early: number;
   readonly quiet: number;
-  /** Of the first thousand alerts, and of the second. */
+  /** The cost of the first and of the second thousand alerts. */
   readonly cold: { readonly mean: number; readonly worst: number };
   readonly warm: { readonly mean: number; readonly worst: number };
 }
@@ -68,14 +65,14 @@ export async function costOf(
 
 let line: Promise<unknown> = Promise.resolve();
 
-/** Runs the work when all earlier ones have ended. */
+/** Runs `work` after all earlier calls have finished. */
 function alone<T>(work: () => Promise<T>): Promise<T> {
   const result = line.then(work);
   line = result.catch(() => {});
   return result;
 }
 
-/** Alertmanager's cost on the machine where the limits were set. */
+/** Alertmanager's cost on the machine where the limits were calibrated. */
 export const PEER_THERE = { quiet: 0.0028, warm: { mean: 0.9 } } as const;
 
 /** Measures the cost of three Alertmanagers on this machine, with the same load. */

@@ -1,11 +1,11 @@
 /**
- * `bench failover`: what faults cost in duplicate and late notifications, and what a member costs,
- * on real members.
+ * `bench failover`: measures duplicate and late notifications under faults, and the CPU and memory
+ * cost of a member.
  *
- * One row per case of a table of peers measured on such a machine: three members with default
- * settings, a webhook that answers in 5 ms, everything between members sealed, 1,000 alerts at 50/s
- * unless the row says otherwise. `must` is the limit that has to hold, `should` the aim. Rows whose
- * name contains the given text are run; cuts need network namespaces.
+ * Unless a row says otherwise, it uses three real members with default settings and encryption, a
+ * webhook that responds in 5 ms, and 1,000 alerts at 50 per second. `must` is the required limit,
+ * and `should` the goal. An argument selects rows by name. Network partitions need network
+ * namespaces.
  */
 
 import { readFileSync } from "node:fs";
@@ -30,7 +30,7 @@ import {
 import { Alertmanagers } from "./alertmanager.ts";
 import { costOf, costText, PEER_THERE, peerCost } from "./bench-cost.ts";
 
-/** `[cluster]` of all members: with keys, as in the table of the peers. */
+/** The `[cluster]` settings of all members, which enable encryption. */
 const SEALED = `encryption-keys = ["${Buffer.alloc(32, 7).toString("base64")}"]`;
 
 const ALERTS = 1_000;
@@ -39,7 +39,7 @@ const RESPONSE_MS = 5;
 /** How long to wait for duplicates. Longer than the takeover delay of two owners. */
 const QUIET_MS = 22_000;
 const ARRIVAL_BOUND_MS = 60_000;
-/** The time after a cut in which repeats may still be on their way, ms. */
+/** How long duplicates may still arrive after a partition heals, in ms. */
 const HEALING_MS = 1_000;
 
 interface Figure {
@@ -89,8 +89,7 @@ const ROWS: readonly Row[] = [
   },
   {
     name: "first owner paused 20 s",
-    // An owner that has just said that alerts wait for the receiver is given the time until it
-    // should say so again.
+    // An owner that has just reported a backlog is trusted until its next report is due.
     must: "≤ 3 extra, ≤ 13.4 s",
     should: "≤ 1, ≤ 10.1 s",
     run: () =>
@@ -201,19 +200,16 @@ interface Load {
   readonly alerts?: number;
   readonly perSecond?: number;
   readonly responseMs?: number;
-  /** `[alert]` settings; the defaults without it. */
+  /** The `[alert]` settings. If absent, the defaults apply. */
   readonly settings?: string;
-  /** Called when this share of the alerts is written; half without it. */
+  /** The fault is injected after this share of the alerts is written. The default is half. */
   readonly atShare?: number;
-  /**
-   * The number of runs, one after the other; the run whose longest delay is the median is judged. 1
-   * without it.
-   */
+  /** The number of runs, 1 by default. The run with the median maximum delay is evaluated. */
   readonly rounds?: number;
   readonly fault?: (scene: Scene) => Promise<void>;
 }
 
-/** The limits of an outcome, `must` and `should`. No notification may be lost. */
+/** Checks an outcome against the `must` and `should` limits. No notification may be lost. */
 type Checker = (outcome: Outcome) => readonly [must: boolean, should: boolean];
 
 /** Runs all rows, or those whose name contains the text, and prints the table. */
@@ -315,7 +311,10 @@ function paused(ms: number): NonNullable<Load["fault"]> {
   };
 }
 
-/** Cuts the first owner off from the other members; clients and the endpoint reach all. */
+/**
+ * Partitions the first owner from the other members. Clients and the webhook still reach all
+ * members.
+ */
 function cutOff(
   ms: number,
   judge: (extra: number, inCut: number) => readonly [boolean, boolean],
@@ -374,7 +373,7 @@ function healing(): Promise<Figure> {
   });
 }
 
-/** All members of a formed cluster are started at once. */
+/** Measures a simultaneous start of all members of an existing cluster. */
 function firstStart(): Promise<Figure> {
   return withCluster({ alert: "" }, async (cluster) => {
     await Promise.all(cluster.members.map(({ process }) => process.kill("SIGTERM")));
@@ -398,7 +397,7 @@ function firstStart(): Promise<Figure> {
   });
 }
 
-/** A member that runs already is added; it is ready when it has sent a notification of its own. */
+/** Measures the time from adding a running member until it has sent its first notification. */
 function oneMore(): Promise<Figure> {
   return withCluster({ alert: "" }, async (cluster) => {
     const added = await cluster.startMember(3);
@@ -433,7 +432,7 @@ function oneMore(): Promise<Figure> {
 
 const KIB = 1024;
 
-/** Resident size, MB. */
+/** Returns the resident memory in MB. */
 function residentMb({ process }: ClusterMember): number {
   const status = readFileSync(`/proc/${process.pid}/status`, "utf8");
   return (Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * KIB) / 1e6;
@@ -463,9 +462,8 @@ async function resident(): Promise<Figure> {
 }
 
 /**
- * Measures the cost of a member in the long run: at rest, and per 1,000 alerts as a mean of the
- * members once its code is compiled. The limits are multiples of Alertmanager's cost on the same
- * machine, where it is installed.
+ * Measures a member's steady-state CPU cost, when idle and per 1,000 alerts after JIT warm-up. The
+ * limits are multiples of Alertmanager's cost on the same machine, if it is installed.
  */
 async function processorTime(): Promise<Figure> {
   const [ours, peer] = await withCluster({ alert: "" }, (cluster) =>

@@ -1,11 +1,11 @@
 /**
- * Membership side by side with Serf: `./scripts/bench gossip [--members 3,10,30] [--simulated
+ * Compares cluster membership with Serf: `./scripts/bench gossip [--members 3,10,30] [--simulated
  * 60,300,1000] [--no-busy]`.
  *
- * Small clusters are real members of the compiled binary, sealed, on addresses of the loopback
- * network; what happened when is read in their logs and counters. Large ones, and hosts that fall
- * silent, are simulated, each size in a process of its own. Every part has a time limit: what is
- * not measured by then is said, and the rest goes on.
+ * Small clusters use real members with encryption on loopback addresses, and timings come from
+ * their logs and counters. Large clusters and unresponsive hosts are simulated, each size in its
+ * own process. Every step has a time limit. A step that exceeds it is reported as not measured, and
+ * the run continues.
  */
 
 import { resolve } from "node:path";
@@ -14,7 +14,7 @@ import { SMALL_HEAP } from "../../lab/small-heap.ts";
 import { type CaseName, mean, middle, notMeasured, printHeader, report } from "./gossip-table.ts";
 import { LiveGossip } from "./live-gossip.ts";
 
-/** Of a cluster of real members, milliseconds; together below six minutes. */
+/** Time limits for the steps with real members, in ms. They add up to less than six minutes. */
 const LIMITS = {
   start: 75_000,
   joins: 30_000,
@@ -29,10 +29,10 @@ const LIVE_ROWS: readonly CaseName[] = [
   ...(["joins", "bytes", "datagrams", "resident", "killedMean", "killedWorst", "event"] as const),
   ...(["eventMost", "join", "leave", "pauses"] as const),
 ];
-/** For all simulated sizes together, milliseconds. */
+/** The total time limit for all simulated sizes. */
 const SIMULATED_LIMIT_MS = 600_000;
 /**
- * Exit codes of simulated sizes are counts of missed musts up to this; a crash has a higher one.
+ * A simulation exits with its number of missed limits, up to this value. Higher codes are crashes.
  */
 const MISSED_MAX = 100;
 
@@ -42,7 +42,7 @@ export interface GossipBench {
   readonly busy: boolean;
 }
 
-/** Reads the words after `bench gossip`. Throws `Error` naming a word it does not know. */
+/** Parses the arguments of `bench gossip`. Throws on an unknown argument. */
 export function gossipBench(args: readonly string[]): GossipBench {
   let members = [3, 10, 30];
   let simulated = [60, 300, 1_000];
@@ -165,7 +165,7 @@ async function busyCores(cluster: LiveGossip, n: number): Promise<number> {
   });
 }
 
-/** Measures and reports, or says why not. */
+/** Runs one measurement, and reports its result or the reason why it failed. */
 async function part(
   names: readonly CaseName[],
   n: number,
@@ -184,7 +184,7 @@ interface Rounds<T> {
   readonly note: string | undefined;
 }
 
-/** Up to `wanted` rounds within a time; throws when not even one is complete. */
+/** Runs up to `wanted` rounds within a time limit. Throws if no round completes. */
 async function rounds<T>(
   cluster: LiveGossip,
   wanted: number,
@@ -210,8 +210,8 @@ function most(rounds: Rounds<number>): number {
 }
 
 /**
- * One size in a process of its own, which is killed at the limit; its rows are on the way out by
- * then.
+ * Simulates one cluster size in a child process, which prints its rows as it measures them. The
+ * child is killed at the time limit.
  */
 async function simulated(n: number, limitMs: number, rows = "all"): Promise<number> {
   const began = performance.now();

@@ -1,8 +1,6 @@
 /**
- * The table of `bench gossip`: every case with Serf's figure, what we must and should reach, and
- * how a row is printed.
- *
- * Serf's figures are those of its LAN profile; the bounds are ours.
+ * Defines and prints the rows of `bench gossip`. Each row has Serf's result with its LAN profile,
+ * our required limit (`must`) and our goal (`should`).
  */
 
 /** Serf's figures and our bounds for a case, by cluster size where they depend on it. */
@@ -156,7 +154,7 @@ export type CaseName = keyof typeof CASES;
 
 const WIDTHS = [50, 6, 12, 10, 12, 26, 12];
 
-/** Prints a row, with a note behind the verdict; 1 when the must is missed. */
+/** Prints a row, with an optional note. Returns 1 if the required limit is missed, or else 0. */
 export function report(
   name: CaseName,
   n: number,

@@ -1,10 +1,9 @@
 /**
- * A cluster of real members on loopback addresses whose membership is watched from outside: through
- * the lines that members log when their view changes, and through their counters.
+ * A cluster of real members on loopback addresses, observed through their logs and counters.
  *
- * Members are started two at a time, so that thirty of them fit on two cores. Whatever is waited
- * for ends at the deadline that `within` sets; a member that is in an unknown state then is given
- * up, and the others go on without it.
+ * Members start two at a time, so that thirty fit on two cores. Every wait ends at the deadline
+ * that `within` sets. A member that is then in an unknown state is killed, and the run continues
+ * without it.
  */
 
 import {
@@ -33,12 +32,12 @@ const LOG_POLL_MS = 20;
 const API_POLL_MS = 200;
 /** Time for gossip about a change to die down. */
 const SETTLE_MS = 2_500;
-/** Adds of one member before the first failure counts. */
+/** The number of attempts to add a member before the failure is reported. */
 const ADD_TRIES = 3;
 /** IP and UDP headers, bytes. */
 const HEADERS = 28;
 
-/** A member's view of another changed. */
+/** A change in one member's view of another member. */
 interface Change {
   readonly at: number;
   readonly by: number;
@@ -73,13 +72,13 @@ export class LiveGossip {
   readonly #key = Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString("base64");
   readonly #changes: Change[] = [];
   #next = 0;
-  /** The time by `performance.now` at which everything that is under way is given up. */
+  /** The `performance.now()` time at which all pending waits are aborted. */
   #deadline = Number.POSITIVE_INFINITY;
   #formed = false;
 
   /**
-   * Starts that many members, each alone. Rejects, leaving nothing behind, when they are not all up
-   * in time.
+   * Starts the members without joining them. If any fails to start in time, stops them all and
+   * rejects.
    */
   static async start(count: number, limitMs: number): Promise<LiveGossip> {
     const cluster = new LiveGossip();
@@ -109,15 +108,15 @@ export class LiveGossip {
   }
 
   /**
-   * Adds everybody through the first at once: milliseconds until all see all, and what it cost
-   * each, settling included.
+   * Adds all members concurrently through the first member. Returns the time until all see each
+   * other, in ms, and the cost per member until gossip has settled.
    */
   async joinAll(): Promise<{ readonly seenMs: number; readonly cpuMs: number }> {
     const began = Date.now();
     const before = this.#processorMs();
     await Promise.all(this.#members.slice(1).map((member) => this.#add(member)));
     await until("all see all", () => this.#allSeeAll(), this.#left);
-    // The first sight of a member counts: its status may change again later on crowded cores.
+    // Use the first time that a member is seen, because its status may flap on a busy machine.
     const first = new Map<string, number>();
     for (const { at, by, member, status } of this.#changes) {
       const pair = `${by} ${member}`;
@@ -129,7 +128,7 @@ export class LiveGossip {
     return { seenMs: last - began, cpuMs: this.#processorMs() - before };
   }
 
-  /** Traffic and memory while nothing happens. */
+  /** Measures the traffic and memory of an idle cluster. */
   async quiet(forMs: number): Promise<Quiet> {
     await this.#sleep(SETTLE_MS);
     const before = await this.#counters();
@@ -152,9 +151,8 @@ export class LiveGossip {
   }
 
   /**
-   * Kills a member, removes it, and adds a new one in its place. Times until it is dead in every
-   * view, until all know of its removal after the first one did, and until the new one and all see
-   * each other.
+   * Kills a member, removes it, and adds a replacement. Returns the times until all members know of
+   * the death, of the removal, and of the new member.
    */
   async replaceOne(): Promise<{ deadMs: number; removedMs: number; joinedMs: number }> {
     const victim = this.#pick();
@@ -180,8 +178,8 @@ export class LiveGossip {
   }
 
   /**
-   * Stops a member gracefully and starts it again; milliseconds until every other one knew that it
-   * left.
+   * Stops a member gracefully and restarts it. Returns the time until all others knew that it left,
+   * in ms.
    */
   async leaveAndReturn(): Promise<number> {
     const member = this.#pick();
@@ -240,14 +238,14 @@ export class LiveGossip {
     return first;
   }
 
-  /** Milliseconds until the deadline; throws when it is over. */
+  /** The time until the deadline, in ms. Throws if the deadline has passed. */
   get #left(): number {
     const left = this.#deadline - performance.now();
     if (left <= 0) throw new Error(OVER);
     return left;
   }
 
-  /** Processor time of a member since its start, mean of all but the first, ms. */
+  /** Returns the mean CPU time since startup of all members except the first, in ms. */
   #processorMs(): number {
     const joiners = this.#members.slice(1);
     const sum = joiners.reduce((all, { process }) => all + cpuSeconds(process.pid), 0);
@@ -282,8 +280,8 @@ export class LiveGossip {
   }
 
   /**
-   * A member that an interrupted piece of work leaves in an unknown state is killed and not watched
-   * any more.
+   * If the work is interrupted, kills the member and stops watching it, because its state is
+   * unknown.
    */
   async #orGiveUp<T>(member: Watched, run: () => Promise<T>): Promise<T> {
     try {
@@ -318,7 +316,7 @@ export class LiveGossip {
     });
   }
 
-  /** An add may be repeated: on crowded cores its first dial can time out. */
+  /** Adds a member with retries, because the first connection can time out on a busy machine. */
   async #add(member: Watched): Promise<void> {
     const body = { "rpc-address": member.process.rpcAddress };
     for (let left = ADD_TRIES; ; left--) {
@@ -331,7 +329,7 @@ export class LiveGossip {
     }
   }
 
-  /** Any but the first, in turn. */
+  /** Picks members round-robin, skipping the first member. */
   #pick(): Watched {
     const place = 1 + (this.#next++ % (this.#members.length - 1));
     return this.#members[place] ?? this.#first;
@@ -351,7 +349,9 @@ export class LiveGossip {
     return true;
   }
 
-  /** When the last of these members saw another one in this state; waits for it. */
+  /**
+   * Waits until all these members have logged the state change, and returns the time of the last.
+   */
   async #seenBy(
     by: readonly Watched[],
     member: string,
@@ -383,10 +383,7 @@ export class LiveGossip {
     return Math.min(...at);
   }
 
-  /**
-   * One suspicion or death is a line in every view: lines about one member soon after each other
-   * count once.
-   */
+  /** Counts suspicions or deaths. Every member logs each one, so lines close in time count once. */
   #marks(since: number): Marks {
     this.#poll();
     const count = (status: string): number => {
@@ -457,7 +454,7 @@ export class LiveGossip {
   }
 }
 
-/** Ends a process whatever it is doing. */
+/** Kills a process, even if it is suspended. */
 async function kill(process: Member): Promise<void> {
   await process.kill("SIGCONT");
   await process.kill("SIGKILL");

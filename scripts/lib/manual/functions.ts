@@ -22,7 +22,7 @@ const FAMILIES: Readonly<Record<string, readonly FunctionSpec[]>> = {
   time: timeFunctions,
 };
 
-/** Its functions need no example. */
+/** The functions of this family are well known and need no example. */
 const KNOWN_FAMILY = "math";
 
 /** Functions that belong to no family on the page. */

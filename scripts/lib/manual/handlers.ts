@@ -37,7 +37,7 @@ const TYPES: Readonly<Record<string, string>> = {
   value: "string or number",
 };
 
-/** The kinds, as links to their parts of the page. */
+/** Lists the handler kinds, each with a link to its section. */
 export function handlerIndex(): string {
   const kinds = HANDLER_KINDS.map(({ kind }) => kind).toSorted();
   return kinds.map((kind) => `[${kind}](#${kind})`).join(", ");

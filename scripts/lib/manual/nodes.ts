@@ -13,7 +13,7 @@ const OUTPUT = { stream: "stream", batch: "batch", same: "same as input", none: 
 /** The input kind of nodes that validate it themselves. */
 const ONLY: Readonly<Record<string, "stream" | "batch">> = { trickle: "batch", window: "stream" };
 
-/** Parameters as a script writes them. */
+/** The names of parameter types in TICKscript. */
 const WORDS: Readonly<Record<ParamType, string>> = {
   int: "int",
   float: "float",
@@ -26,7 +26,7 @@ const WORDS: Readonly<Record<ParamType, string>> = {
   any: "value",
 };
 
-/** Autoscale nodes whose pages leave the common properties to the page of `k8sAutoscale`. */
+/** Autoscale nodes whose common properties are documented on the `k8sAutoscale` page. */
 const AS_FIRST: ReadonlySet<string> = new Set(["ec2Autoscale", "swarmAutoscale"]);
 
 /** Nodes that have their own page. InfluxQL functions share one page. */

@@ -29,7 +29,7 @@ function purposeTable(entries: readonly (readonly [name: string, file: string])[
   );
 }
 
-/** The first sentence of a file's header, without the name in front. */
+/** Returns the first sentence of a file's header, without the leading name. */
 function summaryOf(path: string): string {
   const [, header = ""] = /^\/\*\*([\s\S]*?)\*\//.exec(readFileSync(path, "utf8")) ?? [];
   const text = header

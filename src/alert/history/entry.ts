@@ -25,7 +25,7 @@ export interface HistoryEnd extends Omit<TraceStep, "at" | "by"> {
 
 export interface HistoryEvent
   extends Pick<AlertEvent, "topic" | "id" | "level" | "message" | "tags" | "name" | "taskName"> {
-  /** Set in an inline topic whose script also names this topic, which has the same event. */
+  /** For an event in an inline topic: the script's named topic, which gets the same event. */
   readonly shownIn?: string;
   /** The ordering time: the data timestamp, or slightly later for a late point. */
   readonly time: Time;
@@ -69,7 +69,7 @@ interface OfEvent {
 }
 
 export interface EndOf extends HistoryEnd, OfEvent {
-  /** The inline topic of the handler, when `topic` is the one that its script names. */
+  /** The handler's inline topic, if `topic` is the script's named topic. */
   readonly inlineTopic?: string;
 }
 export interface AssigneeOf extends HistoryAssignee, OfEvent {}

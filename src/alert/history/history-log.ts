@@ -60,7 +60,7 @@ export interface ReadablePart {
 
 export class HistoryLog {
   readonly #deps: HistoryLogDeps;
-  /** By ID, the oldest first. */
+  /** The head of each part by ID, oldest first. */
   readonly #heads = new Map<number, HistoryHead>();
   #length = 0;
   #nextId = 1;
@@ -139,7 +139,7 @@ export class HistoryLog {
   counters(): Readonly<Record<string, number>> {
     const { lines, written } = this.#growing;
     return {
-      /** Not on disk yet. */
+      /** Entries that are not on disk yet. */
       waiting: this.#waiting.length + lines.length - written + this.#flying,
       parts: this.#heads.size,
       length: this.#length + this.#growing.length,
