@@ -19,7 +19,7 @@ import {
 import { TaskStatus } from "./tasks.ts";
 
 const member = { id: string(), "api-address": string() };
-const status = oneOf(["alive", "suspect", "leaving", "left", "failed"]);
+const STATUSES = ["alive", "suspect", "leaving", "left", "failed"] as const;
 const answered = boolean("The member responded.");
 
 export const Member = named("Member", {
@@ -28,7 +28,7 @@ export const Member = named("Member", {
   "rpc-address": string(),
   roles: list(string()),
   zone: optional(string()),
-  status,
+  status: oneOf(STATUSES),
 });
 export type Member = Static<typeof Member>;
 
@@ -81,7 +81,13 @@ export const DoctorReport = named("DoctorReport", {
   "local-member-id": string(),
   ok: boolean("There are no problems."),
   members: list(
-    object({ ...member, status, answered, version: string(), delivery: nullable(audit) }),
+    object({
+      ...member,
+      status: oneOf([...STATUSES, "removed"]),
+      answered,
+      version: string(),
+      delivery: nullable(audit),
+    }),
   ),
   checks: list(PathCheck),
   clocks: list(object({ ...path, "offset-ms": number(), "error-ms": number() })),

@@ -6,7 +6,6 @@
  * responses carry the version and a request ID and are gzipped if the client accepts that.
  */
 
-import { administrator, type Principal } from "#auth/permissions.ts";
 import { ACK_PATH } from "#lib/http/ack-path.ts";
 import { formatTime } from "#lib/time.ts";
 import { TimeUuids } from "#lib/uuid.ts";
@@ -15,25 +14,19 @@ import { type DirectMatch, DirectRoutes } from "./direct-routes.ts";
 import { ApiError, asCoded, badRequest, errorResponse, isUnexpected, notFound } from "./errors.ts";
 import { HEADERS_LENGTH_MAX, URL_LENGTH_MAX } from "./limits.ts";
 import { httpCounters } from "./metrics/http-counters.ts";
-import {
-  authenticate,
-  authorize,
-  basicOfToken,
-  isOpenForProfiling,
-} from "./middleware/authenticate.ts";
+import { checkAccess, type Peer, UNRESTRICTED, type Visit } from "./middleware/access.ts";
 import { CsrfGuard } from "./middleware/csrf.ts";
 import { HostCheck } from "./middleware/host-check.ts";
-import { isDirectToLoopback } from "./middleware/local-request.ts";
-import { pageUser } from "./middleware/page-session.ts";
 import {
+  belowRoot,
   cleanPath,
   isDecodable,
   type RequestPath,
   requestPath,
 } from "./middleware/request-path.ts";
 import { ResponseStreamer, wireBytes } from "./middleware/response-streaming.ts";
-import { prometheusWrite } from "./resources/prometheus-write.ts";
-import { write } from "./resources/write.ts";
+import { REMOTE_WRITES } from "./resources/prometheus-write.ts";
+import { LINE_WRITES } from "./resources/write.ts";
 import {
   API_ROOT,
   longBodyOf,
@@ -42,20 +35,13 @@ import {
   PREVIEW_ROOT,
   WRITTEN,
 } from "./response.ts";
-import { DATA_WRITES, POINT_WRITES, V2_WRITE } from "./route.ts";
-import type { RequestContext, Router } from "./router.ts";
+import { POINT_WRITES, V2_WRITE } from "./route.ts";
+import type { Router } from "./router.ts";
 import type { HttpServices } from "./services.ts";
 import { manualResponse } from "./static/manual.ts";
 import { webUiResponse } from "./static/web-pages.ts";
 
-/** The client at the other end of the connection. */
-export interface Peer {
-  /** Address of the client, for the access log. */
-  readonly address: string;
-  /** The client is on this machine. */
-  readonly isLocal: boolean;
-  keepOpen(): void;
-}
+export type { Peer };
 
 /** A request without a connection can only come from this process. */
 const NO_PEER: Peer = { address: "-", isLocal: true, keepOpen: () => {} };
@@ -64,13 +50,6 @@ export interface App {
   /** Never rejects: errors become responses. */
   handle(request: Request, peer?: Peer): Promise<Response>;
 }
-
-const NO_PARAMS = {};
-
-const DEFAULT_CONTEXT: RequestContext = { peer: NO_PEER, user: administrator("-") };
-
-/** A client without credentials. */
-const ANONYMOUS: Principal = { name: "", isAdmin: false, permissions: [] };
 
 export function createApp(services: HttpServices): App {
   let router: Promise<Router> | undefined;
@@ -82,15 +61,15 @@ export function createApp(services: HttpServices): App {
   const hostCheck = new HostCheck(services, csrf, log);
   const writeResponse = writeResponseFactory(services);
   const streamer = new ResponseStreamer(services.clock);
-  const directs = new DirectRoutes([...write.routes, ...prometheusWrite.routes]);
+  const directs = new DirectRoutes({ ...LINE_WRITES, ...REMOTE_WRITES });
 
   /**
    * Imported lazily: the router and its resources are a quarter of the code, and many daemons
    * receive only pings and writes.
    */
-  const routed = async (request: Request, context: RequestContext): Promise<Response> => {
+  const routed = async (visit: Visit): Promise<Response> => {
     router ??= import("./router.ts").then(({ createRouter }) => createRouter(services));
-    return (await router)(request, context);
+    return (await router)(visit);
   };
   /** Acknowledgement pages are authorized by the token in their URL. */
   const handleAck = async (request: Request, path: string, peer: Peer): Promise<Response> => {
@@ -99,31 +78,19 @@ export function createApp(services: HttpServices): App {
     );
     return (await acks)(request, path, peer.address);
   };
-  const dispatch = (
-    request: Request,
+  /** Handles a write, or otherwise a ping. */
+  const handleDirect = (
+    { request, peer, user }: Visit,
     direct: DirectMatch | undefined,
-    context: RequestContext,
   ): Response | Promise<Response> => {
-    if (direct === undefined) {
-      return isPing(request) ? noContent() : routed(request, context);
-    }
-    const { peer, user } = context;
-    const { route, query, uri } = direct;
-    return route.handler(
-      {
-        request,
-        params: NO_PARAMS,
-        rest: [],
-        query,
-        uri,
-        user,
-        sender: () => peer.address,
-        keepOpen: () => peer.keepOpen(),
-      },
+    if (direct === undefined) return noContent();
+    const { handler, search, uri } = direct;
+    const sender = () => peer.address;
+    return handler(
+      { request, rest: [], search, uri, user, sender, keepOpen: () => peer.keepOpen() },
       services,
     );
   };
-
   return {
     async handle(request, peer = NO_PEER) {
       const startMs = services.settings.logEnabled ? services.clock.monoMs() : 0;
@@ -131,7 +98,7 @@ export function createApp(services: HttpServices): App {
       const requestId = ids.next(start);
       const direct = directs.find(request);
       const target = direct?.target ?? requestPath(request.url);
-      let { user } = DEFAULT_CONTEXT;
+      const visit: Visit = { request, target, peer, user: UNRESTRICTED };
       const isAck = target.path.startsWith(ACK_PATH);
       let response: Response;
       try {
@@ -147,10 +114,12 @@ export function createApp(services: HttpServices): App {
               (await manualResponse(request.method, target)) ??
               (await webUiResponse(request, target.path, services.pages)))
             : undefined;
-        if (early === undefined && services.settings.authEnabled) {
-          user = await checkAccess(request, target, peer, services);
+        if (early !== undefined) response = early;
+        else if (direct === undefined && !isPing(visit)) response = await routed(visit);
+        else {
+          if (services.settings.authEnabled) visit.user = await checkAccess(visit, services);
+          response = await handleDirect(visit, direct);
         }
-        response = early ?? (await dispatch(request, direct, { peer, user }));
         if (direct === undefined) {
           const body = longBodyOf(response);
           if (body !== undefined)
@@ -172,7 +141,7 @@ export function createApp(services: HttpServices): App {
       if (services.settings.logEnabled) {
         log.info("http request", {
           host: peer.address,
-          username: user.name,
+          username: visit.user.name,
           start: formatTime(start.ms, start.ns),
           method: request.method,
           uri: withoutPassword(target),
@@ -192,12 +161,9 @@ export function createApp(services: HttpServices): App {
 const METHODS = new Set(["GET", "POST", "PATCH", "PUT", "DELETE", "HEAD", "OPTIONS"]);
 const PING = new Set([`${API_ROOT}/ping`, `${PREVIEW_ROOT}/ping`]);
 
-/**
- * Pings bypass the router, because load balancers send them constantly. Authentication has already
- * been checked.
- */
-function isPing({ method, url }: Request): boolean {
-  return (method === "GET" || method === "HEAD") && PING.has(requestPath(url).path);
+/** Pings bypass the router, because load balancers send them constantly. */
+function isPing({ request: { method }, target }: Visit): boolean {
+  return (method === "GET" || method === "HEAD") && PING.has(target.path);
 }
 
 /** Handles requests that need no route. Throws `ApiError` for malformed requests. */
@@ -250,45 +216,6 @@ function redirect(path: string, query: string): Response {
     status: 301,
     headers: { Location: location, "Content-Type": "text/html; charset=utf-8" },
   });
-}
-
-/** Authenticates and authorizes a request. */
-async function checkAccess(
-  request: Request,
-  target: RequestPath,
-  peer: Peer,
-  services: HttpServices,
-): Promise<Principal> {
-  const { settings } = services;
-  const path = belowRoot(target.path);
-  if (settings.pprofEnabled && isOpenForProfiling(path, target.query)) return DEFAULT_CONTEXT.user;
-  if (request.method === "HEAD") return DEFAULT_CONTEXT.user;
-  // The web UI calls `/sessions` without credentials to find out whether it must sign in, and to
-  // sign in.
-  if (path === "/sessions" && !request.headers.has("authorization"))
-    return pageUser(request, services) ?? ANONYMOUS;
-  const isV2 = path === V2_WRITE;
-  const authorization = request.headers.get("authorization");
-  const user = await authenticate(
-    request,
-    {
-      authorization: isV2 ? basicOfToken(authorization) : authorization,
-      query: new URLSearchParams(target.query),
-    },
-    {
-      address: peer.address,
-      isLocal: () => peer.isLocal && isDirectToLoopback(request),
-      isWrite: DATA_WRITES.has(path),
-    },
-    services,
-  );
-  authorize(user, request.method, DATA_WRITES.has(path) ? "/write" : path, target.query);
-  return user;
-}
-
-function belowRoot(path: string): string {
-  const root = [PREVIEW_ROOT, API_ROOT].find((each) => path.startsWith(`${each}/`));
-  return root === undefined ? path : path.slice(root.length);
 }
 
 const JSON_TYPE = "application/json; charset=utf-8";

@@ -7,25 +7,30 @@
 
 import { DIRECT_URL_LENGTH_MAX, DIRECT_URLS_MAX } from "./limits.ts";
 import { type RequestPath, requestPath, stableUri } from "./middleware/request-path.ts";
-import { pathsOf, type Route } from "./route.ts";
+import { pathsOf, type RouteRequest } from "./route.ts";
+import type { HttpServices } from "./services.ts";
+
+export type WriteHandler = (call: RouteRequest, services: HttpServices) => Promise<Response>;
 
 /** The parsed URL of a write. It is shared between requests and must not be modified. */
 export interface DirectMatch {
-  readonly route: Route;
+  readonly handler: WriteHandler;
   readonly target: RequestPath;
-  readonly query: URLSearchParams;
+  readonly search: URLSearchParams;
   /** See `RouteRequest.uri`. */
   readonly uri: string;
 }
 
 export class DirectRoutes {
-  readonly #routes: ReadonlyMap<string, Route>;
+  readonly #routes: ReadonlyMap<string, WriteHandler>;
   readonly #cache = new Map<string, DirectMatch>();
 
-  /** All of these routes use POST. */
-  constructor(routes: readonly Route[]) {
+  /** `handlers` is keyed by the path below the API root. All writes use POST. */
+  constructor(handlers: Readonly<Record<string, WriteHandler>>) {
     this.#routes = new Map(
-      routes.flatMap((route) => pathsOf(route).map((path): [string, Route] => [path, route])),
+      Object.entries(handlers).flatMap(([path, handler]) =>
+        pathsOf(path).map((served) => [served, handler] as const),
+      ),
     );
   }
 
@@ -37,12 +42,12 @@ export class DirectRoutes {
   #parse(url: string): DirectMatch | undefined {
     if (url.length > DIRECT_URL_LENGTH_MAX) return undefined;
     const target = requestPath(url);
-    const route = this.#routes.get(target.path);
-    if (route === undefined) return undefined;
-    const query = new URLSearchParams(target.query);
-    const direct = { route, target, query, uri: stableUri(target) };
+    const handler = this.#routes.get(target.path);
+    if (handler === undefined) return undefined;
+    const search = new URLSearchParams(target.query);
+    const direct = { handler, target, search, uri: stableUri(target) };
     // Never cache a URL that contains a password.
-    if (query.has("p")) return direct;
+    if (search.has("p")) return direct;
     // There are few real clients, so clearing costs each of them only one more parse.
     if (this.#cache.size >= DIRECT_URLS_MAX) this.#cache.clear();
     this.#cache.set(url, direct);

@@ -42,6 +42,12 @@ export const unauthorized = (message: string): ApiError => new ApiError(401, mes
 /** The error for an unknown path or method. */
 export const notFound = (): ApiError => new ApiError(404, "Not Found");
 
+/** Returns a path parameter, and throws 400 if it is empty. */
+export function required(value: string, noun: string): string {
+  if (value === "") throw badRequest(`must specify ${noun} on path`);
+  return value;
+}
+
 /** Converts an error to plain text, the format of the write endpoint. */
 export function asText(error: ApiError): ApiError {
   return new ApiError(error.status, error.message, "text");

@@ -1,5 +1,7 @@
 /** Response constructors. `app.ts` adds the content type and the common headers. */
 
+import type { Link } from "#api/schema.ts";
+import type { TaskStats as TaskStatsJson } from "#api/tasks.ts";
 import type { TaskStats } from "#engine/ports.ts";
 import { compareBytes, encodeJson, encodePlainJson, sorted } from "#lib/formats/json.ts";
 import { WHOLE_LIST_LENGTH_MAX } from "./limits.ts";
@@ -21,19 +23,30 @@ export function longBodyOf(response: Response): Body | undefined {
   return longBodies.get(response);
 }
 
+/** A response whose body is the JSON of a `T`. The property exists only for the type checker. */
+export type JsonResponse<T> = Response & { readonly "~json": T };
+
+/** Declares the type of a body that is already encoded. */
+export const asJson = <T>(response: Response) => response as JsonResponse<T>;
+
 /** Indented by four spaces, no line feed at the end. Key order is the given one. */
-export function jsonResponse(value: unknown, status = 200): Response {
-  return textResponse(encodeJson(value, 4), { status });
+export function jsonResponse<T>(value: T, status = 200): JsonResponse<T> {
+  return asJson(textResponse(encodeJson(value, 4), { status }));
 }
 
 /** A faster `jsonResponse` for values that `encodePlainJson` supports. */
-export function plainJsonResponse(value: unknown): Response {
-  return textResponse(encodePlainJson(value, 4));
+export function plainJsonResponse<T>(value: T): JsonResponse<T> {
+  return asJson(textResponse(encodePlainJson(value, 4)));
 }
 
 /** One line, no line feed at the end. */
-export function compactJsonResponse(value: unknown): Response {
-  return textResponse(encodeJson(value));
+export function compactJsonResponse<T>(value: T): JsonResponse<T> {
+  return asJson(textResponse(encodeJson(value)));
+}
+
+/** One line with a line feed at the end. */
+export function jsonLineResponse<T>(value: T): JsonResponse<T> {
+  return asJson(new Response(`${encodeJson(value)}\n`));
 }
 
 export function noContent(): Response {
@@ -55,11 +68,6 @@ export const NO_COMPRESSION = "X-Unpacked";
 export const API_ROOT = "/kapacitor/v1";
 export const PREVIEW_ROOT = "/kapacitor/v1preview";
 
-export interface Link {
-  readonly rel: string;
-  readonly href: string;
-}
-
 /** A link to a path under the API root. Escape arbitrary names with `pathPart`. */
 export function link(path: string, rel = "self"): Link {
   return { rel, href: `${API_ROOT}${path}` };
@@ -73,17 +81,17 @@ export function pathPart(name: string): string {
 }
 
 /** A deep copy with keys sorted by bytes, the order in which Go prints maps. */
-export function sortedDeep(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sortedDeep);
+export function sortedDeep<T>(value: T): T {
+  if (Array.isArray(value)) return value.map(sortedDeep) as T;
   if (typeof value !== "object" || value === null) return value;
   const entries = Object.entries(value).map(
     ([key, property]) => [key, sortedDeep(property)] as const,
   );
-  return Object.fromEntries(entries.sort(([a], [b]) => compareBytes(a, b)));
+  return Object.fromEntries(entries.sort(([a], [b]) => compareBytes(a, b))) as T;
 }
 
 /** The statistics of a task or replay, names in ascending order. */
-export function statsJson(stats: TaskStats): unknown {
+export function statsJson(stats: TaskStats): TaskStatsJson {
   return {
     "task-stats": sorted(stats.taskStats),
     "node-stats": sortedDeep(stats.nodeStats),

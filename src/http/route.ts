@@ -1,28 +1,27 @@
 /**
- * Route definitions. `router.ts` registers them with Elysia, and `openapi.ts` documents them.
- *
- * The schemas here are for documentation only. Handlers validate bodies themselves, because the
- * error texts are part of the API.
+ * Routes: the handlers of the endpoints in `src/api/`. Only the endpoints' types are imported here,
+ * so that the write routes start without loading any schema.
  */
 
-import type { TSchema } from "@sinclair/typebox";
+import type {
+  EndpointKey,
+  ParamName,
+  RequestBody,
+  RequestQuery,
+  ResponseBody,
+} from "#api/endpoints.ts";
 import type { Principal } from "#auth/permissions.ts";
-import { API_ROOT, PREVIEW_ROOT } from "./response.ts";
+import type { BodyRules } from "./middleware/validate.ts";
+import { API_ROOT, type JsonResponse, PREVIEW_ROOT } from "./response.ts";
 import type { HttpServices } from "./services.ts";
 
-export type Method = "GET" | "POST" | "PATCH" | "PUT" | "DELETE" | "HEAD";
-
-/** A request with its parsed path and authenticated user. */
+/** A request with its authenticated user. */
 export interface RouteRequest {
   readonly request: Request;
-  /** Values of `:name` parts and of a final `*`, percent-decoded. */
-  readonly params: Readonly<Record<string, string>>;
-  /**
-   * The segments of a trailing `*`. They are split before decoding, so an escaped slash stays in
-   * its segment.
-   */
+  /** The decoded segments that match the final `*` of the endpoint's pattern. */
   readonly rest: readonly string[];
-  readonly query: URLSearchParams;
+  /** The query as sent. */
+  readonly search: URLSearchParams;
   /** The path as sent, with the preview prefix replaced by the stable one. */
   readonly uri: string;
   /** An administrator if authentication is disabled. */
@@ -33,40 +32,42 @@ export interface RouteRequest {
   keepOpen(): void;
 }
 
-export type RouteHandler = (
-  call: RouteRequest,
+/** A request that has passed the schemas of its endpoint. */
+export interface Call<K extends EndpointKey> extends RouteRequest {
+  readonly params: Readonly<Record<ParamName<K>, string>>;
+  readonly query: RequestQuery<K>;
+  readonly body: RequestBody<K>;
+}
+
+/** A value is sent as indented JSON. A `Response` can have other headers or another encoding. */
+// biome-ignore lint/suspicious/noConfusingVoidType: a handler without a response body returns nothing
+type Reply<Body> = [Body] extends [undefined] ? void | Response : Body | JsonResponse<Body>;
+
+export type RouteHandler<K extends EndpointKey, Body = ResponseBody<K>> = (
+  call: Call<K>,
   services: HttpServices,
-) => Response | Promise<Response>;
+) => Reply<Body> | Promise<Reply<Body>>;
 
-export interface Route {
-  readonly method: Method;
-  /** Below the API root: `/tasks`, `/tasks/*` (the whole subtree), `/alerts/topics/:topic/handlers`. */
-  readonly path: string;
-  readonly summary: string;
-  readonly query?: Readonly<Record<string, string>>;
-  readonly body?: TSchema;
-  /** A description of the body for each status. */
-  readonly responses: Readonly<Record<number, string>>;
-  /**
-   * Whether the route exists under both `v1` and `v1preview` (the default), or only under
-   * `v1preview`.
-   */
-  readonly root?: "both" | "preview";
-  /**
-   * The response is the same for all users and may be cached; see `middleware/response-cache.ts`.
-   */
-  readonly isCacheable?: true;
-  readonly handler: RouteHandler;
+export interface RouteOptions<K extends EndpointKey, Also> extends BodyRules {
+  /** Further endpoints with the same pattern, which the handler tells apart. */
+  readonly also?: readonly Also[];
+  /** Throws the errors that take precedence over an invalid query or body. */
+  before?(call: Omit<Call<K>, "query" | "body">, services: HttpServices): unknown;
+  /** True if the query is not validated, and counts as empty. */
+  ignoresQuery?(call: RouteRequest): boolean;
 }
 
-export interface Resource {
-  readonly name: string;
-  readonly doc: string;
-  readonly routes: readonly Route[];
+export interface Route extends RouteOptions<never, EndpointKey> {
+  readonly key: EndpointKey;
+  handler(call: RouteRequest, services: HttpServices): unknown;
 }
 
-export function defineResource(resource: Resource): Resource {
-  return resource;
+export function route<K extends EndpointKey, Also extends EndpointKey = K>(
+  key: K,
+  handler: NoInfer<RouteHandler<K, ResponseBody<K | Also>>>,
+  options: RouteOptions<NoInfer<K>, Also> = {},
+): Route {
+  return { key, handler, ...options };
 }
 
 /** Clients of InfluxDB 2 write here. */
@@ -92,11 +93,10 @@ const READ_AT_ROOT = new Set([
   "/api/v1/status/buildinfo",
 ]);
 
-/** The paths of a route. Data, metrics and Prometheus' rules have an alias at the server's root. */
-export function pathsOf(route: Route): string[] {
-  const preview = `${PREVIEW_ROOT}${route.path}`;
-  if (route.root === "preview") return [preview];
-  const both = [`${API_ROOT}${route.path}`, preview];
-  const isAtRoot = DATA_WRITES.has(route.path) || READ_AT_ROOT.has(route.path);
-  return isAtRoot ? [...both, route.path] : both;
+/** Every path under which `path` is served. Some have an alias at the server's root. */
+export function pathsOf(path: string, previewOnly = false): string[] {
+  const preview = `${PREVIEW_ROOT}${path}`;
+  if (previewOnly) return [preview];
+  const both = [`${API_ROOT}${path}`, preview];
+  return DATA_WRITES.has(path) || READ_AT_ROOT.has(path) ? [...both, path] : both;
 }

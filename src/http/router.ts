@@ -1,22 +1,72 @@
-/** Routes requests with Elysia. Imported on the first request that is not a ping or a write. */
+/**
+ * The Elysia application: one plugin per resource, and hooks for access control and errors.
+ * Imported on the first request that is not a ping or a write.
+ */
 
-import { Elysia } from "elysia";
-import type { Principal } from "#auth/permissions.ts";
-import type { Peer } from "./app.ts";
+import { Elysia, ParseError } from "elysia";
+import { type Operation, operationOf } from "#api/operations.ts";
 import { errorResponse, isUnexpected, notFound } from "./errors.ts";
+import { checkAccess, type Visit } from "./middleware/access.ts";
+import { readJson } from "./middleware/body.ts";
 import { ListThrottle } from "./middleware/list-throttle.ts";
 import { pathParams, requestPath, restParts, stableUri } from "./middleware/request-path.ts";
 import { ResponseCache } from "./middleware/response-cache.ts";
+import { bodyValidator, queryValidator } from "./middleware/validate.ts";
 import { resources } from "./resources/registry.ts";
+import { jsonResponse } from "./response.ts";
 import { pathsOf, type Route, type RouteRequest } from "./route.ts";
 import type { HttpServices } from "./services.ts";
 
-export interface RequestContext {
-  readonly peer: Peer;
-  readonly user: Principal;
+export type Router = (visit: Visit) => Promise<Response>;
+
+/** What the plugins of one router share. */
+interface Shared {
+  readonly services: HttpServices;
+  readonly cache: ResponseCache;
+  readonly throttle: ListThrottle;
+  visitOf(request: Request): Visit;
 }
 
-export type Router = (request: Request, contexts: RequestContext) => Promise<Response>;
+const CONFIG = { strictPath: true, handler: { standardHostname: false } };
+
+export function createRouter(services: HttpServices): Router {
+  const visits = new WeakMap<Request, Visit>();
+  const shared: Shared = {
+    services,
+    cache: new ResponseCache(services.clock),
+    throttle: new ListThrottle(services.clock),
+    visitOf(request) {
+      const visit = visits.get(request);
+      if (visit === undefined) throw new Error("the router was given another request");
+      return visit;
+    },
+  };
+  const app = new Elysia(CONFIG)
+    // Before routing, so that unknown paths also need credentials.
+    .onRequest(async ({ request }) => {
+      const visit = shared.visitOf(request);
+      if (services.settings.authEnabled) visit.user = await checkAccess(visit, services);
+    })
+    .onError(({ error, code, request }) => {
+      if (code === "NOT_FOUND") return errorResponse(notFound());
+      const cause = error instanceof ParseError ? error.cause : error;
+      if (isUnexpected(cause)) {
+        const { path } = requestPath(request.url);
+        services.log.error("request failed", { service: "http", uri: path, err: cause });
+      }
+      return errorResponse(cause);
+    });
+  for (const [name, routes] of Object.entries(resources)) {
+    const plugin = new Elysia({ ...CONFIG, name });
+    for (const route of routes) addRoute(plugin, route, shared);
+    app.use(plugin);
+  }
+  return (visit) => {
+    const httpRequest = plainUrl(visit.request);
+    visits.set(httpRequest, visit);
+    return app.handle(httpRequest);
+  };
+}
 
 /** Elysia locates the path by assuming that the URL starts with `http://`. */
 function plainUrl(request: Request): Request {
@@ -26,64 +76,64 @@ function plainUrl(request: Request): Request {
   return new Request(`http:${rest}`, request);
 }
 
-export function createRouter(services: HttpServices): Router {
-  const contexts = new WeakMap<Request, RequestContext>();
-  const app = new Elysia({ strictPath: true, handler: { standardHostname: false } });
-  app.onError(({ error, code, request }) => {
-    if (code === "NOT_FOUND") return errorResponse(notFound());
-    if (isUnexpected(error)) {
-      const { path } = requestPath(request.url);
-      services.log.error("request failed", { service: "http", uri: path, err: error });
-    }
-    return errorResponse(error);
-  });
-  const cache = new ResponseCache(services.clock);
-  const throttle = new ListThrottle(services.clock);
-  for (const route of resources.flatMap((resource) => resource.routes)) {
-    for (const path of pathsOf(route)) {
-      const response = ({
+/** Hooks name the parts of the context that they use, because Elysia prepares only those. */
+function addRoute(plugin: Elysia, route: Route, shared: Shared): void {
+  const operation = operationOf(route.key);
+  const { method, path, pattern, previewOnly, query, body, consumes } = operation;
+  const validators = {
+    ...(query && { query: queryValidator(query) }),
+    ...(body && consumes === undefined && { body: bodyValidator(body, route) }),
+  };
+  for (const served of pathsOf(pattern, previewOnly)) {
+    const template = served.slice(0, -pattern.length) + path;
+    const callOf = (request: Request) => {
+      const { peer, user, target } = shared.visitOf(request);
+      return {
         request,
-      }: {
-        readonly request: Request;
-      }): Response | Promise<Response> => {
-        const context = contexts.get(request);
-        if (context === undefined) throw new Error("the router was given another request");
-        const call = routeRequestOf(request, path, context);
-        const begin = (): Response | Promise<Response> => {
-          if (route.isCacheable !== true) return route.handler(call, services);
-          return cache.respond(call, () => route.handler(call, services));
-        };
-        return (isList(route) ? throttle.acquire()?.then(begin) : undefined) ?? begin();
+        params: pathParams(template, target.path, pattern.endsWith("*")),
+        rest: restParts(served, target.path),
+        search: new URLSearchParams(target.query),
+        uri: stableUri(target),
+        user,
+        sender: () => peer.address,
+        keepOpen: () => peer.keepOpen(),
       };
-      app.route(route.method, path, response, { parse: "none" });
-    }
+    };
+    // Clients send JSON with any content type, or with none.
+    const parse = async ({ request }: { readonly request: Request }) => {
+      route.before?.(callOf(request), shared.services);
+      return await readJson(request);
+    };
+    // Elysia's query parser keeps the last of repeated values, and splits lists at commas.
+    const transform = (context: { readonly request: Request; query: unknown }): void => {
+      const call = callOf(context.request);
+      if (!validators.body) route.before?.(call, shared.services);
+      context.query = route.ignoresQuery?.(call) ? new URLSearchParams() : call.search;
+    };
+    plugin.route(
+      method,
+      served,
+      ({ request, query, body }) =>
+        respond(route, operation, Object.assign(callOf(request), { query, body }), shared),
+      { ...validators, parse: validators.body ? parse : "none", transform },
+    );
   }
-  return (request, context) => {
-    const httpRequest = plainUrl(request);
-    contexts.set(httpRequest, context);
-    return app.handle(httpRequest);
-  };
 }
 
-/** True for a GET route whose path does not end in a parameter. */
-function isList({ method, path }: Route): boolean {
-  return method === "GET" && !/\/[:*][^/]*$/.test(path);
-}
-
-function routeRequestOf(
-  request: Request,
-  pattern: string,
-  { peer, user }: RequestContext,
-): RouteRequest {
-  const target = requestPath(request.url);
-  return {
-    request,
-    params: pathParams(pattern, target.path),
-    rest: restParts(pattern, target.path),
-    query: new URLSearchParams(target.query),
-    uri: stableUri(target),
-    user,
-    sender: () => peer.address,
-    keepOpen: () => peer.keepOpen(),
+async function respond(
+  route: Route,
+  operation: Operation,
+  call: RouteRequest,
+  { services, cache, throttle }: Shared,
+): Promise<Response> {
+  const isList = operation.method === "GET" && !/\/[:*][^/]*$/.test(operation.pattern);
+  const turn = isList ? throttle.acquire() : undefined;
+  if (turn !== undefined) await turn;
+  const run = async (): Promise<Response> => {
+    const reply = await route.handler(call, services);
+    if (reply instanceof Response) return reply;
+    if (reply !== undefined) return jsonResponse(reply, operation.status);
+    return new Response(null, { status: operation.response ? 204 : operation.status });
   };
+  return operation.cacheable ? cache.respond(call, run) : run();
 }

@@ -9,12 +9,12 @@ import type { HttpServices } from "./services.ts";
 type ServiceUser = Parameters<HttpServices["delivery"]["disabledServices"]>[0];
 
 /** Adds a warning for each disabled service that the handlers need, plus those in `more`. */
-export function withWarnings(
-  response: Response,
+export function withWarnings<R extends Response>(
+  response: R,
   { delivery }: HttpServices,
   of: ServiceUser,
   more: readonly string[] = [],
-): Response {
+): R {
   const disabled = delivery.disabledServices(of).map((name) => `[${name}]`);
   const texts = [...(disabled.length === 0 ? [] : [disabledServicesWarning(disabled)]), ...more];
   if (texts.length > 0) response.headers.set(WARNING_HEADER, headerText(texts.join("; ")));

@@ -3,23 +3,16 @@
  * and a changed template must still fit its unchanged tasks.
  */
 
-import { type Static, Type } from "@sinclair/typebox";
+import type { DefinitionSet } from "#api/scripts.ts";
+import type { TaskBody, TemplateBody } from "#api/tasks.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { checkScript, checkTemplateScript, dbrpsOfNew } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
 import type { Language } from "./ports.ts";
-import { parseTaskChange, parseTemplateChange, TaskBody, TemplateBody } from "./task-change.ts";
+import { taskChangeOf, templateChangeOf } from "./task-change.ts";
 import { invalid } from "./task-error.ts";
 import type { TaskService } from "./task-service.ts";
 import type { TemplateService } from "./template-service.ts";
-
-export const TaskSet = Type.Object({
-  templates: Type.Optional(Type.Array(TemplateBody)),
-  tasks: Type.Optional(Type.Array(TaskBody)),
-  "deleted-tasks": Type.Optional(
-    Type.Array(Type.String(), { description: "IDs of tasks that no template has to fit." }),
-  ),
-});
 
 export interface DefinitionError {
   readonly kind: "template" | "task" | "handler" | "silence" | "plan" | "person" | "rota";
@@ -37,10 +30,7 @@ export interface SetDeps {
  * Finds the definitions of a set that would be rejected, with the errors that they would get.
  * Changes nothing.
  */
-export function taskSetErrors(
-  set: Static<typeof TaskSet>,
-  services: SetDeps,
-): readonly DefinitionError[] {
+export function taskSetErrors(set: DefinitionSet, services: SetDeps): readonly DefinitionError[] {
   const { templates = [], tasks = [], "deleted-tasks": deleted = [] } = set;
   const scripts = new Map(templates.map(({ id, script }) => [id ?? "", script ?? ""]));
   const moved = new Set([...deleted, ...tasks.map(({ id }) => id ?? "")]);
@@ -66,11 +56,11 @@ export function errorOf(
 }
 
 function checkTemplate(
-  body: Static<typeof TemplateBody>,
+  body: TemplateBody,
   moved: ReadonlySet<string>,
   { templates, tasks, language }: SetDeps,
 ): void {
-  const { id, script } = parseTemplateChange(body);
+  const { id, script } = templateChangeOf(body);
   checkId("template", id);
   checkTemplateScript(language, script);
   const stored = templates.get(id);
@@ -85,11 +75,11 @@ function checkTemplate(
 }
 
 function checkTask(
-  body: Static<typeof TaskBody>,
+  body: TaskBody,
   scripts: ReadonlyMap<string, string>,
   { templates, language }: SetDeps,
 ): void {
-  const change = parseTaskChange(body, language);
+  const change = taskChangeOf(body, language);
   checkId("task", change.id);
   const { templateId } = change;
   const script =

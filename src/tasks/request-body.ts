@@ -1,14 +1,10 @@
-/** Validates JSON request bodies against their schemas. */
+/** Validates definitions from files against the schemas of the API. */
 
-import { type Static, type TSchema, Type } from "@sinclair/typebox";
+import type { Static, TSchema } from "@sinclair/typebox";
 import { type TypeCheck, TypeCompiler } from "@sinclair/typebox/compiler";
 import { withSchemaNames } from "#lib/case-insensitive.ts";
 import { schemaError } from "#lib/formats/schema-error.ts";
 import { invalid } from "./task-error.ts";
-
-/** A property that may be absent or null. */
-export const maybe = <T extends TSchema>(schema: T) =>
-  Type.Optional(Type.Union([schema, Type.Null()]));
 
 /**
  * Each schema is compiled on first use, because interpreting it is slower than parsing the body.

@@ -6,44 +6,14 @@
  * details. Unknown keys are ignored.
  */
 
-import { Type } from "@sinclair/typebox";
+import { TaskBody, TemplateBody } from "#api/tasks.ts";
 import { isTinyDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { TaskType, Var } from "#tick/environment.ts";
 import type { Language } from "./ports.ts";
-import { checked, maybe } from "./request-body.ts";
+import { checked } from "./request-body.ts";
 import { invalid } from "./task-error.ts";
-
-const TaskTypeName = Type.Union([Type.Literal("stream"), Type.Literal("batch"), Type.Literal("")]);
-
-/** The body of `POST /tasks` and `PATCH /tasks/ID`. */
-export const TaskBody = Type.Object({
-  id: maybe(Type.String({ description: "Random when empty." })),
-  "template-id": maybe(Type.String({ description: "Template to take the script from." })),
-  type: maybe(TaskTypeName),
-  dbrps: maybe(
-    Type.Array(Type.Object({ db: maybe(Type.String()), rp: maybe(Type.String()) }), {
-      description: "Databases and retention policies the task reads.",
-    }),
-  ),
-  script: maybe(Type.String({ description: "TICKscript." })),
-  status: maybe(Type.Union([Type.Literal("enabled"), Type.Literal("disabled"), Type.Literal("")])),
-  vars: maybe(Type.Record(Type.String(), Type.Unknown())),
-  cluster: maybe(
-    Type.Boolean({
-      description:
-        "true: stored once for the whole cluster, and run by as many members as `[alert] redundancy` says.",
-    }),
-  ),
-});
-
-/** The body of `POST /templates` and `PATCH /templates/ID`. */
-export const TemplateBody = Type.Object({
-  id: maybe(Type.String()),
-  type: maybe(TaskTypeName),
-  script: maybe(Type.String({ description: "TICKscript whose vars tasks fill in." })),
-});
 
 export interface TaskChange {
   readonly id: string;
@@ -69,7 +39,10 @@ export interface TemplateChange {
  * property.
  */
 export function parseTaskChange(input: unknown, language: Language): TaskChange {
-  const body = checked(TaskBody, input);
+  return taskChangeOf(checked(TaskBody, input), language);
+}
+
+export function taskChangeOf(body: TaskBody, language: Language): TaskChange {
   return {
     id: body.id ?? "",
     templateId: body["template-id"] ?? "",
@@ -83,7 +56,10 @@ export function parseTaskChange(input: unknown, language: Language): TaskChange 
 
 /** Reads a template body. Throws as `parseTaskChange` does. */
 export function parseTemplateChange(input: unknown): TemplateChange {
-  const body = checked(TemplateBody, input);
+  return templateChangeOf(checked(TemplateBody, input));
+}
+
+export function templateChangeOf(body: TemplateBody): TemplateChange {
   return { id: body.id ?? "", type: body.type ?? "", script: body.script ?? "" };
 }
 

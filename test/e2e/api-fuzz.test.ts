@@ -137,9 +137,9 @@ function quoted(random: Random): string {
 /** JSON that mostly follows the schema. */
 function jsonOf(schema: unknown, random: Random, depth = 0): string {
   if (depth > 6 || chance(random, 8)) return pick(random, ODD);
-  const { anyOf, const: literal, type, properties, items, patternProperties } = Object(schema);
+  const { anyOf, enum: words, type, properties, items, additionalProperties } = Object(schema);
   if (Array.isArray(anyOf)) return jsonOf(anyOf[random.below(anyOf.length)], random, depth + 1);
-  if (literal !== undefined) return JSON.stringify(literal);
+  if (words !== undefined) return JSON.stringify(pick(random, words));
   switch (type) {
     case "string":
       return quoted(random);
@@ -153,7 +153,7 @@ function jsonOf(schema: unknown, random: Random, depth = 0): string {
       return `[${list.join(",")}]`;
     }
     case "object":
-      return objectOf(properties, patternProperties, { random, depth });
+      return objectOf(properties, additionalProperties, { random, depth });
     default:
       return pick(random, ODD);
   }
@@ -161,14 +161,14 @@ function jsonOf(schema: unknown, random: Random, depth = 0): string {
 
 function objectOf(
   properties: unknown,
-  pattern: unknown,
+  additional: unknown,
   { random, depth }: { readonly random: Random; readonly depth: number },
 ): string {
   const members = Object.entries(Object(properties))
     .filter(() => chance(random, 80))
     .map(([key, value]) => `${JSON.stringify(key)}:${jsonOf(value, random, depth + 1)}`);
-  for (const value of Object.values(Object(pattern)))
-    members.push(`${quoted(random)}:${jsonOf(value, random, depth + 1)}`);
+  if (additional !== undefined)
+    members.push(`${quoted(random)}:${jsonOf(additional, random, depth + 1)}`);
   if (chance(random, 10)) members.push(`"__proto__":${pick(random, ODD)}`);
   return `{${members.join(",")}}`;
 }
@@ -198,7 +198,7 @@ function bodyOf({ path, schema, method }: Operation, random: Random): Uint8Array
   if (chance(random, 2)) return bytesOf(`{"id":"${"x".repeat(random.below(200_000))}"}`);
   const text = path.endsWith("/write")
     ? lines(random)
-    : method === "PATCH" && schema === undefined
+    : method === "PATCH" && path.includes("/handlers/")
       ? `[{"op":${quoted(random)},"path":"/options/${pick(random, WORDS)}","value":${pick(random, ODD)}}]`
       : jsonOf(schema ?? { type: "object" }, random);
   const bytes = bytesOf(text);
@@ -382,6 +382,14 @@ async function rawFault(port: number, random: Random): Promise<string> {
   return bad === null ? "" : `${JSON.stringify(bytes.slice(0, 200))} answered ${bad[0]}`;
 }
 
+/** Replaces references with the components that they name. */
+function resolved(schema: unknown, document: unknown): unknown {
+  const { schemas } = Object(document).components;
+  return JSON.parse(JSON.stringify(schema ?? null), (_, value) =>
+    value?.$ref ? resolved(schemas[value.$ref.split("/").at(-1)], document) : value,
+  );
+}
+
 function operationsOf(document: unknown): readonly Operation[] {
   return Object.entries(Object(Reflect.get(Object(document), "paths"))).flatMap(([path, methods]) =>
     Object.entries(Object(methods)).map(([method, described]): Operation => {
@@ -393,7 +401,7 @@ function operationsOf(document: unknown): readonly Operation[] {
         path,
         method: method.toUpperCase(),
         query: inQuery.map(({ name }) => name),
-        schema: requestBody?.content["application/json"].schema,
+        schema: resolved(requestBody?.content["application/json"]?.schema, document),
         statuses: new Set(Object.keys(responses).map(Number)),
       };
     }),

@@ -2,10 +2,10 @@ import { describe, expect, test } from "bun:test";
 import { createHmac } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { UserService } from "#auth/user-service.ts";
-import { createApp } from "#http/app.ts";
 import { URL_LENGTH_MAX, WRITES_IN_FLIGHT_MAX } from "#http/limits.ts";
 import { firstJson, gunzipBody, readBody } from "#http/middleware/body.ts";
 import { cleanPath } from "#http/middleware/request-path.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 const root = "http://localhost/kapacitor/v1";
@@ -317,7 +317,7 @@ test("the HTML reference lists every implemented route and loads no external res
   const html = await response.text();
   expect(response.headers.get("Content-Type")).toBe("text/html; charset=utf-8");
   for (const path of [
-    "/kapacitor/v1/tasks/…",
+    "/kapacitor/v1/tasks/{id}",
     "/kapacitor/v1/write",
     "/kapacitor/v1preview/logs",
   ]) {

@@ -6,9 +6,9 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { resources } from "#http/resources/registry.ts";
-import type { Route } from "#http/route.ts";
+import type { Operation as Route } from "#api/operations.ts";
 import { readRaw } from "../e2e/clients/raw.ts";
+import { operations, operationsAt } from "./support/operations.ts";
 import { readTranscripts } from "./support/transcripts.ts";
 
 interface Pinned {
@@ -19,7 +19,7 @@ interface Pinned {
   readonly answer: string;
 }
 
-const routes: readonly Route[] = resources.flatMap((resource) => resource.routes);
+const routes: readonly Route[] = operations;
 
 const pathOnly = (target: string): string => target.split("?")[0] ?? "";
 
@@ -38,39 +38,9 @@ const overSockets = readRaw(join(import.meta.dir, "../e2e/clients"))
 
 const pinned: readonly Pinned[] = [...inProcess, ...overSockets];
 
-/** Literal segments take precedence over parameters, and parameters over subtrees. */
-function rank({ path }: Route): string {
-  const parts = path.split("/");
-  return parts.map((part) => (part === "*" ? "2" : part.startsWith(":") ? "1" : "0")).join("");
-}
+const routeOf = ({ method, path }: Pinned): Route | undefined => operationsAt(method, path)[0];
 
-function matches({ path }: Route, wanted: string): boolean {
-  const parts = path.split("/").map((part) => {
-    if (part === "*") return ".*";
-    return part.startsWith(":") ? "[^/]+" : part.replace(/[.]/g, "\\.");
-  });
-  return new RegExp(`^${parts.join("/")}$`).test(wanted);
-}
-
-const ROOT = /^\/kapacitor\/v1(preview)?(?=\/)/;
-const AT_ROOT = new Set([
-  "/write",
-  "/api/v2/write",
-  "/api/v2/alerts",
-  "/api/v1/write",
-  "/api/v1/prom/write",
-  "/metrics",
-]);
-
-/** The route that matches a path, if any. */
-function routeOf({ method, path }: Pinned): Route | undefined {
-  if (!ROOT.test(path) && !AT_ROOT.has(path)) return undefined;
-  const below = path.replace(ROOT, "");
-  const found = routes.filter((route) => route.method === method && matches(route, below));
-  return found.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))[0];
-}
-
-const nameOf = ({ method, path }: Route): string => `${method} ${path}`;
+const nameOf = ({ method, pattern }: Route): string => `${method} ${pattern}`;
 
 const byRoute = Map.groupBy(pinned, (item) => {
   const route = routeOf(item);
@@ -90,7 +60,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["POST /api/v2/alerts 503", "as many posts as may wait"],
   ["PUT /silences/plans/:id 503", "as many plans as there may be"],
   ...routes
-    .filter(({ isCacheable: isShared }) => isShared === true)
+    .filter(({ cacheable }) => cacheable)
     .map((route): [string, string] => [
       `${nameOf(route)} 304`,
       "the ETag of an earlier response: response-cache.test.ts",
@@ -105,7 +75,7 @@ test.each(routes.map((route) => [nameOf(route), route] as const))(
   "%s: each documented status has a transcript",
   (name, route) => {
     const statuses = new Set((byRoute.get(name) ?? []).map(({ status }) => status));
-    const missing = Object.keys(route.responses).filter(
+    const missing = Object.keys(route.statuses).filter(
       (status) => !statuses.has(Number(status)) && !ELSEWHERE.has(`${name} ${status}`),
     );
     expect(missing).toEqual([]);

@@ -1,22 +1,21 @@
 import { describe, expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import { DirectRoutes } from "#http/direct-routes.ts";
 import { DIRECT_URL_LENGTH_MAX, DIRECT_URLS_MAX } from "#http/limits.ts";
-import { write } from "#http/resources/write.ts";
+import { LINE_WRITES } from "#http/resources/write.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
-const [route] = write.routes;
-if (route === undefined) throw new Error("no write route");
+const handler = LINE_WRITES["/write"];
 const PATHS = ["/write", "/kapacitor/v1/write", "/kapacitor/v1preview/write"];
-const fresh = () => new DirectRoutes([route]);
+const fresh = () => new DirectRoutes({ "/write": handler });
 const post = (url: string, method = "POST") => new Request(url, { method });
 
 describe("a URL is found", () => {
   test.each(PATHS)("at %s, with its query", (path) => {
     const found = fresh().find(post(`http://h:1${path}?db=a%20b&rp=`));
-    expect(found?.route).toBe(route);
+    expect(found?.handler).toBe(handler);
     expect(found?.target).toEqual({ path, query: "db=a%20b&rp=" });
-    expect([found?.query.get("db"), found?.query.get("rp")]).toEqual(["a b", ""]);
+    expect([found?.search.get("db"), found?.search.get("rp")]).toEqual(["a b", ""]);
     expect(found?.uri).toBe(path.replace("v1preview", "v1"));
   });
 
@@ -37,14 +36,14 @@ test("a parsed URL is cached for the next request to the same URL only", () => {
   const routes = fresh();
   const first = routes.find(post("http://h/write?db=a"));
   expect(routes.find(post("http://h/write?db=a"))).toBe(first as NonNullable<typeof first>);
-  expect(routes.find(post("http://h/write?db=b"))?.query.get("db")).toBe("b");
+  expect(routes.find(post("http://h/write?db=b"))?.search.get("db")).toBe("b");
 });
 
 test("a URL with a password is not cached", () => {
   const routes = fresh();
   const find = () => routes.find(post("http://h/write?db=a&u=bob&p=secret"));
   const first = find();
-  expect(first?.query.get("p")).toBe("secret");
+  expect(first?.search.get("p")).toBe("secret");
   expect(find()).not.toBe(first as NonNullable<typeof first>);
 });
 
@@ -54,9 +53,9 @@ test("the URL cache is cleared when it is full", () => {
   const first = find(0);
   for (let i = 1; i < DIRECT_URLS_MAX; i++) find(i);
   expect(find(0)).toBe(first as NonNullable<typeof first>);
-  expect(find(DIRECT_URLS_MAX)?.query.get("db")).toBe(`d${DIRECT_URLS_MAX}`);
+  expect(find(DIRECT_URLS_MAX)?.search.get("db")).toBe(`d${DIRECT_URLS_MAX}`);
   expect(find(0)).not.toBe(first as NonNullable<typeof first>);
-  expect(find(0)?.query.get("db")).toBe("d0");
+  expect(find(0)?.search.get("db")).toBe("d0");
 });
 
 test("a longer URL takes the normal route and gets the same response", async () => {

@@ -1,16 +1,16 @@
 import { expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
-import { resources } from "#http/resources/registry.ts";
-import type { Route } from "#http/route.ts";
+import type { Operation as Route } from "#api/operations.ts";
 import fc from "#test/support/fc.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
+import { operations } from "./support/operations.ts";
 
 /**
  * Fuzzes every route with bodies from valid to absurd. No request may cause a crash or an
  * unexpected failure, and errors are always in the API's format.
  */
 
-const routes = resources.flatMap(({ routes: own }) => own);
+const routes = operations;
 
 const word = fc.oneof(
   fc.constantFrom("t1", "app", "system", "slack", "", ".", "..", "%00", "a%2Fb", "__proto__"),
@@ -18,7 +18,7 @@ const word = fc.oneof(
 );
 
 function pathOf(route: Route): fc.Arbitrary<string> {
-  const root = route.root === "preview" ? "/kapacitor/v1preview" : "/kapacitor/v1";
+  const root = route.previewOnly ? "/kapacitor/v1preview" : "/kapacitor/v1";
   const parts = route.path
     .split("/")
     .map((part) => (/^(:|\*)/.test(part) ? word : fc.constant(part)));

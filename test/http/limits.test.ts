@@ -4,7 +4,6 @@
  */
 
 import { describe, expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import {
   HEADERS_LENGTH_MAX,
   HEAP_SNAPSHOT_BYTES_MAX,
@@ -18,6 +17,7 @@ import {
 } from "#http/limits.ts";
 import { unfinishedBodies } from "#http/middleware/body.ts";
 import { GLOB_LENGTH_MAX } from "#lib/limits.ts";
+import { createApp } from "./support/checked-app.ts";
 import { type FakeServices, fakeServices } from "./support/fake-services.ts";
 
 const ORIGIN = "http://localhost";

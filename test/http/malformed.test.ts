@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import { listen } from "#http/server.ts";
 import rows from "./malformed.json";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 /**

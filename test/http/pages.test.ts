@@ -4,8 +4,8 @@
  */
 
 import { expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import type { PageFiles } from "#http/static/web-pages.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 const FILES: Readonly<Record<string, string>> = {

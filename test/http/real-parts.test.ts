@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import { TestEngine } from "#test/support/engine.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 /** The API with the real language, engine and task services. Only topics and storage are fakes. */

@@ -10,9 +10,9 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { rmSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { createApp } from "#http/app.ts";
 import { FakeQueries } from "#test/support/fake-ports.ts";
 import { RecordingWorld, until } from "#test/tasks/recording-world.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 import {
   type Case,

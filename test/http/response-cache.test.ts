@@ -5,9 +5,9 @@
 
 import { describe, expect, test } from "bun:test";
 import { gunzipSync } from "node:zlib";
-import { createApp } from "#http/app.ts";
 import { RESPONSE_CACHE_MS } from "#http/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 /** Counts how often the cluster state is read. */

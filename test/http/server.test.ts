@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { connect } from "node:net";
-import { createApp } from "#http/app.ts";
 import { WRITE_BODY_BYTES_MAX } from "#http/limits.ts";
 import { listen } from "#http/server.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 const never = (): Promise<void> => new Promise(() => {});

@@ -2,13 +2,12 @@
 
 import { afterAll, beforeEach, describe, expect, test } from "bun:test";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { serviceTests } from "#http/resources/service-tests.ts";
 import { OTHER_SERVICES } from "#http/service-tests/service-test-table.ts";
 import { type ServiceTesterDeps, serviceTestsOf } from "#http/service-tests/service-tester.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
+import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
-import { oneResource } from "./support/one-resource.ts";
 
 const received: { path: string; body: string }[] = [];
 /** Success statuses other than 200. */
@@ -61,7 +60,7 @@ const OWN_WORDS: Readonly<Record<string, string>> = {
 
 async function ask(given: ServiceTesterDeps, method: string, path: string, body?: unknown) {
   const services = { ...fakeServices(), serviceTests: serviceTestsOf(given) };
-  const response = await oneResource(serviceTests, services).handle(
+  const response = await createApp(services).handle(
     new Request(`http://localhost/kapacitor/v1/service-tests${path}`, {
       method,
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),

@@ -3,6 +3,8 @@
  * registries.
  */
 
+import { HandlerBody } from "#api/handlers.ts";
+import { operationOf } from "#api/operations.ts";
 import type { Args } from "#cli/arguments/definitions.ts";
 import { COMMANDS } from "#cli/commands/registry.ts";
 import { RUN_ARGS, UNIT_ARGS } from "#cli/kapacitord-commands.ts";
@@ -10,14 +12,14 @@ import type { Field } from "#config/field.ts";
 import { declaredGlobals, declaredSections } from "#config/load.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { HandlerBody } from "#http/resources/handlers.ts";
 import { resources } from "#http/resources/registry.ts";
+import type { Route } from "#http/route.ts";
 import type { PropertySpec } from "#tick/environment.ts";
 import { builtins } from "#tick/functions/builtins.ts";
 
 export function surface(): readonly string[] {
   return [
-    ...resources.flatMap(({ routes }) => routes).flatMap(routeLines),
+    ...Object.values(resources).flat().flatMap(routeLines),
     ...COMMANDS.flatMap(({ name, args }) => [
       `command ${name}`,
       ...flagLines(name, args, "boolean"),
@@ -37,9 +39,10 @@ export function surface(): readonly string[] {
   ].toSorted();
 }
 
-function routeLines({ method, path, query = {} }: (typeof resources)[number]["routes"][number]) {
-  const line = `route ${method} ${path}`;
-  return [line, ...Object.keys(query).map((name) => `${line} ?${name}`)];
+function routeLines({ key }: Route) {
+  const { method, pattern, query } = operationOf(key);
+  const line = `route ${method} ${pattern}`;
+  return [line, ...Object.keys(query?.properties ?? {}).map((name) => `${line} ?${name}`)];
 }
 
 function flagLines(command: string, args: Args, boolean: string): string[] {

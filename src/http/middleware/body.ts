@@ -5,8 +5,6 @@
  * trailing data.
  */
 
-import type { TSchema } from "@sinclair/typebox";
-import { withSchemaNames } from "#lib/case-insensitive.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { readUserText, TextError } from "#lib/formats/user-text.ts";
 import { ApiError, badRequest, tooLarge } from "../errors.ts";
@@ -179,15 +177,9 @@ export type FirstJson =
   /** `EOF` for an empty body, `unexpected EOF` for a truncated one, or the parse error. */
   | { readonly ok: false; readonly error: string };
 
-/**
- * Reads the body's first JSON value, matching property names to `schema` case-insensitively. Throws
- * like `readBody`.
- */
-export async function readJson(request: Request, schema?: TSchema): Promise<FirstJson> {
-  const bytes = await readBody(request, JSON_BODY_BYTES_MAX);
-  const first = firstJson(bodyText(bytes));
-  if (!first.ok || schema === undefined) return first;
-  return { ok: true, value: withSchemaNames(schema, first.value) };
+/** Reads the body's first JSON value. Throws like `readBody`. */
+export async function readJson(request: Request): Promise<FirstJson> {
+  return firstJson(bodyText(await readBody(request, JSON_BODY_BYTES_MAX)));
 }
 
 function bodyText(bytes: Uint8Array): string {
@@ -197,13 +189,6 @@ function bodyText(bytes: Uint8Array): string {
     if (error instanceof TextError) throw badRequest(`invalid JSON: ${error.message}`);
     throw error;
   }
-}
-
-/** Like `readJson`, but throws upstream's 400 error for invalid JSON. */
-export async function jsonOf(request: Request): Promise<unknown> {
-  const body = await readJson(request);
-  if (!body.ok) throw badRequest(`invalid JSON: ${body.error}`);
-  return body.value;
 }
 
 /** The first JSON value of a text; integers beyond 2^53 stay exact. */

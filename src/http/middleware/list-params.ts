@@ -1,86 +1,51 @@
-/**
- * The query parameters that all lists share: pattern, fields, offset and limit.
- *
- * Error messages match those of Go's number parser, as in upstream.
- */
+/** The query parameters that all lists share: pattern, fields, offset and limit. */
 
 import type { Page } from "#tasks/task-store.ts";
 import { badRequest } from "../errors.ts";
-
-export const LIST_QUERY = {
-  pattern: "Glob pattern for IDs. Default: all.",
-  fields: "The properties to return. Repeatable. Default: all.",
-  offset: "Number of items to skip. Default: 0.",
-  limit: "Maximum number of items, or -1 for all. Default: 100.",
-} as const;
-
-const LIMIT_DEFAULT = 100;
 
 export interface ListParams extends Page {
   /** Empty means all. */
   readonly fields: readonly string[];
 }
 
-/** Throws 400 for an offset or limit that is not an integer. */
-export function readListParams(query: URLSearchParams): ListParams {
-  return {
-    pattern: query.get("pattern") ?? "",
-    fields: query.getAll("fields").filter((field) => field !== ""),
-    offset: integer(query, "offset", 0),
-    limit: integer(query, "limit", LIMIT_DEFAULT),
-  };
+export function listParams({
+  pattern = "",
+  fields = [],
+  offset = 0,
+  limit = 100,
+}: Partial<ListParams>): ListParams {
+  return { pattern, fields: fields.filter((field) => field !== ""), offset, limit };
 }
 
-function integer(query: URLSearchParams, name: string, fallback: number): number {
-  const text = query.get(name) ?? "";
-  if (text === "") return fallback;
-  const value = Number(text);
-  if (/^[+-]?\d+$/.test(text) && Number.isSafeInteger(value)) return value;
-  const why = /^[+-]?\d+$/.test(text) ? "value out of range" : "invalid syntax";
-  throw badRequest(
-    `invalid ${name} parameter "${text}" must be an integer: strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`,
-  );
-}
+/** How each property of an item is read from a row, in the order of a single item's keys. */
+export type Fields<Row, Item> = {
+  readonly [Name in keyof Required<Item>]: (row: Row) => Item[Name];
+};
 
-/**
- * Reads an enumerated parameter, whose default is the first choice. Throws 400 for any other value.
- */
-export function choice<T extends string>(
-  query: URLSearchParams,
-  name: string,
-  choices: readonly [T, ...T[]],
-): T {
-  const text = query.get(name) ?? "";
-  const found = text === "" ? choices[0] : choices.find((word) => word === text);
-  if (found === undefined) throw badRequest(`invalid ${name} parameter "${text}"`);
-  return found;
+export function itemOf<Row, Item>(row: Row, fields: Fields<Row, Item>): Item {
+  const item = {} as Item;
+  for (const name in fields) item[name as keyof Item] = fields[name](row);
+  return item;
 }
 
 /**
- * Projects each row onto the requested fields plus `always`, with sorted keys. Throws 400 for an
- * unknown field, but only if there is a row.
+ * Returns a function that projects a row onto the requested fields plus `always`, with sorted keys.
+ * The function throws 400 for an unknown field. `onRequest` fields are not included by default.
  */
-export function listItems<T>(
-  rows: readonly T[],
-  params: ListParams,
-  spec: {
-    readonly fields: Readonly<Record<string, (row: T) => unknown>>;
-    readonly always: readonly string[];
-    /** Included only if `fields` names them. */
-    readonly onRequest?: readonly string[];
-  },
-): Record<string, unknown>[] {
-  const all = Object.keys(spec.fields).filter((field) => !spec.onRequest?.includes(field));
-  const wanted =
-    params.fields.length === 0 ? all : [...new Set([...spec.always, ...params.fields])];
-  wanted.sort();
-  return rows.map((row) => {
-    const item: Record<string, unknown> = {};
-    for (const field of wanted) {
-      const read = Object.hasOwn(spec.fields, field) ? spec.fields[field] : undefined;
-      if (read === undefined) throw badRequest(`unsupported field "${field}"`);
-      item[field] = read(row);
+export function projection<Row, Item, Always extends keyof Item & string>(
+  { fields: requested }: ListParams,
+  fields: Fields<Row, Item>,
+  always: readonly Always[],
+  onRequest: readonly string[] = [],
+): (row: Row) => Partial<Item> & Pick<Item, Always> {
+  const all = Object.keys(fields).filter((name) => !onRequest.includes(name));
+  const wanted = (requested.length === 0 ? all : [...new Set([...always, ...requested])]).sort();
+  return (row) => {
+    const item = {} as Item;
+    for (const name of wanted) {
+      if (!Object.hasOwn(fields, name)) throw badRequest(`unsupported field "${name}"`);
+      item[name as keyof Item] = fields[name as keyof Item](row);
     }
     return item;
-  });
+  };
 }

@@ -9,27 +9,29 @@ import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { WHOLE_LIST_LENGTH_MAX } from "../limits.ts";
-import { NO_COMPRESSION, textResponse } from "../response.ts";
+import { asJson, type JsonResponse, NO_COMPRESSION, textResponse } from "../response.ts";
 
-export interface LongList<Row> {
-  readonly name: string;
+export interface LongList<Row, Name extends string = string, Item = unknown, Others = object> {
+  readonly name: Name;
   readonly slices: Iterable<readonly Row[]>;
   /** Converts a row to its JSON value. */
-  readonly item: (row: Row) => unknown;
+  readonly item: (row: Row) => Item;
   /** Properties to write before the list. */
-  readonly before?: Readonly<Record<string, unknown>>;
+  readonly before?: Others;
   /** Properties to write after the list. */
-  readonly more?: Readonly<Record<string, unknown>>;
+  readonly more?: Others;
   readonly clock: Clock;
 }
 
 /** Rejects if one of the first rows throws. A later error aborts the response. */
-export async function listResponse<Row>(list: LongList<Row>): Promise<Response> {
+export async function listResponse<Row, Name extends string, Item, Others extends object>(
+  list: LongList<Row, Name, Item, Others>,
+): Promise<JsonResponse<Others & Record<Name, readonly Item[]>>> {
   const parts = chunksOf(list);
   let text = "";
   while (text.length <= WHOLE_LIST_LENGTH_MAX) {
     const part = await parts.next();
-    if (part.done === true) return new Response(text);
+    if (part.done === true) return asJson(new Response(text));
     text += part.value;
   }
   const encoder = new TextEncoder();
@@ -49,7 +51,7 @@ export async function listResponse<Row>(list: LongList<Row>): Promise<Response> 
       await parts.return(undefined);
     },
   });
-  return new Response(body, { headers: { [NO_COMPRESSION]: "1" } });
+  return asJson(new Response(body, { headers: { [NO_COMPRESSION]: "1" } }));
 }
 
 /**

@@ -23,8 +23,9 @@ const PRIVATE_OPTIONS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /** Returns the options of a handler or contact method of this kind, as the user may see them. */
-export function optionsFor(user: Principal, kind: string, options: unknown): unknown {
-  return canSeeSecrets(user) ? options : redactValue(options, false, PRIVATE_OPTIONS.get(kind));
+export function optionsFor<T>(user: Principal, kind: string, options: T): T {
+  if (canSeeSecrets(user)) return options;
+  return redactValue(options, false, PRIVATE_OPTIONS.get(kind)) as T;
 }
 
 /** Returns the vars of a script as the user may see them. Each has a `type` and a `value`. */

@@ -68,16 +68,26 @@ export function restParts(pattern: string, path: string): readonly string[] {
 }
 
 /**
- * The values that a matching path has for each `:name` and the final `*` of a route, percent-decoded. They are read from the path
- * as sent, because an escaped slash belongs to its part. The path must be decodable.
+ * The decoded value of each `:name` in `template`. Values are read from the path as sent, because
+ * an escaped slash belongs to its segment. With `isSubtree`, a final parameter takes all remaining
+ * segments. The path must be decodable.
  */
-export function pathParams(pattern: string, path: string): Record<string, string> {
+export function pathParams(
+  template: string,
+  path: string,
+  isSubtree: boolean,
+): Record<string, string> {
   const params: Record<string, string> = {};
-  if (!pattern.includes("*") && !pattern.includes(":")) return params;
   const parts = path.split("/");
-  pattern.split("/").forEach((part, i) => {
-    if (part === "*") params["*"] = decodeURIComponent(parts.slice(i).join("/"));
-    else if (part.startsWith(":")) params[part.slice(1)] = decodeURIComponent(parts[i] ?? "");
+  template.split("/").forEach((part, i, { length }) => {
+    if (!part.startsWith(":")) return;
+    const end = isSubtree && i === length - 1 ? undefined : i + 1;
+    params[part.slice(1)] = decodeURIComponent(parts.slice(i, end).join("/"));
   });
   return params;
+}
+
+export function belowRoot(path: string): string {
+  const root = [PREVIEW_ROOT, API_ROOT].find((each) => path.startsWith(`${each}/`));
+  return root === undefined ? path : path.slice(root.length);
 }

@@ -11,11 +11,6 @@ import { RESPONSE_CACHE_ENTRIES_MAX, RESPONSE_CACHE_MS } from "../limits.ts";
 import { NO_COMPRESSION, textResponse } from "../response.ts";
 import type { RouteRequest } from "../route.ts";
 
-/** For the routes' documentation. */
-export const NOT_MODIFIED = {
-  304: "not modified: If-None-Match matches the current ETag",
-} as const;
-
 interface CachedResponse {
   readonly text: string;
   readonly etag: string;
@@ -59,7 +54,7 @@ export class ResponseCache {
     const response = read(make);
     const key = keyOf(call);
     // Never cache a URL that contains a password.
-    if (call.query.has("p") || this.#entries.size >= RESPONSE_CACHE_ENTRIES_MAX) return response;
+    if (call.search.has("p") || this.#entries.size >= RESPONSE_CACHE_ENTRIES_MAX) return response;
     const evict = (): void => {
       if (this.#entries.get(key) === response) this.#entries.delete(key);
     };
@@ -75,6 +70,6 @@ async function read(make: () => Response | Promise<Response>): Promise<CachedRes
   return { text, etag: `W/"${Bun.hash(text).toString(36)}"` };
 }
 
-function keyOf({ uri, query, user }: RouteRequest): string {
-  return `${canSeeSecrets(user) ? "" : "without keys "}${uri}?${query}`;
+function keyOf({ uri, search, user }: RouteRequest): string {
+  return `${canSeeSecrets(user) ? "" : "without keys "}${uri}?${search}`;
 }

@@ -4,12 +4,6 @@ import { parseInfluxDuration } from "#lib/duration.ts";
 import { parseTime, type Time } from "#lib/time.ts";
 import { badRequest } from "../errors.ts";
 
-export const RANGE_QUERY = {
-  since:
-    "Start of the time range: RFC 3339, or a duration before now such as 24h. Default: unbounded.",
-  until: "End of the time range (exclusive), in the same format. Default: unbounded.",
-} as const;
-
 export interface TimeRange {
   /** Inclusive, ms since 1970. */
   readonly sinceMs: number;
@@ -18,17 +12,19 @@ export interface TimeRange {
 }
 
 /** Throws 400 for a value that is neither a time nor a duration. */
-export function readTimeRange(query: URLSearchParams, now: Time): TimeRange {
+export function readTimeRange(
+  { since, until }: { readonly since?: string; readonly until?: string },
+  now: Time,
+): TimeRange {
   return {
-    sinceMs: timeParam(query, "since", now) ?? Number.NEGATIVE_INFINITY,
-    untilMs: timeParam(query, "until", now) ?? Number.POSITIVE_INFINITY,
+    sinceMs: timeParam(since, "since", now) ?? Number.NEGATIVE_INFINITY,
+    untilMs: timeParam(until, "until", now) ?? Number.POSITIVE_INFINITY,
   };
 }
 
 /** Returns ms since 1970, or `undefined` if the parameter is missing. */
-export function timeParam(query: URLSearchParams, name: string, now: Time): number | undefined {
-  const text = query.get(name) ?? "";
-  if (text === "") return undefined;
+export function timeParam(text: string | undefined, name: string, now: Time): number | undefined {
+  if (text === undefined || text === "") return undefined;
   const time = parseTime(text);
   if (time !== undefined) return time.ms;
   const ago = parseInfluxDuration(text);

@@ -24,8 +24,7 @@ import {
 } from "../limits.ts";
 import { httpCounters } from "../metrics/http-counters.ts";
 import { noContent, WRITTEN } from "../response.ts";
-import type { RouteRequest } from "../route.ts";
-import { V2_WRITE } from "../route.ts";
+import { type RouteRequest, V2_WRITE } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { authorizeWrite } from "./authenticate.ts";
 import { gunzipBody, readBody, releaseBody } from "./body.ts";
@@ -98,7 +97,7 @@ export async function handleWrite(
       "open" in chunk
         ? await engine.take(chunk)
         : doubled.isOpen
-          ? await doubled.write(routeOf(call.query), chunk, (one) => engine.write(one))
+          ? await doubled.write(routeOf(call.search), chunk, (one) => engine.write(one))
           : await engine.write(chunk);
     const unit = isLines && precision === "ns" ? likelyUnit(body, services.clock) : undefined;
     if (body !== sent) releaseBody(body);

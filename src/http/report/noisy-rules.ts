@@ -4,6 +4,7 @@
  */
 
 import { type Level, levelName } from "#alert/level.ts";
+import type { Vars } from "#api/tasks.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
@@ -158,10 +159,10 @@ async function thresholdFor(
   const recent = wakes.filter(({ beganMs }) => beganMs >= startMs);
   if (recent.length < 2) return { why: "it raised too few alerts in the last 7 days to evaluate" };
   const { dbrps, id, script, vars } = task;
-  const [start, stop] = [startMs, stopMs].map((ms) => formatTime(Math.floor(ms), 0));
+  const [start, stop] = [formatTime(Math.floor(startMs), 0), formatTime(Math.floor(stopMs), 0)];
   let report: BacktestReport;
   try {
-    const body = { id, script, vars, dbrps, start, stop };
+    const body = { id, script, vars: vars as Vars, dbrps, start, stop };
     const packed = await services.backtests.run(body, "report", signal);
     report = JSON.parse(Buffer.from(Bun.gunzipSync(packed)).toString()) as BacktestReport;
   } catch (error) {

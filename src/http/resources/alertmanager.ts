@@ -3,72 +3,37 @@
  * alerts here.
  */
 
-import { type Static, Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
+import type { PostedAlert as AlertBody } from "#api/writes.ts";
 import type { PostedAlert } from "#ingest/alertmanager.ts";
-import { schemaError } from "#lib/formats/schema-error.ts";
 import { parseTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import { badRequest, overloaded } from "../errors.ts";
 import { authorizeWrite } from "../middleware/authenticate.ts";
-import { readJson } from "../middleware/body.ts";
-import { defineResource, type RouteRequest, V2_ALERTS } from "../route.ts";
-import type { HttpServices } from "../services.ts";
+import { bodyOf } from "../middleware/validate.ts";
+import { route } from "../route.ts";
 
-const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
-const texts = Type.Record(Type.String(), Type.String());
-
-const AlertBody = Type.Object({
-  labels: texts,
-  annotations: Type.Optional(Type.Union([texts, Type.Null()])),
-  startsAt: maybeText,
-  endsAt: maybeText,
-  generatorURL: maybeText,
-});
-const AlertsBody = Type.Array(AlertBody);
-
-export const alertmanager = defineResource({
-  name: "alertmanager",
-  doc: "Alerts from Prometheus and other Alertmanager clients.",
-  routes: [
-    {
-      method: "POST",
-      path: V2_ALERTS,
-      summary:
-        "Receives alerts in Alertmanager's format and publishes them to the topic `prometheus`.",
-      body: AlertsBody,
-      responses: {
-        200: "nothing",
-        400: "error: some alerts are invalid; the others were accepted",
-        401: "error: the user may not write to the database `prometheus`",
-        503: "text: too many alerts are queued; nothing was accepted",
-      },
-      handler: receiveAlerts,
+export const alertmanager = [
+  route(
+    "POST /api/v2/alerts",
+    async (call, { receivedAlerts }) => {
+      const read = call.body.map(alertOf);
+      await receivedAlerts.take(read.filter((alert) => typeof alert !== "string"));
+      const errors = read.flatMap((alert, i) =>
+        typeof alert === "string" ? [`alert ${i + 1}: ${alert}`] : [],
+      );
+      if (errors.length > 0) throw badRequest(errors.join("; "));
     },
-  ],
-});
-
-async function receiveAlerts(
-  call: RouteRequest,
-  { receivedAlerts }: HttpServices,
-): Promise<Response> {
-  authorizeWrite(call.user, "prometheus");
-  if (!receivedAlerts.hasCapacity()) throw overloaded("too many alerts are queued");
-  const body = await readJson(call.request);
-  if (!body.ok) throw badRequest(`invalid alerts json: ${body.error}`);
-  if (!Value.Check(AlertsBody, body.value)) {
-    throw badRequest(`invalid alerts json: ${schemaError(AlertsBody, body.value)}`);
-  }
-  const read = body.value.map(alertOf);
-  await receivedAlerts.take(read.filter((alert) => typeof alert !== "string"));
-  const errors = read.flatMap((alert, i) =>
-    typeof alert === "string" ? [`alert ${i + 1}: ${alert}`] : [],
-  );
-  if (errors.length > 0) throw badRequest(errors.join("; "));
-  return new Response();
-}
+    {
+      ...bodyOf("alerts"),
+      before({ user }, { receivedAlerts }) {
+        authorizeWrite(user, "prometheus");
+        if (!receivedAlerts.hasCapacity()) throw overloaded("too many alerts are queued");
+      },
+    },
+  ),
+];
 
 /** Returns the alert, or an error message. */
-function alertOf(given: Static<typeof AlertBody>): PostedAlert | string {
+function alertOf(given: AlertBody): PostedAlert | string {
   // As in Prometheus, an empty label is the same as a missing one.
   const labels = Object.entries(given.labels).filter(([, text]) => text !== "");
   if (labels.length === 0) return "it has no labels";

@@ -1,39 +1,24 @@
 /** `/cluster/doctor`: cluster diagnostics, used by `kapacitorctl doctor`. An extension. */
 
+import type { DoctorReport as ReportJson } from "#api/cluster.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { DoctorReport } from "#health/doctor/report.ts";
-import { jsonResponse } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
-import type { HttpServices } from "../services.ts";
+import { route } from "../route.ts";
 
-export const clusterDoctor = defineResource({
-  name: "cluster-doctor",
-  doc: "Cluster diagnostics.",
-  routes: [
-    {
-      method: "GET",
-      path: "/cluster/doctor",
-      summary:
-        "Makes every member check every other member: DNS, gossip (UDP and TCP), RPC, API, clocks, versions, keys and cluster IDs. Each member also checks that no notification is overdue. Responds within about six seconds with all checks, and with each problem and its fix.",
-      responses: {
-        200:
-          '{"id", "local-member-id", "ok", "members": [{"id", "api-address", "status", "answered", ' +
-          '"version", "delivery": {"records", "overdue", "deferred", "retrying"}}], ' +
-          '"checks": [{"from", "to", "check", "address", "ok", "ms", "fault", ' +
-          '"detail"}], "clocks": [{"from", "to", "offset-ms", "error-ms"}], "problems": [{"from", ' +
-          '"to", "check", "problem", "advice"}]}; ok is true if there are no problems. delivery is ' +
-          "the audit of the member's notification log, or null if the member did not return one",
-      },
-      handler: examine,
-    },
-  ],
-});
+export const clusterDoctor = [
+  route("GET /cluster/doctor", async (_call, services) =>
+    reportJson(await services.doctor.examine()),
+  ),
+];
 
-async function examine(_call: RouteRequest, services: HttpServices): Promise<Response> {
-  return jsonResponse(reportJson(await services.doctor.examine()));
-}
-
-function reportJson({ clusterId, localId, members, checks, clocks, problems }: DoctorReport) {
+function reportJson({
+  clusterId,
+  localId,
+  members,
+  checks,
+  clocks,
+  problems,
+}: DoctorReport): ReportJson {
   return {
     id: clusterId,
     "local-member-id": localId,

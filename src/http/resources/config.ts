@@ -5,113 +5,77 @@
  * in upstream, responses are one line of JSON with a trailing line feed.
  */
 
-import { Type } from "@sinclair/typebox";
+import { ConfigAction, type ConfigElement, type ConfigSection } from "#api/config.ts";
 import { readAction, type Target } from "#config/overrides/override-action.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementChange, ElementView } from "#config/overrides/redact.ts";
-import { encodeJson } from "#lib/formats/json.ts";
+import { withSchemaNames } from "#lib/case-insensitive.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
-import { readJson } from "../middleware/body.ts";
-import { link, noContent, pathPart } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { jsonLineResponse, link, pathPart } from "../response.ts";
+import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-const ActionBody = Type.Object({
-  set: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
-  delete: Type.Optional(Type.Array(Type.String())),
-  add: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
-  remove: Type.Optional(Type.Array(Type.String())),
-});
+const INVALID = "failed to decode JSON:";
 
-export const config = defineResource({
-  name: "config",
-  doc: "Configuration sections and their overrides.",
-  routes: [
-    {
-      method: "GET",
-      path: "/config",
-      summary: "Shows every section that can be changed.",
-      query: {
-        overrides:
-          "true: overridden elements include `file`, with the file's values of the overridden options. Elements added through the API include `added`.",
-      },
-      responses: { 200: '{"link", "sections": {…}}', 403: "error" },
-      handler: showAll,
+export const config = [
+  route("GET /config", ({ query }, services) => {
+    const service = configOf(services);
+    const withChanges = query.overrides === true;
+    const sections = [...service.views()].map(([name, elements]) => {
+      const changes = withChanges ? service.changed(name) : undefined;
+      return [name, sectionJson(name, elements, changes)] as const;
+    });
+    return jsonLineResponse({ link: link("/config"), sections: Object.fromEntries(sections) });
+  }),
+  route(
+    "GET /config/:section",
+    (call, services) => {
+      const service = configOf(services);
+      const { section, element } = targetOf(call);
+      const elements = service.view(section);
+      if (elements === undefined) throw unknown(`unknown section: ${section}`);
+      if (element === undefined) return jsonLineResponse(sectionJson(section, elements));
+      const found = elements.find((each) => each.element === element);
+      if (found === undefined) throw unknown(`unknown section/element: ${section}/${element}`);
+      return jsonLineResponse(elementJson(section, found));
+    },
+    { also: ["GET /config/:section/:element"] },
+  ),
+  route(
+    "POST /config/:section",
+    async (call, services) => {
+      const service = configOf(services);
+      const target = targetOf(call);
+      const action = readAction(withSchemaNames(ConfigAction, call.body));
+      if (typeof action === "string") throw badRequest(INVALID + action);
+      const outcome = await service.update(target, action);
+      switch (outcome.kind) {
+        case "done":
+          return call.query.everywhere === true
+            ? jsonLineResponse({
+                failed: await services.settingsChanges.forwardToOthers({
+                  ...target,
+                  action: { ...action },
+                }),
+              })
+            : undefined;
+        case "refused":
+          throw badRequest(outcome.error);
+        case "failed":
+          throw failure(outcome.error);
+      }
     },
     {
-      method: "GET",
-      path: "/config/*",
-      summary:
-        "Shows a section, or with /NAME one of its elements. Secrets are shown as true if set, and otherwise as false.",
-      responses: { 200: "the section or element", 400: "error", 403: "error", 404: "error" },
-      handler: showOne,
+      also: ["POST /config/:section/:element"],
+      invalid: INVALID,
+      before: (call, services) => [configOf(services), targetOf(call)],
     },
-    {
-      method: "POST",
-      path: "/config/*",
-      summary: "Sets and deletes options of an element, or adds and removes elements of a section.",
-      body: ActionBody,
-      query: { everywhere: "true: also applies the change to the other members." },
-      responses: {
-        204: "changed",
-        200: 'with everywhere: {"failed": [{"member", "error"}]}, the members on which the change failed',
-        400: "error",
-        403: "error",
-        500: "a service rejected the change",
-      },
-      handler: change,
-    },
-  ],
-});
+  ),
+];
 
 function configOf(services: HttpServices): ConfigService {
   if (!services.config.isEnabled) throw new ApiError(403, "config override service is not enabled");
   return services.config;
-}
-
-function showAll({ query }: RouteRequest, services: HttpServices): Response {
-  const service = configOf(services);
-  const withChanges = query.get("overrides") === "true";
-  const sections = [...service.views()].map(([name, elements]) => {
-    const changes = withChanges ? service.changed(name) : undefined;
-    return [name, sectionJson(name, elements, changes)] as const;
-  });
-  return jsonLineResponse({ link: link("/config"), sections: Object.fromEntries(sections) });
-}
-
-function showOne(call: RouteRequest, services: HttpServices): Response {
-  const service = configOf(services);
-  const { section, element } = targetOf(call);
-  const elements = service.view(section);
-  if (elements === undefined) throw unknown(`unknown section: ${section}`);
-  if (element === undefined) return jsonLineResponse(sectionJson(section, elements));
-  const found = elements.find((each) => each.element === element);
-  if (found === undefined) throw unknown(`unknown section/element: ${section}/${element}`);
-  return jsonLineResponse(elementJson(section, found));
-}
-
-async function change(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const service = configOf(services);
-  const target = targetOf(call);
-  const body = await readJson(call.request, ActionBody);
-  const action = body.ok ? readAction(body.value) : body.error;
-  if (typeof action === "string") throw badRequest(`failed to decode JSON:${action}`);
-  const outcome = await service.update(target, action);
-  switch (outcome.kind) {
-    case "done":
-      return call.query.get("everywhere") === "true"
-        ? jsonLineResponse({
-            failed: await services.settingsChanges.forwardToOthers({
-              ...target,
-              action: { ...action },
-            }),
-          })
-        : noContent();
-    case "refused":
-      throw badRequest(outcome.error);
-    case "failed":
-      throw failure(outcome.error);
-  }
 }
 
 /** `smtp` → the section; `smtp/` → its element ""; `influxdb/x` → the element x. */
@@ -125,7 +89,7 @@ function sectionJson(
   section: string,
   elements: readonly ElementView[],
   changes?: ReadonlyMap<string, ElementChange>,
-): unknown {
+): ConfigSection {
   return {
     link: link(`/config/${section}`),
     elements: elements.map((element) =>
@@ -138,15 +102,11 @@ function elementJson(
   section: string,
   { element, options, redacted }: ElementView,
   change?: ElementChange,
-): unknown {
+): ConfigElement {
   return {
     link: link(`/config/${section}/${pathPart(element)}`),
     options,
     redacted,
     ...(change === undefined ? {} : change.isAdded ? { added: true } : { file: change.file }),
   };
-}
-
-function jsonLineResponse(value: unknown): Response {
-  return new Response(`${encodeJson(value)}\n`);
 }

@@ -5,6 +5,7 @@
  * key.
  */
 
+import type { DebugVars } from "#api/server.ts";
 import { formatGoDuration } from "#lib/duration.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { uuid4 } from "#lib/uuid.ts";
@@ -12,54 +13,43 @@ import { TimeSlice } from "#lib/yield.ts";
 import { goMemory } from "../metrics/go-memory.ts";
 import { gatherStatistics } from "../metrics/statistics.ts";
 import { LongText } from "../middleware/long-list.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { asJson } from "../response.ts";
+import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-export const debug = defineResource({
-  name: "debug",
-  doc: "Internal counters.",
-  routes: [
-    {
-      method: "GET",
-      path: "/debug/vars",
-      summary: "Shows identity, memory and the counters of tasks, nodes, topics and ingress.",
-      responses: { 200: "counters" },
-      handler: showVars,
-    },
-  ],
-});
-
-async function showVars(_call: RouteRequest, services: HttpServices): Promise<Response> {
-  const { identity, version } = services;
-  const counts = services.tasks.counts();
-  const vars = sorted<unknown>({
-    build: version.build,
-    cluster_id: identity.clusterId(),
-    cmdline: services.process.commandLine,
-    host: identity.hostname,
-    // A placeholder for the key order. The statistics can be numerous, so they are written
-    // incrementally below.
-    kapacitor: null,
-    memstats: goMemory(services.process.memory()),
-    num_enabled_tasks: counts.enabled,
-    num_subscriptions: services.subscriptions.count(),
-    num_tasks: counts.tasks,
-    platform: "OSS",
-    product: "kapacitor",
-    server_id: identity.serverId,
-    version: version.api,
-  });
-  const text = new LongText();
-  let before = "{\n";
-  for (const [key, value] of Object.entries(vars)) {
-    text.add(`${before}"${key}": `);
-    before = ",\n";
-    if (key === "kapacitor") await addStatistics(text, services);
-    else text.add(encodeJson(value));
-  }
-  text.add("\n}\n");
-  return text.toResponse();
-}
+export const debug = [
+  route("GET /debug/vars", async (_call, services) => {
+    const { identity, version } = services;
+    const counts = services.tasks.counts();
+    const vars = sorted<unknown>({
+      build: version.build,
+      cluster_id: identity.clusterId(),
+      cmdline: services.process.commandLine,
+      host: identity.hostname,
+      // A placeholder for the key order. The statistics can be numerous, so they are written
+      // incrementally below.
+      kapacitor: {},
+      memstats: goMemory(services.process.memory()),
+      num_enabled_tasks: counts.enabled,
+      num_subscriptions: services.subscriptions.count(),
+      num_tasks: counts.tasks,
+      platform: "OSS",
+      product: "kapacitor",
+      server_id: identity.serverId,
+      version: version.api,
+    } satisfies DebugVars);
+    const text = new LongText();
+    let before = "{\n";
+    for (const [key, value] of Object.entries(vars)) {
+      text.add(`${before}"${key}": `);
+      before = ",\n";
+      if (key === "kapacitor") await addStatistics(text, services);
+      else text.add(encodeJson(value));
+    }
+    text.add("\n}\n");
+    return asJson<DebugVars>(text.toResponse());
+  }),
+];
 
 /** Execution time is a duration string here, although it is a number in a task's own stats. */
 function shownValues(values: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {

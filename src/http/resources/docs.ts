@@ -1,52 +1,53 @@
 /**
- * `/docs`: the API reference as a self-contained HTML page, generated from the route definitions.
+ * `/docs`: the API reference as a self-contained HTML page, generated from the OpenAPI document.
  */
 
+import { type OpenApiOperation, openApiDocument } from "#api/openapi.ts";
 import { API_ROOT } from "../response.ts";
-import { defineResource, type Resource, type Route } from "../route.ts";
-import type { HttpServices } from "../services.ts";
+import { route } from "../route.ts";
 import { securityHeadersWithStyle } from "../static/policy.ts";
 
-/** Takes the other resources as a parameter, because it describes them. */
-export function docsOf(others: readonly Resource[]): Resource {
-  return defineResource({
-    name: "docs",
-    doc: "The API reference.",
-    routes: [
-      {
-        method: "GET",
-        path: "/docs",
-        summary: "Describes every route on an HTML page.",
-        responses: { 200: "HTML" },
-        handler: (_call, services) => page(others, services),
-      },
-    ],
-  });
-}
+export const docs = [route("GET /docs", (_, { version }) => page(version.api))];
 
-function page(others: readonly Resource[], services: HttpServices): Response {
-  const contents = others.map(({ name }) => `<a href="#${html(name)}">${html(name)}</a>`);
-  const text = `<!doctype html>\n<html lang="en"><head><meta charset="utf-8"><title>Kapacitor API</title><style>${STYLE}</style></head>\n<body><h1>Kapacitor API ${html(services.version.api)}</h1>\n<p>Also available as <a href="${API_ROOT}/openapi.json">openapi.json</a>. ${contents.join(" · ")}</p>\n${others.map(section).join("\n")}\n</body></html>\n`;
+function page(version: string): Response {
+  const { tags, paths, components } = openApiDocument(version);
+  const operations = Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
+  );
+  const sections = tags.map(({ name }, i) => {
+    const own = operations.filter(({ operation }) => operation.tags.includes(name));
+    return `<h2 id="s${i}">${html(name)}</h2>${own.map(({ method, path, operation }) => entry(method, path, operation)).join("")}`;
+  });
+  const schemas = Object.entries(components.schemas).map(
+    ([name, schema]) => `<details><summary><code>${name}</code></summary>${json(schema)}</details>`,
+  );
+  const contents = tags.map(({ name }, i) => `<a href="#s${i}">${html(name)}</a>`);
+  const text = `<!doctype html>\n<html lang="en"><head><meta charset="utf-8"><title>Kapacitor API</title><style>${STYLE}</style></head>\n<body><h1>Kapacitor API ${html(version)}</h1>\n<p>Also available as <a href="${API_ROOT}/openapi.json">openapi.json</a>. ${contents.join(" · ")}</p>\n${sections.join("\n")}\n<h2>Schemas</h2>${schemas.join("")}\n</body></html>\n`;
   return new Response(text, {
     headers: { "Content-Type": "text/html; charset=utf-8", ...securityHeadersWithStyle(STYLE) },
   });
 }
 
-function section({ name, doc, routes }: Resource): string {
-  return `<h2 id="${html(name)}">${html(name)}</h2><p>${html(doc)}</p>${routes.map(entry).join("")}`;
+function entry(method: string, path: string, operation: OpenApiOperation): string {
+  const { summary, parameters, requestBody, responses } = operation;
+  const query = parameters.filter((parameter) => parameter.in === "query");
+  const success = Object.values(responses)[0]?.content;
+  return `<details><summary><b>${method.toUpperCase()}</b> <code>${html(path)}</code> ${html(summary)}</summary>
+${rows(
+  "Query",
+  query.map(({ name, description = "" }) => [name, description]),
+)}${json(requestBody?.content)}
+${rows(
+  "Responses",
+  Object.entries(responses).map(([status, { description }]) => [status, description]),
+)}${json(success)}</details>`;
 }
 
-function entry(route: Route): string {
-  const root = route.root === "preview" ? "/kapacitor/v1preview" : API_ROOT;
-  const path = root + route.path.replace(/\*$/, "…");
-  const body =
-    route.body === undefined ? "" : `<pre>${html(JSON.stringify(route.body, undefined, 2))}</pre>`;
-  return `<details><summary><b>${route.method}</b> <code>${html(path)}</code> ${html(route.summary)}</summary>
-${rows("Query", route.query ?? {})}${body}${rows("Responses", route.responses)}</details>`;
-}
+const json = (value: unknown): string =>
+  value === undefined ? "" : `<pre>${html(JSON.stringify(value, undefined, 2))}</pre>`;
 
-function rows(title: string, entries: Readonly<Record<string, string>>): string {
-  const lines = Object.entries(entries).map(
+function rows(title: string, entries: readonly (readonly [string, string])[]): string {
+  const lines = entries.map(
     ([key, doc]) => `<tr><td><code>${html(key)}</code></td><td>${html(doc)}</td></tr>`,
   );
   return lines.length === 0 ? "" : `<table><caption>${title}</caption>${lines.join("")}</table>`;

@@ -7,55 +7,45 @@
 
 import { dataTimeOf, type EventState } from "#alert/event.ts";
 import type { AlertTimeline, HandlerEnd } from "#alert/history/timeline.ts";
-import { type Level, levelName, OK, parseLevel } from "#alert/level.ts";
+import { levelName, OK } from "#alert/level.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import { coverageOf, type Silence, silenceStatus } from "#alert/silences/silence.ts";
+import type { HandlerOutcome, ListedEvent } from "#api/topics.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import { badRequest } from "../errors.ts";
 import { EVENTS_LISTED_MAX } from "../limits.ts";
-import { NOT_MODIFIED } from "../middleware/response-cache.ts";
 import { compactJsonResponse } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { ackJson } from "./acks.ts";
+import { levelOf } from "./topics.ts";
 
-export const events = defineResource({
-  name: "events",
-  doc: "Events of all topics.",
-  routes: [
-    {
-      method: "GET",
-      path: "/alerts/events",
-      summary:
-        "Lists the events of all topics, most severe and newest first, with the outcome at each handler.",
-      query: {
-        "min-level": "OK (default), INFO, WARNING or CRITICAL.",
-        pattern: "Glob pattern for topic IDs. Default: all.",
-        recovered:
-          "A duration. Also lists alerts resolved within that time, regardless of min-level.",
-      },
-      responses: {
-        200:
-          '{"total", "levels": {level: count}, "events": [{"topic", "id", "level", "message", ' +
-          '"time", "duration", "tags", "task", "stuck", "silence", "changes": [{"time", "level"}], ' +
-          '"handlers": [{"handler", "outcome", "reason", "at"}], "acknowledged", "next": ' +
-          '[{"handler", "at"}]}]}. stuck explains why the alert is orphaned, and is otherwise ' +
-          "empty. acknowledged is the current acknowledgement, and next lists the coming " +
-          "escalation steps. outcome is told (sent), waiting (queued), failing (will be retried), " +
-          "failed, overtaken (a newer event was sent instead), silenced, unwanted (the match is " +
-          "false, or the recovery of an alert that was never sent), elsewhere (another member " +
-          "sends it) or inhibited. tags and handlers are null if this member does not know them. " +
-          `At most ${EVENTS_LISTED_MAX} events are listed, but total and levels count all of them`,
-        ...NOT_MODIFIED,
-        400: "error",
-      },
-      isCacheable: true,
-      handler: listEvents,
-    },
-  ],
-});
+export const events = [
+  route("GET /alerts/events", async (call, services) => {
+    const minLevel = levelOf(call.query["min-level"] || "OK");
+    const sinceMs = services.clock.now().ms - recoveredMs(call.query.recovered ?? "");
+    const isWanted = (state: EventState): boolean =>
+      state.level >= minLevel ||
+      (state.level === OK && dataTimeOf(state).ms >= sinceMs && Number(state.duration) > 0);
+    const found = await find(call.query.pattern ?? "", isWanted, services);
+    found.sort((a, b) => b.state.level - a.state.level || b.beganMs - a.beganMs);
+
+    const levels: Record<string, number> = {};
+    for (const { state } of found) {
+      const name = levelName(state.level);
+      levels[name] = (levels[name] ?? 0) + 1;
+    }
+    const topics = new Set(found.flatMap(({ topic, nodes }) => [topic, ...nodes]));
+    const timelines = await timelinesOf(topics, services);
+    const show = presenter(services, timelines);
+    const shown = found.slice(0, EVENTS_LISTED_MAX);
+    await services.orphans.learn(shown.filter(({ state }) => state.level !== OK));
+    const listed = shown.map(show);
+    return compactJsonResponse({ total: found.length, levels, events: listed });
+  }),
+];
 
 interface ListedAlert {
   readonly topic: string;
@@ -66,29 +56,6 @@ interface ListedAlert {
   readonly nodes: readonly string[];
   readonly state: EventState;
   readonly beganMs: number;
-}
-
-async function listEvents(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const minLevel = levelOf(call.query.get("min-level") ?? "");
-  const sinceMs = services.clock.now().ms - recoveredMs(call.query.get("recovered") ?? "");
-  const isWanted = (state: EventState): boolean =>
-    state.level >= minLevel ||
-    (state.level === OK && dataTimeOf(state).ms >= sinceMs && Number(state.duration) > 0);
-  const found = await find(call.query.get("pattern") ?? "", isWanted, services);
-  found.sort((a, b) => b.state.level - a.state.level || b.beganMs - a.beganMs);
-
-  const levels: Record<string, number> = {};
-  for (const { state } of found) {
-    const name = levelName(state.level);
-    levels[name] = (levels[name] ?? 0) + 1;
-  }
-  const topics = new Set(found.flatMap(({ topic, nodes }) => [topic, ...nodes]));
-  const timelines = await timelinesOf(topics, services);
-  const show = presenter(services, timelines);
-  const shown = found.slice(0, EVENTS_LISTED_MAX);
-  await services.orphans.learn(shown.filter(({ state }) => state.level !== OK));
-  const listed = shown.map(show);
-  return compactJsonResponse({ total: found.length, levels, events: listed });
 }
 
 async function find(
@@ -137,12 +104,6 @@ async function timelinesOf(
   return new Map(await Promise.all([...topics].map(read)));
 }
 
-function levelOf(text: string): Level {
-  const level = text === "" ? OK : parseLevel(text);
-  if (level === undefined) throw badRequest(`unknown alert level '${text.toUpperCase()}'`);
-  return level;
-}
-
 function recoveredMs(text: string): number {
   if (text === "") return Number.NEGATIVE_INFINITY;
   const length = parseInfluxDuration(text);
@@ -160,7 +121,7 @@ function recoveredMs(text: string): number {
 function presenter(
   { acks, delivery, silences, orphans, clock }: HttpServices,
   timelines: ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>,
-): (found: ListedAlert) => unknown {
+): (found: ListedAlert) => ListedEvent {
   const now = clock.now();
   const activeSilences = silences
     .list()
@@ -214,7 +175,7 @@ function presenter(
 function handlerEnd(
   { handler, outcome, reason, at }: HandlerEnd,
   healthOf: (handler: string) => HandlerHealth | undefined,
-): unknown {
+): HandlerOutcome {
   const failing = outcome === "waiting" ? healthOf(handler) : undefined;
   return {
     handler,

@@ -12,38 +12,16 @@ import { ApiError } from "../errors.ts";
 import { LOG_SESSION_ENTRIES_MAX, LOG_SESSIONS_MAX } from "../limits.ts";
 import { type LogFilter, readLogFilter } from "../middleware/log-filter.ts";
 import { NO_COMPRESSION } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices, TimedEntry } from "../services.ts";
 
-const session = {
-  method: "GET",
-  summary: "Streams log entries as they are written, regardless of the log level.",
-  query: {
-    lvl: "info selects exactly this level, and info+ this level and above.",
-    last: "Starts with this many recent entries.",
-    "<key>": "Field value.",
-  },
-  responses: {
-    200: "one entry per line: logfmt, or JSON with Accept: application/json",
-    400: "error",
-  },
-  handler: openSession,
-} as const;
-
-export const logs = defineResource({
-  name: "logs",
-  doc: "Log sessions.",
-  routes: [
-    { ...session, path: "/logs", root: "preview" },
-    { ...session, path: "/logs/live" },
-  ],
-});
+export const logs = [route("GET /logs", openSession), route("GET /logs/live", openSession)];
 
 /** Open sessions per daemon. */
 const open = new WeakMap<HttpServices, number>();
 
 function openSession(call: RouteRequest, services: HttpServices): Response {
-  const [last, wanted] = extractLast(call.query);
+  const [last, wanted] = extractLast(call.search);
   const filter = readLogFilter(wanted);
   if ((open.get(services) ?? 0) >= LOG_SESSIONS_MAX) {
     throw new ApiError(503, `too many log sessions, at most ${LOG_SESSIONS_MAX} may be open`);
@@ -82,7 +60,7 @@ function sessionStream(
     service: "sessions",
     id: uuid4(services.random),
     "content-type": asJson ? "application/json" : "application/logfmt",
-    tags: call.query.toString(),
+    tags: call.search.toString(),
   });
   const encoder = new TextEncoder();
   const print = (entry: TimedEntry) =>

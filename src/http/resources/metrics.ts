@@ -4,7 +4,7 @@ import { TimeSlice } from "#lib/yield.ts";
 import { METRIC_FAMILIES } from "../metrics/metric-families.ts";
 import { labelText, type Metric, metricsOf, metricsText } from "../metrics/metrics-text.ts";
 import { gatherStatistics } from "../metrics/statistics.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const TYPES = {
@@ -12,28 +12,20 @@ const TYPES = {
   openmetrics: "application/openmetrics-text; version=1.0.0; charset=utf-8",
 } as const;
 
-export const metrics = defineResource({
-  name: "metrics",
-  doc: "Prometheus metrics.",
-  routes: [
-    {
-      method: "GET",
-      path: "/metrics",
-      summary: "Returns the daemon's metrics in the Prometheus or OpenMetrics text format.",
-      responses: { 200: "text: one line per sample" },
-      handler: showMetrics,
-    },
-  ],
-});
-
-async function showMetrics({ request }: RouteRequest, services: HttpServices): Promise<Response> {
-  const accepted = request.headers.get("accept") ?? "";
-  const form = accepted.includes("application/openmetrics-text") ? "openmetrics" : "prometheus";
-  const slice = new TimeSlice(services.clock);
-  const families = await metricsOf(METRIC_FAMILIES, await gatherStatistics(services, slice), slice);
-  const text = await metricsText([...own(services), ...families], form, slice);
-  return text.toResponse({ "Content-Type": TYPES[form] });
-}
+export const metrics = [
+  route("GET /metrics", async ({ request }, services) => {
+    const accepted = request.headers.get("accept") ?? "";
+    const form = accepted.includes("application/openmetrics-text") ? "openmetrics" : "prometheus";
+    const slice = new TimeSlice(services.clock);
+    const families = await metricsOf(
+      METRIC_FAMILIES,
+      await gatherStatistics(services, slice),
+      slice,
+    );
+    const text = await metricsText([...own(services), ...families], form, slice);
+    return text.toResponse({ "Content-Type": TYPES[form] });
+  }),
+];
 
 /** Metrics that no statistic contains. */
 function own(services: HttpServices): readonly Metric[] {

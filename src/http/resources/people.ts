@@ -1,83 +1,51 @@
 /** `/people`: the people who can be on call, and their contact methods. An extension. */
 
+import type { Person } from "#api/oncall.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { isRecord } from "#lib/is-record.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
-import { readJson } from "../middleware/body.ts";
 import { optionsFor } from "../middleware/redact.ts";
-import { jsonResponse, noContent, sortedDeep } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
-import type { HttpServices } from "../services.ts";
+import { bodyOf } from "../middleware/validate.ts";
+import { sortedDeep } from "../response.ts";
+import { route } from "../route.ts";
 
-export const people = defineResource({
-  name: "people",
-  doc: "People who can be on call.",
-  routes: [
-    {
-      method: "GET",
-      path: "/people",
-      summary: "Lists people by ID.",
-      responses: { 200: '{"people": […]}' },
-      handler: ({ user }, { oncall }) =>
-        jsonResponse({ people: oncall.people().map((person) => personJson(user, person)) }),
+export const people = [
+  route("GET /people", ({ user }, { oncall }) => ({
+    people: oncall.people().map((person) => personJson(user, person)),
+  })),
+  route("GET /people/:id", ({ user, params }, { oncall }) => {
+    const person = oncall.people().find(({ id }) => id === params.id);
+    if (person === undefined) throw unknown(`there is no person ${params.id}`);
+    return personJson(user, person);
+  }),
+  route(
+    "PUT /people/:id",
+    async (call, { oncall }) => {
+      const person = unwrapEdit(await oncall.savePerson(definitionOf(call)));
+      return personJson(call.user, person);
     },
-    {
-      method: "GET",
-      path: "/people/:id",
-      summary: "Shows a person.",
-      responses: { 200: "the person", 404: "error" },
-      handler: getPerson,
-    },
-    {
-      method: "PUT",
-      path: "/people/:id",
-      summary:
-        "Creates or replaces a person: name, zone (time zone), ways (contact methods, each a " +
-        "handler kind with options and an optional delay, in the order in which they are tried) " +
-        "and away (time off, such as 2027-04-02/2027-04-09).",
-      responses: { 200: "the person", 400: "error", 503: "the limit has been reached" },
-      handler: putPerson,
-    },
-    {
-      method: "DELETE",
-      path: "/people/:id",
-      summary: "Deletes a person who is not in any rota.",
-      responses: { 204: "deleted", 404: "error", 409: "the person is in a rota" },
-      handler: async ({ params }, { oncall }) => {
-        unwrapEdit(await oncall.deletePerson(params["id"] ?? ""));
-        return noContent();
-      },
-    },
-  ],
-});
+    bodyOf("person"),
+  ),
+  route("DELETE /people/:id", async ({ params }, { oncall }) => {
+    unwrapEdit(await oncall.deletePerson(params.id));
+  }),
+];
 
-function getPerson({ user, params }: RouteRequest, { oncall }: HttpServices): Response {
-  const person = oncall.people().find(({ id }) => id === params["id"]);
-  if (person === undefined) throw unknown(`there is no person ${params["id"]}`);
-  return jsonResponse(personJson(user, person));
-}
-
-async function putPerson(call: RouteRequest, { oncall }: HttpServices): Promise<Response> {
-  const person = unwrapEdit(await oncall.savePerson(await definitionOf(call, "person")));
-  return jsonResponse(personJson(call.user, person));
-}
-
-/** Reads the body and adds the ID from the path. */
-export async function definitionOf(
-  { request, params }: RouteRequest,
-  noun: string,
-): Promise<unknown> {
-  const body = await readJson(request);
-  if (!body.ok) throw badRequest(`invalid ${noun} json: ${body.error}`);
-  const { value } = body;
-  if (!isRecord(value)) return value;
-  const given: Readonly<Record<string, unknown>> = { ...value };
-  const { id = params["id"] } = given;
-  if (id === params["id"]) return { ...given, id };
-  throw badRequest(`id: ${encodeJson(id)} does not match the ID in the path, ${params["id"]}`);
+/** The body with the ID from the path. */
+export function definitionOf({
+  body,
+  params,
+}: {
+  readonly body: unknown;
+  readonly params: { readonly id: string };
+}): unknown {
+  if (!isRecord(body)) return body;
+  const { id = params.id } = body;
+  if (id === params.id) return { ...body, id };
+  throw badRequest(`id: ${encodeJson(id)} does not match the ID in the path, ${params.id}`);
 }
 
 export function unwrapEdit<T>(edit: EditResult<T>): T {
@@ -94,7 +62,7 @@ export function unwrapEdit<T>(edit: EditResult<T>): T {
   }
 }
 
-function personJson(user: Principal, { id, name, zone, ways, away }: PersonDefinition): object {
+function personJson(user: Principal, { id, name, zone, ways, away }: PersonDefinition): Person {
   const shown = ways.map(({ kind, after, options }) => ({
     kind,
     ...(after === undefined ? {} : { after }),

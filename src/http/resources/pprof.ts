@@ -8,12 +8,11 @@
 
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { HEAP_SNAPSHOT_BYTES_MAX, PROFILE_SECONDS_MAX } from "../limits.ts";
-import { choice } from "../middleware/list-params.ts";
 import { profileOf } from "../profile/cpu-profile.ts";
 import { encodePprof } from "../profile/pprof.ts";
 import { NO_COMPRESSION, textResponse } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
-import { CPU_INTERVAL_US, type HttpServices } from "../services.ts";
+import { route } from "../route.ts";
+import { CPU_INTERVAL_US } from "../services.ts";
 
 const AVAILABLE: Readonly<Record<string, string>> = {
   profile: "CPU profile. Parameters: seconds (default 30), format.",
@@ -34,110 +33,65 @@ const MISSING: Readonly<Record<string, string>> = {
 
 const SECONDS_DEFAULT = 30;
 
-export const pprof = defineResource({
-  name: "pprof",
-  doc: "Profiles of the running process.",
-  routes: [
-    {
-      method: "GET",
-      path: "/debug/pprof/profile",
-      summary: "Records a CPU profile. Only one can run at a time.",
-      query: {
-        seconds: `Duration in seconds, from 1 to ${PROFILE_SECONDS_MAX}. Default: ${SECONDS_DEFAULT}.`,
-        format: "pprof (default), or cpuprofile for browser DevTools.",
-      },
-      responses: { 200: "the profile", 400: "error", 503: "another profile is being taken" },
-      handler: cpu,
-    },
-    {
-      method: "GET",
-      path: "/debug/pprof/heap",
-      summary: "Shows how many objects of each type are on the heap.",
-      query: {
-        gc: "1: collects garbage first.",
-        debug: "1: as text.",
-        format:
-          "pprof (default), or heapsnapshot for browser DevTools. A snapshot blocks the process while it is taken.",
-      },
-      responses: { 200: "the profile", 400: "error", 503: "the heap is too large for a snapshot" },
-      handler: heap,
-    },
-    {
-      method: "GET",
-      path: "/debug/pprof/cmdline",
-      summary: "Shows the command line, with arguments separated by NUL bytes.",
-      responses: { 200: "text" },
-      handler: (_call, services) => text(services.process.commandLine.join("\u0000")),
-    },
-    {
-      method: "GET",
-      path: "/debug/pprof/symbol",
-      summary: "Reports that there are no symbols to look up.",
-      responses: { 200: "text" },
-      handler: () => text("num_symbols: 0\n"),
-    },
-    {
-      method: "GET",
-      path: "/debug/pprof/*",
-      summary: "Lists the available profiles, and alternatives to those that exist only in Go.",
-      responses: { 200: "HTML", 404: "error", 501: "the profile exists only in Go" },
-      handler: index,
-    },
-  ],
-});
-
-async function cpu(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const seconds = secondsOf(call.query);
-  const format = choice(call.query, "format", ["pprof", "cpuprofile"]);
-  const profiler = services.process.profiler;
-  const startMs = services.clock.now().ms;
-  call.keepOpen();
-  const profile = await profiler.cpu(seconds * 1000, call.request.signal);
-  if (profile === undefined)
-    throw new ApiError(503, "another CPU profile is being taken, try again later");
-  if (format === "cpuprofile")
-    return file("profile.cpuprofile", JSON.stringify(profile), "application/json");
-  return file("profile", encodePprof(profileOf(profile, { intervalUs: CPU_INTERVAL_US, startMs })));
-}
-
-function heap(call: RouteRequest, services: HttpServices): Response {
-  const format = choice(call.query, "format", ["pprof", "heapsnapshot"]);
-  const profiler = services.process.profiler;
-  const { bytes, objects } = profiler.heap(call.query.get("gc") === "1");
-  if (format === "heapsnapshot") {
-    if (bytes > HEAP_SNAPSHOT_BYTES_MAX)
-      throw new ApiError(
-        503,
-        `the heap of ${bytes} bytes is too large for a snapshot, the limit is ${HEAP_SNAPSHOT_BYTES_MAX}`,
-      );
-    return file("heap.heapsnapshot", profiler.heapSnapshot(), "application/json");
-  }
-  const rows = Object.entries(objects).sort(([, a], [, b]) => b - a);
-  const inUse = `bytes in use: ${bytes}`;
-  if (call.query.get("debug") === "1")
-    return text(`# ${inUse}\n${rows.map(([type, count]) => `${count} ${type}\n`).join("")}`);
-  return file(
-    "heap",
-    encodePprof({
-      types: [{ type: "inuse_objects", unit: "count" }],
-      samples: rows.map(([name, count]) => ({
-        stack: [{ name, file: "", line: 0 }],
-        values: [count],
-      })),
-      startMs: services.clock.now().ms,
-      durationMs: 0,
-      comments: [inUse],
-    }),
-  );
-}
-
-function index(call: RouteRequest): Response {
-  const name = call.params["*"] ?? "";
-  if (name === "") return page();
-  const why = Object.hasOwn(MISSING, name) ? MISSING[name] : undefined;
-  if (why === undefined) throw unknown(`unknown profile: ${JSON.stringify(name)}`);
-  throw new ApiError(501, `${name} profiles are not available: ${why}`);
-}
+export const pprof = [
+  route("GET /debug/pprof/profile", async (call, services) => {
+    const seconds = secondsOf(call.query.seconds);
+    const format = call.query.format;
+    const profiler = services.process.profiler;
+    const startMs = services.clock.now().ms;
+    call.keepOpen();
+    const profile = await profiler.cpu(seconds * 1000, call.request.signal);
+    if (profile === undefined)
+      throw new ApiError(503, "another CPU profile is being taken, try again later");
+    if (format === "cpuprofile")
+      return file("profile.cpuprofile", JSON.stringify(profile), "application/json");
+    return file(
+      "profile",
+      encodePprof(profileOf(profile, { intervalUs: CPU_INTERVAL_US, startMs })),
+    );
+  }),
+  route("GET /debug/pprof/heap", (call, services) => {
+    const format = call.query.format;
+    const profiler = services.process.profiler;
+    const { bytes, objects } = profiler.heap(call.query.gc === "1");
+    if (format === "heapsnapshot") {
+      if (bytes > HEAP_SNAPSHOT_BYTES_MAX)
+        throw new ApiError(
+          503,
+          `the heap of ${bytes} bytes is too large for a snapshot, the limit is ${HEAP_SNAPSHOT_BYTES_MAX}`,
+        );
+      return file("heap.heapsnapshot", profiler.heapSnapshot(), "application/json");
+    }
+    const rows = Object.entries(objects).sort(([, a], [, b]) => b - a);
+    const inUse = `bytes in use: ${bytes}`;
+    if (call.query.debug === "1")
+      return text(`# ${inUse}\n${rows.map(([type, count]) => `${count} ${type}\n`).join("")}`);
+    return file(
+      "heap",
+      encodePprof({
+        types: [{ type: "inuse_objects", unit: "count" }],
+        samples: rows.map(([name, count]) => ({
+          stack: [{ name, file: "", line: 0 }],
+          values: [count],
+        })),
+        startMs: services.clock.now().ms,
+        durationMs: 0,
+        comments: [inUse],
+      }),
+    );
+  }),
+  route("GET /debug/pprof/cmdline", (_call, services) =>
+    text(services.process.commandLine.join("\u0000")),
+  ),
+  route("GET /debug/pprof/symbol", () => text("num_symbols: 0\n")),
+  route("GET /debug/pprof/:name", (call) => {
+    const name = call.params.name;
+    if (name === "") return page();
+    const why = Object.hasOwn(MISSING, name) ? MISSING[name] : undefined;
+    if (why === undefined) throw unknown(`unknown profile: ${JSON.stringify(name)}`);
+    throw new ApiError(501, `${name} profiles are not available: ${why}`);
+  }),
+];
 
 function page(): Response {
   const available = Object.entries(AVAILABLE).map(
@@ -155,8 +109,7 @@ function page(): Response {
   return new Response(html, { headers: { "Content-Type": "text/html; charset=utf-8" } });
 }
 
-function secondsOf(query: URLSearchParams): number {
-  const given = query.get("seconds") ?? "";
+function secondsOf(given = ""): number {
   if (given === "") return SECONDS_DEFAULT;
   const seconds = Number(given);
   if (/^\d+$/.test(given) && seconds >= 1 && seconds <= PROFILE_SECONDS_MAX) return seconds;

@@ -6,6 +6,7 @@
  * another member is fetched from there.
  */
 
+import type { PrometheusAlert as Alert, PrometheusRule, RuleGroup } from "#api/prometheus.ts";
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
 import type { ActiveAlert, Evaluation } from "#engine/prometheus/rule-report.ts";
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
@@ -14,49 +15,44 @@ import { formatTime, ZERO_TIME } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { ruleReportOf, usesPromql } from "#tasks/orphans/rule-reports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
-import { compactJsonResponse, jsonResponse } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { asJson, compactJsonResponse, jsonResponse } from "../response.ts";
+import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-const RESPONSES = {
-  200: '{"status": "success", "data"}',
-  400: '{"status": "error", "errorType", "error"}',
-};
-
-export const prometheusRules = defineResource({
-  name: "prometheus-rules",
-  doc: "Rules and alerts in the format of the Prometheus API.",
-  routes: [
-    {
-      method: "GET",
-      path: "/api/v1/rules",
-      summary: "Shows the rules that query Prometheus, by group, with their alerts.",
-      query: {
-        type: "`alert` or `record`. There are no recording rules.",
-        "rule_name[]": "Only rules with these names.",
-        "rule_group[]": "Only groups with these names.",
-        "file[]": "Only groups from these files.",
-        exclude_alerts: "`true` omits the alerts.",
-      },
-      responses: RESPONSES,
-      handler: showRules,
-    },
-    {
-      method: "GET",
-      path: "/api/v1/alerts",
-      summary: "Shows the firing and pending alerts of these rules.",
-      responses: { 200: RESPONSES[200] },
-      handler: showAlerts,
-    },
-    {
-      method: "GET",
-      path: "/api/v1/status/buildinfo",
-      summary: "Returns the version in Prometheus' format, for Grafana.",
-      responses: { 200: RESPONSES[200] },
-      handler: (_, { version }) => success({ version: version.api, revision: version.build }),
-    },
-  ],
-});
+export const prometheusRules = [
+  route("GET /api/v1/rules", async ({ query }, services) => {
+    const type = query.type ?? "";
+    if (type !== "" && type !== "alert" && type !== "record") {
+      const error = `type must be alert or record, not ${JSON.stringify(type)}`;
+      return asJson<never>(jsonResponse({ status: "error", errorType: "bad_data", error }, 400));
+    }
+    const isWanted = (key: "rule_name" | "rule_group" | "file", value: string): boolean => {
+      const wanted = query[`${key}[]`] ?? [];
+      return wanted.length === 0 || wanted.includes(value);
+    };
+    const rules = type === "record" ? [] : await rulesOf(services);
+    const hasAlerts = !query.exclude_alerts;
+    const groups = new Map<string, Rule[]>();
+    for (const rule of rules) {
+      const { name, group, file } = rule;
+      const isShown =
+        isWanted("rule_name", name) && isWanted("rule_group", group) && isWanted("file", file);
+      if (!isShown) continue;
+      const key = JSON.stringify([file, group]);
+      const known = groups.get(key);
+      if (known === undefined) groups.set(key, [rule]);
+      else known.push(rule);
+    }
+    return success({ groups: [...groups.values()].map((batch) => groupOf(batch, hasAlerts)) });
+  }),
+  route("GET /api/v1/alerts", async (_call, services) => {
+    const rules = await rulesOf(services);
+    return success({ alerts: rules.flatMap(({ alerts }) => alerts) });
+  }),
+  route("GET /api/v1/status/buildinfo", (_, { version }) =>
+    success({ version: version.api, revision: version.build }),
+  ),
+];
 
 /** How many tasks' states are fetched concurrently. */
 const TASK_CONCURRENCY = 16;
@@ -66,48 +62,9 @@ interface Rule extends ScriptRule {
   readonly alerts: readonly Alert[];
 }
 
-interface Alert {
-  readonly labels: Readonly<Record<string, string>>;
-  readonly annotations: Readonly<Record<string, string>>;
-  readonly state: "firing" | "pending";
-  readonly activeAt: string;
-  readonly value: string;
-}
+const success = <T>(data: T) => compactJsonResponse({ status: "success" as const, data });
 
-async function showAlerts(_call: RouteRequest, services: HttpServices): Promise<Response> {
-  const rules = await rulesOf(services);
-  return success({ alerts: rules.flatMap(({ alerts }) => alerts) });
-}
-
-async function showRules({ query }: RouteRequest, services: HttpServices): Promise<Response> {
-  const type = query.get("type") ?? "";
-  if (type !== "" && type !== "alert" && type !== "record") {
-    const error = `type must be alert or record, not ${JSON.stringify(type)}`;
-    return jsonResponse({ status: "error", errorType: "bad_data", error }, 400);
-  }
-  const isWanted = (key: string, value: string): boolean => {
-    const wanted = query.getAll(`${key}[]`);
-    return wanted.length === 0 || wanted.includes(value);
-  };
-  const rules = type === "record" ? [] : await rulesOf(services);
-  const hasAlerts = query.get("exclude_alerts") !== "true";
-  const groups = new Map<string, Rule[]>();
-  for (const rule of rules) {
-    const { name, group, file } = rule;
-    const isShown =
-      isWanted("rule_name", name) && isWanted("rule_group", group) && isWanted("file", file);
-    if (!isShown) continue;
-    const key = JSON.stringify([file, group]);
-    const known = groups.get(key);
-    if (known === undefined) groups.set(key, [rule]);
-    else known.push(rule);
-  }
-  return success({ groups: [...groups.values()].map((batch) => groupOf(batch, hasAlerts)) });
-}
-
-const success = (data: unknown): Response => compactJsonResponse({ status: "success", data });
-
-function groupOf(rules: readonly Rule[], hasAlerts: boolean) {
+function groupOf(rules: readonly Rule[], hasAlerts: boolean): RuleGroup {
   const [first] = rules;
   const evaluations = rules.flatMap(({ evaluation }) => evaluation ?? []);
   const latest = evaluations.toSorted((a, b) => a.time.ms - b.time.ms).at(-1);
@@ -122,7 +79,7 @@ function groupOf(rules: readonly Rule[], hasAlerts: boolean) {
   };
 }
 
-function ruleOf(rule: Rule, hasAlerts: boolean) {
+function ruleOf(rule: Rule, hasAlerts: boolean): PrometheusRule {
   const { name, query, labels, annotations, alerts, evaluation } = rule;
   const isFiring = alerts.some(({ state }) => state === "firing");
   const error = evaluation?.error ?? "";

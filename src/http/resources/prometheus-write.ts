@@ -9,17 +9,18 @@ import { WriteRequestCursor } from "#ingest/prometheus/write-request.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { unpackedSize, unpackSteps } from "#lib/formats/snappy.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { WriteHandler } from "../direct-routes.ts";
 import { ApiError, asText, badRequest, errorResponse, tooLarge } from "../errors.ts";
 import { WRITE_BODY_BYTES_MAX } from "../limits.ts";
 import { handleWrite } from "../middleware/write-handler.ts";
 import { noContent } from "../response.ts";
-import { defineResource, type Route, type RouteHandler } from "../route.ts";
+import { route } from "../route.ts";
 
 const V1_MESSAGE = "prometheus.WriteRequest";
 const V2_MESSAGE = "io.prometheus.write.v2.Request";
 
-const response: RouteHandler = async (call, services) => {
-  const { query } = call;
+const receive: WriteHandler = async (call, services) => {
+  const { search } = call;
   const { headers } = call.request;
   const version = versionOf(headers.get("content-type"));
   if (headers.get("content-encoding") !== "snappy") {
@@ -29,8 +30,8 @@ const response: RouteHandler = async (call, services) => {
   const write = async (): Promise<Response> => {
     await handleWrite(call, services, {
       target: () => ({
-        db: query.get("db") || "prometheus",
-        rp: query.get("rp") || services.settings.defaultRetentionPolicy,
+        db: search.get("db") || "prometheus",
+        rp: search.get("rp") || services.settings.defaultRetentionPolicy,
         precision: "ns",
       }),
       async read(_call, sent) {
@@ -105,28 +106,9 @@ async function decompress(sent: Uint8Array, slice: TimeSlice): Promise<Uint8Arra
   }
 }
 
-const route = (path: string): Route => ({
-  method: "POST",
-  path,
-  summary:
-    "Receives Prometheus remote write 1.0 and 2.0. Each metric becomes a measurement with the field `value`.",
-  query: {
-    db: "Database; default `prometheus`.",
-    rp: "Retention policy. Default: the configured default.",
-  },
-  responses: {
-    204: "written",
-    400: "text: the message or part of it is invalid; all other samples were written",
-    401: "text: the user may not write to this database",
-    413: "text: the message is too large",
-    415: "text: the message is not compressed with Snappy, or its type is unknown",
-    503: "text: the server is overloaded; nothing was written",
-  },
-  handler: response,
-});
-
-export const prometheusWrite = defineResource({
-  name: "prometheus-write",
-  doc: "Points from Prometheus.",
-  routes: [route("/api/v1/write"), route("/api/v1/prom/write")],
-});
+/** By path, for the direct path. */
+export const REMOTE_WRITES = { "/api/v1/write": receive, "/api/v1/prom/write": receive };
+export const prometheusWrite = [
+  route("POST /api/v1/write", receive),
+  route("POST /api/v1/prom/write", receive),
+];

@@ -1,6 +1,6 @@
-/** Every REST resource, sorted by name. The last ones describe the others. */
+/** The routes of every REST resource, which becomes an Elysia plugin. The last ones describe the others. */
 
-import type { Resource } from "../route.ts";
+import type { Route } from "../route.ts";
 import { acks } from "./acks.ts";
 import { alertmanager } from "./alertmanager.ts";
 import { backtests } from "./backtests.ts";
@@ -10,7 +10,7 @@ import { config } from "./config.ts";
 import { debug } from "./debug.ts";
 import { definitions } from "./definitions.ts";
 import { deliveries } from "./deliveries.ts";
-import { docsOf } from "./docs.ts";
+import { docs } from "./docs.ts";
 import { events } from "./events.ts";
 import { handlerKinds } from "./handler-kinds.ts";
 import { handlers } from "./handlers.ts";
@@ -22,7 +22,7 @@ import { measurements } from "./measurements.ts";
 import { metrics } from "./metrics.ts";
 import { oncall } from "./oncall.ts";
 import { oncallReport } from "./oncall-report.ts";
-import { openapiOf } from "./openapi.ts";
+import { openapi } from "./openapi.ts";
 import { people } from "./people.ts";
 import { ping } from "./ping.ts";
 import { pprof } from "./pprof.ts";
@@ -52,7 +52,7 @@ import { udfs } from "./udfs.ts";
 import { users } from "./users.ts";
 import { write } from "./write.ts";
 
-const listed: readonly Resource[] = [
+const listed = {
   acks,
   alertmanager,
   backtests,
@@ -100,11 +100,11 @@ const listed: readonly Resource[] = [
   udfs,
   users,
   write,
-];
+};
 
-export const resources: readonly Resource[] = [
+export const resources: Readonly<Record<string, readonly Route[]>> = {
   ...listed,
-  docsOf(listed),
-  openapiOf(listed),
-  routesOf(listed),
-];
+  docs,
+  openapi,
+  routes: routesOf(Object.values(listed).flat()),
+};

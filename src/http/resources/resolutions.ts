@@ -1,78 +1,37 @@
 /** `/alerts/ends`: manually resolves orphaned alerts. An extension. */
 
-import { type Static, Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
-import { schemaError } from "#lib/formats/schema-error.ts";
+import type { ResolveBody } from "#api/acks.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
-import { readJson } from "../middleware/body.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
-import { jsonResponse } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { bodyOf } from "../middleware/validate.ts";
+import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-const ResolveBody = Type.Object({
-  alerts: Type.Optional(
-    Type.Array(
-      Type.Object({
-        topic: Type.String({ description: "An ID or a glob pattern." }),
-        event: Type.String({ description: "An ID or a glob pattern." }),
-      }),
-    ),
-  ),
-  task: Type.Optional(
-    Type.String({ description: "Selects all alerts whose last event came from this task." }),
-  ),
-  force: Type.Optional(
-    Type.Boolean({ description: "Also resolves alerts whose task is still running." }),
-  ),
-  user: Type.Optional(Type.String()),
-});
-
-export const resolutions = defineResource({
-  name: "ends",
-  doc: "Manual resolution of orphaned alerts.",
-  routes: [
-    {
-      method: "POST",
-      path: "/alerts/ends",
-      summary:
-        "Resolves firing alerts whose task was deleted, disabled or changed. Handlers that sent the alert also send the recovery.",
-      body: ResolveBody,
-      responses: {
-        200: '{"ended": [{"topic", "event"}]}',
-        400: "error",
-        404: "no such alert is firing",
-        409: "the task of one of the alerts is still running",
-      },
-      handler: resolveAlerts,
+export const resolutions = [
+  route(
+    "POST /alerts/ends",
+    async (call, services) => {
+      const { openAlerts, settings, orphans } = services;
+      const { force = false, user = "" } = call.body;
+      const wanted = await selectAlerts(call.body, services);
+      await orphans.learn(wanted);
+      const canResolve = (alert: OpenAlert): boolean => force || orphans.why(alert) !== "";
+      // A changed task may also have newer alerts. Leave those for the task to resolve.
+      const resolvable = call.body.task === undefined ? [] : wanted.filter(canResolve);
+      const alerts = resolvable.length > 0 ? resolvable : wanted;
+      for (const alert of alerts) rejectIfTaskRuns(alert, force, services);
+      const who = settings.authEnabled ? call.user.name : user;
+      await openAlerts.end(alerts, `${who || "Someone"} resolved this alert manually.`);
+      const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
+      return { ended };
     },
-  ],
-});
-
-async function resolveAlerts(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const { openAlerts, settings, orphans } = services;
-  const body = await readJson(call.request);
-  if (!body.ok) throw badRequest(`invalid end json: ${body.error}`);
-  if (!Value.Check(ResolveBody, body.value)) {
-    throw badRequest(`invalid end json: ${schemaError(ResolveBody, body.value)}`);
-  }
-  const { force = false, user = "" } = body.value;
-  const wanted = await selectAlerts(body.value, services);
-  await orphans.learn(wanted);
-  const canResolve = (alert: OpenAlert): boolean => force || orphans.why(alert) !== "";
-  // A changed task may also have newer alerts. Leave those for the task to resolve.
-  const resolvable = body.value.task === undefined ? [] : wanted.filter(canResolve);
-  const alerts = resolvable.length > 0 ? resolvable : wanted;
-  for (const alert of alerts) rejectIfTaskRuns(alert, force, services);
-  const who = settings.authEnabled ? call.user.name : user;
-  await openAlerts.end(alerts, `${who || "Someone"} resolved this alert manually.`);
-  const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
-  return jsonResponse({ ended });
-}
+    bodyOf("end"),
+  ),
+];
 
 async function selectAlerts(
-  { alerts = [], task }: Static<typeof ResolveBody>,
+  { alerts = [], task }: ResolveBody,
   services: HttpServices,
 ): Promise<readonly OpenAlert[]> {
   const { openAlerts, topicReads } = services;

@@ -1,61 +1,44 @@
 /** `/service-tests`: tests the connection to another service. */
 
+import type { ServiceTest as TestJson } from "#api/config.ts";
 import { withKnownNames } from "#lib/case-insensitive.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { compareBytes, encodeJson } from "#lib/formats/json.ts";
+import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob, type Glob } from "#lib/glob.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { readJson } from "../middleware/body.ts";
-import { link } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { jsonLineResponse, link } from "../response.ts";
+import { route } from "../route.ts";
 import type { HttpServices, ServiceTest } from "../services.ts";
 
-export const serviceTests = defineResource({
-  name: "service-tests",
-  doc: "Connection tests for all supported services, including disabled ones.",
-  routes: [
-    {
-      method: "GET",
-      path: "/service-tests",
-      summary: "Lists services with the options of their tests, by name.",
-      query: { pattern: "Glob pattern for names. Default: all." },
-      responses: { 200: '{"link", "services": […]}', 400: "error" },
-      handler: listTests,
+export const serviceTests = [
+  route("GET /service-tests", (call, services) => {
+    const tests = testsOf(services);
+    const glob = readGlob(call.query.pattern ?? "");
+    return jsonLineResponse({
+      link: { rel: "self", href: call.uri },
+      services: tests.filter(({ name }) => glob(name)).map(testJson),
+    });
+  }),
+  route("GET /service-tests/:name", (call, services) =>
+    jsonLineResponse(testJson(testOf(call.params.name, services))),
+  ),
+  route(
+    "POST /service-tests/:name",
+    async (call, services) => {
+      const test = testOf(call.params.name, services);
+      const error = await test.run(withDefaults(test.options, call.body ?? {}));
+      return jsonLineResponse({ success: error === undefined, message: error ?? "" });
     },
     {
-      method: "GET",
-      path: "/service-tests/*",
-      summary: "Shows one service.",
-      responses: { 200: "the service", 400: "error", 404: "error" },
-      handler: getTest,
+      invalid: "failed to decode JSON body:",
+      before: ({ params }, services) => testOf(params.name, services),
     },
-    {
-      method: "POST",
-      path: "/service-tests/*",
-      summary: "Runs a test. Omitted options use their defaults.",
-      responses: { 200: '{"success", "message"}', 400: "error", 404: "error" },
-      handler: runTest,
-    },
-  ],
-});
-
-/** Compact with a final line feed, unlike other resources. */
-function jsonLineResponse(value: unknown): Response {
-  return new Response(`${encodeJson(value)}\n`);
-}
+  ),
+];
 
 function testsOf(services: HttpServices): readonly ServiceTest[] {
   return services.serviceTests.toSorted((a, b) => compareBytes(a.name, b.name));
-}
-
-function listTests(call: RouteRequest, services: HttpServices): Response {
-  const tests = testsOf(services);
-  const glob = readGlob(call.query.get("pattern") ?? "");
-  return jsonLineResponse({
-    link: { rel: "self", href: call.uri },
-    services: tests.filter(({ name }) => glob(name)).map(testJson),
-  });
 }
 
 function readGlob(pattern: string): Glob {
@@ -64,18 +47,6 @@ function readGlob(pattern: string): Glob {
   } catch (error) {
     throw badRequest(`bad pattern: ${errorMessage(error)}`);
   }
-}
-
-function getTest(call: RouteRequest, services: HttpServices): Response {
-  return jsonLineResponse(testJson(testOf(call, services)));
-}
-
-async function runTest(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const test = testOf(call, services);
-  const body = await readJson(call.request);
-  if (!body.ok) throw badRequest(`failed to decode JSON body:${body.error}`);
-  const error = await test.run(withDefaults(test.options, body.value ?? {}));
-  return jsonLineResponse({ success: error === undefined, message: error ?? "" });
 }
 
 /** Merges the given options over the defaults. Null values and unknown properties are ignored. */
@@ -102,15 +73,14 @@ function kindOf(value: unknown): string {
   return typeof value === "boolean" ? "bool" : typeof value;
 }
 
-function testOf(call: RouteRequest, services: HttpServices): ServiceTest {
-  const name = call.params["*"] ?? "";
+function testOf(name: string, services: HttpServices): ServiceTest {
   if (name === "") throw badRequest("must provide service name");
   const test = testsOf(services).find((known) => known.name === name);
   if (test === undefined) throw unknown(`service "${name}" not found`);
   return test;
 }
 
-function testJson(test: ServiceTest): unknown {
+function testJson(test: ServiceTest): TestJson {
   return {
     link: link(`/service-tests/${test.name}`),
     name: test.name,

@@ -3,60 +3,44 @@
  * instead. An extension.
  */
 
-import { Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
+import type { Session } from "#api/users.ts";
 import type { Principal } from "#auth/permissions.ts";
-import { ApiError, badRequest } from "../errors.ts";
+import { ApiError } from "../errors.ts";
 import { login } from "../middleware/authenticate.ts";
-import { readJson } from "../middleware/body.ts";
 import { pageToken, sessionCookie } from "../middleware/page-session.ts";
 import { jsonResponse, noContent } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-const SessionBody = Type.Object({ name: Type.String(), password: Type.String() });
-
-export const sessions = defineResource({
-  name: "sessions",
-  doc: "Web UI sessions.",
-  routes: [
-    {
-      method: "GET",
-      path: "/sessions",
-      summary: "Shows the current user and their permissions.",
-      responses: {
-        200: '{"name", "type", "permissions", "authentication"}. authentication is true if the server requires credentials. name is empty if it does not, or if nobody is signed in',
-      },
-      handler: showSession,
+export const sessions = [
+  route("GET /sessions", ({ user }, { settings }) => sessionJson(user, settings.authEnabled)),
+  route(
+    "POST /sessions",
+    async (call, services) => {
+      const { name } = call.body;
+      const requester = { address: call.sender(), isLocal: () => false, isWrite: false };
+      const user = await login(call.body, requester, services);
+      const response = jsonResponse(sessionJson(user, true));
+      const token = usersOf(services).openSession(name);
+      response.headers.append("Set-Cookie", sessionCookie(call.request, token, services));
+      return response;
     },
     {
-      method: "POST",
-      path: "/sessions",
-      summary: "Signs in to the web UI and sets the session cookie.",
-      body: SessionBody,
-      responses: {
-        200: "the same as for GET",
-        400: "error",
-        401: "error",
-        501: "there are no users",
-      },
-      handler: openSession,
+      invalid: "invalid json: ",
+      mismatch: "must specify name and password",
+      exactKeys: true,
+      before: (_, services) => usersOf(services),
     },
-    {
-      method: "DELETE",
-      path: "/sessions",
-      summary: "Signs out of the web UI.",
-      responses: { 204: "signed out" },
-      handler: closeSession,
-    },
-  ],
-});
+  ),
+  route("DELETE /sessions", ({ request }, services) => {
+    services.users?.closeSession(pageToken(request, services) ?? "");
+    const response = noContent();
+    response.headers.append("Set-Cookie", sessionCookie(request, "", services));
+    return response;
+  }),
+];
 
-function showSession({ user }: RouteRequest, { settings }: HttpServices): Response {
-  return jsonResponse(sessionJson(user, settings.authEnabled));
-}
-
-function sessionJson({ name, isAdmin, permissions }: Principal, authentication: boolean): unknown {
+function sessionJson({ name, isAdmin, permissions }: Principal, authentication: boolean): Session {
   return {
     name: authentication ? name : "",
     type: isAdmin ? "admin" : "normal",
@@ -65,24 +49,7 @@ function sessionJson({ name, isAdmin, permissions }: Principal, authentication: 
   };
 }
 
-async function openSession(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const { users } = services;
+function usersOf({ users }: HttpServices) {
   if (users === undefined) throw new ApiError(501, "users are not available yet");
-  const body = await readJson(call.request);
-  if (!body.ok) throw badRequest(`invalid json: ${body.error}`);
-  if (!Value.Check(SessionBody, body.value)) throw badRequest("must specify name and password");
-  const { name } = body.value;
-  const requester = { address: call.sender(), isLocal: () => false, isWrite: false };
-  const user = await login(body.value, requester, services);
-  const response = jsonResponse(sessionJson(user, true));
-  const token = users.openSession(name);
-  response.headers.append("Set-Cookie", sessionCookie(call.request, token, services));
-  return response;
-}
-
-function closeSession({ request }: RouteRequest, services: HttpServices): Response {
-  services.users?.closeSession(pageToken(request, services) ?? "");
-  const response = noContent();
-  response.headers.append("Set-Cookie", sessionCookie(request, "", services));
-  return response;
+  return users;
 }

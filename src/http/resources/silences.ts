@@ -1,118 +1,51 @@
 /** `/alerts/silences`: mutes the notifications of matching alerts for a period. An extension. */
 
-import { type Static, Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
 import type { SilenceEdit } from "#alert/ports.ts";
 import { recurringSilenceOf } from "#alert/silences/recurring-silence.ts";
 import { type Silence, type SilenceDraft, silenceStatus } from "#alert/silences/silence.ts";
+import type { SilenceBody, Silence as SilenceJson } from "#api/silences.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { schemaError } from "#lib/formats/schema-error.ts";
 import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
-import { readJson } from "../middleware/body.ts";
-import { choice } from "../middleware/list-params.ts";
-import { NOT_MODIFIED } from "../middleware/response-cache.ts";
-import { jsonResponse, link, noContent } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
-import type { HttpServices } from "../services.ts";
+import { bodyOf } from "../middleware/validate.ts";
+import { link } from "../response.ts";
+import { route } from "../route.ts";
 
-const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
-const maybeFlag = Type.Optional(Type.Union([Type.Boolean(), Type.Null()]));
-
-export const SilenceBody = Type.Object({
-  matchers: Type.Array(
-    Type.Object({
-      name: Type.String({ description: "topic, id, level or tag:<key>." }),
-      value: Type.String({
-        description: "A string, or a regular expression that must match the whole value.",
-      }),
-      isRegex: maybeFlag,
-      isEqual: maybeFlag,
-    }),
+export const silences = [
+  route("GET /alerts/silences", (call, services) => {
+    const wanted = call.query.status ?? "all";
+    const now = services.clock.now();
+    const found = services.silences
+      .list()
+      .filter((silence) => wanted === "all" || silenceStatus(silence, now) === wanted);
+    return {
+      link: { rel: "self", href: call.uri },
+      silences: found.map((silence) => silenceJson(silence, now)),
+    };
+  }),
+  route(
+    "POST /alerts/silences",
+    async (call, services) => {
+      const definitions = services.silences;
+      const now = services.clock.now();
+      const { authEnabled } = services.settings;
+      // The author defaults to the authenticated user.
+      const author = call.body.author || (authEnabled ? call.user.name : "");
+      const silence = edited(await definitions.create(draftOf({ ...call.body, author }, now)));
+      return silenceJson(silence, now);
+    },
+    bodyOf("silence"),
   ),
-  starts: maybeText,
-  ends: maybeText,
-  duration: maybeText,
-  author: maybeText,
-  comment: maybeText,
-});
-
-export const silences = defineResource({
-  name: "silences",
-  doc: "Silences: mute the notifications of matching alerts for a period.",
-  routes: [
-    {
-      method: "GET",
-      path: "/alerts/silences",
-      summary: "Lists silences in order of creation.",
-      query: { status: "all (default), active, pending or expired." },
-      responses: { 200: '{"link", "silences": […]}', ...NOT_MODIFIED, 400: "error" },
-      isCacheable: true,
-      handler: listSilences,
-    },
-    {
-      method: "POST",
-      path: "/alerts/silences",
-      summary: "Creates a silence with an end time or a duration. It starts now by default.",
-      body: SilenceBody,
-      responses: { 200: "the silence", 400: "error", 503: "the limit has been reached" },
-      handler: createSilence,
-    },
-    {
-      method: "GET",
-      path: "/alerts/silences/:id",
-      summary: "Shows a silence.",
-      responses: { 200: "the silence", 404: "error" },
-      handler: getSilence,
-    },
-    {
-      method: "DELETE",
-      path: "/alerts/silences/:id",
-      summary: "Expires a silence. It stays in the list with the status expired.",
-      responses: { 204: "expired", 404: "error" },
-      handler: expireSilence,
-    },
-  ],
-});
-
-function listSilences(call: RouteRequest, services: HttpServices): Response {
-  const wanted = choice(call.query, "status", ["all", "active", "pending", "expired"]);
-  const now = services.clock.now();
-  const found = services.silences
-    .list()
-    .filter((silence) => wanted === "all" || silenceStatus(silence, now) === wanted);
-  return jsonResponse({
-    link: { rel: "self", href: call.uri },
-    silences: found.map((silence) => silenceJson(silence, now)),
-  });
-}
-
-async function createSilence(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const definitions = services.silences;
-  const body = await readJson(call.request);
-  if (!body.ok) throw badRequest(`invalid silence json: ${body.error}`);
-  if (!Value.Check(SilenceBody, body.value)) {
-    throw badRequest(`invalid silence json: ${schemaError(SilenceBody, body.value)}`);
-  }
-  const now = services.clock.now();
-  const { authEnabled } = services.settings;
-  // The author defaults to the authenticated user.
-  const author = body.value.author || (authEnabled ? call.user.name : "");
-  const silence = edited(await definitions.create(draftOf({ ...body.value, author }, now)));
-  return jsonResponse(silenceJson(silence, now));
-}
-
-function getSilence(call: RouteRequest, services: HttpServices): Response {
-  const id = call.params["id"] ?? "";
-  const silence = services.silences.get(id);
-  if (silence === undefined) throw unknown(`unknown silence: "${id}"`);
-  return jsonResponse(silenceJson(silence, services.clock.now()));
-}
-
-async function expireSilence(call: RouteRequest, services: HttpServices): Promise<Response> {
-  edited(await services.silences.expire(call.params["id"] ?? ""));
-  return noContent();
-}
+  route("GET /alerts/silences/:id", (call, services) => {
+    const id = call.params.id;
+    const silence = services.silences.get(id);
+    if (silence === undefined) throw unknown(`unknown silence: "${id}"`);
+    return silenceJson(silence, services.clock.now());
+  }),
+  route("DELETE /alerts/silences/:id", async (call, services) => {
+    edited(await services.silences.expire(call.params.id));
+  }),
+];
 
 function edited(edit: SilenceEdit): Silence {
   if (edit.kind === "done") return edit.silence;
@@ -126,7 +59,7 @@ function edited(edit: SilenceEdit): Silence {
   }
 }
 
-export function draftOf(body: Static<typeof SilenceBody>, now: Time): SilenceDraft {
+export function draftOf(body: SilenceBody, now: Time): SilenceDraft {
   const given = timeOf("starts", body.starts);
   const starts = given ?? now;
   const isFor = given === undefined && (body.ends ?? "") === "";
@@ -146,7 +79,7 @@ export function draftOf(body: Static<typeof SilenceBody>, now: Time): SilenceDra
   };
 }
 
-function endOf(body: Static<typeof SilenceBody>, starts: Time): Time {
+function endOf(body: SilenceBody, starts: Time): Time {
   const ends = timeOf("ends", body.ends);
   const duration = body.duration ?? "";
   if ((ends === undefined) === (duration === "")) {
@@ -173,7 +106,7 @@ function quoted(text: string): string {
   return JSON.stringify(text);
 }
 
-function silenceJson(silence: Silence, now: Time): unknown {
+function silenceJson(silence: Silence, now: Time): SilenceJson {
   const { id, matchers, starts, ends, author, comment } = silence;
   const plan = recurringSilenceOf(id);
   return {

@@ -4,39 +4,19 @@
  */
 
 import type { OwnerReport } from "#alert/ports.ts";
-import { badRequest } from "../errors.ts";
-import { jsonResponse } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
-import type { HttpServices } from "../services.ts";
+import type { TopicOwner } from "#api/cluster.ts";
+import { required } from "../errors.ts";
+import { route } from "../route.ts";
 
-export const topicOwners = defineResource({
-  name: "topic-owners",
-  doc: "The members that send a topic's notifications.",
-  routes: [
-    {
-      method: "GET",
-      path: "/cluster/owners/*",
-      summary: "Lists the members in the topic's failover order, with their queues.",
-      responses: {
-        200:
-          '{"topic", "members": [{"id", "api-address", "status", "home", "acting", "answered", ' +
-          '"handlers", "pending", "sending"}]}. The last three are null for a member that did not ' +
-          "respond",
-        400: "error",
-      },
-      handler: showOwners,
-    },
-  ],
-});
+export const topicOwners = [
+  route("GET /cluster/owners/:topic", async (call, { topicReads }) => {
+    const topic = required(call.params.topic, "a topic");
+    const members = await topicReads.owners(topic);
+    return { topic, members: members.map(ownerJson) };
+  }),
+];
 
-async function showOwners(call: RouteRequest, { topicReads }: HttpServices): Promise<Response> {
-  const topic = call.params["*"] ?? "";
-  if (topic === "") throw badRequest("must specify a topic on path");
-  const members = await topicReads.owners(topic);
-  return jsonResponse({ topic, members: members.map(ownerJson) });
-}
-
-function ownerJson({ id, apiAddress, status, home, acting, duties }: OwnerReport): unknown {
+function ownerJson({ id, apiAddress, status, home, acting, duties }: OwnerReport): TopicOwner {
   return {
     id,
     "api-address": apiAddress,

@@ -1,73 +1,68 @@
 /** `/users`: API users and their permissions. */
 
-import { type Static, Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
+import type { User, UserBody } from "#api/users.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { type UserChange, UserError, type UserService } from "#auth/user-service.ts";
-import { schemaError } from "#lib/formats/schema-error.ts";
 import { compileGlob, type Glob } from "#lib/glob.ts";
-import { ApiError, badRequest, failure, unknown } from "../errors.ts";
-import { readJson } from "../middleware/body.ts";
-import { LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
-import { jsonResponse, link, noContent, pathPart } from "../response.ts";
-import { defineResource, type RouteRequest } from "../route.ts";
+import { ApiError, badRequest, failure, required, unknown } from "../errors.ts";
+import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
+import { link, pathPart } from "../response.ts";
+import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
-
-const UserBody = Type.Object({
-  name: maybeText,
-  password: maybeText,
-  type: Type.Optional(
-    Type.Union([Type.Literal("normal"), Type.Literal("admin"), Type.Literal(""), Type.Null()]),
+export const users = [
+  route("GET /users", (call, services) => {
+    const params = listParams(call.query);
+    const glob = readGlob(params.pattern);
+    const start = Math.max(0, params.offset);
+    const rows = storeOf(services)
+      .list()
+      .filter((user) => glob(user.name))
+      .slice(start, params.limit < 0 ? undefined : start + params.limit);
+    return {
+      users: rows.map(projection(params, FIELDS, ["link", "name"])),
+    };
+  }),
+  route("POST /users", async (call, services) => {
+    const { body } = call;
+    const change = changeOf(body);
+    const store = storeOf(services);
+    const isUnauthenticated = !store.hasAdmin();
+    return editedUser(async () => {
+      const user = await store.create(body.name ?? "", change);
+      if (isUnauthenticated) logUnauthenticatedCreation(user, call, services);
+      return user;
+    }, "");
+  }),
+  route("GET /users/:name", (call, services) => {
+    const user = storeOf(services).get(nameOf(call));
+    if (user === undefined) throw unknown("no user exists");
+    return itemOf(user, FIELDS);
+  }),
+  route(
+    "PATCH /users/:name",
+    async (call, services) => {
+      const name = nameOf(call);
+      const change = changeOf(call.body);
+      return editedUser(
+        () => storeOf(services).update(name, change),
+        "failed to create user: updating user: ",
+      );
+    },
+    { before: nameOf },
   ),
-  permissions: Type.Optional(Type.Union([Type.Array(Type.String()), Type.Null()])),
-});
-
-export const users = defineResource({
-  name: "users",
-  doc: "Users and their permissions. Responds with 501 if [auth] is not enabled.",
-  routes: [
-    {
-      method: "GET",
-      path: "/users",
-      summary: "Lists users by name.",
-      query: LIST_QUERY,
-      responses: { 200: '{"users": […]}', 400: "error" },
-      handler: listUsers,
-    },
-    {
-      method: "POST",
-      path: "/users",
-      summary: "Creates a user.",
-      body: UserBody,
-      responses: { 200: "the user", 400: "error" },
-      handler: createUser,
-    },
-    {
-      method: "GET",
-      path: "/users/*",
-      summary: "Shows a user.",
-      responses: { 200: "the user", 400: "error", 404: "error" },
-      handler: getUser,
-    },
-    {
-      method: "PATCH",
-      path: "/users/*",
-      summary: "Updates a user. Omitted properties are left unchanged.",
-      body: UserBody,
-      responses: { 200: "the user", 400: "error", 500: "error" },
-      handler: updateUser,
-    },
-    {
-      method: "DELETE",
-      path: "/users/*",
-      summary: "Deletes a user.",
-      responses: { 204: "deleted, or did not exist", 400: "error" },
-      handler: deleteUser,
-    },
-  ],
-});
+  route("DELETE /users/:name", async (call, services) => {
+    const name = nameOf(call);
+    try {
+      await storeOf(services).delete(name);
+    } catch (error) {
+      throw toApiError(error, "");
+    }
+    // Sessions and bearer tokens look up their user on every request; these do not.
+    services.joinTokens.revokeIssuedTo(name);
+    await services.oncall.calendars.endIssuedTo(name);
+  }),
+];
 
 function storeOf(services: HttpServices): UserService {
   if (services.users === undefined)
@@ -80,19 +75,6 @@ function storeOf(services: HttpServices): UserService {
   return services.users;
 }
 
-function listUsers(call: RouteRequest, services: HttpServices): Response {
-  const params = readListParams(call.query);
-  const glob = readGlob(params.pattern);
-  const start = Math.max(0, params.offset);
-  const rows = storeOf(services)
-    .list()
-    .filter((user) => glob(user.name))
-    .slice(start, params.limit < 0 ? undefined : start + params.limit);
-  return jsonResponse({
-    users: listItems(rows, params, { fields: FIELDS, always: ["link", "name"] }),
-  });
-}
-
 /** A malformed glob matches nothing, as in the other lists. */
 function readGlob(pattern: string): Glob {
   try {
@@ -100,18 +82,6 @@ function readGlob(pattern: string): Glob {
   } catch {
     return () => false;
   }
-}
-
-async function createUser(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const body = await readBody(call);
-  const change = changeOf(body);
-  const store = storeOf(services);
-  const isUnauthenticated = !store.hasAdmin();
-  return userResponse(async () => {
-    const user = await store.create(body.name ?? "", change);
-    if (isUnauthenticated) logUnauthenticatedCreation(user, call, services);
-    return user;
-  }, "");
 }
 
 /** Logs the sender's address, so that administrators can recognize a user whom they did not create. */
@@ -127,40 +97,9 @@ function logUnauthenticatedCreation(
   });
 }
 
-async function updateUser(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const name = nameOf(call);
-  const change = changeOf(await readBody(call));
-  return userResponse(
-    () => storeOf(services).update(name, change),
-    "failed to create user: updating user: ",
-  );
-}
-
-function getUser(call: RouteRequest, services: HttpServices): Response {
-  const user = storeOf(services).get(nameOf(call));
-  if (user === undefined) throw unknown("no user exists");
-  return jsonResponse(userJson(user));
-}
-
-async function deleteUser(call: RouteRequest, services: HttpServices): Promise<Response> {
-  const name = nameOf(call);
+async function editedUser(edit: () => Promise<Principal>, missingPrefix: string): Promise<User> {
   try {
-    await storeOf(services).delete(name);
-  } catch (error) {
-    throw toApiError(error, "");
-  }
-  // Sessions and bearer tokens look up their user on every request; these do not.
-  services.joinTokens.revokeIssuedTo(name);
-  await services.oncall.calendars.endIssuedTo(name);
-  return noContent();
-}
-
-async function userResponse(
-  edit: () => Promise<Principal>,
-  missingPrefix: string,
-): Promise<Response> {
-  try {
-    return jsonResponse(userJson(await edit()));
+    return itemOf(await edit(), FIELDS);
   } catch (error) {
     throw toApiError(error, missingPrefix);
   }
@@ -181,21 +120,11 @@ function toApiError(error: unknown, missingPrefix: string): unknown {
   }
 }
 
-function nameOf(call: RouteRequest): string {
-  const name = call.params["*"] ?? "";
-  if (name === "") throw badRequest("must specify username on path");
-  return name;
+function nameOf({ params }: { readonly params: { readonly name: string } }): string {
+  return required(params.name, "username");
 }
 
-async function readBody(call: RouteRequest): Promise<Static<typeof UserBody>> {
-  const body = await readJson(call.request, UserBody);
-  if (!body.ok) throw badRequest(`invalid JSON: ${body.error}`);
-  if (!Value.Check(UserBody, body.value))
-    throw badRequest(`invalid JSON: ${schemaError(UserBody, body.value)}`);
-  return body.value;
-}
-
-function changeOf(body: Static<typeof UserBody>): UserChange {
+function changeOf(body: UserBody): UserChange {
   const { password, type, permissions } = body;
   return {
     ...(typeof password === "string" ? { password } : {}),
@@ -204,18 +133,9 @@ function changeOf(body: Static<typeof UserBody>): UserChange {
   };
 }
 
-const FIELDS = {
-  link: (user: Principal) => link(`/users/${pathPart(user.name)}`),
-  name: (user: Principal) => user.name,
-  type: (user: Principal) => (user.isAdmin ? "admin" : "normal"),
-  permissions: (user: Principal) => user.permissions,
-} as const;
-
-function userJson(user: Principal): unknown {
-  return {
-    link: FIELDS.link(user),
-    name: user.name,
-    type: FIELDS.type(user),
-    permissions: user.permissions,
-  };
-}
+const FIELDS: Fields<Principal, User> = {
+  link: (user) => link(`/users/${pathPart(user.name)}`),
+  name: (user) => user.name,
+  type: (user) => (user.isAdmin ? "admin" : "normal"),
+  permissions: (user) => user.permissions,
+};

@@ -13,9 +13,10 @@ import type { Precision } from "#engine/ports.ts";
 import { ZERO_TIME } from "#lib/time.ts";
 import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { SeriesTable } from "#model/series-table.ts";
+import type { WriteHandler } from "../direct-routes.ts";
 import { type ApiError, asCoded, asText, badRequest } from "../errors.ts";
 import { handleWrite, type WriteTarget } from "../middleware/write-handler.ts";
-import { defineResource } from "../route.ts";
+import { route, V2_WRITE } from "../route.ts";
 
 const PRECISIONS: ReadonlyMap<string, Precision> = new Map([
   ["n", "ns"],
@@ -36,71 +37,32 @@ const UNITS: ReadonlyMap<string, Precision> = new Map([
   ["s", "s"],
 ]);
 
-export const write = defineResource({
-  name: "write",
-  doc: "Points in line protocol.",
-  routes: [
-    {
-      method: "POST",
-      path: "/write",
-      summary: "Writes line protocol, optionally gzipped.",
-      query: {
-        db: "Database; required.",
-        rp: "Retention policy. Default: the configured default.",
-        precision: "Unit of timestamps: n, ns (default), u, ms, s, m or h.",
-        consistency: "Accepted and ignored.",
-      },
-      responses: {
-        204: "written",
-        400: "text: one message per bad line; nothing was written",
-        401: "text: the user may not write to this database",
-        413: "text: the body is too large",
-        503: "text: the server is overloaded; nothing was written",
-      },
-      handler: (call, services) =>
-        handleWrite(call, services, { target: targetFromDatabase, formatError: asText }),
-    },
-    {
-      method: "POST",
-      path: "/api/v2/write",
-      summary: "Writes line protocol, for InfluxDB 2 clients.",
-      query: {
-        bucket:
-          "`database/retention-policy`, or `database` for the default retention policy; required.",
-        precision: "Unit of timestamps: ns (default), us, ms or s.",
-        org: "Accepted and ignored.",
-        orgID: "Accepted and ignored.",
-      },
-      responses: {
-        204: "written",
-        400: "code `invalid`: one message per bad line; nothing was written",
-        401: "code `unauthorized`: the user may not write to this database",
-        413: "code `request too large`",
-        503: "code `unavailable`: the server is overloaded; nothing was written",
-      },
-      handler: (call, services) =>
-        handleWrite(call, services, { target: targetFromBucket, formatError: asCoded }),
-    },
-  ],
-});
+const v1: WriteHandler = (call, services) =>
+  handleWrite(call, services, { target: targetFromDatabase, formatError: asText });
+const v2: WriteHandler = (call, services) =>
+  handleWrite(call, services, { target: targetFromBucket, formatError: asCoded });
 
-const targetFromDatabase: WriteTarget = ({ query }, { settings }, body) => {
-  const db = query.get("db") ?? "";
+/** By path, for the direct path. The routes serve the URLs that are too long for it. */
+export const LINE_WRITES = { "/write": v1, [V2_WRITE]: v2 };
+export const write = [route("POST /write", v1), route("POST /api/v2/write", v2)];
+
+const targetFromDatabase: WriteTarget = ({ search }, { settings }, body) => {
+  const db = search.get("db") ?? "";
   if (db === "") throw withoutDatabase(body);
   return {
     db,
-    rp: query.get("rp") || settings.defaultRetentionPolicy,
-    precision: PRECISIONS.get(query.get("precision") ?? "") ?? "ns",
+    rp: search.get("rp") || settings.defaultRetentionPolicy,
+    precision: PRECISIONS.get(search.get("precision") ?? "") ?? "ns",
   };
 };
 
-const targetFromBucket: WriteTarget = ({ query }, { settings }) => {
-  const bucket = query.get("bucket") ?? "";
+const targetFromBucket: WriteTarget = ({ search }, { settings }) => {
+  const bucket = search.get("bucket") ?? "";
   const slash = bucket.indexOf("/");
   const db = slash < 0 ? bucket : bucket.slice(0, slash);
   if (db === "")
     throw badRequest('bucket is required, as "database/retention-policy" or "database"');
-  const precision = UNITS.get(query.get("precision") ?? "");
+  const precision = UNITS.get(search.get("precision") ?? "");
   if (precision === undefined) {
     throw badRequest("invalid precision; valid precision units are ns, us, ms, and s");
   }

@@ -6,7 +6,7 @@
  * daemon's CPU time and memory are not affected. The process is killed if the request is aborted.
  */
 
-import { type Static, Type } from "@sinclair/typebox";
+import type { BacktestBody } from "#api/backtests.ts";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { measurementsOf } from "#engine/runtime/task.ts";
 import { NO_SUCH_RECORDING } from "#lib/api-error-texts.ts";
@@ -23,7 +23,6 @@ import type { Language, VarsJson } from "../ports.ts";
 import { recordBatches } from "../recordings/record-batches.ts";
 import type { RawQueries } from "../recordings/record-query.ts";
 import type { RecordingService } from "../recordings/recording-service.ts";
-import { checked, maybe } from "../request-body.ts";
 import { aborted } from "../running-jobs.ts";
 import { failed, invalid, notFound, TaskError } from "../task-error.ts";
 import { recordExtremes } from "./history-extremes.ts";
@@ -35,28 +34,6 @@ import {
   BACKTESTS_WAITING_MAX,
   PROGRESS_KEPT_MS,
 } from "./limits.ts";
-
-const time = maybe(Type.String({ description: "RFC 3339." }));
-const text = maybe(Type.String());
-
-export const BacktestBody = Type.Object({
-  script: Type.String(),
-  id: maybe(Type.String({ description: "Task ID to use in alert templates." })),
-  vars: maybe(Type.Record(Type.String(), Type.Unknown())),
-  dbrps: maybe(Type.Array(Type.Object({ db: Type.String(), rp: Type.String() }))),
-  recording: text,
-  start: time,
-  stop: time,
-  quick: maybe(
-    Type.Boolean({
-      description:
-        "Fetches only minima and maxima for a fast, approximate result. Stream tasks only.",
-    }),
-  ),
-  name: maybe(
-    Type.String({ description: "Name under which `GET /backtests/NAME` reports the progress." }),
-  ),
-});
 
 /** A report, or `{"case"}`: the text of a test case. */
 export type BacktestOutput = "report" | "case";
@@ -122,11 +99,10 @@ export class BacktestService {
    * aborted.
    */
   async run(
-    input: unknown,
+    body: BacktestBody,
     wants: BacktestOutput,
     gone: AbortSignal,
   ): Promise<Uint8Array<ArrayBuffer>> {
-    const body = checked(BacktestBody, input);
     const script = this.#evaluated(body);
     if (this.#active >= BACKTESTS_RUNNING_MAX + BACKTESTS_WAITING_MAX) {
       throw failed(`${BACKTESTS_WAITING_MAX} backtests are waiting: try again in a moment`);
@@ -154,7 +130,7 @@ export class BacktestService {
   }
 
   async #run(
-    body: Static<typeof BacktestBody>,
+    body: BacktestBody,
     script: ScriptResult,
     wants: BacktestOutput,
     gone: AbortSignal,
@@ -186,7 +162,7 @@ export class BacktestService {
     }
   }
 
-  #evaluated({ script, vars }: Static<typeof BacktestBody>): ScriptResult {
+  #evaluated({ script, vars }: BacktestBody): ScriptResult {
     const { language } = this.#deps;
     let evaluated: ScriptResult;
     try {
@@ -204,11 +180,7 @@ export class BacktestService {
   }
 
   /** Returns the file with the input data, and fetches it if it is not cached. */
-  async #data(
-    body: Static<typeof BacktestBody>,
-    script: ScriptResult,
-    signal: AbortSignal,
-  ): Promise<HistoryFile> {
+  async #data(body: BacktestBody, script: ScriptResult, signal: AbortSignal): Promise<HistoryFile> {
     const { recordings, clock } = this.#deps;
     const id = body.recording ?? "";
     if (id !== "") {

@@ -1,45 +1,21 @@
 /**
  * Validates requests for recordings and replays.
  *
- * Missing, null and empty properties mean "not given", as in `task-change.ts`. Any wrong type makes
- * the whole body `invalid JSON`.
+ * Missing, null and empty properties mean "not given", as in `task-change.ts`.
  */
 
-import { Type } from "@sinclair/typebox";
+import type { RequestBody } from "#api/endpoints.ts";
 import { parseTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import type {
   LiveBatchRequest,
   LiveQueryRequest,
   ReplayRequest,
 } from "../replays/replay-service.ts";
-import { checked, maybe } from "../request-body.ts";
 import { invalid } from "../task-error.ts";
 import type { BatchRequest, QueryRequest, StreamRequest } from "./recording-service.ts";
 
-const Text = maybe(Type.String());
-const id = maybe(Type.String({ description: "Random when empty." }));
-const time = maybe(Type.String({ description: "RFC 3339." }));
-const timing = {
-  "recording-time": maybe(Type.Boolean({ description: "Keep the recorded times." })),
-  clock: maybe(Type.String({ description: "fast or real." })),
-};
-const cluster = maybe(Type.String({ description: "Name of an InfluxDB; empty for the default." }));
-
-export const StreamBody = Type.Object({ id, task: Text, stop: time });
-export const BatchBody = Type.Object({ id, task: Text, start: time, stop: time });
-export const QueryBody = Type.Object({
-  id,
-  query: Text,
-  type: maybe(Type.String({ description: "stream or batch." })),
-  cluster,
-});
-export const ReplayBody = Type.Object({ id, task: Text, recording: Text, ...timing });
-export const LiveBatchBody = Type.Object({ id, task: Text, start: time, stop: time, ...timing });
-export const LiveQueryBody = Type.Object({ id, task: Text, query: Text, cluster, ...timing });
-
 /** Throws an `invalid` `TaskError`, like all parsers in this file. */
-export function parseStreamRequest(input: unknown): StreamRequest {
-  const body = checked(StreamBody, input);
+export function parseStreamRequest(body: RequestBody<"POST /recordings/stream">): StreamRequest {
   return {
     id: body.id ?? "",
     task: body.task ?? "",
@@ -48,13 +24,14 @@ export function parseStreamRequest(input: unknown): StreamRequest {
 }
 
 /** `stop` is `now` when not given. */
-export function parseBatchRequest(input: unknown, now: Time): BatchRequest {
-  const body = checked(BatchBody, input);
+export function parseBatchRequest(
+  body: RequestBody<"POST /recordings/batch">,
+  now: Time,
+): BatchRequest {
   return { id: body.id ?? "", task: body.task ?? "", ...readRange(body, now) };
 }
 
-export function parseQueryRequest(input: unknown): QueryRequest {
-  const body = checked(QueryBody, input);
+export function parseQueryRequest(body: RequestBody<"POST /recordings/query">): QueryRequest {
   const query = readQuery(body);
   const { type } = body;
   if (type !== "stream" && type !== "batch") {
@@ -63,30 +40,23 @@ export function parseQueryRequest(input: unknown): QueryRequest {
   return { id: body.id ?? "", query, type, cluster: body.cluster ?? "" };
 }
 
-export function parseReplayRequest(input: unknown): ReplayRequest {
-  const body = checked(ReplayBody, input);
+export function parseReplayRequest(body: RequestBody<"POST /replays">): ReplayRequest {
   return { ...readCommon(body), recording: body.recording ?? "" };
 }
 
 /** `stop` is `now` when not given. */
-export function parseLiveBatchRequest(input: unknown, now: Time): LiveBatchRequest {
-  const body = checked(LiveBatchBody, input);
+export function parseLiveBatchRequest(
+  body: RequestBody<"POST /replays/batch">,
+  now: Time,
+): LiveBatchRequest {
   return { ...readCommon(body), ...readRange(body, now) };
 }
 
-export function parseLiveQueryRequest(input: unknown): LiveQueryRequest {
-  const body = checked(LiveQueryBody, input);
+export function parseLiveQueryRequest(body: RequestBody<"POST /replays/query">): LiveQueryRequest {
   return { ...readCommon(body), query: readQuery(body), cluster: body.cluster ?? "" };
 }
 
-interface Common {
-  readonly id?: string | null;
-  readonly task?: string | null;
-  readonly "recording-time"?: boolean | null;
-  readonly clock?: string | null;
-}
-
-function readCommon(body: Common) {
+function readCommon(body: RequestBody<"POST /replays">) {
   const clock = body.clock ?? "fast";
   if (clock !== "fast" && clock !== "real") throw invalid(`unknown Clock ${clock}`);
   const recordingTime = body["recording-time"] ?? false;

@@ -1,9 +1,9 @@
 /** The acknowledgement page over HTTP: what it shows to whom, and what it can and cannot change. */
 
 import { expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import { event, quiet, spec } from "../../alert/support.ts";
 import { alertWorld } from "../support/alert-world.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 const PUBLIC_URL = "https://kapacitor.example";

@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { formatLogfmt } from "#daemon/log/log-format.ts";
-import { createApp } from "#http/app.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 const ROTA = "/kapacitor/v1/rotas/storage";

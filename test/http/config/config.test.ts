@@ -6,10 +6,9 @@ import { describe, expect, test } from "bun:test";
 import { basename } from "node:path";
 import { loadConfig } from "#config/load.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
-import { config } from "#http/resources/config.ts";
 import type { HttpServices } from "#http/services.ts";
+import { type App, createApp } from "#test/http/support/checked-app.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
-import { type Answering, oneResource } from "#test/http/support/one-resource.ts";
 import { readTranscripts, UPDATING, writeTranscript } from "#test/http/support/transcripts.ts";
 
 const FILE = `data_dir = "/d"
@@ -31,7 +30,7 @@ function services(text = ""): HttpServices & { readonly config: ConfigService } 
   return { ...fakes, config: service };
 }
 
-async function ask(app: Answering, method: string, path: string, body = "") {
+async function ask(app: App, method: string, path: string, body = "") {
   const url = `http://localhost${path}`;
   const hasBody = method === "POST";
   const response = await app.handle(new Request(url, { method, ...(hasBody ? { body } : {}) }));
@@ -42,7 +41,7 @@ for (const transcript of readTranscripts(import.meta.dir)) {
   const file = basename(transcript.file);
   describe(file, () => {
     const switchedOff = file === "disabled.txt" ? "[config-override]\nenabled = false\n" : "";
-    const app = oneResource(config, services(switchedOff));
+    const app = createApp(services(switchedOff));
 
     for (const item of transcript.cases) {
       test(item.title, async () => {
@@ -57,7 +56,7 @@ for (const transcript of readTranscripts(import.meta.dir)) {
 }
 
 test("lists all overridable sections that have elements", async () => {
-  const app = oneResource(config, services());
+  const app = createApp(services());
   const { status, text } = await ask(app, "GET", "/kapacitor/v1/config");
   const { link, sections } = JSON.parse(text);
   expect(status).toBe(200);
@@ -76,7 +75,7 @@ test("lists all overridable sections that have elements", async () => {
 });
 
 test("overrides are shown next to the file's values, and secrets only as set or unset", async () => {
-  const app = oneResource(config, services());
+  const app = createApp(services());
   const change = (path: string, body: unknown) =>
     ask(app, "POST", `/kapacitor/v1/config/${path}`, JSON.stringify(body));
   const changes = async (): Promise<unknown> => {

@@ -1,8 +1,8 @@
 /** Written lines that are not UTF-8 are accepted and counted, and their sender is logged once. */
 
 import { expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import { httpStatistic } from "#http/metrics/http-counters.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 test("lines decoded as Windows-1252 are counted, and each sender is logged once", async () => {

@@ -5,8 +5,8 @@
 
 import { expect, test } from "bun:test";
 import { UserService } from "#auth/user-service.ts";
-import { createApp } from "#http/app.ts";
 import type { HttpSettings } from "#http/services.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 const FIREFOX = { "User-Agent": "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101" };

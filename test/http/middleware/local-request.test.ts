@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { UserService } from "#auth/user-service.ts";
-import { createApp } from "#http/app.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 /** The statuses of a made-up password without users, and of creating the first administrator. */

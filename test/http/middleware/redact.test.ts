@@ -3,8 +3,8 @@
 import { expect, test } from "bun:test";
 import { administrator, type Permission } from "#auth/permissions.ts";
 import { UserService } from "#auth/user-service.ts";
-import { createApp } from "#http/app.ts";
 import { optionsFor, scriptFor, varsFor } from "#http/middleware/redact.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 const may = (...permissions: Permission[]) => ({ name: "rita", isAdmin: false, permissions });

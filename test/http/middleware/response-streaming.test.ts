@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { gunzipSync } from "node:zlib";
+// Not the checked app: it would read the streamed bodies whose buffering is tested here.
 import { createApp } from "#http/app.ts";
 import { READER_STALLED_MS, WHOLE_LIST_LENGTH_MAX } from "#http/limits.ts";
 import { ResponseStreamer } from "#http/middleware/response-streaming.ts";

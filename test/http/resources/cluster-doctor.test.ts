@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import type { MemberId } from "#cluster/ports.ts";
 import type { DoctorReport } from "#health/doctor/report.ts";
-import { createApp } from "#http/app.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 const [A, B] = ["a", "b"] as [MemberId, MemberId];

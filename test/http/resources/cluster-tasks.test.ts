@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import { TaskCluster, type TaskMemberSite } from "#test/tasks/task-cluster.ts";
+import { createApp } from "../support/checked-app.ts";
 
 const good = 'dbrp "d"."r" stream|from()';
 

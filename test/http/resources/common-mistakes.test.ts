@@ -5,10 +5,10 @@ import { HandlerKinds } from "#alert/handler-kinds.ts";
 import { loadConfig } from "#config/load.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { createApp } from "#http/app.ts";
 import type { HttpServices } from "#http/services.ts";
 import { WARNING_HEADER } from "#lib/http/warning-header.ts";
 import { lintScript } from "#tick/lint/errors.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 function post(services: HttpServices, path: string, body: string): Promise<Response> {

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { UserService } from "#auth/user-service.ts";
 import { JoinTokens } from "#cluster/join-tokens.ts";
-import { createApp } from "#http/app.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 async function opened() {

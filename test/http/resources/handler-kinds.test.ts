@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 test("each kind describes its options", async () => {

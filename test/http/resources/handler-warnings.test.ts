@@ -5,8 +5,8 @@
 
 import { expect, test } from "bun:test";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { createApp } from "#http/app.ts";
 import { bench } from "../../alert/support.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 test("a handler with an unusable URL is defined, with a warning that names the setting", async () => {

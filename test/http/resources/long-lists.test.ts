@@ -3,13 +3,13 @@
  */
 
 import { describe, expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import { WHOLE_LIST_LENGTH_MAX } from "#http/limits.ts";
 import { listResponse } from "#http/middleware/long-list.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { put } from "#storage/store.ts";
 import { type StoredTask, taskKind } from "#tasks/task-store.ts";
+import { createApp } from "../support/checked-app.ts";
 import { type FakeServices, fakeServices } from "../support/fake-services.ts";
 
 /**

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { UserService } from "#auth/user-service.ts";
-import { createApp } from "#http/app.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 test("a mark's author is the authenticated user, whatever the body says; users without permission cannot mark", async () => {

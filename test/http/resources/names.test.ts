@@ -1,9 +1,9 @@
 /** Every valid name can be addressed in a URL, whatever characters it contains. */
 
 import { expect, test } from "bun:test";
-import { createApp } from "#http/app.ts";
 import { event } from "#test/alert/support.ts";
 import { alertWorld } from "../support/alert-world.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 const TOPICS = "/kapacitor/v1/alerts/topics";

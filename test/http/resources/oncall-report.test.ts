@@ -7,10 +7,10 @@ import { expect, test } from "bun:test";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
-import { createApp } from "#http/app.ts";
 import { edited } from "#tasks/threshold-rules/add-for-clause.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
+import { createApp } from "../support/checked-app.ts";
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

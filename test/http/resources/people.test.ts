@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { UserService } from "#auth/user-service.ts";
-import { createApp } from "#http/app.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
+import { createApp } from "../support/checked-app.ts";
 
 test("a read-only user sees who is on call, and contact methods with secrets redacted", async () => {
   const fakes = fakeServices({ authEnabled: true });

@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { snappyCompress } from "hysnappy";
-import { createApp } from "#http/app.ts";
 import { request1, request2 } from "#test/ingest/support/remote-write.ts";
+import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 import { worldOf } from "../support/worlds.ts";
 

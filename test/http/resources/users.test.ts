@@ -2,8 +2,8 @@ import { beforeAll, describe, expect, test } from "bun:test";
 import { SignJWT } from "jose";
 import { PERMISSION_LENGTH_MAX, USER_PERMISSIONS_MAX } from "#auth/limits.ts";
 import { PASSWORD_BYTES_MAX, PASSWORD_CACHE_MS, UserService } from "#auth/user-service.ts";
-import { type App, createApp } from "#http/app.ts";
 import { TRACED_BYTES_MAX } from "#http/limits.ts";
+import { type App, createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 const COST = 4;

@@ -5,7 +5,6 @@
 
 import { CRITICAL } from "#alert/level.ts";
 import { UserService } from "#auth/user-service.ts";
-import { type App, createApp } from "#http/app.ts";
 import type { HttpServices } from "#http/services.ts";
 import { type SharedRecord, SharedRecordError, type SharedTable } from "#lib/shared-records.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
@@ -13,6 +12,7 @@ import { MemoryTable } from "#test/alert/shared-table.ts";
 import { event, quiet, spec } from "../../alert/support.ts";
 import { tablesOf, WELL } from "../../oncall/oncall-site.ts";
 import { alertWorld } from "./alert-world.ts";
+import { type App, createApp } from "./checked-app.ts";
 import { fakeServices } from "./fake-services.ts";
 
 /** Bearer tokens of the transcripts are signed with it. */

@@ -1,0 +1,86 @@
+/**
+ * The validators that Elysia runs on queries and bodies: compiled TypeBox schemas behind the
+ * Standard Schema interface. Elysia's built-in TypeBox validator cannot be used directly, because
+ * it coerces values and rejects or strips unknown properties, which released clients send.
+ */
+
+import type { TObject, TSchema } from "@sinclair/typebox";
+import { type TypeCheck, TypeCompiler } from "@sinclair/typebox/compiler";
+import { withSchemaNames } from "#lib/case-insensitive.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
+import { badRequest } from "../errors.ts";
+import type { FirstJson } from "./body.ts";
+
+/** How a route reads its body. The defaults are upstream's; clients match on the error texts. */
+export interface BodyRules {
+  /** The start of the error for an invalid body. Default: `invalid JSON: `. */
+  readonly invalid?: string;
+  /** The whole error for JSON that does not match the schema. */
+  readonly mismatch?: string;
+  /** Keys in another case are unknown keys. By default they match, as in Go. */
+  readonly exactKeys?: true;
+}
+
+/** The rules of the routes that upstream does not have. */
+export const bodyOf = (noun: string): BodyRules => ({
+  invalid: `invalid ${noun} json: `,
+  exactKeys: true,
+});
+
+/** Schemas are compiled on first use, because most daemons use only a few routes. */
+function validator<Input>(
+  schema: TSchema,
+  read: (input: Input, compiled: TypeCheck<TSchema>) => unknown,
+) {
+  let compiled: TypeCheck<TSchema> | undefined;
+  const validate = (input: unknown) => {
+    compiled ??= TypeCompiler.Compile(schema);
+    return { value: read(input as Input, compiled) };
+  };
+  return { "~standard": { version: 1, vendor: "kapacitor", validate, types: undefined } } as const;
+}
+
+export function bodyValidator(schema: TSchema, rules: BodyRules) {
+  const { invalid = "invalid JSON: ", mismatch, exactKeys } = rules;
+  return validator(schema, (json: FirstJson, compiled) => {
+    if (!json.ok) throw badRequest(invalid + json.error);
+    const body = exactKeys ? json.value : withSchemaNames(schema, json.value);
+    if (compiled.Check(body)) return body;
+    throw badRequest(mismatch ?? invalid + schemaError(schema, body));
+  });
+}
+
+export function queryValidator(schema: TObject) {
+  const parameters = Object.entries(schema.properties);
+  return validator(schema, (search: URLSearchParams, compiled) => {
+    const query: Record<string, unknown> = {};
+    for (const [name, parameter] of parameters) {
+      const value = search.has(name) ? decode(parameter, search.getAll(name)) : undefined;
+      if (value !== undefined) query[name] = value;
+    }
+    if (compiled.Check(query)) return query;
+    const name = compiled.Errors(query).First()?.path.slice(1) ?? "";
+    const text = search.get(name) ?? "";
+    const why = schema.properties[name]?.["type"] === "integer" ? integerError(text) : "";
+    throw badRequest(`invalid ${name} parameter "${text}"${why}`);
+  });
+}
+
+const INTEGER = /^[+-]?\d+$/;
+
+/** As in Go, the first value counts. Text that cannot be converted is left for the schema. */
+function decode({ type, lenient }: TSchema, texts: readonly string[]): unknown {
+  const [text = ""] = texts;
+  if (type === "array") return texts;
+  if (type === "string") return text;
+  if (text === "") return undefined;
+  if (type === "boolean" && (lenient || text === "true" || text === "false"))
+    return text === "true";
+  return type === "integer" && INTEGER.test(text) && Number.isSafeInteger(+text) ? +text : text;
+}
+
+/** The message of Go's number parser, as in upstream. */
+function integerError(text: string): string {
+  const why = INTEGER.test(text) ? "value out of range" : "invalid syntax";
+  return ` must be an integer: strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`;
+}
