@@ -3,8 +3,8 @@
  *
  * `decoder(schema)` validates parsed JSON, drops unknown properties and applies the conversions
  * that `convert` has attached. `Static<>` of a schema is the decoded type. TypeBox's own `Decode`
- * and `Clean` are not used because they interpret the schema for every value, which takes
- * twice as long (see `test/bench/codecs.ts`).
+ * and `Clean` are not used because they interpret the schema for every value, which is
+ * slower (see `test/bench/codecs.ts`).
  */
 
 import { KindGuard, type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
@@ -91,9 +91,10 @@ function mapConversion(schema: TSchema): Conversion | undefined {
 function unionConversion(variants: readonly TSchema[]): Conversion | undefined {
   const conversions = variants.map(conversionOf);
   if (conversions.every((conversion) => conversion === undefined)) return undefined;
-  const checks = variants.map((variant) => TypeCompiler.Compile(variant));
+  // The input matches some variant, so the last variant needs no check: index -1 selects it.
+  const checks = variants.slice(0, -1).map((variant) => TypeCompiler.Compile(variant));
   return (input) => {
-    const conversion = conversions[checks.findIndex((check) => check.Check(input))];
+    const conversion = conversions.at(checks.findIndex((check) => check.Check(input)));
     return conversion === undefined ? input : conversion(input);
   };
 }

@@ -116,7 +116,8 @@ const decodeFile = decoder(
     joined: Uint32,
     incarnation: Uint32,
     boot: Boot,
-    members: listOf(EntrySchema),
+    // A separate decoder, which the startup of a standalone daemon never has to compile.
+    members: listOf(convert(Unknown, entryFromJson)),
   }),
 );
 
