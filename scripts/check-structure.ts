@@ -74,6 +74,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "clients",
     "tick",
     ...API_CLIENT,
+    "lazy:api",
     "lazy:manual",
     "type:http",
     "type:daemon",

@@ -65,7 +65,10 @@ export const Udf = named("Udf", {
   name: string(),
   wants: TaskType,
   provides: TaskType,
-  options: map(list(string()), "The argument types of each option."),
+  options: map(
+    list(oneOf(["bool", "int", "float", "string", "duration"])),
+    "The argument types of each option.",
+  ),
 });
 export type Udf = Static<typeof Udf>;
 

@@ -107,5 +107,9 @@ export async function dispatch(
   const selected = found ?? main;
   const { flags, positionals } = translate(argv, { ...selected.args, ...global }, "anywhere");
   const own = positionals.slice(found === undefined ? skip : skip + 1);
-  await runCommand(selected, { rawArgs: [...flags, "--", ...own], data });
+  await runCommand(selected, { rawArgs: [...flags, "--", ...own], data }).catch(
+    (error: unknown) => {
+      throw error instanceof TypeError ? data.api.explain(error) : error;
+    },
+  );
 }

@@ -4,9 +4,9 @@
  * If the member becomes unreachable, this is reported and polling continues.
  */
 
+import type { Cluster, Member } from "#api/cluster.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { type JsonRecord, records, text } from "./api-client/api.ts";
 import type { CommandContext } from "./command.ts";
 
 const POLL_MS = 1_000;
@@ -20,7 +20,7 @@ const CLEAR = "\x1b[2J";
 /** `linesOf` formats one response. Throws if the first request fails. */
 export async function watchMembers(
   context: CommandContext,
-  linesOf: (cluster: JsonRecord) => readonly string[],
+  linesOf: (cluster: Cluster) => readonly string[],
 ): Promise<void> {
   const { environment, api, output } = context;
   const stop = environment.interrupted();
@@ -28,7 +28,7 @@ export async function watchMembers(
   const renderer = screen ? new ScreenRenderer(context, linesOf) : new ChangeRenderer(context);
   for (let first = true; first || !stop.aborted; first = false) {
     try {
-      renderer.show(await api.get("/cluster", {}, first ? undefined : stop));
+      renderer.show(await api.call("GET /cluster", { signal: first ? undefined : stop }));
     } catch (error) {
       if (first) throw error;
       if (!stop.aborted) renderer.showError(errorMessage(error));
@@ -38,22 +38,22 @@ export async function watchMembers(
 }
 
 interface Renderer {
-  show(cluster: JsonRecord): void;
+  show(cluster: Cluster): void;
   showError(reason: string): void;
 }
 
 class ScreenRenderer implements Renderer {
   readonly #context: CommandContext;
-  readonly #linesOf: (cluster: JsonRecord) => readonly string[];
+  readonly #linesOf: (cluster: Cluster) => readonly string[];
   #last: readonly string[] = [];
   #started = false;
 
-  constructor(context: CommandContext, linesOf: (cluster: JsonRecord) => readonly string[]) {
+  constructor(context: CommandContext, linesOf: (cluster: Cluster) => readonly string[]) {
     this.#context = context;
     this.#linesOf = linesOf;
   }
 
-  show(cluster: JsonRecord): void {
+  show(cluster: Cluster): void {
     this.#last = this.#linesOf(cluster);
     this.#draw(stamp(this.#context));
   }
@@ -79,12 +79,10 @@ class ChangeRenderer implements Renderer {
     this.#context = context;
   }
 
-  show(cluster: JsonRecord): void {
+  show(cluster: Cluster): void {
     const { environment, output } = this.#context;
-    const now = new Map(
-      records(cluster, "members").map((member) => [text(member, "id"), rowOf(member)]),
-    );
-    const name = `${text(cluster, "id")} ${text(cluster, "state")}`;
+    const now = new Map(cluster.members.map((member) => [member.id, rowOf(member)]));
+    const name = `${cluster.id} ${cluster.state}`;
     const changes = [
       ...(name === this.#cluster ? [] : [`cluster ${name}`]),
       ...changesOf(this.#before, now),
@@ -114,8 +112,8 @@ interface Row {
   readonly status: string;
 }
 
-function rowOf(member: JsonRecord): Row {
-  return { address: text(member, "api-address"), status: text(member, "status") };
+function rowOf(member: Member): Row {
+  return { address: member["api-address"], status: member.status };
 }
 
 function changesOf(before: ReadonlyMap<string, Row>, now: ReadonlyMap<string, Row>): string[] {

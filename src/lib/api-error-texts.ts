@@ -4,6 +4,6 @@
  */
 
 export const MISSING_DBRP = "must specify dbrp";
-export const JOIN_TOKEN_REQUIRED = "joins only with a token";
+export const SERVICE_DISABLED = "service is not enabled";
 export const CANNOT_CALL_FUNCTION = "Cannot call function";
 export const NO_SUCH_RECORDING = "there is no recording";

@@ -1,6 +1,6 @@
 /** `alert ack`, `alert unack`, `alert hand` (reassign) and `alert note`. */
 
-import { record, records, text } from "../api-client/api.ts";
+import type { AckBody } from "#api/acks.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import type { CommandContext } from "../command.ts";
@@ -28,10 +28,11 @@ export async function acknowledgeAlerts(
   args: Parsed<typeof ACK_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const body = { ...userAndComment(args, context), duration: args.for };
+  const body = { ...userAndComment(args, context), duration: args.for ?? null };
   await postAck(args.rest, body, context, (user) => `acknowledged by ${user}`);
 }
 
+/** `give back` and `hand` are the only names of these actions that released servers know. */
 export async function unacknowledgeAlerts(
   { rest }: Parsed,
   context: CommandContext,
@@ -47,7 +48,7 @@ export async function reassignAlert(
   if (topic === undefined || event === undefined || handler === undefined || more.length > 0) {
     throw new UsageError("Must provide a topic ID, an event ID and a handler ID.");
   }
-  const body = { ...userAndComment(args, context), action: "hand", handler };
+  const body = { ...userAndComment(args, context), action: "hand", handler } as const;
   const formatResult = (user: string) =>
     `reassigned to ${handler}; acknowledged by ${user} until someone else acknowledges it`;
   await postAck([topic, event], body, context, formatResult);
@@ -62,7 +63,7 @@ export async function addNote(
     throw new UsageError("Must provide a topic ID, an event ID and a note.");
   }
   const body = {
-    action: "note",
+    action: "note" as const,
     comment,
     user: args.user ?? userName(context.environment),
   };
@@ -70,12 +71,12 @@ export async function addNote(
 }
 
 function userAndComment(args: Parsed<typeof AUTHOR_ARGS>, { environment }: CommandContext) {
-  return { user: args.user ?? userName(environment), comment: args.comment };
+  return { user: args.user ?? userName(environment), comment: args.comment ?? null };
 }
 
 async function postAck(
   names: readonly string[],
-  body: object,
+  body: Omit<AckBody, "alerts">,
   context: CommandContext,
   formatResult: (user: string) => string,
 ): Promise<void> {
@@ -84,11 +85,9 @@ async function postAck(
     throw new UsageError("Must provide a topic ID and an event ID.");
   }
   const alerts = [{ topic, event }];
-  const response = record(await context.api.post("/alerts/acks", { alerts, ...body }));
-  const lines = records(response, "acks").map(
-    (ack) => `${text(ack, "event")}: ${formatResult(text(ack, "user"))}`,
-  );
-  const unreached = Array.isArray(response["unreached"]) ? response["unreached"] : [];
+  const response = await context.api.call("POST /alerts/acks", { body: { alerts, ...body } });
+  const lines = response.acks.map((ack) => `${ack.event}: ${formatResult(ack.user)}`);
+  const unreached = response.unreached ?? [];
   const warning = `These members were not reached and may still send notifications: ${unreached.join(", ")}`;
   report(context, response, unreached.length === 0 ? lines : [...lines, warning]);
 }

@@ -1,6 +1,8 @@
 /** `alert history`: level changes and marks, newest first. */
 
-import { type JsonRecord, records, text } from "../api-client/api.ts";
+import type { CallOptions } from "#api/client.ts";
+import type { HistoryEvent, Mark } from "#api/history.ts";
+import type { HandlerOutcome } from "#api/topics.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import { PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
@@ -35,20 +37,18 @@ export async function showHistory(
   if (!Number.isInteger(limit) || limit < 1)
     throw new UsageError("-limit must be a positive integer");
   const { environment } = context;
-  const times = Object.fromEntries(
-    (["since", "until"] as const).flatMap((name) => {
-      const given = args[name];
-      return given === undefined ? [] : [[name, readPastTime(given, environment)]];
-    }),
+  const [since, until] = [args.since, args.until].map((given) =>
+    given === undefined ? undefined : readPastTime(given, environment),
   );
-  const searchText = args.text;
+  const times = { since, until };
+  const only = (value?: string): readonly string[] => (value === undefined ? [] : [value]);
   const query = {
     ...times,
-    ...(topic === undefined ? {} : { topic }),
-    ...(id === undefined ? {} : { id }),
+    topic: only(topic),
+    id: only(id),
     level: (args.level ?? "").split(",").filter((one) => one !== ""),
     match: args.match ?? "",
-    ...(searchText === undefined ? {} : { text: searchText }),
+    text: only(args.text),
   };
   const { events, next } = await readEvents(context, query, limit);
   const marks = await readMarks(context, times, { events, isComplete: next === "" });
@@ -62,16 +62,19 @@ export async function showHistory(
 
 async function readEvents(
   { api }: CommandContext,
-  query: Readonly<Record<string, string | readonly string[]>>,
+  query: NonNullable<CallOptions<"GET /alerts/history">["query"]>,
   limit: number,
-): Promise<{ readonly events: readonly JsonRecord[]; readonly next: string }> {
-  const events: JsonRecord[] = [];
+): Promise<{ readonly events: readonly HistoryEvent[]; readonly next: string }> {
+  const events: HistoryEvent[] = [];
   let next = "";
   do {
-    const page = String(Math.min(PAGE, limit - events.length));
-    const response = await api.get("/alerts/history", { ...query, limit: page, after: next });
-    events.push(...records(response, "events"));
-    next = text(response, "next");
+    const page = Math.min(PAGE, limit - events.length);
+    const response = await api.call("GET /alerts/history", {
+      query: { ...query, limit: page, after: next },
+    });
+    // Events are complete, because `fields` is not set.
+    events.push(...(response.events as readonly HistoryEvent[]));
+    next = response.next;
   } while (next !== "" && events.length < limit);
   return { events, next };
 }
@@ -79,13 +82,13 @@ async function readEvents(
 /** Fetches the marks in the time range that the listed events cover. */
 async function readMarks(
   { api }: CommandContext,
-  times: Readonly<Record<string, string>>,
-  shown: { readonly events: readonly JsonRecord[]; readonly isComplete: boolean },
-): Promise<readonly JsonRecord[]> {
-  const marks = records(await api.get("/alerts/marks", times), "marks");
+  query: NonNullable<CallOptions<"GET /alerts/marks">["query"]>,
+  shown: { readonly events: readonly HistoryEvent[]; readonly isComplete: boolean },
+): Promise<readonly Mark[]> {
+  const marks = (await api.call("GET /alerts/marks", { query })).marks;
   const first = shown.events.at(-1);
   if (shown.isComplete || first === undefined) return marks;
-  return marks.filter((mark) => Date.parse(text(mark, "time")) >= Date.parse(text(first, "time")));
+  return marks.filter((mark) => Date.parse(mark.time) >= Date.parse(first.time));
 }
 
 interface Row {
@@ -94,28 +97,27 @@ interface Row {
   readonly cells: readonly string[];
 }
 
-function eventRow(event: JsonRecord): Row {
-  const time = text(event, "time");
+function eventRow(event: HistoryEvent): Row {
+  const time = event.time;
   // Only the last outcome of a handler counts: its notification may have been sent after a silence.
-  const last = new Map(records(event, "handlers").map((end) => [text(end, "handler"), end]));
+  const last = new Map(event.handlers.map((one) => [one.handler, one]));
   // Handlers that did not match the event appear only in its trace.
-  const matched = [...last.values()].filter((end) => text(end, "outcome") !== "unwanted");
+  const matched = [...last.values()].filter((one) => one.outcome !== "unwanted");
   const notified = last.size > 0 && matched.length === 0 ? ["nobody"] : matched.map(formatOutcome);
-  const level = `${text(event, "previousLevel")}→${text(event, "level")}`;
-  const names = [text(event, "topic"), text(event, "id")];
-  const cells = [level, ...names, notified.join(", "), text(event, "message")];
+  const level = `${event.previousLevel}→${event.level}`;
+  const names = [event.topic, event.id];
+  const cells = [level, ...names, notified.join(", "), event.message];
   return { time, atMs: Date.parse(time), cells };
 }
 
-function markRow(mark: JsonRecord): Row {
-  const time = text(mark, "time");
-  const cells = ["mark", "", "", text(mark, "user"), text(mark, "text")];
+function markRow(mark: Mark): Row {
+  const time = mark.time;
+  const cells = ["mark", "", "", mark.user, mark.text];
   return { time, atMs: Date.parse(time), cells };
 }
 
 /** The handler's name, followed by the outcome or the error if it sent no notification. */
-function formatOutcome(end: JsonRecord): string {
-  const [handler, outcome, reason] = ["handler", "outcome", "reason"].map((key) => text(end, key));
-  if (outcome === "told") return handler ?? "";
-  return handler === "" ? `${outcome}` : `${handler} (${outcome === "failed" ? reason : outcome})`;
+function formatOutcome({ handler, outcome, reason }: HandlerOutcome): string {
+  if (outcome === "told") return handler;
+  return handler === "" ? outcome : `${handler} (${outcome === "failed" ? reason : outcome})`;
 }

@@ -1,6 +1,5 @@
 /** `alert mark`, `alert unmark` and `alert marks`: annotations in the alert history. */
 
-import { pathPart, record, records, text } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import { type PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
@@ -24,17 +23,19 @@ export async function addMark(
   if (note.trim() === "") throw new UsageError("Must provide the text of the mark.");
   const { environment, api } = context;
   const at = args.at;
-  const created = await api.post("/alerts/marks", {
-    text: note,
-    time: at === undefined ? undefined : readPastTime(at, environment),
-    user: args.user ?? userName(environment),
+  const created = await api.call("POST /alerts/marks", {
+    body: {
+      text: note,
+      time: at === undefined ? null : readPastTime(at, environment),
+      user: args.user ?? userName(environment),
+    },
   });
-  report(context, record(created), [text(record(created), "id")]);
+  report(context, created, [created.id]);
 }
 
 export async function unmark({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one mark ID.");
-  for (const id of ids) await api.delete(`/alerts/marks/${pathPart(id)}`);
+  for (const id of ids) await api.call("DELETE /alerts/marks/:id", { params: { id } });
 }
 
 export async function listMarks(
@@ -45,12 +46,12 @@ export async function listMarks(
   const { environment, api } = context;
   const since = args.since;
   const query = since === undefined ? {} : { since: readPastTime(since, environment) };
-  const response = await api.get("/alerts/marks", query);
-  const rows = records(response, "marks").map((mark) => [
-    text(mark, "id"),
-    formatLocalTime(text(mark, "time"), environment.timeZone),
-    text(mark, "user"),
-    text(mark, "text"),
+  const response = await api.call("GET /alerts/marks", { query });
+  const rows = response.marks.map((mark) => [
+    mark.id,
+    formatLocalTime(mark.time, environment.timeZone),
+    mark.user,
+    mark.text,
   ]);
   report(context, response, tableLines(["ID", "Time", "User", "Text"], rows));
 }

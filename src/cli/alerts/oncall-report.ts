@@ -1,7 +1,6 @@
 /** `oncall report`: which alerts notified whom, and which rule changes would reduce the noise. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { record, text } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import type { CommandContext } from "../command.ts";
@@ -23,7 +22,7 @@ export async function showOncallReport(
   if (Number(parseInfluxDuration(past) ?? 0n) <= 0) {
     throw new UsageError(`invalid -past ${past}: expected a duration such as 1d or 12h`);
   }
-  const query = { from: past, tried: "true", ...(rota === undefined ? {} : { rota }) };
-  const response = record(await context.api.get("/oncall/report", query));
-  report(context, response, text(response, "text").split("\n"));
+  const query = { from: past, tried: true, rota };
+  const response = await context.api.call("GET /oncall/report", { query });
+  report(context, response, response.text.split("\n"));
 }

@@ -1,12 +1,11 @@
 /** `alert end`, and the warnings about orphaned alerts, which no task will resolve. */
 
+import type { ListedEvent } from "#api/topics.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type JsonRecord, record, records, text } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, string } from "../arguments/definitions.ts";
 import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
-import { escapeControls } from "../output/escape-controls.ts";
 import { printWarning } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 import { USER_FLAG, userName } from "../user-name.ts";
@@ -36,10 +35,11 @@ export async function resolveAlerts(
     throw new UsageError("Must provide a topic ID and an event ID, or a task with -task.");
   }
   const user = args.user ?? userName(context.environment);
-  const which = task === undefined ? { alerts: [{ topic, event }] } : { task };
+  const which =
+    task === undefined ? { alerts: [{ topic: topic ?? "", event: event ?? "" }] } : { task };
   const body = { ...which, user, force: args.force === true };
-  const response = record(await context.api.post("/alerts/ends", body));
-  const lines = records(response, "ended").map((one) => `${text(one, "event")}: resolved`);
+  const response = await context.api.call("POST /alerts/ends", { body });
+  const lines = response.ended.map((one) => `${one.event}: resolved`);
   report(context, response, lines);
 }
 
@@ -50,12 +50,14 @@ export async function warnOfOrphansOfTasks(
 ): Promise<void> {
   const { api, dryRun, output } = context;
   if (tasks.length === 0 || dryRun !== undefined || output !== "table") return;
-  const response = await api.get("/alerts/events?min-level=INFO").catch(() => undefined);
+  const response = await api
+    .call("GET /alerts/events", { query: { "min-level": "INFO" } })
+    .catch(() => undefined);
   const changed = new Set(tasks);
-  const events = response === undefined ? [] : records(response, "events");
+  const events = response?.events ?? [];
   await warnOfOrphans(
     context,
-    events.filter((event) => changed.has(text(event, "task"))),
+    events.filter((event) => changed.has(event.task)),
   );
 }
 
@@ -65,18 +67,18 @@ const REASONS_MAX = 10;
 /** Prints one warning per reason for the orphaned alerts among `events`. */
 export async function warnOfOrphans(
   { api, environment, output }: CommandContext,
-  events: readonly JsonRecord[],
+  events: readonly ListedEvent[],
 ): Promise<void> {
   if (output !== "table") return;
-  const warn = (line: string): Promise<void> => printWarning(environment, escapeControls(line));
-  const orphans = events.filter((event) => text(event, "stuck") !== "");
-  const reasons = [...Map.groupBy(orphans, (event) => text(event, "stuck"))];
+  const warn = (line: string): Promise<void> => printWarning(environment, line);
+  const orphans = events.filter((event) => Boolean(event.stuck));
+  const reasons = [...Map.groupBy(orphans, (event) => event.stuck)];
   const defaultUrl = environment.variables["KAPACITOR_URL"] || "http://localhost:9092";
   const server = defaultUrl.includes(new URL(api.origin).host) ? "" : `-url ${api.origin} `;
   for (const [reason, alerts] of reasons.slice(0, REASONS_MAX)) {
     const isOne = alerts.length === 1;
     const what = isOne ? "1 alert is still firing" : `${alerts.length} alerts are still firing`;
-    const task = shellWord(text(alerts[0] ?? {}, "task"));
+    const task = shellWord(alerts[0]?.task ?? "");
     const command = `kapacitor ${server}alert end -task ${task}`;
     await warn(`${what}, because ${reason}. To resolve ${isOne ? "it" : "them"}, run: ${command}`);
   }

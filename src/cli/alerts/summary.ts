@@ -2,7 +2,7 @@
  * `alert summary`: alert counts and durations for a time range, and the noisiest alerts and tasks.
  */
 
-import { records, text } from "../api-client/api.ts";
+import type { NoiseStats } from "#api/history.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { type PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
 import type { CommandContext } from "../command.ts";
@@ -20,32 +20,20 @@ export async function showSummary(
     since: readPastTime(args.since ?? "7d", environment),
     until: readPastTime(args.until ?? "0s", environment),
   };
-  const response = await api.get("/alerts/history/summary", query);
-  const [since, until] = [text(response, "since"), text(response, "until")].map((time) =>
+  const response = await api.call("GET /alerts/history/summary", { query });
+  const [since, until] = [response.since, response.until].map((time) =>
     formatLocalTime(time, environment.timeZone),
   );
-  const noisiestTable = (
-    list: string,
-    name: string,
-    more: readonly string[],
-  ): readonly string[] => {
-    const rows = records(response, list).map((one) =>
-      ["alerts", "trouble", "level", ...more].map((key) => text(one, key)),
-    );
-    const headers = [
-      "Alerts",
-      "Time firing",
-      "Max level",
-      ...more.map((_, i) => (i === 0 ? name : "")),
-    ];
-    return rows.length === 0 ? [] : ["", ...tableLines(headers, rows)];
-  };
+  const headers = ["Alerts", "Time firing", "Max level"];
+  const cells = ({ alerts, trouble, level }: NoiseStats) => [alerts, trouble, level];
+  const events = response.events.map((one) => [...cells(one), one.topic, one.id]);
+  const tasks = response.tasks.map((one) => [...cells(one), one.task]);
   report(context, response, [
     `From ${since} to ${until}`,
-    `Alerts: ${text(response, "alerts")}`,
-    `Recoveries: ${text(response, "recoveries")}`,
-    `Mean time to recovery: ${text(response, "meanTimeToRecovery") || "-"}`,
-    ...noisiestTable("events", "Event", ["topic", "id"]),
-    ...noisiestTable("tasks", "Task", ["task"]),
+    `Alerts: ${response.alerts}`,
+    `Recoveries: ${response.recoveries}`,
+    `Mean time to recovery: ${response.meanTimeToRecovery || "-"}`,
+    ...(events.length === 0 ? [] : ["", ...tableLines([...headers, "Event", ""], events)]),
+    ...(tasks.length === 0 ? [] : ["", ...tableLines([...headers, "Task"], tasks)]),
   ]);
 }

@@ -2,16 +2,29 @@
  * The HTTP client of the CLI.
  *
  * Credentials come from the URL: `user:password@` becomes Basic authentication, and `?u=…&p=…` is
- * added to every request. Responses are validated where their properties are read, so an
- * incompatible server causes an error instead of wrong output.
+ * added to every request.
+ *
+ * Responses have the types of this version's API. Upstream and older releases omit newer
+ * properties, and upstream sends `null` for some empty lists, so commands default those.
  */
 
+import type { CallOptions } from "#api/client.ts";
+import {
+  type ApiRequest,
+  createClient,
+  pathOf,
+  type ApiClient as TypedClient,
+} from "#api/client.ts";
+import type { EndpointKey, RequestQuery, ResponseBody } from "#api/endpoints.ts";
+import type { Endpoint } from "#api/schema.ts";
+import type { Task, TaskBody } from "#api/tasks.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import { ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { UrlError } from "../errors.ts";
+import type { DryRun } from "./dry-run.ts";
 
 /** The server rejected a request or is unreachable. `status` is 0 if there was no response. */
 export class ApiError extends Error {
@@ -31,8 +44,16 @@ export class ApiError extends Error {
   }
 }
 
-export type JsonRecord = Readonly<Record<string, unknown>>;
-export type Query = Readonly<Record<string, string | readonly string[]>>;
+/** The lists that the server returns in pages. */
+interface PagedLists {
+  readonly tasks: ResponseBody<"GET /tasks">["tasks"];
+  readonly templates: ResponseBody<"GET /templates">["templates"];
+  readonly recordings: ResponseBody<"GET /recordings">["recordings"];
+  readonly replays: ResponseBody<"GET /replays">["replays"];
+  readonly users: ResponseBody<"GET /users">["users"];
+}
+
+export type Call = TypedClient["call"];
 
 const ROOT = "/kapacitor/v1";
 
@@ -54,11 +75,12 @@ export interface ApiOptions {
   readonly warn?: (text: string) => Promise<void>;
   /** The default is no timeout. */
   readonly requestTimeoutMs?: number | undefined;
+  readonly dryRun?: DryRun | undefined;
 }
 
 interface RequestOptions {
   readonly body?: unknown;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   readonly accept?: string | undefined;
   /** `false` disables the runtime's idle timeout of five minutes. */
   readonly timeout?: false;
@@ -67,11 +89,17 @@ interface RequestOptions {
 /** Set by servers that support `restart=true`. */
 const RESTARTED_HEADER = "X-Kapacitor-Restarted";
 
+export const VERSION_HEADER = "X-Kapacitor-Version";
+
 export class ApiClient {
+  /** With `-dry-run`, it records mutating requests instead of sending them. */
+  readonly call: Call;
+  readonly #isDry: boolean;
+  #hasResponse = false;
   /** For example `http://host:9092`, without credentials. */
   readonly origin: string;
   readonly #authorization: string | undefined;
-  readonly #credentials: readonly (readonly [string, string])[];
+  readonly #credentials = new URLSearchParams();
   readonly #skipVerify: boolean;
   readonly #requestTimeoutMs: number | undefined;
   readonly #hint: string;
@@ -80,6 +108,10 @@ export class ApiClient {
   /** Throws `UrlError`. */
   constructor(options: ApiOptions) {
     const url = readUrl(options.url);
+    const send = (key: EndpointKey, given?: object): Promise<unknown> =>
+      createClient((request) => this.#json(key, request)).call(key, given as never);
+    this.call = options.dryRun?.intercept(send as Call) ?? (send as Call);
+    this.#isDry = options.dryRun !== undefined;
     this.origin = url.origin;
     this.#skipVerify = options.skipVerify;
     this.#warn = options.warn;
@@ -89,87 +121,84 @@ export class ApiClient {
       url.username === ""
         ? undefined
         : `Basic ${btoa(`${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`)}`;
-    this.#credentials = ["u", "p"].flatMap((name) => {
+    for (const name of ["u", "p"]) {
       const value = url.searchParams.get(name);
-      return value === null ? [] : [[name, value] as const];
-    });
-  }
-
-  /** `path` is relative to the API root, or is the `href` of a link from the server. */
-  async get(path: string, query: Query = {}, signal?: AbortSignal): Promise<JsonRecord> {
-    return record(await this.#json("GET", path, query, undefined, signal));
-  }
-
-  async post(path: string, body: unknown): Promise<unknown> {
-    return this.#json("POST", path, {}, body);
-  }
-
-  async patch(path: string, body: unknown): Promise<unknown> {
-    return this.#json("PATCH", path, {}, body);
-  }
-
-  async put(path: string, body: unknown): Promise<unknown> {
-    return this.#json("PUT", path, {}, body);
+      if (value !== null) this.#credentials.set(name, value);
+    }
   }
 
   /**
    * Updates and restarts a running task, atomically if the server supports that. With `force`, the
    * task starts even if a service that it uses is disabled.
    */
-  async restart(path: string, body: unknown, force: boolean): Promise<unknown> {
-    const forced: Query = force ? { force: "true" } : {};
-    const response = await this.#send("PATCH", path, { ...forced, restart: "true" }, { body });
-    if (response.headers.has(RESTARTED_HEADER)) return this.#read(response);
-    await this.patch(path, { status: "disabled" });
-    return this.#json("PATCH", path, forced, { status: "enabled" });
+  async restart(id: string, body: TaskBody, force: true | undefined): Promise<Task> {
+    const key = "PATCH /tasks/:id";
+    const params = { id };
+    if (this.#isDry) await this.call(key, { params, body });
+    else {
+      const path = pathOf(key, { params, query: { force, restart: true } });
+      const response = await this.#send("PATCH", path, { body });
+      if (response.headers.has(RESTARTED_HEADER)) return (await this.#read(key, response)) as Task;
+    }
+    await this.call(key, { params, body: { status: "disabled" } });
+    return this.call(key, { params, query: { force }, body: { status: "enabled" } });
   }
 
-  async delete(path: string): Promise<void> {
-    await this.#json("DELETE", path, {});
-  }
-
-  /** Like `get`, but returns `undefined` for a 404. */
-  async find(path: string, query: Query = {}): Promise<JsonRecord | undefined> {
+  /** Like `call`, but returns `undefined` for a 404. Older servers respond so to newer routes. */
+  async find<K extends EndpointKey>(
+    key: K,
+    options: CallOptions<K>,
+  ): Promise<ResponseBody<K> | undefined> {
     try {
-      return await this.get(path, query);
+      return await this.call(key, options);
     } catch (error) {
       if (error instanceof ApiError && error.status === 404) return undefined;
       throw error;
     }
   }
 
-  /** Fetches all pages of a list. `key` is the property of the response that holds the rows. */
-  async list(path: string, key: string, query: Query): Promise<readonly JsonRecord[]> {
-    const rows: JsonRecord[] = [];
+  /** Fetches all pages of a list. */
+  async list<K extends keyof PagedLists>(
+    kind: K,
+    query: RequestQuery<"GET /tasks">,
+  ): Promise<readonly PagedLists[K][number][]> {
+    const key: `GET /${keyof PagedLists}` = `GET /${kind}`;
+    const rows: PagedLists[K][number][] = [];
     for (let page = 0; page < PAGES_MAX; page++) {
-      const offset = String(page * PAGE_ROWS);
-      const response = await this.get(path, { ...query, limit: String(PAGE_ROWS), offset });
-      const found = records(response, key);
+      const paged = { ...query, limit: PAGE_ROWS, offset: page * PAGE_ROWS };
+      const response: Partial<PagedLists> = await this.call(key, { query: paged });
+      const found = response[kind] ?? [];
       rows.push(...found);
       if (found.length < PAGE_ROWS) return rows;
     }
-    throw new Error(`the server returned too many pages of ${key}`);
+    throw new Error(`the server returned too many pages of ${kind}`);
+  }
+
+  /** Reading a response of another shape throws a `TypeError`, whose text would not help users. */
+  explain(error: unknown): unknown {
+    if (!(error instanceof TypeError) || !this.#hasResponse) return error;
+    return this.#incompatible("it has an unexpected structure", error);
+  }
+
+  #incompatible(detail: string, cause?: unknown): ApiError {
+    const question = `is ${this.origin} a compatible Kapacitor server?`;
+    return new ApiError(200, `invalid response: ${detail}; ${question}`, { cause });
   }
 
   /** Fetches the raw response body. */
   async bytes(path: string): Promise<{ readonly bytes: Uint8Array; readonly headers: Headers }> {
-    const response = await this.#send("GET", path, {});
+    const response = await this.#send("GET", path);
     return { bytes: await response.bytes(), headers: response.headers };
   }
 
   /** Passes the body to the callback in chunks until it ends or the signal is aborted. */
   async stream(
     path: string,
-    options: {
-      readonly query: Query;
-      readonly signal: AbortSignal;
-      readonly accept?: string | undefined;
-    },
+    { signal, accept }: { readonly signal: AbortSignal; readonly accept?: string | undefined },
     onChunk: (text: string) => void,
   ): Promise<void> {
-    const { query, signal, accept } = options;
     try {
-      const response = await this.#send("GET", path, query, { signal, accept, timeout: false });
+      const response = await this.#send("GET", path, { signal, accept, timeout: false });
       const decoder = new TextDecoder();
       for await (const chunk of response.body ?? [])
         onChunk(decoder.decode(chunk, { stream: true }));
@@ -186,7 +215,7 @@ export class ApiClient {
     path: string,
     onChunk: (bytes: Uint8Array, total: number | undefined) => void,
   ): Promise<{ readonly received: number; readonly total: number }> {
-    const response = await this.#send("GET", path, {});
+    const response = await this.#send("GET", path);
     const announced = response.headers.get("content-length");
     const total = announced === null ? undefined : Number(announced);
     let received = 0;
@@ -201,37 +230,29 @@ export class ApiClient {
     return { received, total: total ?? received };
   }
 
-  async #json(
-    method: string,
-    path: string,
-    query: Query,
-    body?: unknown,
-    signal?: AbortSignal,
-  ): Promise<unknown> {
-    const given = signal === undefined ? { body } : { body, signal };
-    return this.#read(await this.#send(method, path, query, given));
+  async #json(key: EndpointKey, { method, path, body, signal }: ApiRequest): Promise<unknown> {
+    return this.#read(key, await this.#send(method, path, { body, signal }));
   }
 
-  async #read(response: Response): Promise<unknown> {
+  async #read(key: EndpointKey, response: Response): Promise<unknown> {
     const text = await response.text();
-    if (text.trim() === "") return undefined;
-    const parsed = parseJson(text);
-    if (!parsed.ok) throw new ApiError(response.status, `invalid response: ${parsed.error}`);
+    const parsed = text.trim() === "" ? ({ ok: true, value: undefined } as const) : parseJson(text);
+    if (!parsed.ok) throw this.#incompatible(parsed.error);
+    // Every Kapacitor server sends the header, but a proxy may remove it.
+    if (!response.headers.has(VERSION_HEADER) && !(await resemblesResponse(key, parsed.value))) {
+      throw this.#incompatible(`${key} returned none of the expected properties`);
+    }
+    this.#hasResponse = true;
     return parsed.value;
   }
 
-  async #send(
-    method: string,
-    path: string,
-    query: Query,
-    extra: RequestOptions = {},
-  ): Promise<Response> {
-    const response = await this.#fetch(method, this.#url(path, query), extra);
+  async #send(method: string, path: string, extra: RequestOptions = {}): Promise<Response> {
+    const response = await this.#fetch(method, this.#url(path), extra);
     const warning = response.headers.get(WARNING_HEADER);
     if (warning !== null) await this.#warn?.(textOfHeader(warning));
     if (response.ok) return response;
     const text = failureText(response.status, await response.text());
-    const isAnonymous = this.#authorization === undefined && this.#credentials.length === 0;
+    const isAnonymous = this.#authorization === undefined && this.#credentials.size === 0;
     const name = response.status === 401 && isAnonymous ? `; ${this.#credentialsHint()}` : "";
     const code = response.headers.get(ERROR_CODE_HEADER) ?? undefined;
     throw new ApiError(response.status, text + name, { code });
@@ -276,16 +297,20 @@ export class ApiClient {
     }
   }
 
-  #url(path: string, query: Query): string {
-    const pairs = new URLSearchParams();
-    for (const [name, value] of Object.entries(query)) {
-      for (const each of typeof value === "string" ? [value] : value) pairs.append(name, each);
-    }
-    for (const [name, value] of this.#credentials) pairs.append(name, value);
-    const full = path.startsWith("/kapacitor/") ? path : ROOT + path;
-    const text = pairs.toString();
-    return text === "" ? this.origin + full : `${this.origin}${full}?${text}`;
+  /** `path` is relative to the API root, unless it names a root of its own. */
+  #url(path: string): string {
+    const url = this.origin + (path.startsWith("/kapacitor/") ? path : ROOT + path);
+    if (this.#credentials.size === 0) return url;
+    return `${url}${path.includes("?") ? "&" : "?"}${this.#credentials}`;
   }
+}
+
+/** A lenient check, because older servers omit properties. Loading the schemas takes time. */
+async function resemblesResponse(key: EndpointKey, value: unknown): Promise<boolean> {
+  const { response, statuses }: Endpoint = (await import("#api/endpoints.ts")).endpoints[key];
+  const expected: readonly string[] = response?.["required"] ?? [];
+  if (expected.length === 0 || (value === undefined && statuses?.[204] !== undefined)) return true;
+  return isRecord(value) && expected.some((name) => name in value);
 }
 
 /**
@@ -359,33 +384,4 @@ function failureText(status: number, body: string): string {
     if (typeof error === "string" && error !== "") return error;
   }
   return `invalid response: code ${status}: body: ${body}`;
-}
-
-/** Escapes one path segment. */
-export function pathPart(text: string): string {
-  return encodeURIComponent(text);
-}
-
-export function record(value: unknown): JsonRecord {
-  if (isRecord(value)) {
-    return Object.fromEntries(Object.entries(value));
-  }
-  throw new ApiError(200, "invalid response: an object was expected");
-}
-
-export function records(from: JsonRecord, key: string): readonly JsonRecord[] {
-  const value = from[key];
-  if (value === null || value === undefined) return [];
-  if (!Array.isArray(value)) throw new ApiError(200, `invalid response: ${key} is not a list`);
-  return value.map(record);
-}
-
-/** A property as a string; empty if it is missing. */
-export function text(from: JsonRecord, key: string): string {
-  const value = from[key];
-  return value === undefined || value === null ? "" : String(value);
-}
-
-export function link(from: JsonRecord): string {
-  return text(record(from["link"]), "href");
 }

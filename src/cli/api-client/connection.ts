@@ -6,7 +6,7 @@ import type { CONNECTION_ARGS } from "../arguments/global-flags.ts";
 import type { CliEnvironment } from "../environment.ts";
 import { printWarning } from "../output/messages.ts";
 import { ApiClient } from "./api.ts";
-import { type DryRun, readOnlyClient } from "./dry-run.ts";
+import type { DryRun } from "./dry-run.ts";
 
 const DEFAULT_URL = "http://localhost:9092";
 const NO_SERVER_HINT =
@@ -22,7 +22,7 @@ export function connect(
   const { variables } = environment;
   const givenUrl = args.url ?? (variables["KAPACITOR_URL"] || undefined);
   const printed = new Set<string>();
-  const api = new ApiClient({
+  return new ApiClient({
     url: givenUrl ?? DEFAULT_URL,
     ...(givenUrl === undefined ? { hint: NO_SERVER_HINT } : {}),
     async warn(text) {
@@ -32,8 +32,8 @@ export function connect(
     },
     skipVerify: args.skipVerify || isUnsafeSsl(variables),
     requestTimeoutMs,
+    dryRun,
   });
-  return dryRun === undefined ? api : readOnlyClient(api, dryRun);
 }
 
 function isUnsafeSsl(variables: CliEnvironment["variables"]): boolean {

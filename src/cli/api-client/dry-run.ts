@@ -5,23 +5,21 @@
  * validates definitions, and the objects to change must exist.
  */
 
+import type { CallOptions } from "#api/client.ts";
+import type { EndpointKey } from "#api/endpoints.ts";
+import type { DefinitionSet } from "#api/scripts.ts";
+import type { Task, TaskBody } from "#api/tasks.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { OutputFormat } from "../command.ts";
 import { escapeControls } from "../output/escape-controls.ts";
-import {
-  type ApiClient,
-  ApiError,
-  type JsonRecord,
-  pathPart,
-  record,
-  records,
-  text,
-} from "./api.ts";
+import { ApiError, type Call } from "./api.ts";
 
 interface StatusChange {
   readonly task: string;
   readonly status: string;
 }
+
+type Step = string | StatusChange;
 
 /** The steps that the command would have carried out, in order. */
 export class DryRun {
@@ -33,7 +31,7 @@ export class DryRun {
     return this.#steps;
   }
 
-  would(step: string | StatusChange): void {
+  would(step: Step): void {
     if (typeof step === "string") {
       this.#steps.push(step);
       return;
@@ -49,6 +47,19 @@ export class DryRun {
     if (status === "disabled") this.#disabledAt.set(task, this.#steps.length);
     this.#steps.push(`${status === "enabled" ? "enable" : "disable"} task ${task}`);
   }
+
+  /** Wraps `call` so that mutating requests are recorded instead of sent. */
+  intercept(call: Call): Call {
+    const intercepted = async (key: EndpointKey, options?: never): Promise<unknown> => {
+      if (key.startsWith("GET ") || key === "POST /definitions/check")
+        return call(key, options as never);
+      const describe: ((options: never, call: Call) => Step | Promise<Step>) | undefined =
+        STEPS[key];
+      this.would((await describe?.(options as never, call)) ?? key);
+      return STUB_RESPONSE;
+    };
+    return intercepted as unknown as Call;
+  }
 }
 
 /** One line per step, or JSON. */
@@ -57,246 +68,144 @@ export function formatSteps({ steps }: DryRun, output: OutputFormat): string {
   return steps.map((step) => `would ${escapeControls(step)}\n`).join("");
 }
 
-/** The route that validates definitions without storing them. */
-export const CHECK_PATH = "/definitions/check";
+/** Returned in place of a response. Commands read these properties, but print nothing. */
+const STUB_RESPONSE = { success: true, acks: [], ended: [], sent: [], failed: [] };
 
-/**
- * Returned in place of the response to a mutating request. It has the fields that commands read.
- */
-const STUB_RESPONSE = { id: "", status: "finished", success: true, link: { href: "" } };
-
-/** Wraps a client so that mutating requests are recorded in `run` instead of sent. */
-export function readOnlyClient(api: ApiClient, run: DryRun): ApiClient {
-  const change =
-    (method: string) =>
-    async (path: string, body: unknown = {}): Promise<unknown> => {
-      if (path === CHECK_PATH) return api.post(path, body);
-      const [plain = "", query = ""] = path.replace(/^\/kapacitor\/v1/, "").split("?");
-      const segments = plain.split("/").slice(1).map(decodeURIComponent);
-      const request = { method, path: plain, segments, query, body: record(body ?? {}) };
-      run.would(await describeRequest(request, api));
-      return STUB_RESPONSE;
-    };
-  return new Proxy(api, {
-    get(target, name) {
-      switch (name) {
-        // Commands that wait for a job poll the link of the stub response.
-        case "get":
-          return (path: string, ...more: unknown[]): unknown =>
-            path === STUB_RESPONSE.link.href
-              ? STUB_RESPONSE
-              : Reflect.apply(target.get, target, [path, ...more]);
-        case "post":
-          return change("POST");
-        case "patch":
-          return change("PATCH");
-        case "restart":
-          return async (path: string, body: unknown): Promise<unknown> => {
-            for (const one of [body, { status: "disabled" }, { status: "enabled" }])
-              await change("PATCH")(path, one);
-            return STUB_RESPONSE;
-          };
-        case "put":
-          return change("PUT");
-        case "delete":
-          return change("DELETE");
-        default: {
-          const property: unknown = Reflect.get(target, name, target);
-          return typeof property === "function" ? property.bind(target) : property;
-        }
-      }
-    },
-  });
-}
-
-interface Request {
-  readonly method: string;
-  /** Relative to the API root. */
-  readonly path: string;
-  /** The decoded segments of `path`. */
-  readonly segments: readonly string[];
-  readonly query: string;
-  readonly body: JsonRecord;
-}
-
-/**
- * Describes the effect of a request. Throws `ApiError` if validation shows that the server would
- * reject it.
- */
-async function describeRequest(request: Request, api: ApiClient): Promise<string | StatusChange> {
-  const { method, path, segments, body } = request;
-  const [kind = "", ...rest] = segments[0] === "alerts" ? segments.slice(1) : segments;
-  const id = rest.join("/");
-  switch (kind) {
-    case "tasks":
-      return taskStep(request, api);
-    case "templates":
-      if (method !== "DELETE") await check(api, { templates: [{ ...body, id: id || body["id"] }] });
-      return `${VERBS[method]} template ${id || text(body, "id")}`;
-    case "topics": {
-      const [topic = "", below, handler = text(body, "id")] = rest;
-      if (below === undefined) return `delete topic ${topic}`;
-      if (method !== "DELETE") await check(api, { handlers: [{ ...body, topic }] }, request.query);
-      return `${VERBS[method]} handler ${topic}/${handler}`;
-    }
-    case "silences":
-      if (rest[0] === "plans") return planStep(request, api);
-      if (method === "POST") await check(api, { silences: [body] });
-      else await api.get(path);
-      return method === "POST" ? "create this silence" : `expire silence ${id}`;
-    case "marks":
-      return method === "POST" ? `mark ${JSON.stringify(body["text"])}` : `remove mark ${id}`;
-    case "ends": {
-      const [alert] = records(body, "alerts");
-      if (alert === undefined) return `resolve the alerts of task ${text(body, "task")}`;
-      return `resolve alert ${text(alert, "topic")}/${text(alert, "event")}`;
-    }
-    case "rotas":
-      return rotaStep(request, api);
-    case "oncall":
-      return swapStep(request, api);
-    case "tests":
-      await api.get(
-        `/alerts/topics/${pathPart(text(body, "topic"))}/handlers/${pathPart(text(body, "handler"))}`,
-      );
-      return `send a test notification through handler ${text(body, "topic")}/${text(body, "handler")}`;
-    case "replays":
-    case "recordings":
-      return method === "DELETE"
-        ? `delete ${kind.slice(0, -1)} ${id}`
-        : jobStep(kind, id, body, api);
-    case "cluster":
-      return clusterStep(request, api);
-    case "users":
-      if (method === "PATCH" || method === "DELETE") await api.get(path);
-      return `${VERBS[method]} user ${id || text(body, "name")}`;
-    case "config":
-      return configStep(rest.filter((part) => part !== "").join("/"), body);
-    case "loglevel":
-      return `set the log level to ${text(body, "level")}`;
-    case "service-tests":
-      return `test service ${id}`;
-    default:
-      return `${method} ${path}`;
-  }
-}
-
-const VERBS: Readonly<Record<string, string>> = {
-  POST: "create",
-  PATCH: "change",
-  PUT: "change",
-  DELETE: "delete",
+/** Describes the effect of each request. Throws `ApiError` if the server would reject it. */
+const STEPS: {
+  readonly [K in EndpointKey]?: (options: CallOptions<K>, call: Call) => Step | Promise<Step>;
+} = {
+  "POST /tasks": ({ body }, call) => check(call, { tasks: [body] }, `create task ${body.id}`),
+  "PATCH /tasks/:id": async ({ params, body }, call) => {
+    const old = await call("GET /tasks/:id", { params, query: { "script-format": "raw" } });
+    if (body.status && Object.keys(body).length === 1)
+      return { task: params.id, status: body.status };
+    return check(call, { tasks: [changedTask(old, body)] }, `change task ${params.id}`);
+  },
+  "DELETE /tasks/:id": ({ params }) => `delete task ${params.id}`,
+  "POST /templates": ({ body }, call) =>
+    check(call, { templates: [body] }, `create template ${body.id}`),
+  "PATCH /templates/:id": ({ params: { id }, body }, call) =>
+    check(call, { templates: [{ ...body, id }] }, `change template ${id}`),
+  "DELETE /templates/:id": ({ params }) => `delete template ${params.id}`,
+  "DELETE /alerts/topics/:topic": ({ params }) => `delete topic ${params.topic}`,
+  "POST /alerts/topics/:topic/handlers": ({ body, query }, call) =>
+    check(call, { handlers: [body] }, `create handler ${body.topic}/${body.id}`, query),
+  "PUT /alerts/topics/:topic/handlers/:id": ({ body, query }, call) =>
+    check(call, { handlers: [body] }, `change handler ${body.topic}/${body.id}`, query),
+  "DELETE /alerts/topics/:topic/handlers/:id": ({ params }) =>
+    `delete handler ${params.topic}/${params.id}`,
+  "POST /alerts/tests": async ({ body: { topic, handler } }, call) => {
+    await call("GET /alerts/topics/:topic/handlers/:id", { params: { topic, id: handler } });
+    return `send a test notification through handler ${topic}/${handler}`;
+  },
+  "POST /alerts/silences": ({ body }, call) =>
+    check(call, { silences: [body] }, "create this silence"),
+  "DELETE /alerts/silences/:id": ({ params }, call) =>
+    call("GET /alerts/silences/:id", { params }).then(() => `expire silence ${params.id}`),
+  "PUT /silences/plans/:id": ({ params: { id }, body }, call) =>
+    check(call, { plans: [{ ...body, id }] }, `change recurring silence ${id}`),
+  "DELETE /silences/plans/:id": ({ params }, call) =>
+    call("GET /silences/plans/:id", { params }).then(() => `delete recurring silence ${params.id}`),
+  "POST /alerts/marks": ({ body }) => `mark ${JSON.stringify(body.text)}`,
+  "DELETE /alerts/marks/:id": ({ params }) => `remove mark ${params.id}`,
+  "POST /alerts/ends": ({ body: { alerts: [alert] = [], task } }) =>
+    alert === undefined
+      ? `resolve the alerts of task ${task}`
+      : `resolve alert ${alert.topic}/${alert.event}`,
+  "POST /rotas/:id/rehearse": rotaStep(
+    "send test notifications to every contact method of the people in",
+  ),
+  "POST /rotas/:id/calendar": rotaStep("create the calendar URL of"),
+  "DELETE /rotas/:id/calendar": rotaStep("revoke the calendar URL of"),
+  "POST /oncall/swaps": async ({ body: { rota, who } }, call) => {
+    await call("GET /people/:id", { params: { id: who } });
+    return `assign a shift of rota ${rota} to ${who}`;
+  },
+  "POST /oncall/swaps/:id/accept": ({ params }) => `accept swap ${params.id}`,
+  "DELETE /oncall/swaps/:id": ({ params }) => `cancel swap ${params.id}`,
+  "POST /recordings/stream": taskStep("record the input of"),
+  "POST /recordings/batch": taskStep("record the query results of"),
+  "POST /recordings/query": () => "record the result of a query",
+  "DELETE /recordings/:id": ({ params }) => `delete recording ${params.id}`,
+  "POST /replays": async ({ body }, call) => {
+    await call("GET /recordings/:id", { params: { id: body.recording ?? "" } });
+    return taskStep(`replay recording ${body.recording} to`)({ body }, call);
+  },
+  "POST /replays/batch": ({ body }, call) =>
+    taskStep(`replay the query results of task ${body.task} to`)({ body }, call),
+  "POST /replays/query": taskStep("replay the result of a query to"),
+  "DELETE /replays/:id": ({ params }) => `delete replay ${params.id}`,
+  "POST /cluster/tokens": () => "create a join token",
+  "POST /cluster/resume": () => "resume notifications",
+  "POST /cluster/members": ({ body }) => `add member ${body["rpc-address"]}`,
+  "DELETE /cluster/members/:id": async ({ params: { id } }, call) => {
+    const { members } = await call("GET /cluster");
+    if (members.every((member) => member.id !== id))
+      throw new ApiError(404, `unknown member ${id}`);
+    return `remove member ${id}`;
+  },
+  "POST /users": ({ body }) => `create user ${body.name}`,
+  "PATCH /users/:name": ({ params }, call) =>
+    call("GET /users/:name", { params }).then(() => `change user ${params.name}`),
+  "DELETE /users/:name": ({ params }, call) =>
+    call("GET /users/:name", { params }).then(() => `delete user ${params.name}`),
+  "POST /config/:section": ({ params, body }) =>
+    `remove ${params.section}/${body.remove?.join(", ")} from the configuration`,
+  // Only option names are printed: values may be secrets, and only the server knows which are.
+  "POST /config/:section/:element": ({ params: { section, element }, body }) => {
+    const names = (body.delete ?? Object.keys(body.set ?? {})).join(", ");
+    return `${body.delete ? "reset" : "set"} ${names} of ${section}${element && `/${element}`}`;
+  },
+  "POST /loglevel": ({ body }) => `set the log level to ${body.level}`,
+  "POST /service-tests/:name": ({ params }) => `test service ${params.name}`,
 };
 
-async function planStep(
-  { method, path, segments, body }: Request,
-  api: ApiClient,
-): Promise<string> {
-  const id = segments[2] ?? "";
-  if (method === "DELETE") await api.get(path);
-  else await check(api, { plans: [{ ...body, id }] });
-  return `${VERBS[method]} recurring silence ${id}`;
+function rotaStep(action: string) {
+  return ({ params }: { readonly params: { readonly id: string } }, call: Call) =>
+    call("GET /rotas/:id", { params }).then(() => `${action} rota ${params.id}`);
 }
 
-async function rotaStep({ method, segments }: Request, api: ApiClient): Promise<string> {
-  const [, id = "", what] = segments;
-  await api.get(`/rotas/${pathPart(id)}`);
-  if (what !== "calendar")
-    return `send test notifications to every contact method of the people in rota ${id}`;
-  return `${method === "DELETE" ? "revoke" : "create"} the calendar URL of rota ${id}`;
-}
-
-async function swapStep({ method, segments, body }: Request, api: ApiClient): Promise<string> {
-  const [, , id = ""] = segments;
-  if (method === "DELETE") return `cancel swap ${id}`;
-  if (id !== "") return `accept swap ${id}`;
-  const [rota, who] = [text(body, "rota"), text(body, "who")];
-  await api.get(`/people/${pathPart(who)}`);
-  return `assign a shift of rota ${rota} to ${who}`;
-}
-
-/** Prints only option names: values may be secrets, and only the server knows which are. */
-function configStep(element: string, { set, delete: reset, remove }: JsonRecord): string {
-  if (Array.isArray(remove)) return `remove ${element}/${remove.join(", ")} from the configuration`;
-  if (Array.isArray(reset)) return `reset ${reset.join(", ")} of ${element}`;
-  return `set ${Object.keys(set ?? {}).join(", ")} of ${element}`;
-}
-
-async function taskStep(
-  { method, path, segments, body }: Request,
-  api: ApiClient,
-): Promise<string | StatusChange> {
-  const id = segments.slice(1).join("/") || text(body, "id");
-  if (method === "DELETE") return `delete task ${id}`;
-  if (method === "POST") {
-    await check(api, { tasks: [body] });
-    return `create task ${id}`;
-  }
-  const old = await api.get(path, { "script-format": "raw" });
-  const status = text(body, "status");
-  if (status !== "" && Object.keys(body).length === 1) return { task: id, status };
-  await check(api, { tasks: [changedTask(id, old, body)] });
-  return `change task ${id}`;
+function taskStep(action: string) {
+  return ({ body }: { readonly body: { readonly task?: string | null } }, call: Call) =>
+    call("GET /tasks/:id", { params: { id: body.task ?? "" } }).then(
+      () => `${action} task ${body.task}`,
+    );
 }
 
 /**
  * Applies a PATCH body to a task. Omitted properties keep their values, except `dbrps` when the old
  * or new script declares them.
  */
-function changedTask(id: string, old: JsonRecord, body: JsonRecord): JsonRecord {
-  const templateId = text(body, "template-id") || text(old, "template-id");
-  const script = text(body, "script") || text(old, "script");
-  const wasNamed = NAMES_DBRP.test(text(old, "script"));
-  const dbrps = body["dbrps"] ?? (wasNamed || NAMES_DBRP.test(script) ? undefined : old["dbrps"]);
+function changedTask(old: Task, body: TaskBody): TaskBody {
+  const templateId = body["template-id"] || old["template-id"];
+  const script = body.script || old.script;
+  const isDeclared = DECLARES_DBRP.test(old.script) || DECLARES_DBRP.test(script);
   return {
-    id,
-    dbrps,
-    vars: body["vars"] ?? old["vars"],
-    ...(templateId === "" ? { script } : { "template-id": templateId }),
+    id: old.id,
+    dbrps: body.dbrps ?? (isDeclared ? null : old.dbrps),
+    vars: body.vars ?? old.vars,
+    ...(templateId ? { "template-id": templateId } : { script }),
   };
 }
 
-const NAMES_DBRP = /^\s*dbrp\s+"/m;
+const DECLARES_DBRP = /^\s*dbrp\s+"/m;
 
-async function jobStep(
-  kind: "replays" | "recordings",
-  how: string,
-  body: JsonRecord,
-  api: ApiClient,
+/** Validates definitions on the server, and returns `step` or throws the first error. */
+async function check(
+  call: Call,
+  body: DefinitionSet,
+  step: string,
+  query: { readonly force?: boolean | undefined } = {},
 ): Promise<string> {
-  const [task, recording] = [text(body, "task"), text(body, "recording")];
-  if (recording !== "") await api.get(`/recordings/${pathPart(recording)}`);
-  if (task !== "") await api.get(`/tasks/${pathPart(task)}`);
-  const what =
-    recording === ""
-      ? how === "query"
-        ? "the result of a query"
-        : `the query results of task ${task}`
-      : `recording ${recording}`;
-  if (kind === "replays") return `replay ${what} to task ${task}`;
-  return how === "stream" ? `record the input of task ${task}` : `record ${what}`;
-}
-
-async function clusterStep({ method, segments, body }: Request, api: ApiClient): Promise<string> {
-  const [, kind, id = ""] = segments;
-  if (kind === "tokens") return "create a join token";
-  if (method === "POST") return `add member ${text(body, "rpc-address")}`;
-  const members = records(await api.get("/cluster"), "members");
-  if (members.every((property) => text(property, "id") !== id))
-    throw new ApiError(404, `unknown member ${id}`);
-  return `remove member ${id}`;
-}
-
-/** Validates definitions on the server and throws the first error. */
-async function check(api: ApiClient, set: JsonRecord, query = ""): Promise<void> {
-  let response: unknown;
-  try {
-    response = await api.post(`${CHECK_PATH}${query === "" ? "" : `?${query}`}`, set);
-  } catch (error) {
-    // Older servers do not have the validation route.
-    if (error instanceof ApiError && error.status === 404) return;
-    throw error;
-  }
-  const [problem] = records(record(response), "problems");
-  if (problem !== undefined) throw new ApiError(400, text(problem, "error"));
+  const response = await call("POST /definitions/check", { body, query }).catch(
+    (error: unknown) => {
+      // Older servers do not have the validation route.
+      if (error instanceof ApiError && error.status === 404) return undefined;
+      throw error;
+    },
+  );
+  const problem = response?.problems[0];
+  if (problem !== undefined) throw new ApiError(400, problem.error);
+  return step;
 }

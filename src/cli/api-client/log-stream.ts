@@ -11,15 +11,14 @@ export async function streamLogs(
   pairs: readonly string[],
   { api, environment, output }: CommandContext,
 ): Promise<void> {
-  const query: Record<string, string[]> = {};
+  const query = new URLSearchParams();
   for (const pair of pairs) {
     const equals = pair.indexOf("=");
     if (equals < 1) throw new Error(`bad keyvalue pair: '${pair}'`);
-    const key = pair.slice(0, equals);
-    query[key] = [...(query[key] ?? []), pair.slice(equals + 1)];
+    query.append(pair.slice(0, equals), pair.slice(equals + 1));
   }
-  const path = "/kapacitor/v1preview/logs";
+  const path = `/kapacitor/v1preview/logs${query.size === 0 ? "" : `?${query}`}`;
   const accept = output === "json" ? "application/json" : undefined;
-  const options = { query, accept, signal: environment.interrupted() };
+  const options = { accept, signal: environment.interrupted() };
   await api.stream(path, options, (text) => environment.out(escapeControls(text)));
 }

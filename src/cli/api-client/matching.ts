@@ -1,23 +1,22 @@
 /** Resolves ID patterns from the command line. The server does the matching. */
 
+import type { ServiceTest } from "#api/config.ts";
+import type { Handler } from "#api/handlers.ts";
+import type { Topic } from "#api/topics.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import type { CommandContext } from "../command.ts";
 import { escapeCell } from "../output/escape-controls.ts";
 import { printWarning } from "../output/messages.ts";
-import { type ApiClient, type JsonRecord, link, pathPart, records, text } from "./api.ts";
+import type { ApiClient } from "./api.ts";
 
-/** Links and IDs of tasks, templates, recordings or replays that match a glob. */
-export async function matchingLinks(
+/** The IDs of the tasks, templates, recordings or replays that match a glob. */
+export async function matchingIds(
   api: ApiClient,
-  kind: "tasks" | "templates" | "recordings" | "replays",
+  kind: keyof typeof LIST_DEFAULTS,
   pattern: string,
-): Promise<readonly { readonly id: string; readonly href: string }[]> {
-  const rows = await api.list(`/${kind}`, kind, {
-    ...LIST_DEFAULTS[kind],
-    fields: "link",
-    pattern,
-  });
-  return rows.map((row) => ({ id: text(row, "id"), href: link(row) }));
+): Promise<readonly string[]> {
+  const rows = await api.list(kind, { ...LIST_DEFAULTS[kind], fields: ["link"], pattern });
+  return rows.map(({ id }) => id);
 }
 
 /**
@@ -41,11 +40,11 @@ const NEAR_TASKS_MAX = 10_000;
 /** The task ID that is closest to a mistyped one. */
 export async function nearestTask(api: ApiClient, id: string): Promise<string | undefined> {
   if (/[*?[]/.test(id)) return undefined;
-  const query = { ...LIST_DEFAULTS.tasks, fields: "id", limit: String(NEAR_TASKS_MAX) };
-  const tasks = records(await api.get("/tasks", query), "tasks");
+  const query = { ...LIST_DEFAULTS.tasks, fields: ["link"], limit: NEAR_TASKS_MAX };
+  const { tasks } = await api.call("GET /tasks", { query });
   return nearestName(
     id,
-    tasks.map((task) => text(task, "id")),
+    tasks.map((task) => task.id),
   );
 }
 
@@ -68,18 +67,23 @@ export const LIST_DEFAULTS = {
   replays: {},
 } as const;
 
-export async function topicsMatching(
-  api: ApiClient,
-  pattern: string,
-): Promise<readonly JsonRecord[]> {
-  return records(await api.get("/alerts/topics", { "min-level": "OK", pattern }), "topics");
+export async function topicsMatching(api: ApiClient, pattern: string): Promise<readonly Topic[]> {
+  const query = { "min-level": "OK", pattern };
+  return (await api.call("GET /alerts/topics", { query })).topics ?? [];
 }
 
 export async function handlersMatching(
   api: ApiClient,
   topic: string,
   pattern: string,
-): Promise<readonly JsonRecord[]> {
-  const path = `/alerts/topics/${pathPart(topic)}/handlers`;
-  return records(await api.get(path, { pattern }), "handlers");
+): Promise<readonly Handler[]> {
+  const options = { params: { topic }, query: { pattern } };
+  return (await api.call("GET /alerts/topics/:topic/handlers", options)).handlers ?? [];
+}
+
+export async function servicesMatching(
+  api: ApiClient,
+  pattern: string,
+): Promise<readonly ServiceTest[]> {
+  return (await api.call("GET /service-tests", { query: { pattern } })).services ?? [];
 }

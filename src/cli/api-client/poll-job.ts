@@ -5,6 +5,7 @@
  * the ID.
  */
 
+import type { Recording, Replay } from "#api/recordings.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { neg } from "#lib/int64.ts";
@@ -16,7 +17,6 @@ import type { Command, CommandContext } from "../command.ts";
 import { referenceOf } from "../help.ts";
 import { report } from "../output/output.ts";
 import { Progress } from "../output/progress.ts";
-import { type JsonRecord, link, record, text } from "./api.ts";
 
 const POLL_MS = 500;
 
@@ -41,31 +41,33 @@ export const REPLAY_ARGS = {
   ...JOB_ARGS,
 };
 
-/** Posts the request, waits until the work has ended unless `noWait` is set, and prints its ID. */
-export async function runJob(
-  path: string,
-  body: JsonRecord,
-  { label, noWait }: { readonly label: string; readonly noWait: boolean },
+type Job = Recording | Replay;
+
+/** Waits until a started job has ended, unless `-no-wait` is given, and prints its ID. */
+export async function finishJob(
+  kind: "Recording" | "Replay",
+  started: Job,
+  args: Parsed<typeof JOB_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const started = record(await context.api.post(path, body));
-  const ended = noWait ? started : await waitForJob(started, label, context);
-  report(context, ended, [text(ended, "id")]);
-  if (text(ended, "status") === "failed") throw new Error(text(ended, "error"));
+  if (context.dryRun !== undefined) return;
+  const ended = args["no-wait"] ? started : await waitForJob(kind, started.id, context);
+  report(context, ended, [ended.id]);
+  if (ended.status === "failed") throw new Error(ended.error);
 }
 
 async function waitForJob(
-  started: JsonRecord,
-  label: string,
+  kind: "Recording" | "Replay",
+  id: string,
   { api, environment }: CommandContext,
-): Promise<JsonRecord> {
-  const progress = new Progress(environment, `${label} ${text(started, "id")}`);
-  const href = link(started);
+): Promise<Job> {
+  const progress = new Progress(environment, `${kind} ${id}`);
+  const key = kind === "Replay" ? "GET /replays/:id" : "GET /recordings/:id";
   try {
     for (;;) {
-      const now = await api.get(href);
-      if (text(now, "status") !== "running") return now;
-      progress.showFraction(Number(now["progress"] ?? 0));
+      const job = await api.call(key, { params: { id } });
+      if (job.status !== "running") return job;
+      progress.showFraction(job.progress);
       await environment.wait(POLL_MS);
     }
   } finally {
@@ -111,7 +113,7 @@ export function readDeadline(duration: string, { environment }: CommandContext):
 }
 
 /** The clock and the times of a replay, as the API expects them. */
-export function readReplayClock(args: Parsed<typeof REPLAY_ARGS>): JsonRecord {
+export function readReplayClock(args: Parsed<typeof REPLAY_ARGS>) {
   return {
     "recording-time": args["rec-time"] === true,
     clock: args["real-clock"] ? "real" : "fast",

@@ -3,7 +3,7 @@
 import { errorMessage } from "#lib/errors.ts";
 import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
-import { matchingLinks, nearestTask, throwAll, warnNoMatch } from "./matching.ts";
+import { matchingIds, nearestTask, throwAll, warnNoMatch } from "./matching.ts";
 
 /**
  * Sets the status of all matching tasks and returns their IDs. A pattern without matches is not an
@@ -13,7 +13,7 @@ export async function setStatus(
   context: CommandContext,
   patterns: readonly string[],
   status: "enabled" | "disabled",
-  query = "",
+  force?: true,
 ): Promise<readonly string[]> {
   const { api } = context;
   if (patterns.length === 0) throw new UsageError("Must pass at least one task ID");
@@ -21,12 +21,12 @@ export async function setStatus(
   const changed: string[] = [];
   const failures: Error[] = [];
   for (const pattern of patterns) {
-    const found = await matchingLinks(api, "tasks", pattern);
+    const found = await matchingIds(api, "tasks", pattern);
     if (found.length === 0)
       await warnNoMatch(context, "task", pattern, await nearestTask(api, pattern));
-    for (const { id, href } of found) {
+    for (const id of found) {
       try {
-        await api.patch(`${href}${query}`, { status });
+        await api.call("PATCH /tasks/:id", { params: { id }, query: { force }, body: { status } });
         changed.push(id);
       } catch (error) {
         failures.push(new Error(`${verb} task ${id}: ${errorMessage(error)}`, { cause: error }));

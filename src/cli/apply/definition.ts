@@ -7,7 +7,8 @@
 
 import { compareBytes } from "#lib/formats/json.ts";
 import { type Dbrp, formatDbrp } from "#model/dbrp.ts";
-import { type JsonRecord, record } from "../api-client/api.ts";
+import type { JsonRecord } from "./json.ts";
+import { record } from "./json.ts";
 import { settingsText } from "./settings-text.ts";
 
 export const KINDS = ["silence", "plan", "template", "person", "rota", "handler", "task"] as const;

@@ -5,12 +5,13 @@
  * change may have been partly applied: a task can be stored and then fail to start.
  */
 
+import type { DefinitionSet } from "#api/scripts.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { type ApiClient, ApiError, record, records, text } from "../api-client/api.ts";
-import { CHECK_PATH } from "../api-client/dry-run.ts";
+import type { ApiClient } from "../api-client/api.ts";
 import { areEqual, type Definition } from "./definition.ts";
-import { pathOf, readOne } from "./from-server.ts";
+import { paramsOf, ROUTES, readOne } from "./from-server.ts";
+import type { JsonRecord } from "./json.ts";
 import type { Change } from "./plan.ts";
 
 /** The size of one validation request. The server accepts 16 MiB. */
@@ -25,7 +26,7 @@ export async function checkChanges(api: ApiClient, plan: readonly Change[]): Pro
   const errors: string[] = [];
   for (const part of splitBySize(plan.filter(({ kind }) => kind !== "template"))) {
     const silences = part.filter(({ kind, after }) => kind === "silence" && after !== undefined);
-    const response = await validate(api, {
+    const body = {
       templates,
       tasks: bodiesOf(part, "task"),
       "deleted-tasks": deleted.map(({ key }) => key),
@@ -35,23 +36,15 @@ export async function checkChanges(api: ApiClient, plan: readonly Change[]): Pro
       rotas: bodiesOf(plan, "rota"),
       plans: bodiesOf(plan, "plan"),
       silences: silences.map(({ after }) => after?.body),
-    });
-    for (const { kind, id, error } of records(response, "problems")) {
+    } as unknown as DefinitionSet;
+    // Older servers have no validation route. They reject invalid changes when these are applied.
+    const response = await api.find("POST /definitions/check", { body });
+    for (const { kind, id, error } of response?.problems ?? []) {
       const name = kind === "silence" ? silences[Number(id)]?.name : id;
       errors.push(`${kind} ${name}: ${error}`);
     }
   }
   if (errors.length > 0) throw new Error([...new Set(errors)].join("\n"));
-}
-
-async function validate(api: ApiClient, body: unknown) {
-  try {
-    return record(await api.post(CHECK_PATH, body));
-  } catch (error) {
-    // Older servers have no validation route. They reject invalid changes when these are applied.
-    if (error instanceof ApiError && error.status === 404) return {};
-    throw error;
-  }
 }
 
 function bodiesOf(plan: readonly Change[], wanted: Change["kind"]): readonly unknown[] {
@@ -171,36 +164,39 @@ async function transition(
   to: Definition | undefined,
 ): Promise<string | undefined> {
   if (to === undefined) {
-    if (from !== undefined) await api.delete(pathOf(from.kind, from.key, from.id));
+    if (from !== undefined) await remove(api, from);
     return undefined;
   }
-  const { kind, key, body } = to;
+  const { kind } = to;
+  // The server validates the body, which comes from a file.
+  const options = { params: paramsOf(to), body: to.body as never };
   switch (kind) {
     case "template":
-      await (from === undefined
-        ? api.post("/templates", body)
-        : api.patch(pathOf(kind, key), body));
+      await api.call(from === undefined ? "POST /templates" : "PATCH /templates/:id", options);
       return undefined;
-    case "handler": {
-      const all = pathOf(kind, JSON.stringify([body["topic"], ""])).replace(/\/$/, "");
-      await (from === undefined ? api.post(all, body) : api.put(pathOf(kind, key), body));
+    case "handler":
+      await api.call(
+        from === undefined ? "POST /alerts/topics/:topic/handlers" : `PUT ${ROUTES.handler}`,
+        options,
+      );
       return undefined;
-    }
     case "task":
       await transitionTask(api, from, to);
       return undefined;
     case "silence": {
       // The new silence comes first, so that no notification is sent in between.
-      const silence = record(await api.post("/alerts/silences", body));
-      if (from !== undefined) await api.delete(pathOf(kind, key, from.id));
-      return text(silence, "id");
+      const silence = await api.call("POST /alerts/silences", options);
+      if (from !== undefined) await remove(api, from);
+      return silence.id;
     }
-    case "plan":
-    case "person":
-    case "rota":
-      await api.put(pathOf(kind, key), body);
+    default:
+      await api.call(`PUT ${ROUTES[kind]}`, options);
       return undefined;
   }
+}
+
+function remove(api: ApiClient, definition: Definition): Promise<void> {
+  return api.call(`DELETE ${ROUTES[definition.kind]}`, { params: paramsOf(definition) });
 }
 
 async function transitionTask(
@@ -208,18 +204,18 @@ async function transitionTask(
   from: Definition | undefined,
   to: Definition,
 ): Promise<void> {
-  if (from !== undefined && !canPatch(from, to)) await api.delete(pathOf("task", from.key));
+  if (from !== undefined && !canPatch(from, to)) await remove(api, from);
   if (from === undefined || !canPatch(from, to)) {
-    await api.post("/tasks", to.body);
+    await api.call("POST /tasks", { body: to.body });
     return;
   }
-  const path = pathOf("task", to.key);
+  const patch = (body: JsonRecord) => api.call("PATCH /tasks/:id", { params: paramsOf(to), body });
   const { id: _, status, ...changed } = to.body;
   const isSame = Bun.deepEquals({ ...from.body, status }, to.body);
   // A running task picks up changes only when it restarts.
-  if (!isSame) await api.patch(path, { ...changed, status: "disabled" });
+  if (!isSame) await patch({ ...changed, status: "disabled" });
   if (!isSame && status === "disabled") return;
-  await api.patch(path, { status });
+  await patch({ status });
 }
 
 /** PATCH cannot remove `template-id`, `vars` or `cluster`, so such a task must be recreated. */

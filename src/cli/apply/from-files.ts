@@ -20,7 +20,6 @@ import {
 import { idOfFile, taskState } from "#lib/formats/definition-names.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { parseVars, varsToJson } from "#tick/vars.ts";
-import { type JsonRecord, record, text } from "../api-client/api.ts";
 import { decodeText, fileCall } from "../environment.ts";
 import {
   type Definition,
@@ -31,6 +30,8 @@ import {
   templateOf,
 } from "./definition.ts";
 import { dbrpsOf, scriptDbrps } from "./from-server.ts";
+import type { JsonRecord } from "./json.ts";
+import { record, text } from "./json.ts";
 import { oncallOf } from "./oncall.ts";
 import { authorOf, planDefinition } from "./silence-plans.ts";
 import { silenceOf, withDefaults } from "./silences.ts";

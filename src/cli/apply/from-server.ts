@@ -3,22 +3,10 @@
 import { MASK } from "#lib/http/redact-url.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { parseScript } from "#tick/syntax/parser.ts";
-import {
-  type ApiClient,
-  type JsonRecord,
-  pathPart,
-  record,
-  records,
-  text,
-} from "../api-client/api.ts";
-import {
-  type Definition,
-  handlerOf,
-  type Kind,
-  sortedDeep,
-  taskOf,
-  templateOf,
-} from "./definition.ts";
+import type { ApiClient } from "../api-client/api.ts";
+import { type Definition, handlerOf, sortedDeep, taskOf, templateOf } from "./definition.ts";
+import type { JsonRecord } from "./json.ts";
+import { record, text } from "./json.ts";
 import { oncallOf } from "./oncall.ts";
 import { planDefinition } from "./silence-plans.ts";
 import { silenceOf } from "./silences.ts";
@@ -27,26 +15,26 @@ const TASK_FIELDS = ["template-id", "script", "dbrps", "vars", "status"];
 
 /** Fetches every kind of definition that files can hold. */
 export async function readServer(api: ApiClient, nowMs: number): Promise<readonly Definition[]> {
-  const raw = { "script-format": "raw" };
-  const templates = await api.list("/templates", "templates", { ...raw, fields: ["script"] });
-  const tasks = await api.list("/tasks", "tasks", { ...raw, fields: TASK_FIELDS });
-  const handlers = await api.find("/alerts/handlers");
+  const raw = { "script-format": "raw" } as const;
+  const templates = await api.list("templates", { ...raw, fields: ["script"] });
+  const tasks = await api.list("tasks", { ...raw, fields: TASK_FIELDS });
+  const handlers = await api.find("GET /alerts/handlers", {});
   if (handlers === undefined)
     throw new Error("the server is too old for this command: it cannot list all handlers");
-  const silences = await api.get("/alerts/silences");
+  const silences = await api.call("GET /alerts/silences");
   // Older servers do not have these routes.
-  const people = (await api.find("/people")) ?? {};
-  const rotas = (await api.find("/rotas")) ?? {};
-  const plans = (await api.find("/silences/plans")) ?? {};
+  const people = await api.find("GET /people", {});
+  const rotas = await api.find("GET /rotas", {});
+  const plans = await api.find("GET /silences/plans", {});
   const found = definitionsOf(
     {
       templates,
       tasks,
-      handlers: records(handlers, "handlers"),
-      silences: records(silences, "silences"),
-      plans: records(plans, "plans"),
-      people: records(people, "people"),
-      rotas: records(rotas, "rotas"),
+      handlers: handlers.handlers,
+      silences: silences.silences,
+      plans: plans?.plans ?? [],
+      people: people?.people ?? [],
+      rotas: rotas?.rotas ?? [],
     },
     nowMs,
   );
@@ -77,11 +65,10 @@ export function definitionsOf(shown: ApiDefinitions, nowMs: number): readonly De
 
 /** Read-only users get redacted secrets, which would end up in exported files. */
 async function requireSecretAccess(api: ApiClient): Promise<void> {
-  const user = (await api.find("/sessions")) ?? {};
-  const { permissions, type } = user;
-  const granted: readonly unknown[] = Array.isArray(permissions) ? permissions : [];
-  if (type !== "normal" || granted.includes("api") || granted.includes("all")) return;
-  const name = text(user, "name");
+  const user = await api.find("GET /sessions", {});
+  if (user?.type !== "normal" || user.permissions.some((one) => one === "api" || one === "all"))
+    return;
+  const { name } = user;
   throw new Error(
     `${name} has read-only access and cannot see the secrets of receivers. To allow that, run: kapacitor user grant ${name} api`,
   );
@@ -90,13 +77,12 @@ async function requireSecretAccess(api: ApiClient): Promise<void> {
 /** Fetches the current version of one definition. Silences are looked up by `id`. */
 export async function readOne(
   api: ApiClient,
-  { kind, key, body, id }: Definition,
+  definition: Definition,
   nowMs: number,
 ): Promise<Definition | undefined> {
-  const found = await api.find(
-    pathOf(kind, key, id),
-    kind === "template" || kind === "task" ? { "script-format": "raw" } : {},
-  );
+  const { kind, body } = definition;
+  const query = kind === "template" || kind === "task" ? { "script-format": "raw" } : {};
+  const found = await api.find(`GET ${ROUTES[kind]}`, { params: paramsOf(definition), query });
   if (found === undefined) return undefined;
   switch (kind) {
     case "template":
@@ -115,26 +101,19 @@ export async function readOne(
   }
 }
 
-/** The path of a definition in the API. */
-export function pathOf(kind: Kind, key: string, id = ""): string {
-  switch (kind) {
-    case "template":
-      return `/templates/${pathPart(key)}`;
-    case "task":
-      return `/tasks/${pathPart(key)}`;
-    case "handler": {
-      const [topic = "", handler = ""]: readonly string[] = JSON.parse(key);
-      return `/alerts/topics/${pathPart(topic)}/handlers/${pathPart(handler)}`;
-    }
-    case "silence":
-      return `/alerts/silences/${pathPart(id)}`;
-    case "plan":
-      return `/silences/plans/${pathPart(key)}`;
-    case "person":
-      return `/people/${pathPart(key)}`;
-    case "rota":
-      return `/rotas/${pathPart(key)}`;
-  }
+/** The route of one definition of each kind. */
+export const ROUTES = {
+  template: "/templates/:id",
+  task: "/tasks/:id",
+  handler: "/alerts/topics/:topic/handlers/:id",
+  silence: "/alerts/silences/:id",
+  plan: "/silences/plans/:id",
+  person: "/people/:id",
+  rota: "/rotas/:id",
+} as const;
+
+export function paramsOf({ kind, id = "", body }: Definition) {
+  return { topic: text(body, "topic"), id: kind === "silence" ? id : text(body, "id") };
 }
 
 function templateFrom(row: JsonRecord): Definition {
@@ -163,7 +142,9 @@ function silenceFrom(row: JsonRecord, nowMs: number): readonly Definition[] {
 }
 
 export function dbrpsOf(row: JsonRecord): readonly Dbrp[] {
-  return records(row, "dbrps").map((one) => ({ db: text(one, "db"), rp: text(one, "rp") }));
+  const dbrps = row["dbrps"] ?? [];
+  if (!Array.isArray(dbrps)) throw new Error("dbrps must be a list");
+  return dbrps.map(record).map((one) => ({ db: text(one, "db"), rp: text(one, "rp") }));
 }
 
 /** The dbrps that a script declares; none if the script does not parse. */

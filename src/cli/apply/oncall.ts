@@ -1,9 +1,10 @@
 /** People and rotas as files. */
 
 import { readOncall } from "#lib/formats/definition-file.ts";
-import { type JsonRecord, record } from "../api-client/api.ts";
 import { type Definition, sortedDeep } from "./definition.ts";
 import { storedHours } from "./hours.ts";
+import type { JsonRecord } from "./json.ts";
+import { record } from "./json.ts";
 import { settingsText } from "./settings-text.ts";
 
 /** Accepts the API's JSON, or a file with the same properties. Default values are omitted. */

@@ -3,10 +3,10 @@
 import { diffLines } from "#lib/diff-lines.ts";
 import { FileNames } from "#lib/formats/definition-names.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import type { JsonRecord } from "../api-client/api.ts";
 import type { Colour } from "../output/messages.ts";
 import { areEqual, type Definition, isRuleTask, KINDS, type Kind } from "./definition.ts";
 import { type DesiredDefinition, type DirectoryContents, FOLDERS } from "./from-files.ts";
+import type { JsonRecord } from "./json.ts";
 import { inDependencyOrder } from "./oncall.ts";
 
 export interface Change {

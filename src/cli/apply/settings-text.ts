@@ -8,7 +8,7 @@
 import { stringify, type ToStringOptions } from "yaml";
 import { readDefinition } from "#lib/formats/definition-file.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import type { JsonRecord } from "../api-client/api.ts";
+import type { JsonRecord } from "./json.ts";
 
 const LAYOUTS: readonly ToStringOptions[] = [
   { lineWidth: 0 },

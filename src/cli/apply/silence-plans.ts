@@ -1,9 +1,10 @@
 /** Recurring silences as files. Matchers are strings, as on the command line. */
 
 import { readOncall } from "#lib/formats/definition-file.ts";
-import { type JsonRecord, text } from "../api-client/api.ts";
 import type { Definition } from "./definition.ts";
 import { storedHours } from "./hours.ts";
+import type { JsonRecord } from "./json.ts";
+import { text } from "./json.ts";
 import { settingsText } from "./settings-text.ts";
 import { matcherForFile, matcherOf } from "./silences.ts";
 

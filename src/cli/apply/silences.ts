@@ -3,29 +3,16 @@
  * Author, comment and start time are compared only if the file sets them.
  */
 
+import type { Matcher } from "#api/silences.ts";
 import { readSilence } from "#lib/formats/definition-file.ts";
 import { compareBytes, encodeJson } from "#lib/formats/json.ts";
 import { parseTypedTime, TimeError } from "#lib/input/time.ts";
 import { formatTime } from "#lib/time.ts";
-import { type JsonRecord, record, text } from "../api-client/api.ts";
+import { formatMatcher, invalidMatcherText, parseMatcher } from "../matchers.ts";
 import type { Definition } from "./definition.ts";
+import type { JsonRecord } from "./json.ts";
+import { record } from "./json.ts";
 import { settingsText } from "./settings-text.ts";
-
-const MATCHER = /^(topic|id|level|tag:[^=!~]+)(=~|!~|!=|=)(.*)$/s;
-
-/** Parses a matcher such as `tag:host=db1`. Returns `undefined` if it is invalid. */
-export function parseMatcher(arg: string): JsonRecord | undefined {
-  const match = MATCHER.exec(arg);
-  if (match === null) return undefined;
-  const [, name, operator = "", value] = match;
-  return { name, value, isRegex: operator.endsWith("~"), isEqual: operator.startsWith("=") };
-}
-
-export function formatMatcher(matcher: JsonRecord): string {
-  const isEqual = matcher["isEqual"] === true;
-  const operator = matcher["isRegex"] === true ? (isEqual ? "=~" : "!~") : isEqual ? "=" : "!=";
-  return `${text(matcher, "name")}${operator}${text(matcher, "value")}`;
-}
 
 /** Returns `undefined` for an expired silence. Throws `Error` for an invalid one. */
 export function silenceOf(given: JsonRecord, nowMs: number): Definition | undefined {
@@ -75,20 +62,19 @@ function timeOf(key: string, given: unknown): string {
   }
 }
 
-export function matcherOf(given: unknown): JsonRecord {
+export function matcherOf(given: unknown): Matcher {
   if (typeof given === "string") {
     const matcher = parseMatcher(given);
     if (matcher !== undefined) return matcher;
-    throw new Error(
-      `invalid matcher ${given}: expected topic, id, level or tag:KEY, followed by =, !=, =~ or !~ and a value`,
-    );
+    throw new Error(invalidMatcherText(given));
   }
   const { name, value, isRegex = false, isEqual = true } = record(given);
-  return { name, value, isRegex, isEqual };
+  // The server validates the types.
+  return { name, value, isRegex, isEqual } as Matcher;
 }
 
 /** Uses the short string form if it round-trips. */
-export function matcherForFile(matcher: JsonRecord): unknown {
+export function matcherForFile(matcher: Matcher): unknown {
   const arg = formatMatcher(matcher);
   return Bun.deepEquals(parseMatcher(arg), matcher) ? arg : matcher;
 }

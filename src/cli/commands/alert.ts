@@ -1,5 +1,6 @@
 /** `alert`: lists, explains, acknowledges and resolves alerts. Not in upstream. */
 
+import type { HandlerOutcome, ListedEvent } from "#api/topics.ts";
 import {
   ACK_ARGS,
   ALERT_ARGS,
@@ -14,7 +15,6 @@ import { HISTORY_ARGS, showHistory } from "../alerts/history.ts";
 import { addMark, listMarks, MARK_ARGS, unmark } from "../alerts/marks.ts";
 import { RESOLVE_ARGS, resolveAlerts, warnOfOrphans } from "../alerts/orphans.ts";
 import { showSummary } from "../alerts/summary.ts";
-import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional } from "../arguments/definitions.ts";
 import { PERIOD_ARGS } from "../arguments/time-flag.ts";
@@ -120,127 +120,135 @@ function topicAndId(
 
 async function testHandler(args: Parsed, context: CommandContext): Promise<void> {
   const [topic, handler] = topicAndId(args, "a handler");
-  const response = record(await context.api.post("/alerts/tests", { topic, handler }));
-  const isAccepted = response["success"] === true;
+  const response = await context.api.call("POST /alerts/tests", { body: { topic, handler } });
+  const isAccepted = response.success === true;
   const line = isAccepted
     ? "The receiver accepted the test notification."
-    : `The test notification failed: ${text(response, "message")}`;
+    : `The test notification failed: ${response.message}`;
   report(context, response, [line]);
 }
 
 async function listAlerts(args: Parsed<typeof LIST_ARGS>, context: CommandContext): Promise<void> {
   if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}`);
-  const recovered = args.all ? "&recovered=1d" : "";
-  const response = await context.api.get(`/alerts/events?min-level=INFO${recovered}`);
+  const query = { "min-level": "INFO", recovered: args.all ? "1d" : undefined };
+  const response = await context.api.call("GET /alerts/events", { query });
   const { timeZone } = context.environment;
-  const assignees = records(response, "events").map((event) => formatAssignee(event, timeZone));
+  const assignees = response.events.map((event) => formatAssignee(event, timeZone));
   const hasAssignees = assignees.some((assignee) => assignee !== "");
-  const rows = records(response, "events").map((event, i) => [
-    text(event, "level"),
-    formatLocalTime(text(event, "time"), timeZone),
-    text(event, "topic"),
-    text(event, "id"),
+  const rows = response.events.map((event, i) => [
+    event.level,
+    formatLocalTime(event.time, timeZone),
+    event.topic,
+    event.id,
     formatNotified(event),
-    ...(hasAssignees ? [assignees[i] || (text(event, "level") === "OK" ? "" : "nobody")] : []),
-    text(event, "message"),
+    ...(hasAssignees ? [assignees[i] || (event.level === "OK" ? "" : "nobody")] : []),
+    event.message,
   ]);
   const headers = ["Level", "Time", "Topic", "Event", "Notified"];
   if (hasAssignees) headers.push("Acknowledged by");
   report(context, response, tableLines([...headers, "Message"], rows));
-  await warnOfOrphans(context, records(response, "events"));
+  await warnOfOrphans(context, response.events);
 }
 
 /**
  * Empty if the server has not evaluated the event since it started, because earlier notifications
  * are unknown.
  */
-function formatNotified(event: JsonRecord): string {
-  const isSeen = Array.isArray(event["handlers"]);
+function formatNotified(event: ListedEvent): string {
+  const isSeen = Array.isArray(event.handlers);
   // Handlers that did not match the event appear only in its trace.
-  const matched = records(event, "handlers").filter((one) => text(one, "outcome") !== "unwanted");
+  const matched = (event.handlers ?? []).filter((one) => one.outcome !== "unwanted");
   return [
-    ...(text(event, "silence") === "" ? [] : ["silenced"]),
+    ...(event.silence ? ["silenced"] : []),
     ...(isSeen && matched.length === 0 ? ["nobody"] : matched.map(formatOutcome)),
   ].join(", ");
 }
 
 /** The assignee, or the next escalation step. */
 function formatAssignee(
-  event: JsonRecord,
+  event: ListedEvent,
   timeZone: CommandContext["environment"]["timeZone"],
 ): string {
-  const { acknowledged = null } = event;
-  if (acknowledged !== null) return text(record(acknowledged), "user");
-  const [next] = records(event, "next");
+  const { acknowledged = null, next: [next] = [] } = event;
+  if (acknowledged !== null) return acknowledged.user;
   if (next === undefined) return "";
-  return `nobody; escalates to ${text(next, "handler")} at ${formatLocalTime(text(next, "at"), timeZone)}`;
+  return `nobody; escalates to ${next.handler} at ${formatLocalTime(next.at, timeZone)}`;
 }
 
 /** The handler's name, followed by the outcome if it sent no notification. */
-function formatOutcome(one: JsonRecord): string {
-  const [handler, outcome] = [text(one, "handler"), text(one, "outcome")];
+function formatOutcome({ handler, outcome }: HandlerOutcome): string {
   return outcome === "told" ? handler : `${handler} (${outcome})`;
 }
 
 async function showTrace(args: Parsed, context: CommandContext): Promise<void> {
-  const [topic, id] = topicAndId(args, "an event").map(pathPart);
-  const response = await context.api.get(`/alerts/topics/${topic}/events/${id}/trace`);
+  const [topic, event] = topicAndId(args, "an event");
+  const response = await context.api.call("GET /alerts/topics/:topic/events/:event/trace", {
+    params: { topic, event },
+  });
   const { timeZone } = context.environment;
-  const rows = records(response, "evaluations").flatMap((evaluation) => {
-    const time = formatLocalTime(text(evaluation, "time"), timeZone, true);
-    const level = `${text(evaluation, "previousLevel")}→${text(evaluation, "level")}`;
-    const steps = records(evaluation, "steps");
+  const rows = response.evaluations.flatMap((evaluation) => {
+    const time = formatLocalTime(evaluation.time, timeZone, true);
+    const level = `${evaluation.previousLevel}→${evaluation.level}`;
+    const steps = evaluation.steps;
     if (steps.length === 0) return [[time, level, "", "", "", "", "no handler is attached"]];
     return steps.map((step) => [
       time,
       level,
-      ...["handler", "stage", "verdict"].map((key) => text(step, key)),
-      formatLocalTime(text(step, "at"), timeZone, true),
-      text(step, "reason"),
+      step.handler,
+      step.stage,
+      step.verdict,
+      formatLocalTime(step.at, timeZone, true),
+      step.reason,
     ]);
   });
   const headers = ["Time", "Level", "Handler", "Stage", "Verdict", "At", "Reason"];
   report(context, response, tableLines(headers, rows));
 }
 
-/** Empty for zero, which hides the row. */
-function formatNonZero(response: JsonRecord, key: string): string {
-  const count = text(response, key);
-  return count === "0" ? "" : count;
-}
-
 async function showQueue(args: Parsed, context: CommandContext): Promise<void> {
-  const [topic, id] = topicAndId(args, "a handler").map(pathPart);
-  const response = await context.api.get(`/alerts/topics/${topic}/handlers/${id}/queue`);
-  const stopped = record(response["stopped"]);
-  const counters = ["sent", "failed", "retried", "superseded", "expired", "dropped", "waiting"];
-  const rows: (readonly [string, string])[] = [
-    ...["topic", "handler", "kind", ...counters].map((key) => [key, text(response, key)] as const),
-    ["in flight", text(response, "inFlight")] as const,
-    ["throttled by the receiver", formatNonZero(response, "slowed")] as const,
-    ["accepted per second", text(response, "perSecond")] as const,
-    ["filtered by match", text(stopped, "matchFalse")] as const,
-    ["match errors", text(stopped, "matchError")] as const,
-    ["silenced", text(stopped, "silenced")] as const,
-    ["health", text(response, "health")] as const,
-  ].filter(([, shown]) => shown !== "");
-  rows.push(["last error", text(response, "lastError")]);
-  if (text(response, "broken") !== "")
-    rows.push(["cannot run on this member", text(response, "broken")]);
+  const [topic, handler] = topicAndId(args, "a handler");
+  const response = await context.api.call("GET /alerts/topics/:topic/handlers/:handler/queue", {
+    params: { topic, handler },
+  });
+  const { stopped } = response;
+  const counters = [
+    "sent",
+    "failed",
+    "retried",
+    "superseded",
+    "expired",
+    "dropped",
+    "waiting",
+  ] as const;
+  const rows = Object.entries({
+    topic: response.topic,
+    handler: response.handler,
+    kind: response.kind,
+    ...Object.fromEntries(counters.map((key) => [key, response[key]])),
+    "in flight": response.inFlight,
+    "throttled by the receiver": response.slowed || null,
+    "accepted per second": response.perSecond,
+    "filtered by match": stopped.matchFalse,
+    "match errors": stopped.matchError,
+    silenced: stopped.silenced,
+    health: response.health,
+    "last error": response.lastError,
+    "cannot run on this member": response.broken || null,
+  }).filter(([, shown]) => shown !== null && shown !== undefined);
   const lines = rows.map(
     ([name, shown]) => `${name.charAt(0).toUpperCase()}${name.slice(1)}: ${shown}`,
   );
   const { timeZone } = context.environment;
-  const groups = records(response, "groups").map((group) => [
-    text(group, "name"),
-    text(group, "count"),
-    formatLocalTime(text(group, "due"), timeZone, true),
+  const groups = (response.groups ?? []).map((group) => [
+    group.name,
+    group.count,
+    formatLocalTime(group.due, timeZone, true),
   ]);
   const table = groups.length === 0 ? [] : tableLines(["Group", "Events", "Due"], groups);
-  const waits = records(response, "waits").map((wait) => [
-    text(wait, "reason"),
-    text(wait, "events"),
-    wait["next"] === undefined ? "" : formatLocalTime(text(wait, "next"), timeZone, true),
+  const waits = (response.waits ?? []).map((wait) => [
+    wait.reason,
+    wait.events,
+    wait.next === undefined ? "" : formatLocalTime(wait.next, timeZone, true),
   ]);
   const why = waits.length === 0 ? [] : tableLines(["Queued because", "Events", "Next"], waits);
   report(context, response, [...lines, ...why, ...table]);

@@ -1,8 +1,10 @@
 /** `backtest`: shows the alerts that a script would have raised on past data. Not in upstream. */
 
 import { basename } from "node:path";
+import type { BacktestReport } from "#api/backtests.ts";
+import type { Vars } from "#api/tasks.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import { type JsonRecord, record, records, text } from "../api-client/api.ts";
+import type { BacktestReport as OfflineReport } from "#tasks/backtest/backtest.ts";
 import { RANGE_ARGS, readRange } from "../api-client/poll-job.ts";
 import { parseDbrp } from "../arguments/dbrp-flag.ts";
 import type { Parsed } from "../arguments/definitions.ts";
@@ -10,7 +12,8 @@ import { boolean, positional, repeatable, string } from "../arguments/definition
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
-import { columnWidth, left, report } from "../output/output.ts";
+import { report } from "../output/output.ts";
+import { tableLines } from "../output/table.ts";
 
 const ARGS = {
   script: positional("SCRIPT", "file"),
@@ -56,24 +59,23 @@ async function runBacktestCommand(
     dbrps: args.dbrp.map(parseDbrp),
   };
   const task = basename(path).replace(/\.tick$/, "");
-  const files = args.data;
-  const wantsCase = args.case === true;
-  let found: JsonRecord;
-  if (files.length > 0) {
-    const offline = await import("#daemon/offline/offline-backtest.ts");
-    const run = { ...common, files, task };
-    found = wantsCase
-      ? { case: await offline.caseOffline(run) }
-      : { ...(await offline.backtestOffline(run)) };
-  } else {
-    const path = wantsCase ? "/backtests/case" : "/backtests";
-    found = record(await context.api.post(path, { ...common, id: task, ...dataOf(args, context) }));
+  const offline = () => import("#daemon/offline/offline-backtest.ts");
+  const run = { ...common, files: args.data, task };
+  const body = () => ({ ...common, id: task, ...dataOf(args, context) });
+  const isOffline = args.data.length > 0;
+  if (args.case) {
+    const found = isOffline
+      ? { case: await (await offline()).caseOffline(run) }
+      : await context.api.call("POST /backtests/case", { body: body() });
+    return context.output === "json" ? report(context, found, []) : environment.out(found.case);
   }
-  if (wantsCase && context.output !== "json") environment.out(text(found, "case"));
-  else report(context, found, wantsCase ? [] : linesOf(found));
+  const found = isOffline
+    ? await (await offline()).backtestOffline(run)
+    : await context.api.call("POST /backtests", { body: body() });
+  report(context, found, linesOf(found));
 }
 
-function dataOf(args: Parsed<typeof ARGS>, context: CommandContext): JsonRecord {
+function dataOf(args: Parsed<typeof ARGS>, context: CommandContext) {
   const recording = args.recording;
   if (recording !== undefined) return { recording };
   if (args.past === undefined && args.start === undefined) {
@@ -82,44 +84,36 @@ function dataOf(args: Parsed<typeof ARGS>, context: CommandContext): JsonRecord 
   return readRange(args, context);
 }
 
-function readVars(path: string | undefined, environment: CommandContext["environment"]): unknown {
-  if (path === undefined) return undefined;
+export function readVars(
+  path: string | undefined,
+  environment: CommandContext["environment"],
+): Vars | null {
+  if (path === undefined) return null;
   const parsed = parseJson(environment.readFile(path));
   if (!parsed.ok) throw new Error(`${path}: ${parsed.error}`);
-  return parsed.value;
+  return parsed.value as Vars;
 }
 
 const HEADERS = ["Level", "Time", "Event", "Message"] as const;
 
-function linesOf(found: JsonRecord): readonly string[] {
+function linesOf(found: BacktestReport | OfflineReport): readonly string[] {
   const lines: string[] = [];
-  for (const alert of records(found, "alerts")) {
-    const counts = alert["counts"] as Readonly<Record<string, number>>;
+  for (const alert of found.alerts) {
+    const { counts } = alert;
     const total = Object.values(counts).reduce((sum, count) => sum + count, 0);
-    const raised = total - (counts["OK"] ?? 0);
+    const raised = total - (counts.OK ?? 0);
     const levelCounts = Object.entries(counts).map(([level, count]) => `${count} ${level}`);
     const more = total === 0 ? "" : `: ${levelCounts.join(", ")}`;
     lines.push(
-      `${text(alert, "node")} would have alerted ${raised === 1 ? "once" : `${raised} times`}${more}`,
+      `${alert.node} would have alerted ${raised === 1 ? "once" : `${raised} times`}${more}`,
     );
-    const rows = records(alert, "events").map((event) =>
-      ["level", "time", "id", "message"].map((key) => text(event, key)),
-    );
+    const rows = alert.events.map((event) => [event.level, event.time, event.id, event.message]);
     if (rows.length === 0) continue;
-    const table = [HEADERS, ...rows];
-    const widths = HEADERS.map((_, i) =>
-      columnWidth(
-        table.map((row) => row[i] ?? ""),
-        0,
-      ),
-    );
-    for (const row of table) {
-      lines.push(row.map((cell, i) => (i === 3 ? cell : left(cell, widths[i] ?? 0))).join(""));
-    }
+    lines.push(...tableLines(HEADERS, rows));
     if (total > rows.length) lines.push(`and ${total - rows.length} more`);
   }
-  for (const error of records(found, "errors")) {
-    lines.push(`${text(error, "node")}: ${text(error, "error")}`);
+  for (const error of found.errors) {
+    lines.push(`${error.node}: ${error.error}`);
   }
   return lines;
 }

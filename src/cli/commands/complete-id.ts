@@ -5,7 +5,8 @@
  * scripts discard errors.
  */
 
-import { type ApiClient, type JsonRecord, pathPart, records, text } from "../api-client/api.ts";
+import type { ApiClient } from "../api-client/api.ts";
+import { handlersMatching, servicesMatching, topicsMatching } from "../api-client/matching.ts";
 import type { IdKind, Parsed } from "../arguments/definitions.ts";
 import { ID_KINDS, positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -53,30 +54,34 @@ interface IdQuery {
 
 async function idsOf(kind: IdKind, { api, prefix, before }: IdQuery): Promise<readonly string[]> {
   const pattern = `${prefix.replace(/[\\*?[]/g, "\\$&")}*`;
-  const limit = String(IDS_MAX);
-  const named = (rows: readonly JsonRecord[], key = "id") => rows.map((row) => text(row, key));
+  const query = { fields: ["link"], pattern, limit: IDS_MAX };
+  const ids = (rows: readonly { readonly id: string }[]) => rows.map(({ id }) => id);
   switch (kind) {
     case "tasks":
+      return ids((await api.call("GET /tasks", { query })).tasks);
     case "templates":
+      return ids((await api.call("GET /templates", { query })).templates);
     case "recordings":
+      return ids((await api.call("GET /recordings", { query })).recordings);
     case "replays":
-      return named(records(await api.get(`/${kind}`, { fields: "link", pattern, limit }), kind));
+      return ids((await api.call("GET /replays", { query })).replays);
     case "users":
-      return named(records(await api.get("/users", { pattern, limit }), "users"), "name");
+      return (await api.call("GET /users", { query: { pattern, limit: IDS_MAX } })).users.map(
+        ({ name }) => name,
+      );
     case "topics":
-      return named(records(await api.get("/alerts/topics"), "topics"));
-    case "topic-handlers": {
-      const response = await api.get(`/alerts/topics/${pathPart(before)}/handlers`);
-      return named(records(response, "handlers"));
-    }
+      return ids(await topicsMatching(api, ""));
+    case "topic-handlers":
+      return ids(await handlersMatching(api, before, ""));
     case "service-tests":
-      return named(records(await api.get("/service-tests", { pattern }), "services"), "name");
+      return (await servicesMatching(api, pattern)).map(({ name }) => name);
     case "people":
+      return ids((await api.call("GET /people")).people);
     case "rotas":
-      return named(records(await api.get(`/${kind}`), kind));
+      return ids((await api.call("GET /rotas")).rotas);
     case "silence-plans":
-      return named(records(await api.get("/silences/plans"), "plans"));
+      return ids((await api.call("GET /silences/plans")).plans);
     case "members":
-      return named(records(await api.get("/cluster"), "members"));
+      return ids((await api.call("GET /cluster")).members);
   }
 }

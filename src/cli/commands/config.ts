@@ -1,9 +1,10 @@
 /** `config`: shows and overrides the sections that can change at run time. Not in upstream. */
 
+import type { ConfigAction, ConfigElement } from "#api/config.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import { serviceForAlias } from "#lib/service-aliases.ts";
-import { type ApiClient, type JsonRecord, pathPart, record, records } from "../api-client/api.ts";
+import type { ApiClient } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -54,33 +55,29 @@ interface Element {
   readonly section: string;
   /** Empty unless the section is an array of tables. */
   readonly name: string;
-  readonly options: JsonRecord;
+  readonly options: ConfigElement["options"];
   /** The redacted options. Their value is a boolean that says whether the secret is set. */
   readonly secret: ReadonlySet<unknown>;
   /** The file's values of the overridden options. */
-  readonly file: JsonRecord;
+  readonly file: ConfigElement["options"];
   /** Added through the API, and not in the file. */
   readonly isAdded: boolean;
   /** The element as the API returned it. */
-  readonly json: JsonRecord;
+  readonly json: ConfigElement;
 }
 
 async function elementsOf(api: ApiClient): Promise<readonly Element[]> {
-  const response = await api.get("/config", { overrides: "true" });
-  return Object.entries(record(response["sections"])).flatMap(([section, value]) =>
-    records(record(value), "elements").map((json) => {
-      const href = String(record(json["link"])["href"]);
-      const redacted = json["redacted"];
-      return {
-        section,
-        json,
-        options: record(json["options"]),
-        name: decodeURIComponent(href.split(`/config/${section}/`)[1] ?? ""),
-        secret: new Set(Array.isArray(redacted) ? redacted : []),
-        file: record(json["file"] ?? {}),
-        isAdded: json["added"] === true,
-      };
-    }),
+  const { sections } = await api.call("GET /config", { query: { overrides: true } });
+  return Object.entries(sections).flatMap(([section, { elements }]) =>
+    (elements ?? []).map((json) => ({
+      section,
+      json,
+      options: json.options,
+      name: decodeURIComponent(json.link.href.split(`/config/${section}/`)[1] ?? ""),
+      secret: new Set(json.redacted),
+      file: json.file ?? {},
+      isAdded: json.added === true,
+    })),
   );
 }
 
@@ -147,7 +144,7 @@ const isChanged = ({ file, isAdded }: Element): boolean => isAdded || Object.key
 
 function tableOf(element: Element): readonly string[] {
   const { options, secret, file, isAdded } = element;
-  const value = (option: string, from: JsonRecord): string => {
+  const value = (option: string, from: typeof options): string => {
     if (secret.has(option)) return from[option] === true ? "(set)" : "(not set)";
     return from[option] === null ? "(none)" : encodeJson(from[option]);
   };
@@ -164,16 +161,16 @@ function tableOf(element: Element): readonly string[] {
 async function change(
   args: Parsed<typeof CHANGE_ARGS>,
   api: ApiClient,
-  path: string,
-  body: unknown,
+  { section, name }: Element,
+  body: ConfigAction,
 ): Promise<void> {
-  if (!args.everywhere) return void (await api.post(path, body));
-  const response = record(await api.post(`${path}?everywhere=true`, body));
-  const failed = records(response, "failed").map(
-    (findElement) => `${findElement["member"]}: ${findElement["error"]}`,
-  );
-  if (failed.length === 0) return;
-  throw new Error(`the change failed on some members:\n${failed.join("\n")}`);
+  const key =
+    body.remove === undefined ? "POST /config/:section/:element" : "POST /config/:section";
+  const query = { everywhere: args.everywhere || undefined };
+  const response = await api.call(key, { params: { section, element: name }, query, body });
+  const failed = (response?.failed ?? []).map(({ member, error }) => `${member}: ${error}`);
+  if (failed.length > 0)
+    throw new Error(`the change failed on some members:\n${failed.join("\n")}`);
 }
 
 async function set(args: Parsed<typeof CHANGE_ARGS>, { api }: CommandContext): Promise<void> {
@@ -186,7 +183,7 @@ async function set(args: Parsed<typeof CHANGE_ARGS>, { api }: CommandContext): P
     const option = arg.slice(0, at);
     return [option, readValue(element, option, arg.slice(at + 1))] as const;
   });
-  await change(args, api, pathOf(element), { set: Object.fromEntries(values) });
+  await change(args, api, element, { set: Object.fromEntries(values) });
 }
 
 /** Parses a value by the option's current type. String options take the text literally. */
@@ -211,14 +208,11 @@ function readValue(element: Element, option: string, text: string): unknown {
 async function reset(args: Parsed<typeof CHANGE_ARGS>, { api }: CommandContext): Promise<void> {
   const [target, ...options] = args.rest;
   const element = await findElement(target, api);
-  const { section, name, file, isAdded } = element;
+  const { name, file, isAdded } = element;
   if (isAdded && options.length === 0) {
-    await change(args, api, `/config/${pathPart(section)}`, { remove: [name] });
+    await change(args, api, element, { remove: [name] });
     return;
   }
   const names = options.length === 0 ? Object.keys(file) : options;
-  if (names.length > 0) await change(args, api, pathOf(element), { delete: names });
+  if (names.length > 0) await change(args, api, element, { delete: names });
 }
-
-const pathOf = ({ section, name }: Element): string =>
-  `/config/${pathPart(section)}/${pathPart(name)}`;

@@ -1,6 +1,5 @@
 /** `define-template`: creates a template, or changes it and all its tasks. */
 
-import { pathPart, record } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { mandatory, positional } from "../arguments/definitions.ts";
 import { TYPE_FLAG, typeProperty } from "../arguments/type-flag.ts";
@@ -37,13 +36,16 @@ async function saveTemplate(args: Parsed<typeof ARGS>, context: CommandContext):
     ...typeProperty(args.type),
     ...(script === undefined ? {} : { script }),
   };
-  const path = `/templates/${pathPart(id)}`;
-  const existing = await api.find(path, { "script-format": "formatted" });
+  const params = { id };
+  const existing = await api.find("GET /templates/:id", {
+    params,
+    query: { "script-format": "formatted" },
+  });
   const localScript = script === undefined ? undefined : { text: script, template: true };
   await withScriptExcerpt(localScript, async () => {
     const defined = await (existing === undefined
-      ? api.post("/templates", { id, ...body })
-      : api.patch(path, body));
-    report(context, record(defined), []);
+      ? api.call("POST /templates", { body: { id, ...body } })
+      : api.call("PATCH /templates/:id", { params, body }));
+    report(context, defined, []);
   });
 }

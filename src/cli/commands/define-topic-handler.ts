@@ -1,6 +1,6 @@
 /** `define-topic-handler`: creates or replaces a topic handler from a file. */
 
-import { pathPart, record } from "../api-client/api.ts";
+import type { HandlerBody } from "#api/handlers.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -46,12 +46,17 @@ async function saveHandler(args: Parsed<typeof ARGS>, context: CommandContext) {
   if (topic === "" || topic === undefined) throw new Error(`${path}: topic must not be empty`);
   if (id === "" || id === undefined) throw new Error(`${path}: id must not be empty`);
   const { kind = "", match = "", options = null, ...sending } = definition;
-  const body = { ...sending, topic, id, kind, match, options };
-  const handlers = `/alerts/topics/${pathPart(topic)}/handlers`;
-  const existing = await api.find(`${handlers}/${pathPart(id)}`);
-  const query = args.force ? "?force=true" : "";
-  const defined = await (existing === undefined
-    ? api.post(`${handlers}${query}`, body)
-    : api.put(`${handlers}/${pathPart(id)}${query}`, body));
-  report(context, record(defined), []);
+  // The server validates the file's properties.
+  const body = { ...sending, topic, id, kind, match, options } as HandlerBody;
+  const params = { topic, id };
+  const existing = await api.find("GET /alerts/topics/:topic/handlers/:id", { params });
+  const key =
+    existing === undefined
+      ? "POST /alerts/topics/:topic/handlers"
+      : "PUT /alerts/topics/:topic/handlers/:id";
+  report(
+    context,
+    await api.call(key, { params, query: { force: args.force || undefined }, body }),
+    [],
+  );
 }

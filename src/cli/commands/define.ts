@@ -4,16 +4,12 @@
  * A running task is stopped and started again so that the change takes effect, unless `-no-reload` is given.
  */
 
+import type { Task, TaskBody, Vars } from "#api/tasks.ts";
 import { MISSING_DBRP } from "#lib/api-error-texts.ts";
 import type { DefinitionFile } from "#lib/formats/definition-file.ts";
-import {
-  type ApiClient,
-  ApiError,
-  type JsonRecord,
-  pathPart,
-  record,
-  text,
-} from "../api-client/api.ts";
+import { isRecord } from "#lib/is-record.ts";
+import { ApiError } from "../api-client/api.ts";
+import { LIST_DEFAULTS } from "../api-client/matching.ts";
 import { parseDbrp } from "../arguments/dbrp-flag.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, repeatable, string } from "../arguments/definitions.ts";
@@ -75,19 +71,22 @@ async function defineTask(args: Parsed<typeof ARGS>, context: CommandContext): P
   }
   const shared = args.cluster ? { cluster: true } : {};
   const definition = { ...(await readDefinitionFlags(id, args, context)), ...shared };
-  const existing = await findTask(context.api, id);
-  const wasRunning = existing !== undefined && text(existing, "status") === "enabled";
-  const path = `/tasks/${pathPart(id)}`;
-  let defined: unknown;
-  await withScriptExcerpt(scriptOf(definition), async () => {
-    defined = await (existing === undefined
-      ? context.api.post("/tasks", { id, ...definition, status: "disabled" })
-      : wasRunning && !args["no-reload"]
-        ? context.api.restart(path, definition, args.force === true)
-        : context.api.patch(path, definition)
-    ).catch(addDbrpHint);
-  });
-  report(context, record(defined), []);
+  const { api } = context;
+  const params = { id };
+  const query = { ...LIST_DEFAULTS.tasks, "replay-id": "" };
+  const existing = await api.find("GET /tasks/:id", { params, query });
+  const save = (): Promise<Task> => {
+    if (existing === undefined)
+      return api.call("POST /tasks", { body: { id, ...definition, status: "disabled" } });
+    return existing.status === "enabled" && !args["no-reload"]
+      ? api.restart(id, definition, args.force || undefined)
+      : api.call("PATCH /tasks/:id", { params, body: definition });
+  };
+  report(
+    context,
+    await withScriptExcerpt(scriptOf(definition), () => save().catch(addDbrpHint)),
+    [],
+  );
 }
 
 /** A file name among the positionals usually means that its flag was forgotten. */
@@ -106,23 +105,15 @@ function addDbrpHint(error: unknown): never {
   throw new ApiError(error.status, `${error.message}: ${hint}`, { cause: error });
 }
 
-function scriptOf({ script, vars }: JsonRecord): LocalScript | undefined {
+function scriptOf({ script, vars }: TaskBody): LocalScript | undefined {
   return typeof script === "string" ? { text: script, template: false, vars } : undefined;
-}
-
-function findTask(api: ApiClient, id: string): Promise<JsonRecord | undefined> {
-  return api.find(`/tasks/${pathPart(id)}`, {
-    "dot-view": "attributes",
-    "replay-id": "",
-    "script-format": "formatted",
-  });
 }
 
 async function readDefinitionFlags(
   id: string,
   args: Parsed<typeof ARGS>,
   { environment }: CommandContext,
-): Promise<Record<string, unknown>> {
+): Promise<TaskBody> {
   const file = args.file;
   if (file !== undefined) {
     const { readDefinition } = await import("#lib/formats/definition-file.ts");
@@ -143,25 +134,28 @@ async function readDefinitionFlags(
     ...(dbrps.length > 0 ? { dbrps } : {}),
   };
   const inVars = vars === undefined ? {} : await varsFile(vars, environment.readFile(vars));
-  return { ...inVars, ...own, ...optional("template-id", args.template) };
+  return {
+    ...inVars,
+    ...own,
+    ...(args.template === undefined ? {} : { "template-id": args.template }),
+  };
 }
 
 /** A vars file is a map of vars, or a whole definition without a script. */
-async function varsFile(path: string, content: string): Promise<Record<string, unknown>> {
+async function varsFile(path: string, content: string): Promise<TaskBody> {
   const { readVars } = await import("#lib/formats/definition-file.ts");
   const definition = readVars(path, content);
-  return definition.kind === "vars" ? { vars: definition.vars } : fromFile(definition.definition);
+  return definition.kind === "vars"
+    ? { vars: definition.vars as Vars }
+    : fromFile(definition.definition);
 }
 
-function fromFile(definition: DefinitionFile): Record<string, unknown> {
+function fromFile(definition: DefinitionFile): TaskBody {
   const body: Record<string, unknown> = {};
   for (const key of ["template-id", "dbrps", "vars"]) {
     if (definition[key] !== undefined) body[key] = definition[key];
   }
-  if (body["vars"] !== undefined) record(body["vars"]);
+  if (body["vars"] !== undefined && !isRecord(body["vars"]))
+    throw new Error("vars must be an object");
   return body;
-}
-
-function optional(key: string, value: string | undefined): Record<string, string> {
-  return value === undefined ? {} : { [key]: value };
 }

@@ -2,10 +2,9 @@
 
 import { nearestName } from "#lib/did-you-mean.ts";
 import { warnOfOrphansOfTasks } from "../alerts/orphans.ts";
-import { type JsonRecord, link, text } from "../api-client/api.ts";
 import {
   handlersMatching,
-  matchingLinks,
+  matchingIds,
   nearestTask,
   throwAll,
   topicsMatching,
@@ -64,9 +63,9 @@ async function deleteMatching(args: Parsed<typeof ARGS>, context: CommandContext
   if (context.dryRun === undefined && !args.yes) await confirmDeletion(args.rest, context);
   const deleted: string[] = [];
   const failures: Error[] = [];
-  for await (const { id, href } of matching(args.rest, context)) {
+  for await (const { id, remove } of matching(args.rest, context)) {
     try {
-      await context.api.delete(href);
+      await remove();
       deleted.push(id);
     } catch (error) {
       failures.push(error instanceof Error ? error : new Error(String(error)));
@@ -97,7 +96,7 @@ async function confirmDeletion(args: readonly string[], context: CommandContext)
 
 interface Found {
   readonly id: string;
-  readonly href: string;
+  readonly remove: () => Promise<void>;
 }
 
 /** Finds the objects to delete pattern by pattern, so that a pattern does not find objects that an earlier one has deleted. */
@@ -123,17 +122,26 @@ async function findAll(
   { topic, pattern }: { readonly topic: string; readonly pattern: string },
   { api }: CommandContext,
 ): Promise<readonly Found[]> {
-  const linked = (row: JsonRecord): Found => ({ id: text(row, "id"), href: link(row) });
   switch (kind) {
     case "tasks":
     case "templates":
     case "recordings":
     case "replays":
-      return matchingLinks(api, kind, pattern);
+      return (await matchingIds(api, kind, pattern)).map((id) => ({
+        id,
+        remove: () => api.call(`DELETE /${kind}/:id`, { params: { id } }),
+      }));
     case "topics":
-      return (await topicsMatching(api, pattern)).map(linked);
+      return (await topicsMatching(api, pattern)).map(({ id }) => ({
+        id,
+        remove: () => api.call("DELETE /alerts/topics/:topic", { params: { topic: id } }),
+      }));
     case "topic-handlers":
-      return (await handlersMatching(api, topic, pattern)).map(linked);
+      return (await handlersMatching(api, topic, pattern)).map(({ id }) => ({
+        id,
+        remove: () =>
+          api.call("DELETE /alerts/topics/:topic/handlers/:id", { params: { topic, id } }),
+      }));
     default:
       throw new Error(
         `cannot delete '${kind}' did you mean 'tasks', 'templates', 'recordings', 'replays', 'topics' or 'topic-handlers'?${kindHint(kind)}`,

@@ -1,7 +1,6 @@
 /** `doctor`: runs the cluster diagnostics and prints each problem with its fix. Not in upstream. */
 
-import { isRecord } from "#lib/is-record.ts";
-import { type JsonRecord, records, text } from "../api-client/api.ts";
+import type { ClusterProblem, DoctorReport } from "#api/cluster.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
@@ -30,14 +29,14 @@ code. They describe things that may be intentional, such as a task that exists o
 
 async function runDoctor({ rest }: Parsed, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError("doctor takes no arguments");
-  const found = await context.api.get("/cluster/doctor");
-  const problems = records(found, "problems");
-  const notes = problems.filter((problem) => INFORMATIONAL_CHECKS.has(text(problem, "check")));
+  const found = await context.api.call("GET /cluster/doctor");
+  const problems = found.problems;
+  const notes = problems.filter((problem) => INFORMATIONAL_CHECKS.has(problem.check));
   const problemCount = problems.length - notes.length;
   report(context, found, [
     summary(found, problemCount, notes.length),
     ...table(problems),
-    ...deliveryLines(records(found, "members")),
+    ...deliveryLines(found.members),
   ]);
   if (problemCount > 0) throw new ProblemsFound();
 }
@@ -53,10 +52,10 @@ const INFORMATIONAL_CHECKS: ReadonlySet<string> = new Set([
   "alert",
 ]);
 
-function summary(found: JsonRecord, problemCount: number, notes: number): string {
-  const members = records(found, "members");
-  const answered = members.filter((member) => member["answered"] === true).length;
-  const checks = records(found, "checks").length;
+function summary(found: DoctorReport, problemCount: number, notes: number): string {
+  const members = found.members;
+  const answered = members.filter((member) => member.answered === true).length;
+  const checks = found.checks.length;
   const seen = `${count(members.length, "member")}, ${answered} responded, ${count(checks, "check")}`;
   const verdict = problemCount === 0 ? "no problems" : count(problemCount, "problem");
   return `${seen}: ${verdict}${notes === 0 ? "" : `, ${count(notes, "note")}`}`;
@@ -66,37 +65,35 @@ function summary(found: JsonRecord, problemCount: number, notes: number): string
  * Summarizes the audits of the notification log. Counts are shown per member, because every owner
  * of a topic counts the same deferred notification.
  */
-export function deliveryLines(members: readonly JsonRecord[]): readonly string[] {
+export function deliveryLines(members: DoctorReport["members"]): readonly string[] {
   // Servers of earlier releases do not return the field.
-  if (members.every((member) => member["delivery"] === undefined)) return [];
-  const counts = (key: string, label: string): readonly string[] => {
+  if (members.every((member) => member.delivery === undefined)) return [];
+  const counts = (key: "overdue" | "deferred" | "retrying", label: string): readonly string[] => {
     const found = members.flatMap((member) => {
-      const { delivery } = member;
-      const value = isRecord(delivery) ? Number(delivery[key]) : 0;
-      return value > 0 ? `${value} on ${text(member, "api-address")}` : [];
+      const value = member.delivery?.[key] ?? 0;
+      return value > 0 ? `${value} on ${member["api-address"]}` : [];
     });
     return found.length === 0 ? [] : [`${label}: ${found.join(", ")}`];
   };
   const [overdue] = counts("overdue", "overdue");
   const waiting = [...counts("deferred", "deferred"), ...counts("retrying", "being retried")];
-  const skipped = members.filter((member) => !isRecord(member["delivery"]));
+  const skipped = members.filter((member) => !member.delivery);
   if (overdue === undefined && waiting.length + skipped.length === 0) {
     return ["Notifications: every receiver is up to date"];
   }
   const line = `Notifications: ${[overdue ?? "none overdue", ...waiting].join("; ")}`;
   if (skipped.length === 0) return [line];
-  const names = skipped.map((member) => text(member, "api-address")).join(", ");
+  const names = skipped.map((member) => member["api-address"]).join(", ");
   const note = `Note: notifications were not audited on ${names} (older release, or no response in time)`;
   return skipped.length === members.length ? [note] : [line, note];
 }
 
-function table(problems: readonly JsonRecord[]): readonly string[] {
+function table(problems: readonly ClusterProblem[]): readonly string[] {
   if (problems.length === 0) return [];
-  const columns = ["from", "to", "check", "problem", "advice"];
   const headers = ["From", "To", "Check", "Problem", "What to do"];
   return tableLines(
     headers,
-    problems.map((problem) => columns.map((column) => text(problem, column))),
+    problems.map(({ from, to, check, problem, advice }) => [from, to, check, problem, advice]),
   );
 }
 

@@ -20,7 +20,6 @@ export const enable: Command = command({
   changes: true,
   args: ARGS,
   async run({ rest, force }, context) {
-    const query = force ? "?force=true" : "";
-    report(context, { tasks: await setStatus(context, rest, "enabled", query) }, []);
+    report(context, { tasks: await setStatus(context, rest, "enabled", force || undefined) }, []);
   },
 });

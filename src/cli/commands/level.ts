@@ -16,7 +16,7 @@ export const level: Command = command({
   async run({ rest }, context) {
     const [wanted, ...more] = rest;
     if (wanted === undefined || more.length > 0) throw new UsageError("Must pass a log level");
-    await context.api.post("/loglevel", { level: wanted });
+    await context.api.call("POST /loglevel", { body: { level: wanted } });
     report(context, { level: wanted.toLowerCase() }, []);
   },
 });

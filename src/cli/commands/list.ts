@@ -1,17 +1,16 @@
 /** `list`: tables of the objects on the server. */
 
+import type { HandlerHealth, ListedHandler } from "#api/handlers.ts";
+import type { ListedTask } from "#api/tasks.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
+import { type ApiClient, ApiError } from "../api-client/api.ts";
 import {
-  type ApiClient,
-  ApiError,
-  type JsonRecord,
-  pathPart,
-  record,
-  records,
-  text,
-} from "../api-client/api.ts";
-import { handlersMatching, LIST_DEFAULTS, topicsMatching } from "../api-client/matching.ts";
+  handlersMatching,
+  LIST_DEFAULTS,
+  servicesMatching,
+  topicsMatching,
+} from "../api-client/matching.ts";
 import type { Args, Completion, Parsed } from "../arguments/definitions.ts";
 import { positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext, Verb } from "../command.ts";
@@ -28,6 +27,7 @@ import {
   right,
 } from "../output/output.ts";
 import { formatSize } from "../output/size.ts";
+import { tableLines } from "../output/table.ts";
 import { fetchTaskHealth, type TaskHealth, taskHealthOf } from "../output/task-status.ts";
 
 const patternsOf = (kind: Completion) => ({ patterns: positional("[PATTERN]...", kind) });
@@ -87,7 +87,7 @@ tasks and templates without script and graph, topic handlers with their "topic"`
 });
 
 interface Listing {
-  readonly rows: readonly JsonRecord[];
+  readonly rows: readonly object[];
   readonly lines: readonly string[];
   /** Colours of highlighted lines, by index. */
   readonly colours?: ReadonlyMap<number, Colour>;
@@ -148,32 +148,45 @@ const FIELDS: Readonly<
 };
 
 /** Concatenates the rows that match each pattern. */
-async function rowsOf(
-  kind: PagedKind,
+function rowsOf<K extends PagedKind>(
+  kind: K,
   patterns: readonly string[],
   { api, output }: CommandContext,
-): Promise<JsonRecord[]> {
+) {
   const { table, json } = FIELDS[kind];
   const fields = output === "json" ? [...table, ...json] : table;
-  const rows: JsonRecord[] = [];
-  for (const pattern of patterns.length === 0 ? [""] : patterns) {
-    rows.push(...(await api.list(`/${kind}`, kind, { ...LIST_DEFAULTS[kind], fields, pattern })));
-  }
+  return concatMatches(patterns, (pattern) =>
+    api.list(kind, { ...LIST_DEFAULTS[kind], fields, pattern }),
+  );
+}
+
+/** Without patterns, everything matches. */
+async function concatMatches<Row>(
+  patterns: readonly string[],
+  find: (pattern: string) => Promise<readonly Row[]>,
+): Promise<readonly Row[]> {
+  const rows: Row[] = [];
+  for (const pattern of patterns.length === 0 ? [""] : patterns)
+    rows.push(...(await find(pattern)));
   return rows;
 }
 
-function ids(rows: readonly JsonRecord[], key = "id"): string[] {
-  return rows.map((row) => text(row, key));
+/** The width of the column that shows one property of the rows. */
+function widthOf<Row>(rows: readonly Row[], key: keyof Row, minWidth: number): number {
+  return columnWidth(
+    rows.map((row) => String(row[key] ?? "")),
+    minWidth,
+  );
 }
 
 async function listTasks(patterns: readonly string[], context: CommandContext) {
   const found = await rowsOf("tasks", patterns, context);
-  const rows = found.toSorted((a, b) => compareBytes(text(a, "id"), text(b, "id")));
-  const width = columnWidth(ids(rows), 2);
+  const rows = found.toSorted((a, b) => compareBytes(a.id, b.id));
+  const width = widthOf(rows, "id", 2);
   const dbrpsHead = "Databases and Retention Policies";
   const healths = await Promise.all(rows.map((row) => healthOfRow(row, context)));
   // The Members and Errors columns appear only if some task has a value for them.
-  const hasMembers = rows.some((row) => row["members"] !== undefined);
+  const hasMembers = rows.some((row) => row.members !== undefined);
   const trailingColumns = [
     { head: dbrpsHead, cells: rows.map(formatDbrps) },
     { head: "Members", cells: hasMembers ? rows.map(formatMembers) : [] },
@@ -188,13 +201,11 @@ async function listTasks(patterns: readonly string[], context: CommandContext) {
           : left(cell, columnWidth([head, ...cells], 0));
       })
       .join("");
-  const line = (cells: readonly [string, string, string, string], i: number): string =>
+  const line = (cells: readonly unknown[], i: number): string =>
     left(cells[0], width) + left(cells[1], 10) + left(cells[2], 10) + left(cells[3], 10) + endOf(i);
   const lines = [
     line(["ID", "Type", "Status", "Executing"], -1),
-    ...rows.map((row, i) =>
-      line([text(row, "id"), text(row, "type"), text(row, "status"), text(row, "executing")], i),
-    ),
+    ...rows.map((row, i) => line([row.id, row.type, row.status, row.executing], i)),
   ];
   const failing = healths.flatMap(({ isFailing }, i): [number, Colour][] =>
     isFailing ? [[i + 1, "red"]] : [],
@@ -206,23 +217,25 @@ async function listTasks(patterns: readonly string[], context: CommandContext) {
  * Fetches the error only for an enabled task that is not running, because the server must parse the
  * script to find it.
  */
-async function healthOfRow(row: JsonRecord, { api, output }: CommandContext): Promise<TaskHealth> {
-  const isDead = text(row, "status") === "enabled" && text(row, "executing") === "false";
+async function healthOfRow(row: ListedTask, { api, output }: CommandContext): Promise<TaskHealth> {
+  const isDead = row.status === "enabled" && row.executing === false;
   if (output === "json") return { text: "", isFailing: false };
   if (!isDead) return fetchTaskHealth({ ...row, error: "" }, api);
-  return taskHealthOf((await api.find(`/tasks/${pathPart(text(row, "id"))}`)) ?? row);
+  return taskHealthOf((await api.find("GET /tasks/:id", { params: { id: row.id } })) ?? row);
 }
 
 async function listTemplates(patterns: readonly string[], context: CommandContext) {
   const rows = await rowsOf("templates", patterns, context);
-  const width = columnWidth(ids(rows), 2);
-  const line = (id: string, type: string, vars: string) =>
+  const width = widthOf(rows, "id", 2);
+  const line = (id: string, type: unknown, vars: string) =>
     left(id, width) + left(type, 10) + left(vars, 40);
   const lines = [
     line("ID", "Type", "Vars"),
     ...rows.map((row) => {
-      const vars = Object.keys(record(row["vars"])).sort().join(",");
-      return line(text(row, "id"), text(row, "type"), vars);
+      const vars = Object.keys(row.vars ?? {})
+        .sort()
+        .join(",");
+      return line(row.id, row.type, vars);
     }),
   ];
   return { rows, lines };
@@ -231,18 +244,18 @@ async function listTemplates(patterns: readonly string[], context: CommandContex
 async function listRecordings(patterns: readonly string[], context: CommandContext) {
   const { timeZone } = context.environment;
   const rows = await rowsOf("recordings", patterns, context);
-  const width = columnWidth(ids(rows), 2);
-  const line = (id: string, type: string, status: string, size: string, date: string) =>
+  const width = widthOf(rows, "id", 2);
+  const line = (id: string, type: unknown, status: unknown, size: string, date: string) =>
     left(id, width) + left(type, 8) + left(status, 10) + left(size, 10) + left(date, 23);
   const lines = [
     line("ID", "Type", "Status", "Size", "Date"),
     ...rows.map((row) =>
       line(
-        text(row, "id"),
-        text(row, "type"),
-        text(row, "status"),
-        formatSize(Number(row["size"])),
-        formatLocalTime(text(row, "date"), timeZone),
+        row.id,
+        row.type,
+        row.status,
+        formatSize(row.size ?? 0),
+        formatLocalTime(row.date ?? "", timeZone),
       ),
     ),
   ];
@@ -252,10 +265,10 @@ async function listRecordings(patterns: readonly string[], context: CommandConte
 async function listReplays(patterns: readonly string[], context: CommandContext) {
   const { timeZone } = context.environment;
   const rows = await rowsOf("replays", patterns, context);
-  const idWidth = columnWidth(ids(rows), 2);
-  const taskWidth = columnWidth(ids(rows, "task"), 4);
-  const recordingWidth = columnWidth(ids(rows, "recording"), 9);
-  const line = (...cells: readonly [string, string, string, string, string, string]) =>
+  const idWidth = widthOf(rows, "id", 2);
+  const taskWidth = widthOf(rows, "task", 4);
+  const recordingWidth = widthOf(rows, "recording", 9);
+  const line = (...cells: readonly unknown[]) =>
     left(cells[0], idWidth) +
     left(cells[1], taskWidth) +
     left(cells[2], recordingWidth) +
@@ -266,12 +279,12 @@ async function listReplays(patterns: readonly string[], context: CommandContext)
     line("ID", "Task", "Recording", "Status", "Clock", "Date"),
     ...rows.map((row) =>
       line(
-        text(row, "id"),
-        text(row, "task"),
-        text(row, "recording"),
-        text(row, "status"),
-        text(row, "clock"),
-        formatLocalTime(text(row, "date"), timeZone),
+        row.id,
+        row.task,
+        row.recording,
+        row.status,
+        row.clock,
+        formatLocalTime(row.date ?? "", timeZone),
       ),
     ),
   ];
@@ -279,42 +292,38 @@ async function listReplays(patterns: readonly string[], context: CommandContext)
 }
 
 async function listTopics(patterns: readonly string[], { api }: CommandContext) {
-  const rows: JsonRecord[] = [];
-  for (const pattern of patterns.length === 0 ? [""] : patterns) {
-    rows.push(...(await topicsMatching(api, pattern)));
-  }
-  const idWidth = columnWidth(ids(rows), 2);
-  const levelWidth = columnWidth(ids(rows, "level"), 8);
-  const line = (id: string, level: string, collected: string) =>
+  const rows = await concatMatches(patterns, (pattern) => topicsMatching(api, pattern));
+  const idWidth = widthOf(rows, "id", 2);
+  const levelWidth = widthOf(rows, "level", 8);
+  const line = (id: string, level: string, collected: unknown) =>
     left(id, idWidth) + left(level, levelWidth) + right(collected, 10);
   const lines = [
     line("ID", "Level", "Collected"),
-    ...rows.map((row) => line(text(row, "id"), text(row, "level"), text(row, "collected"))),
+    ...rows.map((row) => line(row.id, row.level, row.collected)),
   ];
   return { rows, lines };
 }
 
 async function listHandlers(patterns: readonly string[], { api }: CommandContext) {
   const [topicPattern = "", ...handlerPatterns] = patterns;
-  const rows: JsonRecord[] = [];
-  for (const topic of ids(await topicsMatching(api, topicPattern))) {
-    for (const pattern of handlerPatterns.length === 0 ? [""] : handlerPatterns) {
-      for (const spec of await handlersMatching(api, topic, pattern)) {
-        rows.push({ topic, ...spec });
-      }
-    }
+  const rows: ListedHandler[] = [];
+  for (const { id: topic } of await topicsMatching(api, topicPattern)) {
+    const found = await concatMatches(handlerPatterns, (pattern) =>
+      handlersMatching(api, topic, pattern),
+    );
+    rows.push(...found.map((handler) => ({ topic, ...handler })));
   }
-  const widths = ["topic", "id", "kind"].map((key) => columnWidth(ids(rows, key), 10));
+  const widths = (["topic", "id", "kind"] as const).map((key) => widthOf(rows, key, 10));
   const line = (cells: readonly string[], health: string) =>
     cells.map((cell, i) => left(cell, widths[i] ?? 0)).join("") + health;
   const health = await fetchHandlerHealth(api);
-  const known = new Map(records(health ?? {}, "handlers").map((one) => [handlerKey(one), one]));
+  const known = new Map(health?.map((one) => [handlerKey(one), one]));
   const shown = rows.map((row) => {
-    const found = known.get(handlerKey({ topic: row["topic"], handler: row["id"] }));
-    const cells = [text(row, "topic"), text(row, "id"), text(row, "kind")];
+    const found = known.get(handlerKey({ topic: row.topic, handler: row.id }));
+    const cells = [row.topic, row.id, row.kind];
     return found === undefined
       ? { row, line: line(cells, "") }
-      : { row: { ...row, health: found["health"] }, line: line(cells, healthText(found)) };
+      : { row: { ...row, health: found.health }, line: line(cells, healthText(found)) };
   });
   const head = line(["Topic", "ID", "Kind"], health === undefined ? "" : "Health");
   return { rows: shown.map(({ row }) => row), lines: [head, ...shown.map((one) => one.line)] };
@@ -324,42 +333,39 @@ async function listHandlers(patterns: readonly string[], { api }: CommandContext
  * Returns `undefined` if the server does not report handler health. The list is still useful
  * without it.
  */
-async function fetchHandlerHealth(api: ApiClient): Promise<JsonRecord | undefined> {
+async function fetchHandlerHealth(api: ApiClient): Promise<readonly HandlerHealth[] | undefined> {
   try {
-    return await api.get("/alerts/health");
+    return (await api.call("GET /alerts/health")).handlers;
   } catch (error) {
     if (error instanceof ApiError && error.status !== 0) return undefined;
     throw error;
   }
 }
 
-function handlerKey(handler: JsonRecord): string {
-  return JSON.stringify([text(handler, "topic"), text(handler, "handler")]);
+function handlerKey(handler: Pick<HandlerHealth, "topic" | "handler">): string {
+  return JSON.stringify([handler.topic, handler.handler]);
 }
 
 /** A short status, with the receiver's error. */
-function healthText(handler: JsonRecord): string {
-  const reason = text(handler, "reason");
-  switch (text(handler, "health")) {
+function healthText(handler: HandlerHealth): string {
+  const reason = handler.reason;
+  switch (handler.health) {
     case "unused":
       return "-";
     case "slow":
-      return `slow: ${text(handler, "waiting")} queued`;
+      return `slow: ${handler.waiting} queued`;
     case "failing":
       return `failing: ${reason}`;
     case "broken":
       return `cannot run: ${reason}`;
     default:
-      return text(handler, "health");
+      return handler.health;
   }
 }
 
 async function listServiceTests(patterns: readonly string[], { api }: CommandContext) {
-  const rows: JsonRecord[] = [];
-  for (const pattern of patterns.length === 0 ? [""] : patterns) {
-    rows.push(...records(await api.get("/service-tests", { pattern }), "services"));
-  }
-  return { rows, lines: ["Service Name", ...ids(rows, "name")] };
+  const rows = await concatMatches(patterns, (pattern) => servicesMatching(api, pattern));
+  return { rows, lines: ["Service Name", ...rows.map(({ name }) => name)] };
 }
 
 async function listMeasurements(
@@ -367,25 +373,16 @@ async function listMeasurements(
   { api }: CommandContext,
 ): Promise<Listing> {
   const globs = patterns.map(compileGlob);
-  const rows = records(await api.get("/measurements"), "measurements").filter(
-    (row) => globs.length === 0 || globs.some((glob) => glob(text(row, "measurement"))),
+  const rows = (await api.call("GET /measurements")).measurements.filter(
+    (row) => globs.length === 0 || globs.some((glob) => glob(row.measurement)),
   );
   const headers = ["Database", "Measurement", "Points", "Tags", "Fields"];
   const cells = rows.map((row) => [
-    `${text(row, "db")}.${text(row, "rp")}`,
-    text(row, "measurement"),
-    String(row["points"]),
-    (row["tags"] as readonly string[]).join(","),
-    Object.keys(record(row["fields"])).join(","),
+    `${row.db}.${row.rp}`,
+    row.measurement,
+    String(row.points),
+    row.tags.join(","),
+    Object.keys(row.fields).join(","),
   ]);
-  const widths = headers.map((_, i) =>
-    columnWidth(
-      [headers, ...cells].map((row) => row[i] ?? ""),
-      0,
-    ),
-  );
-  const lines = [headers, ...cells].map((row) =>
-    row.map((cell, i) => (i === row.length - 1 ? cell : left(cell, widths[i] ?? 0))).join(""),
-  );
-  return { rows, lines };
+  return { rows, lines: tableLines(headers, cells) };
 }

@@ -1,16 +1,8 @@
 /** `member`: lists and changes the cluster membership. Shared by `kapacitorctl` and `kapacitor`. */
 
-import { JOIN_TOKEN_REQUIRED } from "#lib/api-error-texts.ts";
+import type { Cluster, Member } from "#api/cluster.ts";
 import { splitAtPort } from "#lib/host-port.ts";
-import {
-  ApiClient,
-  ApiError,
-  type JsonRecord,
-  pathPart,
-  record,
-  records,
-  text,
-} from "../api-client/api.ts";
+import { ApiClient, ApiError, VERSION_HEADER } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, string } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -70,28 +62,17 @@ async function addMember(args: Parsed<typeof ADD_ARGS>, context: CommandContext)
     throw new UsageError("Must provide the RPC address of the member to add.");
   }
   const address = withPort(value);
-  const token = args.token;
+  const { token } = args;
+  const body = { "rpc-address": address, ...(token === undefined ? {} : { token }) };
   await context.api
-    .post("/cluster/members", { "rpc-address": address, token })
-    .catch((error: unknown) =>
-      explainPort(token === undefined ? error : explainRejectedToken(error), address),
-    );
+    .call("POST /cluster/members", { body })
+    .catch((error: unknown) => explainPort(error, address));
   await printAdded(address, context);
 }
 
-/** The joining member does not reveal why it rejected a token, so list the possible causes. */
-function explainRejectedToken(error: unknown): unknown {
-  if (!(error instanceof ApiError) || !error.message.includes(JOIN_TOKEN_REQUIRED)) return error;
-  const message =
-    "failed to add member: the token was rejected because it belongs to another member, has " +
-    "expired or was already used. Create a new one: kapacitorctl member token -url " +
-    "http://USER:PASSWORD@NEW_MEMBER:9092";
-  return new ApiError(error.status, message, { cause: error });
-}
-
 async function createToken(_args: Parsed, context: CommandContext): Promise<void> {
-  const created = record(await context.api.post("/cluster/tokens", {}));
-  report(context, created, [text(created, "token")]);
+  const created = await context.api.call("POST /cluster/tokens");
+  report(context, created, [created.token]);
 }
 
 async function removeMember({ rest }: Parsed, context: CommandContext): Promise<void> {
@@ -99,7 +80,9 @@ async function removeMember({ rest }: Parsed, context: CommandContext): Promise<
   if (id === undefined || more.length > 0) {
     throw new UsageError("Must provide the ID of the member to remove.");
   }
-  await context.api.delete(`/cluster/members/${pathPart(await idOf(id, context))}`);
+  await context.api.call("DELETE /cluster/members/:id", {
+    params: { id: await idOf(id, context) },
+  });
   if (!context.environment.errIsTerminal || context.dryRun !== undefined) return;
   await printMessage(
     context.environment,
@@ -112,24 +95,24 @@ async function removeMember({ rest }: Parsed, context: CommandContext): Promise<
 async function idOf(member: string, { api }: CommandContext): Promise<string> {
   if (/^[\da-f]{8}-[\da-f-]{27}$/i.test(member)) return member;
   const address = withPort(member);
-  const found = records(await api.get("/cluster"), "members").filter(
+  const found = (await api.call("GET /cluster")).members.filter(
     (one) => one["rpc-address"] === address,
   );
-  const [first, ...others] = found.map((one) => text(one, "id"));
+  const [first, ...others] = found.map((one) => one.id);
   if (others.length === 0) return first ?? member;
-  const all = found.map((one) => `${text(one, "id")} (${text(one, "status")})`).join(", ");
+  const all = found.map((one) => `${one.id} (${one.status})`).join(", ");
   throw new Error(`several members have the address ${address}: ${all}`);
 }
 
 async function resume({ rest }: Parsed, { api }: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError("member resume takes no arguments");
-  await api.post("/cluster/resume", {});
+  await api.call("POST /cluster/resume");
 }
 
 /** Prints the full address, because the default port may have selected an unintended member. */
 async function printAdded(address: string, { environment, dryRun, api }: CommandContext) {
   if (!environment.errIsTerminal || dryRun !== undefined) return;
-  const members = records(await api.get("/cluster"), "members");
+  const members = (await api.call("GET /cluster")).members;
   await printMessage(
     environment,
     "success",
@@ -154,7 +137,7 @@ async function explainPort(error: unknown, address: string): Promise<never> {
     }).bytes("/ping"),
   );
   const isApi = await Promise.any(pings).then(
-    ({ headers }) => headers.has("x-kapacitor-version"),
+    ({ headers }) => headers.has(VERSION_HEADER),
     () => false,
   );
   if (!isApi) throw error;
@@ -170,12 +153,12 @@ function withPort(address: string): string {
 async function listMembers(args: Parsed<typeof LIST_ARGS>, context: CommandContext): Promise<void> {
   if (args.rest.length > 0) throw new UsageError("member list takes no arguments");
   if (args.watch) return watchMembers(context, listLines);
-  const cluster = await context.api.get("/cluster");
+  const cluster = await context.api.call("GET /cluster");
   report(context, cluster, listLines(cluster));
 }
 
-function listLines(cluster: JsonRecord): readonly string[] {
-  const members = records(cluster, "members");
+function listLines(cluster: Cluster): readonly string[] {
+  const members = cluster.members;
   const rows = members.map(cells);
   const widths = [
     40,
@@ -193,9 +176,9 @@ function listLines(cluster: JsonRecord): readonly string[] {
   const isSuspended = cluster["sends-alerts"] === false;
   return [
     ...(isSuspended ? ["Alerts: not sent, because this member was removed from its cluster"] : []),
-    `State: ${text(cluster, "state")}`,
-    `Cluster ID: ${text(cluster, "id")}`,
-    `Local Member ID: ${text(cluster, "local-member-id")}`,
+    `State: ${cluster.state}`,
+    `Cluster ID: ${cluster.id}`,
+    `Local Member ID: ${cluster["local-member-id"]}`,
     line(["Member ID", "Gossip Address", "RPC Address", "API Address", "Roles", "Zone", "Status"]),
     ...rows.map(line),
   ];
@@ -203,16 +186,15 @@ function listLines(cluster: JsonRecord): readonly string[] {
 
 type Cells = readonly [string, string, string, string, string, string, string];
 
-function cells(member: JsonRecord): Cells {
-  const roles = member["roles"];
+function cells(member: Member): Cells {
   return [
-    text(member, "id"),
-    text(member, "gossip-address"),
-    text(member, "rpc-address"),
-    text(member, "api-address"),
-    Array.isArray(roles) ? roles.join(",") : "",
-    text(member, "zone"),
-    text(member, "status"),
+    member.id,
+    member["gossip-address"],
+    member["rpc-address"],
+    member["api-address"],
+    member.roles.join(","),
+    member.zone ?? "",
+    member.status,
   ];
 }
 

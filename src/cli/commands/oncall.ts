@@ -1,8 +1,8 @@
 /** `oncall`: shows who is on call, and manages shift swaps. Not in upstream. */
 
+import type { CoverageProblem, RotaSchedule, Shift, Swap, SwapBody } from "#api/oncall.ts";
 import { parseClock } from "#lib/input/day-and-clock.ts";
 import { REPORT_ARGS, showOncallReport } from "../alerts/oncall-report.ts";
-import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, string } from "../arguments/definitions.ts";
 import { readFutureTime } from "../arguments/time-flag.ts";
@@ -90,51 +90,36 @@ rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
 
 async function listRotas({ rest }: Parsed, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError(`unexpected argument ${rest[0]}`);
-  const response = await context.api.get("/oncall");
+  const response = await context.api.call("GET /oncall");
   const { timeZone } = context.environment;
-  const rows = records(response, "rotas").map((rota) => {
-    const now = record(rota["now"]);
-    const next = rota["next"] === null ? undefined : record(rota["next"]);
-    const until = now["until"] === null ? "" : formatLocalTime(text(now, "until"), timeZone);
-    return [
-      text(rota, "id"),
-      whoOf(now),
-      until,
-      next === undefined ? "" : whoOf(next),
-      noteOn(now),
-    ];
+  const rows = response.rotas.map((rota) => {
+    const { now, next } = rota;
+    const until = now.until === null ? "" : formatLocalTime(now.until, timeZone);
+    return [rota.id, whoOf(now), until, next === null ? "" : whoOf(next), noteOn(now)];
   });
   const table = tableLines(["Rota", "Now", "Until", "Next", "Note"], rows);
   const none = ["No rotas are defined. To define one, see kapacitor help apply."];
-  const problems = [
-    ...new Set(records(response, "problems").map((one) => problemLine(one, timeZone))),
-  ];
+  const problems = [...new Set((response.problems ?? []).map((one) => problemLine(one, timeZone)))];
   const below = problems.length === 0 ? [] : ["", ...problems];
   report(context, response, rows.length === 0 ? none : [...table, ...below]);
 }
 
-function problemLine(problem: JsonRecord, timeZone: string | undefined): string {
-  const description = text(problem, "says");
-  if (text(problem, "kind") === "no-way") return description;
-  const [from, until] = [text(problem, "from"), text(problem, "until")].map((time) =>
+function problemLine(problem: CoverageProblem, timeZone: string | undefined): string {
+  const description = problem.says;
+  if (problem.kind === "no-way") return description;
+  const [from, until] = [problem.from, problem.until].map((time) =>
     formatLocalTime(time, timeZone),
   );
   return `${description} (from ${from} until ${until})`;
 }
 
-function whoOf(shift: JsonRecord): string {
-  return shift["who"] === null ? "nobody" : text(shift, "who");
-}
+const whoOf = ({ who }: Shift): string => who ?? "nobody";
 
-function noteOn(shift: JsonRecord): string {
-  const [gap, instead] = [text(shift, "gap"), text(shift, "instead")];
-  if (gap !== "") return gap;
-  const { missing } = shift;
-  if (missing !== undefined) {
-    const why = text(record(missing), "why") === "away" ? "has time off" : "no longer exists";
-    return `${text(record(missing), "who")} ${why}, and nobody covers the shift`;
-  }
-  return instead === "" ? "" : `covering for ${instead}`;
+function noteOn({ gap, instead, missing }: Shift): string {
+  if (gap) return gap;
+  if (missing === undefined) return instead ? `covering for ${instead}` : "";
+  const why = missing.why === "away" ? "has time off" : "no longer exists";
+  return `${missing.who} ${why}, and nobody covers the shift`;
 }
 
 async function takeShift(args: Parsed<typeof SWAP_ARGS>, context: CommandContext): Promise<void> {
@@ -143,12 +128,10 @@ async function takeShift(args: Parsed<typeof SWAP_ARGS>, context: CommandContext
   const user = args.user ?? userName(context.environment);
   const known = await rotaOf(rota, context);
   const isAccepting = (args.for ?? args.from ?? args.until) === undefined;
-  const requested = records(known, "swaps").find(
-    (swap) => swap["asked"] === true && text(swap, "who") === user,
-  );
+  const requested = known.swaps.find((swap) => swap.asked === true && swap.who === user);
   if (isAccepting && requested !== undefined) {
-    const path = `/oncall/swaps/${pathPart(text(requested, "id"))}/accept`;
-    return reportSwap(record(await context.api.post(path, {})), context);
+    const params = { id: requested.id };
+    return reportSwap(await context.api.call("POST /oncall/swaps/:id/accept", { params }), context);
   }
   await swap({ rota, who: user, user }, known, args, context);
 }
@@ -162,19 +145,20 @@ async function giveShift(args: Parsed<typeof SWAP_ARGS>, context: CommandContext
   await swap({ rota, who, user }, await rotaOf(rota, context), args, context);
 }
 
-async function rotaOf(rota: string, { api }: CommandContext): Promise<JsonRecord> {
-  const [known = {}] = records(await api.get("/oncall", { rota }), "rotas");
+async function rotaOf(rota: string, { api }: CommandContext): Promise<RotaSchedule> {
+  const [known] = (await api.call("GET /oncall", { query: { rota } })).rotas;
+  if (known === undefined) throw new Error(`unknown rota ${rota}`);
   return known;
 }
 
 async function swap(
-  request: JsonRecord,
-  rota: JsonRecord,
+  request: SwapBody,
+  rota: RotaSchedule,
   args: Parsed<typeof SWAP_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const [handoff = ""] = /\d\d?:\d\d$/.exec(text(rota, "turn")) ?? [];
-  const dayStart = { zone: text(rota, "zone"), second: parseClock(handoff) ?? 9 * 3600 };
+  const [handoff = ""] = /\d\d?:\d\d$/.exec(rota.turn) ?? [];
+  const dayStart = { zone: rota.zone, second: parseClock(handoff) ?? 9 * 3600 };
   const read = (name: "from" | "until", after?: string): string | undefined => {
     const given = args[name];
     return given === undefined
@@ -183,18 +167,18 @@ async function swap(
   };
   const from = read("from");
   const until = read("until", from);
-  const body = { ...request, from, until, duration: args.for };
-  reportSwap(record(await context.api.post("/oncall/swaps", body)), context);
+  const body = { ...request, from: from ?? null, until: until ?? null, duration: args.for ?? null };
+  reportSwap(await context.api.call("POST /oncall/swaps", { body }), context);
 }
 
-function reportSwap(created: JsonRecord, context: CommandContext): void {
+function reportSwap(created: Swap, context: CommandContext): void {
   const { timeZone } = context.environment;
-  const [from, until] = [text(created, "from"), text(created, "until")].map((time) =>
+  const [from, until] = [created.from, created.until].map((time) =>
     formatLocalTime(time, timeZone),
   );
-  const [user, rota] = [text(created, "who"), text(created, "rota")];
+  const [user, rota] = [created.who, created.rota];
   const line =
-    created["asked"] === true
+    created.asked === true
       ? `${user} has been asked to cover ${rota} until ${until}, and can accept with: kapacitor oncall take ${rota}`
       : `${user} is on call for ${rota} from ${from} until ${until}`;
   report(context, created, [line]);
@@ -202,36 +186,32 @@ function reportSwap(created: JsonRecord, context: CommandContext): void {
 
 async function listSwaps({ rest }: Parsed, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError(`unexpected argument ${rest[0]}`);
-  const response = await context.api.get("/oncall");
+  const response = await context.api.call("GET /oncall");
   const { timeZone } = context.environment;
-  const swaps = records(response, "rotas").flatMap((rota) => records(rota, "swaps"));
+  const swaps = response.rotas.flatMap((rota) => rota.swaps);
   const rows = swaps.map((one) => [
-    text(one, "id"),
-    text(one, "rota"),
-    text(one, "who"),
-    ...[text(one, "from"), text(one, "until")].map((time) => formatLocalTime(time, timeZone)),
-    one["asked"] === true ? "not accepted yet" : "",
+    one.id,
+    one.rota,
+    one.who,
+    ...[one.from, one.until].map((time) => formatLocalTime(time, timeZone)),
+    one.asked === true ? "not accepted yet" : "",
   ]);
   report(context, response, tableLines(["ID", "Rota", "Person", "From", "Until", "Note"], rows));
 }
 
 async function cancelSwaps({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one swap ID.");
-  for (const id of ids) await api.delete(`/oncall/swaps/${pathPart(id)}`);
+  for (const id of ids) await api.call("DELETE /oncall/swaps/:id", { params: { id } });
 }
 
 async function sendTestNotifications({ rest }: Parsed, context: CommandContext): Promise<void> {
   const [rota, ...more] = rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
-  const response = record(await context.api.post(`/rotas/${pathPart(rota)}/rehearse`, {}));
-  const results = records(response, "sent");
-  const rows = results.map((result) => [
-    text(result, "who"),
-    text(result, "kind"),
-    text(result, "error") === "" ? "sent" : text(result, "error"),
-  ]);
+  const response = await context.api.call("POST /rotas/:id/rehearse", { params: { id: rota } });
+  const results = response.sent;
+  const rows = results.map((result) => [result.who, result.kind, result.error || "sent"]);
   report(context, response, tableLines(["Person", "Contact method", "Result"], rows));
-  if (results.some((result) => text(result, "error") !== "")) throw new ProblemsFound();
+  if (results.some((result) => result.error)) throw new ProblemsFound();
 }
 
 async function showCalendar(
@@ -242,9 +222,9 @@ async function showCalendar(
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
   if (args.renew && args.end) throw new UsageError("-renew and -end cannot be used together.");
   const { api } = context;
-  const path = `/rotas/${pathPart(rota)}/calendar`;
-  if (args.end) return api.delete(path);
-  const known = args.renew ? {} : record(await api.get(path));
-  const address = text(known, "path") === "" ? record(await api.post(path, {})) : known;
-  report(context, address, [text(address, "url") || `${api.origin}${text(address, "path")}`]);
+  const params = { id: rota };
+  if (args.end) return api.call("DELETE /rotas/:id/calendar", { params });
+  const known = args.renew ? undefined : await api.call("GET /rotas/:id/calendar", { params });
+  const address = known?.path ? known : await api.call("POST /rotas/:id/calendar", { params });
+  report(context, address, [address.url || `${api.origin}${address.path}`]);
 }

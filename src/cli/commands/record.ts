@@ -1,13 +1,13 @@
 /** `record`: makes a recording of a stream, of a batch task's queries, or of one query. */
 
 import {
+  finishJob,
   JOB_ARGS,
   missingOptionError,
   QUERY_ARGS,
   RANGE_ARGS,
   readDeadline,
   readRange,
-  runJob,
 } from "../api-client/poll-job.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { mandatory, string } from "../arguments/definitions.ts";
@@ -76,7 +76,12 @@ async function recordStream(
   }
   const stop = readDeadline(duration, context);
   const body = { id: args["recording-id"] ?? "", task, stop };
-  await runJob("/recordings/stream", body, jobOptions(args["no-wait"] === true), context);
+  await finishJob(
+    "Recording",
+    await context.api.call("POST /recordings/stream", { body }),
+    args,
+    context,
+  );
 }
 
 async function recordBatch(
@@ -87,7 +92,12 @@ async function recordBatch(
   if (task === "") throw missingOptionError("task is required", recordCommand, context);
   const range = readRange(args, context);
   const body = { id: args["recording-id"] ?? "", task, ...range };
-  await runJob("/recordings/batch", body, jobOptions(args["no-wait"] === true), context);
+  await finishJob(
+    "Recording",
+    await context.api.call("POST /recordings/batch", { body }),
+    args,
+    context,
+  );
 }
 
 async function recordQuery(
@@ -100,9 +110,10 @@ async function recordQuery(
   }
   const id = args["recording-id"] ?? "";
   const body = { id, query, type, cluster: args.cluster ?? "" };
-  await runJob("/recordings/query", body, jobOptions(args["no-wait"] === true), context);
-}
-
-function jobOptions(noWait: boolean) {
-  return { label: "Recording", noWait };
+  await finishJob(
+    "Recording",
+    await context.api.call("POST /recordings/query", { body }),
+    args,
+    context,
+  );
 }

@@ -1,13 +1,13 @@
 /** `replay-live`: feeds query results to a task without storing a recording. */
 
 import {
+  finishJob,
   missingOptionError,
   QUERY_ARGS,
   RANGE_ARGS,
   REPLAY_ARGS,
   readRange,
   readReplayClock,
-  runJob,
 } from "../api-client/poll-job.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -49,7 +49,7 @@ async function replayBatch(
   if (task === "") throw missingOptionError("task is required", replayLive, context);
   const range = readRange(args, context);
   const body = { id: args["replay-id"] ?? "", task, ...range, ...readReplayClock(args) };
-  await runJob("/replays/batch", body, jobOptions(args["no-wait"] === true), context);
+  await finishJob("Replay", await context.api.call("POST /replays/batch", { body }), args, context);
 }
 
 async function replayQuery(
@@ -62,9 +62,5 @@ async function replayQuery(
   }
   const [id = "", cluster = ""] = [args["replay-id"], args.cluster];
   const body = { id, task, query, cluster, ...readReplayClock(args) };
-  await runJob("/replays/query", body, jobOptions(args["no-wait"] === true), context);
-}
-
-function jobOptions(noWait: boolean) {
-  return { label: "Replay", noWait };
+  await finishJob("Replay", await context.api.call("POST /replays/query", { body }), args, context);
 }

@@ -1,10 +1,10 @@
 /** `replay`: feeds a recording to a task. */
 
 import {
+  finishJob,
   missingOptionError,
   REPLAY_ARGS,
   readReplayClock,
-  runJob,
 } from "../api-client/poll-job.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { mandatory } from "../arguments/definitions.ts";
@@ -39,6 +39,5 @@ async function replayRecording(args: Parsed<typeof ARGS>, context: CommandContex
   if (recording === "") throw missingOptionError("must pass recording ID", replay, context);
   if (task === "") throw missingOptionError("must pass task ID", replay, context);
   const body = { id: args["replay-id"] ?? "", task, recording, ...readReplayClock(args) };
-  const noWait = args["no-wait"] === true;
-  await runJob("/replays", body, { label: "Replay", noWait }, context);
+  await finishJob("Replay", await context.api.call("POST /replays", { body }), args, context);
 }

@@ -1,16 +1,11 @@
 /** `service-tests`: makes the server test its connections to other services. */
 
+import type { ResponseBody } from "#api/endpoints.ts";
+import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { serviceForAlias } from "#lib/service-aliases.ts";
-import {
-  type ApiClient,
-  type JsonRecord,
-  pathPart,
-  record,
-  records,
-  text,
-} from "../api-client/api.ts";
-import { warnNoMatch } from "../api-client/matching.ts";
+import type { ApiClient } from "../api-client/api.ts";
+import { servicesMatching, warnNoMatch } from "../api-client/matching.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -37,32 +32,33 @@ async function testServices({ rest: patterns }: Parsed, context: CommandContext)
   const line = (name: string, success: string, message: string) =>
     `${left(name, 20)}${left(success, 10)}${message}`;
   const lines = [line("Service", "Success", "Message")];
-  const services: JsonRecord[] = [];
+  const services: ({ readonly name: string } & ResponseBody<"POST /service-tests/:name">)[] = [];
   for (const pattern of patterns) {
-    const found = records(await api.get("/service-tests", { pattern }), "services");
+    const found = await servicesMatching(api, pattern);
     if (found.length === 0)
       await warnNoMatch(context, "service", pattern, await suggestService(pattern, api));
     for (const service of found) {
-      const name = text(service, "name");
-      const options = service["options"] ?? {};
-      const result = record(await api.post(`/service-tests/${pathPart(name)}`, options));
-      lines.push(line(name, text(result, "success"), text(result, "message")));
+      const name = service.name;
+      const options = service.options ?? {};
+      const result = await api.call("POST /service-tests/:name", {
+        params: { name },
+        body: options,
+      });
+      lines.push(line(name, String(result.success), result.message));
       services.push({ name, ...result });
     }
   }
   report(context, { services }, lines);
-  const failed = services.filter((service) => service["success"] !== true);
+  const failed = services.filter((service) => service.success !== true);
   // Summarize failures on standard error: scripts parse the table, and one failed row is easy to
   // miss.
   if (failed.length > 0 && context.output === "table") {
-    const names = failed.map((service) => text(service, "name")).join(", ");
-    const [disabled, another] = failed.filter(
-      (service) => text(service, "message") === "service is not enabled",
-    );
+    const names = failed.map((service) => service.name).join(", ");
+    const [disabled, another] = failed.filter((service) => service.message === SERVICE_DISABLED);
     const hint =
       disabled === undefined || another !== undefined
         ? ""
-        : `\n  hint: to enable it, run kapacitor config set ${text(disabled, "name")} enabled=true`;
+        : `\n  hint: to enable it, run kapacitor config set ${disabled.name} enabled=true`;
     await printMessage(
       context.environment,
       "warn",
@@ -72,6 +68,6 @@ async function testServices({ rest: patterns }: Parsed, context: CommandContext)
 }
 
 async function suggestService(name: string, api: ApiClient): Promise<string | undefined> {
-  const all = records(await api.get("/service-tests"), "services").map((one) => text(one, "name"));
+  const all = (await servicesMatching(api, "")).map((one) => one.name);
   return serviceForAlias(name) ?? nearestName(name, all);
 }

@@ -1,13 +1,14 @@
 /** `show-template`: everything about one template. */
 
-import { type JsonRecord, pathPart, record, text } from "../api-client/api.ts";
+import type { Vars } from "#api/tasks.ts";
+import { LIST_DEFAULTS } from "../api-client/matching.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { formatServerTime, left, report } from "../output/output.ts";
-import { formatVar } from "../output/var-value.ts";
+import { formatVar, sortedVars } from "../output/var-value.ts";
 
 export const showTemplate: Command = command({
   name: "show-template",
@@ -23,33 +24,33 @@ async function printTemplate({ rest }: Parsed, context: CommandContext) {
   const { api } = context;
   const [id, ...more] = rest;
   if (id === undefined || more.length > 0) throw new UsageError("Must specify one template ID");
-  const template = await api.get(`/templates/${pathPart(id)}`, { "script-format": "formatted" });
+  const template = await api.call("GET /templates/:id", {
+    params: { id },
+    query: LIST_DEFAULTS.templates,
+  });
   const lines = [
-    `ID: ${text(template, "id")}`,
-    `Error: ${text(template, "error")}`,
-    `Type: ${text(template, "type")}`,
-    `Created: ${formatServerTime(text(template, "created"))}`,
-    `Modified: ${formatServerTime(text(template, "modified"))}`,
-    `TICKscript:\n${text(template, "script")}`,
+    `ID: ${template.id}`,
+    `Error: ${template.error}`,
+    `Type: ${template.type}`,
+    `Created: ${formatServerTime(template.created)}`,
+    `Modified: ${formatServerTime(template.modified)}`,
+    `TICKscript:\n${template.script}`,
     "Vars:",
-    ...varsTable(record(template["vars"] ?? {})),
-    `DOT:\n${text(template, "dot")}`,
+    ...varsTable(template.vars ?? {}),
+    `DOT:\n${template.dot}`,
   ];
   report(context, template, lines);
 }
 
-function varsTable(vars: JsonRecord): string[] {
+function varsTable(vars: Vars): string[] {
   const line = (name: string, type: string, value: string, description: string) =>
     left(name, 30) + left(type, 10) + left(value, 40) + left(description, 40);
   return [
     line("Name", "Type", "Default Value", "Description"),
-    ...Object.keys(vars)
-      .sort()
-      .map((name) => {
-        const each = record(vars[name]);
-        const isRequired = each["value"] === null && text(each, "type") !== "star";
-        const value = isRequired ? "<required>" : formatVar(each);
-        return line(name, text(each, "type"), value, text(each, "description"));
-      }),
+    ...sortedVars(vars).map(([name, each]) => {
+      const isRequired = each.value === null && each.type !== "star";
+      const value = isRequired ? "<required>" : formatVar(each);
+      return line(name, each.type, value, each.description);
+    }),
   ];
 }

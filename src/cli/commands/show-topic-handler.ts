@@ -1,7 +1,6 @@
 /** `show-topic-handler`: one topic handler. */
 
 import { encodeJson } from "#lib/formats/json.ts";
-import { pathPart, text } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -25,17 +24,17 @@ async function printHandler({ rest }: Parsed, context: CommandContext) {
   if (topic === undefined || id === undefined || more.length > 0) {
     throw new UsageError("Must specify both topic and handler IDs");
   }
-  const spec = await api.get(`/alerts/topics/${pathPart(topic)}/handlers/${pathPart(id)}`);
+  const spec = await api.call("GET /alerts/topics/:topic/handlers/:id", { params: { topic, id } });
   const lines = [
-    `ID: ${text(spec, "id")}`,
+    `ID: ${spec.id}`,
     `Topic: ${topic}`,
-    `Kind: ${text(spec, "kind")}`,
-    `Match: ${text(spec, "match")}`,
-    `Options: ${encodeJson(spec["options"] ?? null)}`,
-    ...(spec["group"] === undefined ? [] : [`Group: ${encodeJson(spec["group"])}`]),
-    ...["keep", "after", "repeat"]
-      .filter((key) => spec[key] !== undefined)
-      .map((key) => `${key.charAt(0).toUpperCase()}${key.slice(1)}: ${text(spec, key)}`),
+    `Kind: ${spec.kind}`,
+    `Match: ${spec.match}`,
+    `Options: ${encodeJson(spec.options ?? null)}`,
+    ...(spec.group === undefined ? [] : [`Group: ${encodeJson(spec.group)}`]),
+    ...Object.entries({ Keep: spec.keep, After: spec.after, Repeat: spec.repeat }).flatMap(
+      ([name, value]) => (value === undefined ? [] : `${name}: ${value}`),
+    ),
   ];
   report(context, spec, lines);
 }

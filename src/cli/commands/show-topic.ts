@@ -1,6 +1,5 @@
 /** `show-topic`: a topic's level, handlers and events. */
 
-import { pathPart, record, records, text } from "../api-client/api.ts";
 import { handlersMatching } from "../api-client/matching.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional } from "../arguments/definitions.ts";
@@ -24,14 +23,17 @@ async function printTopic({ rest }: Parsed, context: CommandContext) {
   const { api, environment } = context;
   const [id, ...more] = rest;
   if (id === undefined || more.length > 0) throw new UsageError("Must specify one topic ID");
-  const path = `/alerts/topics/${pathPart(id)}`;
-  const topic = await api.get(path);
+  const params = { topic: id };
+  const topic = await api.call("GET /alerts/topics/:topic", { params });
   const handlers = await handlersMatching(api, id, "");
-  const response = await api.get(`${path}/events`, { "min-level": "OK" });
-  const events = records(response, "events")
-    .map((event) => ({ event, id: text(event, "id"), state: record(event["state"]) }))
-    .sort((a, b) => Date.parse(text(a.state, "time")) - Date.parse(text(b.state, "time")));
-  const messages = events.map(({ state }) => text(state, "message"));
+  const response = await api.call("GET /alerts/topics/:topic/events", {
+    params,
+    query: { "min-level": "OK" },
+  });
+  const events = (response.events ?? []).toSorted(
+    (a, b) => Date.parse(a.state.time) - Date.parse(b.state.time),
+  );
+  const messages = events.map(({ state }) => state.message);
   const idWidth = columnWidth(
     events.map((event) => event.id),
     5,
@@ -40,21 +42,21 @@ async function printTopic({ rest }: Parsed, context: CommandContext) {
   const line = (event: string, level: string, message: string, date: string) =>
     left(event, idWidth) + left(level, 9) + left(message, messageWidth) + left(date, 23);
   const lines = [
-    `ID: ${text(topic, "id")}`,
-    `Level: ${text(topic, "level")}`,
-    `Collected: ${text(topic, "collected")}`,
-    `Handlers: [${handlers.map((spec) => text(spec, "id")).join(", ")}]`,
+    `ID: ${topic.id}`,
+    `Level: ${topic.level}`,
+    `Collected: ${topic.collected}`,
+    `Handlers: [${handlers.map((spec) => spec.id).join(", ")}]`,
     "Events:",
     line("Event", "Level", "Message", "Date"),
     ...events.map((event) =>
       line(
         event.id,
-        text(event.state, "level"),
-        text(event.state, "message"),
-        formatLocalTime(text(event.state, "time"), environment.timeZone),
+        event.state.level,
+        event.state.message,
+        formatLocalTime(event.state.time, environment.timeZone),
       ),
     ),
   ];
-  const json = { ...topic, handlers, events: events.map(({ event }) => event) };
+  const json = { ...topic, handlers, events };
   report(context, json, lines);
 }

@@ -1,15 +1,8 @@
 /** `show`: everything about one task. */
 
-import {
-  type ApiClient,
-  ApiError,
-  type JsonRecord,
-  pathPart,
-  record,
-  records,
-  text,
-} from "../api-client/api.ts";
-import { nearestTask } from "../api-client/matching.ts";
+import type { Vars } from "#api/tasks.ts";
+import { type ApiClient, ApiError } from "../api-client/api.ts";
+import { LIST_DEFAULTS, nearestTask } from "../api-client/matching.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -18,7 +11,7 @@ import { UsageError } from "../errors.ts";
 import { formatDbrps, formatMembers, formatServerTime, left, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 import { fetchNoDataReason, fetchTaskHealth } from "../output/task-status.ts";
-import { formatVar } from "../output/var-value.ts";
+import { formatVar, sortedVars } from "../output/var-value.ts";
 
 const ARGS = {
   id: positional("TASK_ID", "tasks"),
@@ -43,36 +36,34 @@ async function showTask(args: Parsed<typeof ARGS>, context: CommandContext) {
   const result = args.result;
   if (result !== undefined) return showResult(id, result, context);
   const task = await api
-    .get(`/tasks/${pathPart(id)}`, {
-      "dot-view": "attributes",
-      "replay-id": args.replay ?? "",
-      "script-format": "formatted",
+    .call("GET /tasks/:id", {
+      params: { id },
+      query: { ...LIST_DEFAULTS.tasks, "replay-id": args.replay ?? "" },
     })
     .catch((error: unknown) => failWithSuggestion(error, id, api));
-  const time = (key: string) => formatServerTime(text(task, key));
   // An error that stops the task is shown on the `Error:` line instead.
   const health = await fetchTaskHealth({ ...task, error: "" }, api);
   const noDataReason = health.text === "" ? await fetchNoDataReason(task, api) : "";
   const summary = [
-    `ID: ${text(task, "id")}`,
-    `Error: ${text(task, "error")}`,
-    `Template: ${text(task, "template-id")}`,
-    `Type: ${text(task, "type")}`,
-    `Status: ${text(task, "status")}`,
-    `Executing: ${text(task, "executing")}`,
-    ...(task["members"] === undefined ? [] : [`Members: ${formatMembers(task)}`]),
+    `ID: ${task.id}`,
+    `Error: ${task.error}`,
+    `Template: ${task["template-id"] ?? ""}`,
+    `Type: ${task.type}`,
+    `Status: ${task.status}`,
+    `Executing: ${task.executing}`,
+    ...(task.members === undefined ? [] : [`Members: ${formatMembers(task)}`]),
   ];
   const lines = [
     ...summary,
     ...(health.text === "" ? [] : [`Errors: ${health.text}`]),
     ...(noDataReason === "" ? [] : [`No data: ${noDataReason}`]),
-    `Created: ${time("created")}`,
-    `Modified: ${time("modified")}`,
-    `LastEnabled: ${time("last-enabled")}`,
+    `Created: ${formatServerTime(task.created)}`,
+    `Modified: ${formatServerTime(task.modified)}`,
+    `LastEnabled: ${formatServerTime(task["last-enabled"])}`,
     `Databases Retention Policies: ${formatDbrps(task)}`,
-    `TICKscript:\n${text(task, "script")}`,
-    ...varsTable(record(task["vars"] ?? {})),
-    `DOT:\n${text(task, "dot")}`,
+    `TICKscript:\n${task.script}`,
+    ...varsTable(task.vars ?? {}),
+    `DOT:\n${task.dot}`,
   ];
   const isHighlighted = health.isFailing || noDataReason !== "";
   report(context, task, lines, new Map(isHighlighted ? [[summary.length, "red"]] : []));
@@ -90,23 +81,22 @@ async function failWithSuggestion(error: unknown, id: string, api: ApiClient): P
 /** Prints all series as one table, with their tags in the first columns. */
 async function showResult(id: string, name: string, context: CommandContext): Promise<void> {
   const { api } = context;
-  const path = name.split("/").map(pathPart).join("/");
-  const response = await api.find(`/tasks/${pathPart(id)}/${path}`);
+  const response = await api.find("GET /tasks/:id/:endpoint", { params: { id, endpoint: name } });
   if (response === undefined) {
     // Throws the server's error if the task does not exist.
-    await api.get(`/tasks/${pathPart(id)}`, { fields: "id" });
+    await api.call("GET /tasks/:id", { params: { id } });
     throw new Error(`task ${id} is not running, or has no httpOut('${name}')`);
   }
-  const series = records(response, "series").map((one) => ({
-    tags: record(one["tags"] ?? {}),
-    columns: listIn(one, "columns").map(String),
-    values: listIn(one, "values").filter(Array.isArray),
+  const series = (response.series ?? []).map(({ tags, columns, values }) => ({
+    tags: tags ?? {},
+    columns: columns ?? [],
+    values: values ?? [],
   }));
   const tags = [...new Set(series.flatMap((one) => Object.keys(one.tags)))];
   const columns = [...new Set(series.flatMap((one) => one.columns))];
   const rows = series.flatMap((one) =>
     one.values.map((row: readonly unknown[]) => [
-      ...tags.map((tag) => text(one.tags, tag)),
+      ...tags.map((tag) => one.tags[tag] ?? ""),
       ...columns.map((column) => String(row[one.columns.indexOf(column)] ?? "")),
     ]),
   );
@@ -114,22 +104,14 @@ async function showResult(id: string, name: string, context: CommandContext): Pr
   report(context, response, lines);
 }
 
-function listIn(from: JsonRecord, key: string): readonly unknown[] {
-  const value = from[key];
-  return Array.isArray(value) ? value : [];
-}
-
-function varsTable(vars: JsonRecord): string[] {
-  const names = Object.keys(vars).sort();
-  if (names.length === 0) return [];
+function varsTable(vars: Vars): string[] {
+  const sorted = sortedVars(vars);
+  if (sorted.length === 0) return [];
   const line = (name: string, type: string, value: string) =>
     left(name, 30) + left(type, 10) + left(value, 40);
   return [
     "Vars:",
     line("Name", "Type", "Value"),
-    ...names.map((name) => {
-      const each = record(vars[name]);
-      return line(name, text(each, "type"), formatVar(each));
-    }),
+    ...sorted.map(([name, each]) => line(name, each.type, formatVar(each))),
   ];
 }

@@ -1,12 +1,13 @@
 /** `silence`: mutes the notifications of matching alerts for a period. Not in upstream. */
 
-import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
+import type { Matcher } from "#api/silences.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, mandatory, positional, string } from "../arguments/definitions.ts";
 import { readFutureTime } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
+import { formatMatcher, invalidMatcherText, parseMatcher } from "../matchers.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 import { userName } from "../user-name.ts";
@@ -69,30 +70,23 @@ async function addSilence(args: Parsed<typeof ADD_ARGS>, context: CommandContext
     return given ? readFutureTime(given, context.environment, { after }) : undefined;
   };
   const starts = read("starts");
-  const created = record(
-    await context.api.post("/alerts/silences", {
-      matchers,
-      starts,
-      ends: read("ends", starts),
-      duration: args.for,
-      author: args.author ?? userName(context.environment),
-      comment: args.comment,
-    }),
-  );
-  report(context, created, [text(created, "id")]);
+  const body = {
+    matchers,
+    starts: starts ?? null,
+    ends: read("ends", starts) ?? null,
+    duration: args.for ?? null,
+    author: args.author ?? userName(context.environment),
+    comment: args.comment ?? null,
+  };
+  const created = await context.api.call("POST /alerts/silences", { body });
+  report(context, created, [created.id]);
 }
 
-function readMatcher(arg: string): JsonRecord {
-  const match = /^(topic|id|level|tag:[^=!~]+)(=~|!~|!=|=)(.*)$/s.exec(arg);
-  if (match === null) {
-    const isTag = /^[^=!~:]+(=|!=|!~)/.test(arg);
-    throw new UsageError(
-      `invalid matcher ${arg}: expected topic, id, level or tag:KEY, followed by =, !=, =~ or !~ and a value` +
-        (isTag ? `; to match a tag, use tag:${arg}` : ""),
-    );
-  }
-  const [, name, operator = "", value] = match;
-  return { name, value, isRegex: operator.endsWith("~"), isEqual: operator.startsWith("=") };
+function readMatcher(arg: string): Matcher {
+  const matcher = parseMatcher(arg);
+  if (matcher !== undefined) return matcher;
+  const isTag = /^[^=!~:]+(=|!=|!~)/.test(arg);
+  throw new UsageError(invalidMatcherText(arg) + (isTag ? `; to match a tag, use tag:${arg}` : ""));
 }
 
 async function listSilences(
@@ -100,28 +94,20 @@ async function listSilences(
   context: CommandContext,
 ): Promise<void> {
   if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}`);
-  const response = await context.api.get("/alerts/silences");
-  const found = records(response, "silences").filter(
-    (one) => args.all || text(one, "status") !== "expired",
-  );
+  const response = await context.api.call("GET /alerts/silences");
+  const found = response.silences.filter((one) => args.all || one.status !== "expired");
   const { timeZone } = context.environment;
   const rows = found.map((one) => [
-    text(one, "id"),
-    text(one, "status"),
-    formatLocalTime(text(one, "starts"), timeZone),
-    formatLocalTime(text(one, "ends"), timeZone),
-    text(one, "author"),
-    records(one, "matchers").map(formatMatcher).join(" "),
-    text(one, "comment"),
+    one.id,
+    one.status,
+    formatLocalTime(one.starts, timeZone),
+    formatLocalTime(one.ends, timeZone),
+    one.author,
+    one.matchers.map(formatMatcher).join(" "),
+    one.comment,
   ]);
   const headers = ["ID", "Status", "Starts", "Ends", "Author", "Matchers", "Comment"];
   report(context, { silences: found }, tableLines(headers, rows));
-}
-
-function formatMatcher(matcher: JsonRecord): string {
-  const isEqual = matcher["isEqual"] === true;
-  const operator = matcher["isRegex"] === true ? (isEqual ? "=~" : "!~") : isEqual ? "=" : "!=";
-  return `${text(matcher, "name")}${operator}${text(matcher, "value")}`;
 }
 
 async function savePlan(args: Parsed<typeof PLAN_ARGS>, context: CommandContext): Promise<void> {
@@ -132,25 +118,27 @@ async function savePlan(args: Parsed<typeof PLAN_ARGS>, context: CommandContext)
   const hours = args.hours;
   if (hours === undefined) throw new UsageError("Must provide -hours.");
   const { api, environment } = context;
-  const created = record(
-    await api.put(`/silences/plans/${pathPart(id)}`, {
-      matchers: matchers.map(readMatcher),
-      hours,
-      zone: args.zone ?? environment.timeZone ?? "UTC",
-      author: args.author ?? userName(environment),
-      comment: args.comment ?? "",
-    }),
-  );
-  report(context, created, [`${id}: ${text(created, "hours")}, ${text(created, "zone")}`]);
+  const body = {
+    matchers: matchers.map(readMatcher),
+    hours,
+    zone: args.zone ?? environment.timeZone ?? "UTC",
+    author: args.author ?? userName(environment),
+    comment: args.comment ?? "",
+  };
+  const created = await api.call("PUT /silences/plans/:id", { params: { id }, body });
+  report(context, created, [`${id}: ${created.hours}, ${created.zone}`]);
 }
 
 async function listPlans(args: Parsed, context: CommandContext): Promise<void> {
   if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}`);
-  const plans = records(await context.api.get("/silences/plans"), "plans");
+  const plans = (await context.api.call("GET /silences/plans")).plans;
   const rows = plans.map((one) => [
-    ...["id", "hours", "zone", "author"].map((key) => text(one, key)),
-    records(one, "matchers").map(formatMatcher).join(" "),
-    text(one, "comment"),
+    one.id,
+    one.hours,
+    one.zone,
+    one.author,
+    one.matchers.map(formatMatcher).join(" "),
+    one.comment,
   ]);
   const headers = ["ID", "Hours", "Zone", "Author", "Matchers", "Comment"];
   report(context, { plans }, tableLines(headers, rows));
@@ -158,10 +146,10 @@ async function listPlans(args: Parsed, context: CommandContext): Promise<void> {
 
 async function removePlans({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one recurring silence ID.");
-  for (const id of ids) await api.delete(`/silences/plans/${pathPart(id)}`);
+  for (const id of ids) await api.call("DELETE /silences/plans/:id", { params: { id } });
 }
 
 async function expireSilences({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one silence ID.");
-  for (const id of ids) await api.delete(`/alerts/silences/${pathPart(id)}`);
+  for (const id of ids) await api.call("DELETE /alerts/silences/:id", { params: { id } });
 }

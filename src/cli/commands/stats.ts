@@ -1,7 +1,7 @@
 /** `stats`: prints the server's counters as tables. */
 
+import type { DebugVars } from "#api/server.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { type JsonRecord, record, text } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
@@ -36,13 +36,13 @@ function rejectCategory(
 }
 
 async function showGeneral(_args: Parsed, context: CommandContext): Promise<void> {
-  const counters = await context.api.get("/debug/vars");
+  const counters = await context.api.call("GET /debug/vars");
   const json = Object.fromEntries(GENERAL.map(([, key]) => [key, counters[key]]));
   report(context, json, generalLines(counters));
 }
 
 async function showIngress(_args: Parsed, context: CommandContext): Promise<void> {
-  const rows = ingressRows(await context.api.get("/debug/vars"));
+  const rows = ingressRows(await context.api.call("GET /debug/vars"));
   report(context, { ingress: rows }, ingressLines(rows));
 }
 
@@ -57,8 +57,8 @@ const GENERAL = [
   ["Version:", "version"],
 ] as const;
 
-function generalLines(counters: JsonRecord): string[] {
-  return GENERAL.map(([label, key]) => left(label, 30) + left(text(counters, key), 30));
+function generalLines(counters: DebugVars): string[] {
+  return GENERAL.map(([label, key]) => left(label, 30) + left(counters[key] ?? "", 30));
 }
 
 interface IngressRow {
@@ -68,16 +68,14 @@ interface IngressRow {
   readonly points_received: unknown;
 }
 
-function ingressRows(counters: JsonRecord): readonly IngressRow[] {
-  return Object.values(record(counters["kapacitor"] ?? {}))
-    .map(record)
-    .filter((each) => text(each, "name") === "ingress")
-    .map((each) => ({ tags: record(each["tags"]), values: record(each["values"]) }))
-    .filter(({ tags }) => text(tags, "task_master") === "main")
+function ingressRows(counters: DebugVars): readonly IngressRow[] {
+  return Object.values(counters.kapacitor ?? {})
+    .filter((each) => each.name === "ingress")
+    .filter(({ tags }) => tags["task_master"] === "main")
     .map(({ tags, values }) => ({
-      database: text(tags, "database"),
-      retention_policy: text(tags, "retention_policy"),
-      measurement: text(tags, "measurement"),
+      database: tags["database"] ?? "",
+      retention_policy: tags["retention_policy"] ?? "",
+      measurement: tags["measurement"] ?? "",
       points_received: values["points_received"],
     }))
     .sort(

@@ -2,7 +2,7 @@
 
 import { basename } from "node:path";
 import type { CaseOutcome } from "#daemon/offline/offline-cases.ts";
-import { encodeJson, parseJson } from "#lib/formats/json.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, repeatable, string } from "../arguments/definitions.ts";
 import { TASK_TYPES, TYPE_FLAG } from "../arguments/type-flag.ts";
@@ -10,6 +10,7 @@ import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
 import { jsonText } from "../output/output.ts";
+import { readVars } from "./backtest.ts";
 
 const ARGS = {
   paths: positional("[PATH...]", "file"),
@@ -142,11 +143,4 @@ async function runScript(
     task: basename(path).replace(/\.tick$/, ""),
   });
   environment.out(`${encodeJson(report)}\n`);
-}
-
-function readVars(path: string | undefined, environment: CommandContext["environment"]): unknown {
-  if (path === undefined) return undefined;
-  const parsed = parseJson(environment.readFile(path));
-  if (!parsed.ok) throw new Error(`${path}: ${parsed.error}`);
-  return parsed.value;
 }

@@ -3,7 +3,7 @@
  * order. Not in upstream.
  */
 
-import { type JsonRecord, pathPart, records, text } from "../api-client/api.ts";
+import type { TopicOwner } from "#api/cluster.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -44,20 +44,20 @@ A ? means that the member did not respond. For a task's own topic, query a membe
 async function showOwners({ rest }: Parsed, context: CommandContext): Promise<void> {
   const [name, ...more] = rest;
   if (name === undefined || more.length > 0) throw new UsageError("Must provide a topic.");
-  const found = await context.api.get(`/cluster/owners/${pathPart(name)}`);
-  const owners = records(found, "members").filter(({ home, acting }) => home || acting);
+  const found = await context.api.call("GET /cluster/owners/:topic", { params: { topic: name } });
+  const owners = found.members.filter(({ home, acting }) => home || acting);
   const headers = ["Member ID", "API Address", "Status", "Owner", "Handlers", "Pending", "Sending"];
   const rows = owners.map((one) => [
-    text(one, "id"),
-    text(one, "api-address"),
-    text(one, "status"),
+    one.id,
+    one["api-address"],
+    one.status,
     ownerRole(one),
-    ...["handlers", "pending", "sending"].map((key) => String(one[key] ?? "?")),
+    ...[one.handlers, one.pending, one.sending].map((count) => count ?? "?"),
   ]);
   report(context, found, tableLines(headers, rows));
 }
 
-function ownerRole({ home, acting }: JsonRecord): string {
+function ownerRole({ home, acting }: TopicOwner): string {
   if (acting !== true) return "gone";
   return home === true ? "acting" : "stand-in";
 }

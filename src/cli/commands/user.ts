@@ -1,6 +1,6 @@
 /** `user`: manages API users and their permissions. Not in upstream. */
 
-import { type JsonRecord, pathPart, text } from "../api-client/api.ts";
+import type { UserBody } from "#api/users.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, string } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -61,12 +61,14 @@ function requireName({ rest: [name, ...more] }: Parsed): readonly [name: string,
 async function addUser(args: Parsed<typeof USER_ARGS>, context: CommandContext): Promise<void> {
   const [name, extra] = requireName(args);
   if (extra !== undefined) throw new UsageError(`unexpected argument ${extra}`);
-  await context.api.post("/users", { name, type: "normal", ...bodyOf(args, context) });
+  await context.api.call("POST /users", {
+    body: { name, type: "normal", ...bodyOf(args, context) },
+  });
 }
 
 async function removeUser(args: Parsed, { api }: CommandContext): Promise<void> {
   const [name] = requireName(args);
-  await api.delete(`/users/${pathPart(name)}`);
+  await api.call("DELETE /users/:name", { params: { name } });
 }
 
 /** Adds the positionals to `-permissions`, or to the user's current permissions. */
@@ -74,14 +76,16 @@ async function grant(args: Parsed<typeof USER_ARGS>, context: CommandContext): P
   const { api } = context;
   const [name, ...added] = requireName(args);
   const body = bodyOf(args, context);
-  const path = `/users/${pathPart(name)}`;
-  if (added.length === 0) return void (await api.patch(path, body));
-  const { permissions = (await api.get(path))["permissions"] } = body;
-  const existing = Array.isArray(permissions) ? permissions : [];
-  await api.patch(path, { ...body, permissions: [...existing, ...added] });
+  const params = { name };
+  if (added.length > 0) {
+    const existing =
+      body.permissions ?? (await api.call("GET /users/:name", { params })).permissions;
+    body.permissions = [...(existing ?? []), ...added];
+  }
+  await api.call("PATCH /users/:name", { params, body });
 }
 
-function bodyOf(args: Parsed<typeof USER_ARGS>, { environment }: CommandContext): JsonRecord {
+function bodyOf(args: Parsed<typeof USER_ARGS>, { environment }: CommandContext): UserBody {
   const password = args.password ?? environment.variables["KAPACITOR_USER_PASSWORD"];
   const admin = args.admin;
   const permissions = args.permissions;
@@ -95,17 +99,13 @@ function bodyOf(args: Parsed<typeof USER_ARGS>, { environment }: CommandContext)
 async function listUsers(args: Parsed, context: CommandContext): Promise<void> {
   const { api } = context;
   const [pattern = ""] = args.rest;
-  const rows = await api.list("/users", "users", { pattern });
+  const rows = await api.list("users", { pattern });
   const width = columnWidth(
-    rows.map((row) => text(row, "name")),
+    rows.map((row) => row.name),
     4,
   );
   const line = (name: string, type: string, permissions: string): string =>
     `${left(name, width)}${left(type, 10)}${permissions}`;
-  const table = rows.map((row) => {
-    const permissions = row["permissions"];
-    const shown = Array.isArray(permissions) ? permissions.join(",") : "";
-    return line(text(row, "name"), text(row, "type"), shown);
-  });
+  const table = rows.map((row) => line(row.name, row.type ?? "", row.permissions?.join(",") ?? ""));
   report(context, { users: rows }, [line("Name", "Type", "Permissions"), ...table]);
 }

@@ -1,6 +1,5 @@
 /** `watch`: live logs of one task. */
 
-import { pathPart } from "../api-client/api.ts";
 import { streamLogs } from "../api-client/log-stream.ts";
 import { positional } from "../arguments/definitions.ts";
 import type { Command } from "../command.ts";
@@ -17,7 +16,7 @@ export const watch: Command = command({
   async run({ rest }, context) {
     const [task, ...pairs] = rest;
     if (task === undefined) throw new Error("must provide task ID.");
-    if ((await context.api.find(`/tasks/${pathPart(task)}`, { fields: "id" })) === undefined)
+    if ((await context.api.find("GET /tasks/:id", { params: { id: task } })) === undefined)
       await printWarning(context.environment, `task ${task} does not exist on this server yet`);
     await streamLogs([`task=${task}`, ...pairs], context);
   },

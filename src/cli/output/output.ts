@@ -4,10 +4,9 @@
  * Widths count code points, like Go's printf.
  */
 
+import type { ListedTask } from "#api/tasks.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import type { Dbrp } from "#model/dbrp.ts";
 import { formatDbrp } from "#model/dbrp.ts";
-import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { CommandContext } from "../command.ts";
 import { escapeCell, escapeControls } from "./escape-controls.ts";
 import { type Colour, hasColour, paint } from "./messages.ts";
@@ -15,7 +14,7 @@ import { type Colour, hasColour, paint } from "./messages.ts";
 /** Prints a command's result, as table lines or as JSON. */
 export function report(
   { environment, output, dryRun }: CommandContext,
-  json: JsonRecord,
+  json: object,
   lines: readonly string[],
   /** Colours of highlighted lines, by index. */
   highlights: ReadonlyMap<number, Colour> = new Map(),
@@ -37,7 +36,7 @@ export function report(
   environment.out(shown.join(""));
 }
 
-export function jsonText(value: JsonRecord): string {
+export function jsonText(value: object): string {
   return `${encodeJson(value, JSON_INDENT)}\n`;
 }
 
@@ -60,20 +59,16 @@ export function columnWidth(cells: readonly string[], minWidth: number): number 
   return cells.reduce((width, cell) => Math.max(width, [...escapeCell(cell)].length), minWidth) + 1;
 }
 
-export function formatDbrps(row: JsonRecord): string {
-  const dbrps: Dbrp[] = records(row, "dbrps").map((each) => ({
-    db: text(each, "db"),
-    rp: text(each, "rp"),
-  }));
-  return `[${dbrps.map(formatDbrp).join(" ")}]`;
+export function formatDbrps({ dbrps }: ListedTask): string {
+  return `[${(dbrps ?? []).map(formatDbrp).join(" ")}]`;
 }
 
 /** The members that run a task: their API addresses for a cluster task, `local` for any other. */
-export function formatMembers(task: JsonRecord): string {
-  if (task["members"] === undefined) return "local";
-  const addresses = records(task, "members").map((each) => text(each, "api-address"));
+export function formatMembers(task: ListedTask): string {
+  if (task.members === undefined) return "local";
+  const addresses = task.members.map((each) => each["api-address"]);
   const members = addresses.length === 0 ? "none" : addresses.join(" ");
-  return task["cluster"] === true ? members : `local, overriding the cluster task on ${members}`;
+  return task.cluster === true ? members : `local, overriding the cluster task on ${members}`;
 }
 
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];

@@ -2,14 +2,8 @@
  * Summarizes a task's errors. A task can be enabled and executing and still fail on every point.
  */
 
-import {
-  type ApiClient,
-  type JsonRecord,
-  pathPart,
-  record,
-  records,
-  text,
-} from "../api-client/api.ts";
+import type { ListedTask, TaskErrors } from "#api/tasks.ts";
+import type { ApiClient } from "../api-client/api.ts";
 
 export interface TaskHealth {
   /** Empty when nothing is wrong. */
@@ -19,26 +13,26 @@ export interface TaskHealth {
 }
 
 /** `task` must include `stats`. Error messages are fetched only if the task has errors. */
-export async function fetchTaskHealth(task: JsonRecord, api: ApiClient): Promise<TaskHealth> {
+export async function fetchTaskHealth(task: ListedTask, api: ApiClient): Promise<TaskHealth> {
   if (taskHealthOf(task).text === "") return taskHealthOf(task);
   // Older members do not know the route.
-  return taskHealthOf(task, await api.find(`/task-errors/${pathPart(text(task, "id"))}`));
+  return taskHealthOf(task, await api.find("GET /task-errors/:id", { params: { id: task.id } }));
 }
 
 /** Why a running task has received no points. Empty if the server cannot tell. */
-export async function fetchNoDataReason(task: JsonRecord, api: ApiClient): Promise<string> {
-  const nodes = Object.values(record(record(task["stats"] ?? {})["node-stats"] ?? {})).map(record);
-  const isEmpty = nodes.length > 0 && nodes.every((node) => Number(node["collected"] ?? 0) === 0);
-  if (task["executing"] !== true || !isEmpty) return "";
-  return text((await api.find(`/task-errors/${pathPart(text(task, "id"))}`)) ?? {}, "empty");
+export async function fetchNoDataReason(task: ListedTask, api: ApiClient): Promise<string> {
+  const nodes = Object.values(task.stats?.["node-stats"] ?? {});
+  const isEmpty = nodes.length > 0 && nodes.every((node) => !node["collected"]);
+  if (task.executing !== true || !isEmpty) return "";
+  return (await api.find("GET /task-errors/:id", { params: { id: task.id } }))?.empty ?? "";
 }
 
 /** `task` must include `error` and `stats`. `reasons` holds the last error of each node. */
-export function taskHealthOf(task: JsonRecord, reasons: JsonRecord = {}): TaskHealth {
-  const error = text(task, "error");
+export function taskHealthOf(task: ListedTask, reasons?: TaskErrors): TaskHealth {
+  const { error = "" } = task;
   if (error !== "") return { text: error, isFailing: true };
-  const nodes = Object.values(record(record(task["stats"] ?? {})["node-stats"] ?? {})).map(record);
-  const count = (node: JsonRecord, name: string): number => Number(node[name] ?? 0);
+  const nodes = Object.values(task.stats?.["node-stats"] ?? {});
+  const count = (node: Readonly<Record<string, number>>, name: string): number => node[name] ?? 0;
   const errors = nodes.reduce((sum, node) => sum + count(node, "errors"), 0);
   if (errors === 0) return { text: "", isFailing: false };
   // Skip query nodes, which collect no points. An unreachable database shows in the task's error.
@@ -49,10 +43,7 @@ export function taskHealthOf(task: JsonRecord, reasons: JsonRecord = {}): TaskHe
       count(node, "batches_queried") === 0,
   );
   const countText = `${errors}${isFailing ? ", on every point" : ""}`;
-  const worst = records(reasons, "nodes")
-    .toSorted((a, b) => count(b, "errors") - count(a, "errors"))
-    .at(0);
-  const last =
-    worst === undefined ? "" : `; last: ${text(worst, "node")}: ${text(worst, "message")}`;
+  const worst = reasons?.nodes.toSorted((a, b) => b.errors - a.errors).at(0);
+  const last = worst === undefined ? "" : `; last: ${worst.node}: ${worst.message}`;
   return { text: countText + last, isFailing };
 }

@@ -1,7 +1,6 @@
 /** Formats script errors as compilers do, so that editors can jump to them. */
 
 import type { TickError } from "#tick/diagnostic.ts";
-import type { JsonRecord } from "../api-client/api.ts";
 
 /** `at` is missing if the file could not be read. */
 export interface FileDiagnostic {
@@ -23,11 +22,11 @@ export function formatDiagnosticLine({ file, message, at }: FileDiagnostic): str
 }
 
 /** The diagnostic line, followed by the source line, a caret and a hint. */
-export function formatDiagnostic(fault: FileDiagnostic): string {
-  const block = fault.at?.caretBlock() ?? "";
-  return `${formatDiagnosticLine(fault)}\n${block === "" ? "" : `${block}\n`}`;
+export function formatDiagnostic(diagnostic: FileDiagnostic): string {
+  const block = diagnostic.at?.caretBlock() ?? "";
+  return `${formatDiagnosticLine(diagnostic)}\n${block === "" ? "" : `${block}\n`}`;
 }
 
-export function diagnosticJson({ file, message, at }: FileDiagnostic): JsonRecord {
+export function diagnosticJson({ file, message, at }: FileDiagnostic): object {
   return { file, line: at?.line, char: at?.char, message, source: at?.sourceLine, hint: at?.hint };
 }

@@ -2,7 +2,6 @@
 
 import { TickError } from "#tick/diagnostic.ts";
 import { formatScript } from "#tick/syntax/format.ts";
-import type { JsonRecord } from "../api-client/api.ts";
 import type { CommandContext } from "../command.ts";
 import type { FmtArgs } from "../commands/fmt.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
@@ -22,15 +21,17 @@ export async function formatFiles(args: FmtArgs, context: CommandContext): Promi
   if (args.w && paths.includes(STDIN)) {
     throw new UsageError("cannot use -w with standard input");
   }
-  const done: JsonRecord[] = [];
+  const done: object[] = [];
   let hasErrors = false;
   for await (const file of scriptFiles(paths, environment)) {
     const formatted = formatOne(file);
-    if (formatted.kind === "fault") {
+    if (formatted.kind === "invalid") {
       hasErrors = true;
-      const { fault } = formatted;
+      const { diagnostic } = formatted;
       environment.err(
-        output === "json" ? errorLine(formatDiagnosticLine(fault)) : formatDiagnostic(fault),
+        output === "json"
+          ? errorLine(formatDiagnosticLine(diagnostic))
+          : formatDiagnostic(diagnostic),
       );
       continue;
     }
@@ -57,15 +58,15 @@ interface Formatted {
   readonly changed: boolean;
 }
 
-function formatOne(file: ScriptFile): Formatted | { kind: "fault"; fault: FileDiagnostic } {
+function formatOne(file: ScriptFile): Formatted | { kind: "invalid"; diagnostic: FileDiagnostic } {
   if (file.kind === "unreadable") {
-    return { kind: "fault", fault: { file: file.name, message: file.error } };
+    return { kind: "invalid", diagnostic: { file: file.name, message: file.error } };
   }
   try {
     const text = formatScript(file.text);
     return { kind: "formatted", text, changed: text !== file.text };
   } catch (error) {
     if (!(error instanceof TickError)) throw error;
-    return { kind: "fault", fault: fileDiagnostic(file.name, error) };
+    return { kind: "invalid", diagnostic: fileDiagnostic(file.name, error) };
   }
 }

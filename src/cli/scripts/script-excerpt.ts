@@ -19,7 +19,7 @@ export async function excerptOf(script: LocalScript, serverError: string): Promi
   const vars = readableVars(script.vars);
   const { text, template } = script;
   const diagnostics = validateScript(text, { environment: offlineEnvironment(), template, vars });
-  const known = diagnostics.find((fault) => fault.message === message);
+  const known = diagnostics.find((diagnostic) => diagnostic.message === message);
   return (known ?? positioned(text, message))?.caretBlock() ?? "";
 }
 

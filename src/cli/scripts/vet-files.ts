@@ -1,7 +1,6 @@
 /** Checks script files for the errors that the server would report. */
 
-import { Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
+import type { Udf } from "#api/scripts.ts";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
@@ -25,22 +24,22 @@ export async function vetFiles(args: VetArgs, context: CommandContext): Promise<
   const { environment } = context;
   const paths = args.rest;
   const named = args.udf.map(namedUdf);
-  const known = args.ask ? udfsOf(await context.api.get("/udfs")) : [];
+  const known = args.ask ? (await context.api.call("GET /udfs")).udfs.map(knownUdf) : [];
   const { offlineEnvironment } = await import("#daemon/offline/offline.ts");
   const language = offlineEnvironment(named, known);
-  const faults: FileDiagnostic[] = [];
+  const diagnostics: FileDiagnostic[] = [];
   const warnings: string[] = [];
   for await (const file of scriptFiles(paths, environment)) {
     const found = vetOne(file, language);
-    faults.push(...found);
+    diagnostics.push(...found);
     if (found.length === 0 && file.kind === "script") warnings.push(...warningsIn(file, language));
   }
-  const lines = await Promise.all(faults.map(lineOf));
-  report(context, { faults: faults.map(diagnosticJson) }, lines);
+  const lines = await Promise.all(diagnostics.map(lineOf));
+  report(context, { faults: diagnostics.map(diagnosticJson) }, lines);
   // Warnings may be intentional, so they do not affect the exit code.
   if (context.output === "table")
     for (const warning of warnings) await printWarning(environment, warning);
-  if (faults.length > 0) throw new ProblemsFound();
+  if (diagnostics.length > 0) throw new ProblemsFound();
 }
 
 function warningsIn(
@@ -57,33 +56,18 @@ function namedUdf(text: string): NamedUdf {
   throw new UsageError(`-udf must be NAME, NAME=stream or NAME=batch, not ${JSON.stringify(text)}`);
 }
 
-const isProvided = (word: string): word is NamedUdf["provides"] =>
-  ["stream", "batch", "same"].includes(word);
+const isProvided = (value: string): value is NamedUdf["provides"] =>
+  ["stream", "batch", "same"].includes(value);
 
-function udfsOf(response: unknown): readonly KnownUdf[] {
-  const read = Value.Parse(Udfs, response);
-  return read.udfs.map((udf) => ({ ...udf, options: new Map(Object.entries(udf.options)) }));
-}
-
-const Edge = Type.Union([Type.Literal("stream"), Type.Literal("batch")]);
-const Argument = Type.Union(
-  (["bool", "int", "float", "string", "duration"] as const).map((type) => Type.Literal(type)),
-);
-const Udfs = Type.Object({
-  udfs: Type.Array(
-    Type.Object({
-      name: Type.String(),
-      wants: Edge,
-      provides: Edge,
-      options: Type.Record(Type.String(), Type.Array(Argument)),
-    }),
-  ),
+const knownUdf = (udf: Udf): KnownUdf => ({
+  ...udf,
+  options: new Map(Object.entries(udf.options)),
 });
 
 /** Formats a diagnostic, with a pointer to the relevant help topic. */
-async function lineOf(fault: FileDiagnostic): Promise<string> {
-  const text = formatDiagnostic(fault).slice(0, -1);
-  const command = await manualCommandFor(fault.message);
+async function lineOf(diagnostic: FileDiagnostic): Promise<string> {
+  const text = formatDiagnostic(diagnostic).slice(0, -1);
+  const command = await manualCommandFor(diagnostic.message);
   return command === undefined ? text : `${text}\n  manual: ${command}`;
 }
 
@@ -91,7 +75,7 @@ function vetOne(file: ScriptFile, environment: TickEnvironment): readonly FileDi
   if (file.kind === "unreadable") return [{ file: file.name, message: file.error }];
   const template = hasOpenVars(file.text);
   const options = { environment, template };
-  const faults = validateScript(file.text, options);
-  const all = faults.length > 0 ? faults : lintScript(file.text, options);
-  return all.map((fault) => fileDiagnostic(file.name, fault));
+  const diagnostics = validateScript(file.text, options);
+  const all = diagnostics.length > 0 ? diagnostics : lintScript(file.text, options);
+  return all.map((diagnostic) => fileDiagnostic(file.name, diagnostic));
 }

@@ -43,7 +43,6 @@ import { rotaFindings } from "#health/doctor/rota-findings.ts";
 import type { HealthReporter } from "#health/health-reporter.ts";
 import type { MemberWatch } from "#health/member-watch.ts";
 import type { Statistic } from "#http/services.ts";
-import { JOIN_TOKEN_REQUIRED } from "#lib/api-error-texts.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
@@ -273,12 +272,20 @@ function loadMembership(
       await untilEqual(parts(), member);
       checkCapabilities(parts(), member, defined);
     },
-    rejectJoin: (token) => (joinTokens.consume(token) ? undefined : TOKEN_NEEDED),
+    rejectJoin: (token) => {
+      if (joinTokens.consume(token)) return undefined;
+      return token === undefined ? TOKEN_NEEDED : TOKEN_REJECTED;
+    },
   });
 }
 
+/** Lists the possible causes, so that the response reveals nothing about the token. */
+const TOKEN_REJECTED =
+  "the token was rejected because it belongs to another member, has expired or was already used. " +
+  "Create a new one: kapacitorctl member token -url http://USER:PASSWORD@NEW_MEMBER:9092";
+
 const TOKEN_NEEDED =
-  `its API requires authentication, so it ${JOIN_TOKEN_REQUIRED}: ` +
+  "its API requires authentication, so it joins only with a token: " +
   "run `kapacitorctl member token` against it and give " +
   "the token to `member add … -token`; or set [cluster] encryption-keys on all members";
 

@@ -138,11 +138,11 @@ describe("the client", () => {
       port: 0,
       fetch(request) {
         seen.push({ headers: new Headers(request.headers), url: new URL(request.url) });
-        return new Response("{}");
+        return Response.json({ tasks: [] });
       },
     });
     const url = template.replace("HOST", `127.0.0.1:${server.port}`);
-    await new ApiClient({ url, skipVerify: false }).get("/tasks", { limit: "1" });
+    await new ApiClient({ url, skipVerify: false }).call("GET /tasks", { query: { limit: 1 } });
     await server.stop(true);
     const [request] = seen;
     expect(request?.headers.get("authorization") ?? null).toBe(authorization);
@@ -164,7 +164,9 @@ describe("the client", () => {
     const url = `http://127.0.0.1:${server.port}`;
     await server.stop(true);
     const client = new ApiClient({ url, skipVerify: false });
-    await expect(client.get("/tasks")).rejects.toThrow(`cannot reach ${url}: connection refused`);
+    await expect(client.call("GET /tasks")).rejects.toThrow(
+      `cannot reach ${url}: connection refused`,
+    );
   });
 
   test("a mix-up of http and https is explained", async () => {
@@ -173,7 +175,7 @@ describe("the client", () => {
     const [plain, secured] = [Bun.serve(options), Bun.serve({ ...options, tls })];
     const asked = async (url: string): Promise<string> => {
       const client = new ApiClient({ url, skipVerify: false });
-      return client.get("/tasks").then(String, String);
+      return client.call("GET /tasks").then(String, String);
     };
     try {
       const [first, second] = [`127.0.0.1:${secured.port}`, `127.0.0.1:${plain.port}`];
@@ -191,7 +193,7 @@ describe("the client", () => {
     const client = new ApiClient({ url: "http://quiet", skipVerify: false });
     const said: string[] = [];
     const { signal } = new AbortController();
-    await client.stream("/logs", { query: {}, signal }, (text) => said.push(text));
+    await client.stream("/logs", { signal }, (text) => said.push(text));
     expect(said).toEqual(["a line"]);
     expect(asked.mock.calls[0]?.[1]).toMatchObject({ timeout: false });
     asked.mockRestore();
@@ -202,11 +204,49 @@ describe("the client", () => {
     const server = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: answer });
     const client = new ApiClient({ url: `http://127.0.0.1:${server.port}`, skipVerify: false });
     try {
-      await expect(client.get("/tasks")).rejects.toThrow(
+      await expect(client.call("GET /tasks")).rejects.toThrow(
         "invalid response: code 502: body: <html>",
       );
     } finally {
       await server.stop(true);
     }
+  });
+});
+
+describe("another kind of server", () => {
+  async function against(respond: () => Response, line: string) {
+    const server = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: respond });
+    const url = `http://127.0.0.1:${server.port}`;
+    const ran = await runCli(["kapacitor", ...line.split(" ")], { url });
+    await server.stop(true);
+    return { ...ran, err: ran.err.replace(url, "URL") };
+  }
+  const LINES = ["show t", "alert list", "member list", "silence list", "stats general", "oncall"];
+  const BODIES = [
+    "<html>",
+    "",
+    "[]",
+    "null",
+    '{"status": 1, "events": 1, "members": 1, "silences": 1, "rotas": 1}',
+  ];
+
+  test.each([...LINES, "list tasks"])("%s gets a clear error", async (line) => {
+    const isChecked = ["show t", "stats general"].includes(line);
+    for (const body of isChecked ? [...BODIES.slice(0, -1), "{}"] : [...BODIES, "{}"]) {
+      const { out, err, code } = await against(() => new Response(body), line);
+      expect([out, code]).toEqual(["", 3]);
+      expect(err).toMatch(
+        /^Error: invalid response: .*; is URL a compatible Kapacitor server\?\n$/,
+      );
+    }
+  });
+
+  test.each([
+    ["list topics", { link: {}, topics: null }, "ID"],
+    ["list service-tests", { link: {}, services: null }, "Service Name"],
+    ["list templates", { templates: [{ id: "t", type: "stream", vars: null }] }, "ID"],
+  ])("%s accepts upstream's null for an empty list", async (line, body, header) => {
+    const { out, err } = await against(() => Response.json(body), line);
+    expect([out.slice(0, header.length), err]).toEqual([header, ""]);
   });
 });
