@@ -107,8 +107,8 @@ export const GROUP_TIME_MAX_MS = 60 * 60 * 1000;
 export const GROUP_GATHER_MS = 100;
 
 /**
- * Maximum deleted topics, and alerts per topic, that are tracked to be sent again if their task is
- * redefined.
+ * Maximum deleted topics, and alerts per topic, that are remembered. Their alerts are sent again if
+ * the task is redefined.
  */
 export const DELETED_TASK_ALERTS_MAX = 1_000;
 
@@ -367,21 +367,26 @@ export const FORMER_RECEIVER_BATCH = 20;
 export const RECONCILE_SLICE = 1_000;
 /** The time between two sweeps of the notification log, ms. */
 export const SWEEP_INTERVAL_MS = 60_000;
-/** Outcomes are collected for this long before they are written, ms. A kill may repeat them. */
+/**
+ * Outcomes are buffered for this long before they are written. After a crash, the notifications of
+ * unwritten outcomes may be sent again.
+ */
 export const LOG_WRITE_DELAY_MS = 5;
 /** Writes that the disk refused are retried after this time, ms. */
 export const DISK_RETRY_MS = 1_000;
-/** A repeat that another owner finds due may be this early, ms. */
+/** Tolerance for clock differences: a repeat that another owner considers due may be this early. */
 export const TIMER_TOLERANCE_MS = 2_000;
-/** Beyond this difference, another member's time of a notification is not believed, ms. */
+/** Another member's timestamp of a notification is ignored if it is off by more than this. */
 export const CLOCK_SKEW_MS = 60_000;
 /** An event that has been queued for this long is checked for inhibition again, ms. */
 export const INHIBIT_QUEUED_AFTER_MS = 15_000;
-/** A shorter request cannot be overtaken by another member's next one, ms. */
+/** Requests that finish faster than this cannot overlap with another member's next request. */
 export const OVERLAP_MIN_MS = 1_000;
-/** After overlapping requests of two members, the other's outcome is known within this time, ms. */
+/** How long it takes to learn another member's outcome after two requests have overlapped. */
 export const OVERLAP_CHECK_MS = 2_000;
 /** The shortest time between two refreshes of an alert, ms. */
 export const REFRESH_MIN_MS = 1_000;
-/** With `persist-topics = false`, timers wait this long after a start for their alerts, ms. */
+/**
+ * With `persist-topics = false`, how long after startup timers wait for their alerts to fire again.
+ */
 export const STATELESS_RECORD_KEPT_MS = 60 * 60 * 1000;

@@ -55,15 +55,18 @@ export interface Ownership {
   isShared(topic: string): boolean;
   /** True if this member is the first in line to send for the topic. */
   isFirstOwner(topic: string): boolean;
-  /** False while this member is still learning what others have sent for the topic. */
+  /** False while this member is still syncing the topic's notification log from other members. */
   isReady(topic: string): boolean;
   /** Changes whenever the owners of a topic may have changed. */
   readonly epoch: number;
   /** The total time for which this process was paused, ms. */
   readonly stalledMs: number;
-  /** Do all live members have the notification log? */
+  /** True if all live members run a release that has the notification log. */
   peersKeepLog(): boolean;
-  /** Ends the send that was started with this ticket. The next owner tries a failed one at once. */
+  /**
+   * Reports the result of the send with this ticket. After a failure, the next owner tries
+   * immediately.
+   */
   sendFinished(ticket: number, result: SendResult): void;
   /**
    * Resolves when every event published so far is on disk here or at another live owner. Rejects if
@@ -76,8 +79,9 @@ export interface Ownership {
   /** Makes one handler send a queued event, unless it has sent that or a newer one. */
   sendDeferred(event: AlertEvent, handlerId: string): void;
   /**
-   * Gives one handler a turn to send, with a key after `since` and after its last completion.
-   * Owners that ask for the same notification choose the same key, so it is sent once.
+   * Requests another notification from one handler. Its key is later than `since` and than the
+   * handler's last completion. All owners that request the same notification derive the same key,
+   * so it is sent only once.
    */
   resend(event: AlertEvent, handlerId: string, since: Time): void;
   /** The newest completion of an alert ID at a handler, on any member. */
@@ -88,7 +92,7 @@ export interface Ownership {
   holds(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): boolean;
 }
 
-/** Identifies an event among those of its ID. */
+/** Identifies one event of an alert. */
 export interface EventPosition {
   readonly time: Time;
   readonly level: Level;
@@ -96,7 +100,9 @@ export interface EventPosition {
 
 /** A notification that a receiver has accepted. */
 export interface Sent {
-  /** Orders the notifications of an alert ID: the time in the key under which it was sent. */
+  /**
+   * The timestamp in the notification's deduplication key, which orders an alert's notifications.
+   */
   readonly key: Time;
   /** The time and level of its event. */
   readonly time: Time;
@@ -107,7 +113,7 @@ export interface Sent {
   readonly atMs: number;
   /** The handler's `receiverKey`; empty if unknown. */
   readonly receiver: string;
-  /** The level of the group's message that contained it. */
+  /** For a grouped notification: the level of the whole group. */
   readonly groupLevel?: Level;
 }
 
@@ -118,16 +124,21 @@ export interface LogEntry {
   readonly sent: Sent | undefined;
 }
 
-/** A handler has finished all events up to this one. Without `entry`, it has sent this event. */
+/**
+ * Records that a handler has finished all events up to this position. If `entry` is absent, the
+ * handler has sent this event.
+ */
 export interface Completion extends EventPosition {
   readonly entry?: LogEntry | undefined;
 }
 
 /** How a send ended on this member. */
 export type SendResult =
-  /** Sent, or not due any more. `newest` is a later event that is finished with it. */
+  /**
+   * The notification was sent, or is no longer due. `newest` is a later event that it also covers.
+   */
   | { readonly kind: "done"; readonly newest?: EventPosition; readonly entry?: LogEntry }
-  /** `deferred`: it must not be sent now, by any owner. */
+  /** `deferred` means that no owner may send the notification now. */
   | { readonly kind: "failed" | "refused" | "deferred" };
 
 /**
@@ -203,8 +214,8 @@ export interface EventSink {
   /** Reports that other owners had this event first, and may have sent it. */
   takenOver(event: AlertEvent): void;
   /**
-   * It is this member's turn to send. Ends in exactly one `Ownership.sendFinished`. `mayBeSent`:
-   * another owner may have made a request without learning its outcome.
+   * Sends the notification from this member, and calls `Ownership.sendFinished` exactly once.
+   * `mayBeSent` is true if another owner may have made a request whose outcome is unknown.
    */
   send(ticket: number, event: AlertEvent, handlerId: string, mayBeSent: boolean): void;
   /**
@@ -219,11 +230,11 @@ export interface EventSink {
    */
   adoptRate(topic: string, handlerId: string, pace: ReceiverRate): void;
   /**
-   * Called on every owner when a handler's notification has ended. `by`: the other member that sent
-   * it.
+   * Called on every owner when a handler's notification has ended. `by` is set if another member
+   * sent it.
    */
   ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void;
-  /** Another member has a newer completion. `isLive`: it has just happened. */
+  /** Reports a newer completion from another member. `isLive` is true if it has just happened. */
   learned(
     key: { readonly topic: string; readonly id: string; readonly handler: string },
     completion: Completion,
@@ -256,7 +267,7 @@ export interface TopicStore {
   deleteTopic(topic: string, isKept?: (state: EventState) => boolean): Promise<void>;
   /** Deletes up to `RECOVERED_AT_ONCE` states of a topic. */
   forget(topic: string, ids: readonly string[]): void;
-  /** Passes the states that wait for their commit to the database. */
+  /** Passes the buffered states to the database. */
   flush?(): void;
   /** Writes all buffered states. */
   close(): void;
@@ -319,7 +330,7 @@ export interface TopicStates extends Topics {
 export interface OtherTopics {
   /** True if the topic is replicated to other members. */
   isShared(topic: string): boolean;
-  /** Returns the time before which all members have all our recoveries, in monotonic ms. */
+  /** Returns a time, in monotonic ms, such that all members know of our recoveries before it. */
   knownUntil(): number;
 }
 
@@ -424,7 +435,7 @@ export interface HandlerIssue {
 /** The state of one member's notification log. */
 export interface DeliveryAudit {
   readonly records: number;
-  /** Notifications that were due although nothing was about to send them. They are sent now. */
+  /** Notifications that were due but not scheduled. The audit schedules them. */
   readonly overdue: number;
   /** Notifications that wait for a silence, an inhibition, or a receiver that rejects them. */
   readonly deferred: number;
@@ -443,11 +454,14 @@ export interface DeliveryReports {
    * trace.
    */
   timeline(topic: string, id: string): AlertTimeline | undefined;
-  /** All attached handlers, inline ones too, or those of one topic. */
+  /**
+   * Returns the reports of all attached handlers, including inline ones, or of one topic's
+   * handlers.
+   */
   handlerReports(topic?: string): readonly HandlerReport[];
   /** The reasons why events of a handler wait, with the number of events for each. */
   waits(topic: string, id: string): readonly Wait[];
-  /** All attached handlers, inline ones too. */
+  /** Returns the health of all attached handlers, including inline ones. */
   handlerHealth(): readonly HandlerHealth[];
   /** The number of receivers to which the handlers of a topic send. */
   receivers(topic: string): number;

@@ -9,7 +9,10 @@ export const SUPERSEDED = "superseded";
 /** Followed by the silence's ID. */
 export const SILENCE_PREFIX = "silence ";
 
-/** The reason of a step on an owner that did not have to send. The API and the UI show it as sent. */
+/**
+ * The reason of a step on an owner that did not have to send. The API and the web UI show the
+ * notification as sent.
+ */
 export const SENT_ELSEWHERE = `${ANOTHER_OWNER} has sent it`;
 
 export type ReasonCode = "sent-elsewhere" | "other-owner" | "superseded";

@@ -27,7 +27,7 @@ export interface Waiting {
   readonly nextMs?: number | undefined;
 }
 
-/** Counts by reason, in the order above. */
+/** Counts waiting events by reason, in the order of `WAIT_REASONS`. */
 export function countWaits(waits: Iterable<Waiting>): readonly Wait[] {
   const counts = new Map<WaitReason, { events: number; nextMs: number }>();
   for (const { reason, nextMs = Number.POSITIVE_INFINITY } of waits) {

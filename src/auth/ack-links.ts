@@ -240,7 +240,7 @@ function numberOf(letters: string): number {
   return value;
 }
 
-/** Loaded when it is first needed, because a start would take a millisecond longer. */
+/** Loads zlib lazily, which saves a millisecond at startup. */
 function zlib() {
   return process.getBuiltinModule("node:zlib");
 }

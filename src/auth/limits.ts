@@ -36,7 +36,10 @@ export const FAILED_LOGINS_MAX = 10_000;
 /** Longest bearer token, characters. */
 export const BEARER_LENGTH_MAX = 16 * 1024;
 
-/** Longest subscription token, characters: a name of an InfluxDB and 64 random bytes in base64. */
+/**
+ * Maximum length of a subscription token, which holds an InfluxDB name and 64 random bytes in
+ * base64.
+ */
 export const SUBSCRIPTION_TOKEN_LENGTH_MAX = 4096;
 
 /** Stored subscription tokens: two for each possible subscription. */

@@ -1,13 +1,14 @@
 /**
- * Notices members that were removed from the cluster, by comparing each view of the members with the one before.
+ * Detects members that were removed from the cluster, by comparing consecutive membership views.
  *
- * A member leaves the list only when an operator removes it; dead members and those that left stay in it. When the
- * cluster ID changes, this member itself went to another cluster, and no member was removed.
+ * A member disappears from the view only when an operator removes it. Dead members and members that
+ * have left stay listed. If the cluster ID changes, this member has switched clusters, and no other
+ * member counts as removed.
  */
 
 import type { ClusterView, Membership, MemberView } from "./ports.ts";
 
-/** Calls `departed` once with every member that is removed from now on, as it was last seen. */
+/** Calls `departed` once for each member that is removed from now on, with its last known view. */
 export function onDeparture(
   membership: Pick<Membership, "view" | "onChange">,
   departed: (member: MemberView) => void,

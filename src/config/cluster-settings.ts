@@ -35,7 +35,7 @@ export interface ClusterSettings {
   readonly apiAdvertise: string;
   readonly roles: readonly string[];
   readonly zone: string;
-  /** Only the options that are set. */
+  /** The membership protocol options that the configuration sets. */
   readonly protocol: {
     readonly gossipMembers?: number;
     readonly gossipIntervalMs?: number;
@@ -50,7 +50,7 @@ export interface ClusterSettings {
   /** 32 bytes each. The first key encrypts. */
   readonly encryptionKeys: readonly Uint8Array[];
   readonly acceptPlain: boolean;
-  /** Files for TLS between members; absent: plain TCP. */
+  /** The TLS files for RPC. If absent, RPC uses plain TCP. */
   readonly rpcTls?: RpcTlsFiles;
   readonly redundancy: number;
   readonly delayPerMemberMs: number;
@@ -144,7 +144,7 @@ export function liveClusterSettings(
   };
 }
 
-/** Milliseconds with fractions. */
+/** Converts nanoseconds to fractional milliseconds. */
 export function milliseconds(duration: DurationNs): number {
   return Number(duration) / 1e6;
 }

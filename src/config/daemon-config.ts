@@ -1,8 +1,8 @@
 /**
  * The whole configuration as one frozen object, typed from the declarations of its sections.
  *
- * Keys are spelled as in the file, so one word finds a setting everywhere: `config.http["bind-address"]`,
- * `config.slack[0]?.url`. Durations are nanoseconds.
+ * Keys are spelled as in the file, so searching for a key finds every use:
+ * `config.http["bind-address"]`, `config.slack[0]?.url`. Durations are nanoseconds.
  */
 
 import type { SectionValue } from "./section.ts";

@@ -9,7 +9,7 @@
 import { type TSchema, Type } from "@sinclair/typebox";
 import type { DurationNs } from "#lib/int64.ts";
 
-/** The kind of a field, by which code reads, prints and overrides it. */
+/** The kind of a field, which determines how it is read, printed and overridden. */
 export type FieldShape =
   | { readonly kind: "text"; readonly numbers?: true }
   | { readonly kind: "flag" }
@@ -26,7 +26,7 @@ export interface Field<T> {
   readonly shape: FieldShape;
   /** The value as users write it in TOML and JSON (durations as text). */
   readonly schema: TSchema;
-  /** Compiled default, used where the configuration says nothing. */
+  /** The built-in default. */
   readonly initial: T;
   /** The default in a list section with a single element. Usually the same as `initial`. */
   readonly lone: T;
@@ -118,7 +118,7 @@ export function flag(initial = false, options: FieldOptions<boolean> = {}): Fiel
   return field({ kind: "flag" }, known, options);
 }
 
-/** Whole numbers within ±2^53. */
+/** An integer field, limited to ±2^53. */
 export function integer(initial = 0, options: NumberOptions = {}): Field<number> {
   const schema = Type.Integer({
     default: initial,
@@ -149,7 +149,7 @@ function rangeText({ min, max }: NumberOptions): string {
   return max === undefined ? "" : ` of at most ${max}`;
 }
 
-/** Go form (`"1m30s"`) or an integer of nanoseconds; the value is nanoseconds. */
+/** A duration field, stored in nanoseconds. It accepts Go's syntax (`"1m30s"`) or an integer. */
 export function duration(initial: DurationNs, options: DurationOptions = {}): Field<DurationNs> {
   const minimum = options.negative === true ? {} : { minimum: 0 };
   const schema = Type.Integer(minimum);
@@ -209,13 +209,13 @@ export function tableMap<F extends Fields>(
   return field({ kind: "table-map", fields }, known, options);
 }
 
-/** The closed object schema of a set of fields. */
+/** Returns an object schema for the fields that rejects unknown keys. */
 export function schemaOf(fields: Fields): TSchema {
   const properties = Object.entries(fields).map(([key, { schema }]) => [key, schema] as const);
   return Type.Partial(Type.Object(Object.fromEntries(properties), { additionalProperties: false }));
 }
 
-/** All defaults (`initial`), zeros, or starting values of lone or added elements. */
+/** Returns one set of defaults for all fields: `initial`, `zero`, `lone` or `added`. */
 export function valuesOf<F extends Fields>(
   fields: F,
   which: "initial" | "lone" | "zero" | "added",

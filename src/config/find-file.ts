@@ -16,16 +16,22 @@ import type { Environment } from "./environment.ts";
 import { CONFIG_FILE_BYTES_MAX } from "./limits.ts";
 import type { ConfigText } from "./read-file.ts";
 
-/** The configuration file of the whole host. */
+/** The system-wide configuration file. */
 export const SYSTEM_FILE = "/etc/kapacitor/kapacitor.conf";
 const NULL_DEVICE = "/dev/null";
 
-/** The user's own directory, also the root of all paths when there is no file. */
+/**
+ * Returns the user's `.kapacitor` directory, which holds all data if there is no configuration
+ * file.
+ */
 export function userRoot(environment: Environment): string {
   return join(environment["HOME"] || homedir(), ".kapacitor");
 }
 
-/** The path to read, or `undefined` for compiled defaults. A path named by flag or variable need not exist. */
+/**
+ * Returns the path to read, or `undefined` to use the defaults. A path from a flag or environment
+ * variable is returned even if it does not exist.
+ */
 export function findConfigFile(
   flag: string | undefined,
   environment: Environment,

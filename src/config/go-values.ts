@@ -1,4 +1,4 @@
-/** Scalars as Go's standard library reads them from text, for environment variables and flags. */
+/** Parses scalars like Go's standard library, for environment variables and flags. */
 
 const TRUE: ReadonlySet<string> = new Set(["1", "t", "T", "TRUE", "true", "True"]);
 const FALSE: ReadonlySet<string> = new Set(["0", "f", "F", "FALSE", "false", "False"]);
@@ -8,7 +8,10 @@ export function parseGoBool(text: string): boolean | undefined {
   return FALSE.has(text) ? false : undefined;
 }
 
-/** Base by prefix: `0x`, `0o` or a leading zero, `0b`; single underscores between digits. Safe integers only. */
+/**
+ * Parses a safe integer. The prefixes `0x`, `0o`, `0` and `0b` select the base, and single
+ * underscores may separate digits.
+ */
 export function parseGoInt(text: string): number | undefined {
   const match =
     /^([+-]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO](?:_?[0-7])+|0(?:_?[0-7])*|[1-9](?:_?[0-9])*)$/.exec(
@@ -22,7 +25,7 @@ export function parseGoInt(text: string): number | undefined {
   return Number.isSafeInteger(value) ? value + 0 : undefined;
 }
 
-/** Decimal floats; infinities and NaN are refused, no setting has a use for them. */
+/** Parses a decimal float. Infinities and NaN are rejected, because no setting needs them. */
 export function parseGoFloat(text: string): number | undefined {
   if (!/^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(text)) return undefined;
   const value = Number(text);
@@ -45,7 +48,10 @@ const INITIALISMS: Readonly<Record<string, string>> = {
   urls: "URLs",
 };
 
-/** `log-enabled` → `LogEnabled`, `https-enabled` → `HTTPSEnabled`: how error texts name a key. */
+/**
+ * Returns the Go field name that error messages use for a key, such as `HTTPSEnabled` for
+ * `https-enabled`.
+ */
 export function goFieldName(key: string): string {
   return key
     .split(/[-_]/)

@@ -44,9 +44,9 @@ export interface ConfigFlags {
 }
 
 export interface LoadOptions {
-  /** Absent: compiled defaults only. */
+  /** If absent, only the built-in defaults apply. */
   readonly file?: ConfigText;
-  /** Directory that paths default into when there is no file: `~/.kapacitor`. */
+  /** The parent directory of default paths if there is no file, usually `~/.kapacitor`. */
   readonly root?: string;
   readonly environment?: Environment;
   readonly flags?: ConfigFlags;
@@ -77,7 +77,7 @@ const DECLARED: { readonly globals: Section; readonly sections: readonly Section
   sections: SECTIONS.map((section) => erased(section)),
 };
 
-/** Resolves and validates; throws `ConfigError` whose message has a line for every mistake. */
+/** Loads and validates the configuration. Throws `ConfigError`, with one line per error. */
 export function loadConfig(options: LoadOptions): LoadedConfig {
   const { file, environment = {} } = options;
   const draft = defaultDraft(DECLARED.globals, DECLARED.sections);
@@ -136,7 +136,7 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   return loaded;
 }
 
-/** Finds features that are switched on but not built: `section [collectd]: the collectd listener is not available yet`. */
+/** Finds features that are enabled but not implemented, and returns an error for each. */
 export function findUnavailable(config: DaemonConfig): readonly ConfigError[] {
   return DECLARED.sections.flatMap((section) => {
     const elements = elementsOf(Reflect.get(config, section.name));

@@ -55,7 +55,7 @@ function propertyOf(value: unknown, key: string): unknown {
   return isTable(value) ? value[key] : undefined;
 }
 
-/** A value on one line; `undefined` for tables and for what is left out. */
+/** Formats a value on one line. Returns `undefined` for tables and omitted values. */
 function scalarText(spec: Field<unknown>, value: unknown): string | undefined {
   switch (spec.shape.kind) {
     case "text":
@@ -118,7 +118,9 @@ function listText(items: readonly unknown[]): string {
   return `[${items.map((item) => stringText(String(item))).join(", ")}]`;
 }
 
-/** A basic string. JSON's escapes are TOML's; DEL must be escaped too. */
+/**
+ * Formats a TOML basic string. TOML accepts JSON's escapes, but also requires DEL to be escaped.
+ */
 function stringText(text: string): string {
   return JSON.stringify(text).replaceAll("\u007f", "\\u007F");
 }

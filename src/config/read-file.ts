@@ -21,16 +21,16 @@ import type { Section } from "./section.ts";
 import { type FilePosition, KeyPositions } from "./toml/locate.ts";
 import { parseToml, type TomlSyntaxError } from "./toml/parse.ts";
 
-/** A configuration under construction: a table, or a list of tables, per section; the top level under "". */
+/** The configuration while it is being loaded, by section name. Top-level keys are under "". */
 export type ConfigDraft = Map<string, Draft | Draft[]>;
 
 export interface ConfigText {
-  /** As the operator named it; shown in errors. */
+  /** The path as the operator gave it, for error messages. */
   readonly path: string;
   readonly text: string;
 }
 
-/** The compiled defaults: one element where a section has a lone default, else none. */
+/** Returns the built-in defaults. A list section starts empty, unless it has a default element. */
 export function defaultDraft(globals: Section, sections: readonly Section[]): ConfigDraft {
   const draft: ConfigDraft = new Map();
   for (const section of [globals, ...sections]) {
@@ -64,7 +64,7 @@ export interface ReadConfig {
   isWritten(path: ConfigPath): boolean;
   /** True if the file sets the key, in any case. The section "" is the top level. */
   hasKey(section: string, key: string): boolean;
-  /** The place of a section, or of one of its keys, in the file. */
+  /** Returns the file position of a section, or of one of its keys. */
   positionOf(path: ConfigPath): FilePosition | undefined;
 }
 
@@ -261,7 +261,10 @@ function withoutRetired(
   return Object.fromEntries(entries.filter(([name]) => knownName(name, retired) === undefined));
 }
 
-/** The values that the keys of a single block replace: the default element where the section has one, else zero values. */
+/**
+ * Returns the defaults for a list section with a single element: its default element, or else zero
+ * values.
+ */
 function lone(section: Section): unknown {
   return valuesOf(section.fields, section.list?.lone === true ? "lone" : "zero");
 }
@@ -313,7 +316,9 @@ function unknownSection(error: FieldError): boolean {
   return error.code === "unknown-section";
 }
 
-/** `[http]`, `[[slack]]`, or `[[slack]] #2` where there are more elements. */
+/**
+ * Formats a section header: `[http]`, `[[slack]]`, or `[[slack]] #2` if there are several elements.
+ */
 function header(section: Section, path: ConfigPath): string {
   if (section.list === undefined || typeof path[1] !== "number") return `[${section.name}]`;
   return `[[${section.name}]]${path[1] > 0 ? ` #${path[1] + 1}` : ""}`;

@@ -14,7 +14,7 @@ export function withProtocols({ http, influxdb }: Sections): readonly InfluxdbCo
   }));
 }
 
-/** One sentence for each subscription that tells InfluxDB to use a protocol that the API rejects. */
+/** Returns a warning for each subscription whose protocol the API would reject. */
 export function protocolMismatches({ http, influxdb }: Sections): readonly string[] {
   return influxdb
     .filter((section) => isMismatch(section, http))

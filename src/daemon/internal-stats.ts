@@ -29,7 +29,7 @@ export interface InternalStatsSettings {
   readonly rp: string;
 }
 
-/** Numbers of the whole daemon. */
+/** Totals for the whole daemon. */
 export interface Overview {
   readonly num_tasks: number;
   readonly num_enabled_tasks: number;
@@ -41,7 +41,9 @@ export interface InternalStatsDeps {
   readonly log: Log;
   readonly engine: {
     take(chunk: SentChunk): Promise<WriteOutcome>;
-    /** The fields of a series that running tasks use; `true` = all, `false` = none. */
+    /**
+     * Returns the fields of a series that running tasks use. `true` means all, and `false` none.
+     */
     wantsOf(series: Series): boolean | readonly string[];
   };
   /** Read on every round, because the cluster ID can change. */
@@ -91,7 +93,7 @@ export class InternalStats {
     await this.#round;
   }
 
-  /** One round now. Never rejects. */
+  /** Writes one round of statistics now. Never rejects. */
   async inject(): Promise<void> {
     const round = this.#inject().catch((error: unknown) =>
       this.#deps.log.error("failed to write statistics", { err: errorMessage(error) }),
@@ -186,7 +188,7 @@ interface Fields {
   readonly fields: readonly FieldValue[];
 }
 
-/** The values that a field can hold; others are left out. */
+/** Converts values to fields, and omits those of unsupported types. */
 function fieldsOf(values: Readonly<Record<string, unknown>>): Fields {
   const names: string[] = [];
   const types: FieldType[] = [];

@@ -1,12 +1,12 @@
 /** The daemon's limits and timeouts. */
 
 /**
- * Log text waiting to be written, bytes. Beyond it lines are dropped and counted: a stuck pipe must
- * not stop alerts.
+ * Maximum buffered log text. Further lines are dropped and counted, so that a blocked pipe cannot
+ * stop alerts.
  */
 export const LOG_BUFFER_BYTES_MAX = 8 * 1024 * 1024;
 
-/** One write to the log file, bytes. */
+/** Maximum size of one write to the log file. */
 export const LOG_CHUNK_BYTES_MAX = 256 * 1024;
 
 /** How long log lines are buffered so that they can be written together, in ms. */
@@ -15,10 +15,10 @@ export const LOG_FLUSH_MS = 10;
 /** The longest time that closing the log waits for a write that hangs, ms. */
 export const LOG_CLOSE_MS = 1000;
 
-/** One value of a log line, UTF-16 units; longer ones are cut and marked with "…". */
+/** Maximum length of a value in a log line. Longer values are truncated and end with "…". */
 export const LOG_VALUE_LENGTH_MAX = 64 * 1024;
 
-/** The longest time for a clean stop, ms; after it the process ends anyway. */
+/** Timeout for a graceful shutdown, after which the process exits anyway. */
 export const STOP_TIME_MAX_MS = 30_000;
 
 /**

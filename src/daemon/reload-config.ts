@@ -18,9 +18,7 @@ export interface ReloadDeps extends LiveDeps {
   /** Throws `ConfigError`. */
   readonly reread: () => LoadedConfig;
   readonly overrides: Pick<ConfigService, "rebase">;
-  /**
-   * Called after each reload with the settings that wait for a restart, also when there are none.
-   */
+  /** Called after each reload with the settings that need a restart, or an empty list. */
   readonly waitForRestart: (settings: readonly string[]) => void;
   /** Called after each reload with the errors in the file, or an empty list. */
   readonly refused: (errors: readonly string[]) => void;

@@ -10,15 +10,15 @@ import type { LogWriter } from "./log/log-writer.ts";
 export interface RunOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** Opened already; closed by the command after the daemon. */
+  /** The open log writer. The command closes it after the daemon has stopped. */
   readonly logWriter: LogWriter;
   /** The file the configuration came from, or undefined for defaults. */
   readonly configPath: string | undefined;
-  /** The configuration read again, as a start would; throws `ConfigError`. */
+  /** Reads the configuration again, as at startup. Throws `ConfigError`. */
   readonly reread: () => LoadedConfig;
   /** True if the user set anything in this section, false if it has only defaults. */
   readonly isConfigured: (section: string) => boolean;
-  /** Addresses that outgoing HTTP must not reach; undefined = no limit. */
+  /** Addresses that outgoing HTTP requests must not reach. If undefined, all are allowed. */
   readonly blockedAddresses: BlockList | undefined;
   /** Alert handler kinds that are rejected. */
   readonly disabledHandlers: ReadonlySet<string>;

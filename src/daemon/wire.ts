@@ -36,10 +36,10 @@ import { openSelfMonitoring } from "./start/self-monitoring.ts";
 import { openSubscriptions, ownAddress, type Subscribing } from "./start/subscriptions.ts";
 import { openTasks, type Tasks } from "./start/tasks.ts";
 
-/** The built parts that `daemon.ts` uses. */
+/** The components that `daemon.ts` uses. */
 export interface Wired {
   readonly subscriptions: Subscriptions;
-  /** Present when `[load]` is enabled; not run yet. */
+  /** Set if `[load]` is enabled. The directory has not been loaded yet. */
   readonly load: LoadDirectory | undefined;
   readonly sideloads: HttpServices["sideloads"];
   readonly overrides: ConfigService;

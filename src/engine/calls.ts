@@ -13,7 +13,7 @@ import type { Expression } from "#tick/syntax/ast.ts";
 
 export type KindOf<K extends TickValue["kind"]> = Extract<TickValue, { readonly kind: K }>;
 
-/** The value at an index, of one kind. */
+/** Returns the argument at an index, which must be of the given kind. */
 export function argument<K extends TickValue["kind"]>(
   args: readonly TickValue[],
   index: number,
@@ -50,7 +50,7 @@ export class Calls {
     return this.#calls.filter((call) => call.name === name).map((call) => call.args);
   }
 
-  /** Name and text of every call that gives two, such as `.tag('dc', 'eu')`. */
+  /** Returns the two string arguments of every call of a property such as `.tag('dc', 'eu')`. */
   pairs(name: string): readonly (readonly [name: string, text: string])[] {
     return this.all(name).map((args) => [
       argument(args, 0, "string").value,

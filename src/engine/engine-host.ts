@@ -58,9 +58,12 @@ import type { Task, TaskBatch } from "./runtime/task.ts";
 import { TaskMaster, type TaskMasterOptions } from "./runtime/task-master.ts";
 
 export interface EngineOptions extends TaskMasterOptions {
-  /** True for replays: no other member raises the same events, so this one sends them by itself. */
+  /**
+   * True for replays. No other member raises the same events, so this member sends them without
+   * coordination.
+   */
   readonly isReplay?: boolean;
-  /** Bounds of what waits; the defaults are in limits.ts. */
+  /** Limits of the write queue. The defaults are in limits.ts. */
   readonly backlogBytesMax?: number;
   readonly backlogWritesMax?: number;
 }
@@ -70,7 +73,7 @@ interface Job {
   readonly chunk: SentChunk | WriteChunk;
   /** The original chunk, including lines that an earlier attempt already processed. */
   readonly sent: SentChunk | WriteChunk;
-  /** Bytes. */
+  /** The size in bytes. */
   readonly size: number;
   readonly resolve: (outcome: WriteOutcome) => void;
   readonly fail: (error: unknown) => void;
@@ -474,7 +477,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     this.#queue.push(job);
   }
 
-  /** One small piece of work; false when nothing is left. */
+  /** Does one unit of work. Returns false if none is left. */
   #step(): boolean {
     const job = this.#queue[this.#head];
     if (job === undefined) return this.#stepLoopback();

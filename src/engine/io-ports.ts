@@ -17,7 +17,9 @@ import type { Series } from "#model/series.ts";
 import type { TickValue } from "#tick/environment.ts";
 import type { BatchBegin } from "./receiver.ts";
 
-/** The configuration has no InfluxDB of this name, or has switched it off; "" = the default one. */
+/**
+ * The named InfluxDB is not configured or is disabled. An empty name means the default InfluxDB.
+ */
 export class UnknownInfluxdb extends Error {
   override name = "UnknownInfluxdb";
 
@@ -36,17 +38,17 @@ export type QueryDimension =
 export interface QuerySpec {
   readonly text: string;
   readonly dimensions: readonly QueryDimension[];
-  /** `undefined`: none given. */
+  /** `undefined` if the script sets no fill. */
   readonly fill: string | number | undefined;
-  /** Name of an InfluxDB; "" = the default one. */
+  /** The name of an InfluxDB, or "" for the default. */
   readonly cluster: string;
 }
 
 export interface FluxSpec {
   readonly text: string;
-  /** Name of an InfluxDB; "" = the default one. */
+  /** The name of an InfluxDB, or "" for the default. */
   readonly cluster: string;
-  /** At most one is not empty. */
+  /** At most one of the organization's name and ID is set. */
   readonly org: string;
   readonly orgId: string;
 }
@@ -54,12 +56,12 @@ export interface FluxSpec {
 /** A PromQL query. */
 export interface PromSpec {
   readonly text: string;
-  /** Name of a `[[prometheus]]`; "" = the default one. */
+  /** The name of a `[[prometheus]]` entry, or "" for the default. */
   readonly cluster: string;
 }
 
 export interface PromRange {
-  /** The moment that the query is about, or the end of the range. */
+  /** The evaluation time, or the end of the range. */
   readonly time: Time;
   /** The number of steps and the step size of a range query. Absent for an instant query. */
   readonly steps?: { readonly count: number; readonly distance: DurationNs };
@@ -78,10 +80,7 @@ export interface QueryStatus {
   readonly remarks: readonly string[];
 }
 
-/**
- * All rows of one series that a query gave; they become a batch. Rows without any value are left
- * out.
- */
+/** One series of a query result, which becomes a batch. Rows without any value are omitted. */
 export interface ResultSeries {
   readonly name: string;
   readonly tags: Readonly<Record<string, string>>;
@@ -89,11 +88,11 @@ export interface ResultSeries {
   readonly size: number;
   /** The latest time of any point; `undefined` without points. */
   readonly latest: Time | undefined;
-  /** Makes the points, in the order of the rows, as they are asked for. */
+  /** Returns a cursor that creates the points lazily, in row order. */
   points(series: Series): PointCursor;
 }
 
-/** Gives one point after the other, then `undefined`. */
+/** Returns the next point, or `undefined` at the end. */
 export interface PointCursor {
   next(): Point | undefined;
 }
@@ -105,7 +104,8 @@ export interface OpenQuery {
   /** Database and retention policy of every source. */
   readonly sources: readonly Dbrp[];
   /**
-   * Runs it for [start, stop). Rejects when it failed; the series taken until then are complete.
+   * Runs the query for [start, stop). If it rejects, the series delivered so far are still
+   * complete.
    */
   run(range: QueryRange, take: TakeSeries, signal: AbortSignal): Promise<void>;
 }
@@ -124,16 +124,15 @@ export interface OpenFluxQuery {
 
 export interface OpenPromQuery {
   /**
-   * Rejects when it failed; the series taken until then are complete. `undefined`: no query was
-   * sent.
+   * If it rejects, the series delivered so far are still complete. Returns `undefined` if no query
+   * was sent.
    */
   run(range: PromRange, take: TakeSeries, signal: AbortSignal): Promise<QueryStatus | undefined>;
 }
 
 export interface BatchSource {
   /**
-   * The longest random delay of a node's queries, ms, so that many tasks do not ask immediately; 0
-   * = off.
+   * Maximum random delay of a node's queries, which spreads the load of many tasks. 0 disables it.
    */
   readonly jitterMs: number;
   /**
@@ -148,14 +147,15 @@ export interface BatchSource {
 }
 
 export interface PointSinkSpec {
-  /** Name of an InfluxDB; "" = the default one. */
+  /** The name of an InfluxDB, or "" for the default. */
   readonly cluster: string;
   /** Points per write; at least 1. */
   readonly buffer: number;
   /** ms; at least 1. */
   readonly flushIntervalMs: number;
   /**
-   * The database to make before the first write, with its retention policy ("" = InfluxDB's own).
+   * The database to create before the first write, and its retention policy ("" for InfluxDB's
+   * default).
    */
   readonly create: Dbrp | undefined;
   /** Names the node in log lines. */
@@ -175,17 +175,17 @@ export interface PointSinkCounters {
   readonly points_written: number;
   /** Failed attempts; an attempt may be repeated. */
   readonly write_errors: number;
-  /** Lost: InfluxDB rejected them. */
+  /** Points that InfluxDB rejected. */
   readonly points_refused: number;
-  /** Lost: the buffer was full. */
+  /** Points dropped because the buffer was full. */
   readonly points_overflowed: number;
-  /** Lost: still buffered when the task's stop timed out. */
+  /** Points that were still buffered when the task's shutdown timed out. */
   readonly points_abandoned: number;
 }
 
 export interface PointSink {
   readonly counters: PointSinkCounters;
-  /** Takes one line without line end; false when it was dropped (counted). Never waits. */
+  /** Buffers one line, without its newline. Returns false if it was dropped. Never blocks. */
   add(target: PointTarget, line: string): boolean;
   /** Flushes the buffer, with a timeout. */
   close(): Promise<void>;
@@ -196,13 +196,13 @@ export interface PointWriter {
   open(spec: PointSinkSpec): PointSink;
 }
 
-/** A `[[httppost]]` element as a post needs it. */
+/** The settings of an `[[httppost]]` endpoint that a post needs. */
 export interface PostEndpoint {
   /** Template of the URL. */
   readonly url: string;
   /** Includes the `Authorization` header. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Template of the body; "" = JSON. */
+  /** The body template. If empty, the body is JSON. */
   readonly rowTemplate: string;
 }
 
@@ -210,7 +210,7 @@ export interface PostRequest {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
-  /** ms; 0 = the port's own limit. */
+  /** The timeout, or 0 for the adapter's default. */
   readonly timeoutMs: number;
 }
 
@@ -222,8 +222,8 @@ export interface PostResponse {
 
 export interface HttpPoster {
   /**
-   * The endpoint as it is configured now; `undefined` when there is none. Throws when its file is
-   * unreadable.
+   * Returns the endpoint's current settings, or `undefined` if it does not exist. Throws if its
+   * template file is unreadable.
    */
   endpoint(name: string): PostEndpoint | undefined;
   /**
@@ -276,13 +276,13 @@ export interface UdfSpec {
   readonly task: string;
   readonly node: string;
   readonly options: readonly UdfOption[];
-  /** The state that the UDF saved when it last ran; empty = none. */
+  /** The state that the UDF saved in its last run. Empty if there is none. */
   readonly state: Uint8Array;
   /** The time to wait before the program is started, ms. */
   readonly delayMs: number;
 }
 
-/** A batch that a UDF gave. */
+/** A batch that a UDF has emitted. */
 export interface UdfBatch {
   readonly begin: BatchBegin;
   /** The group's tags, and whether it is grouped by name too. */
@@ -297,7 +297,7 @@ export interface UdfReceiver {
   batch(batch: UdfBatch): void;
   /** The UDF has sent all output and exited. No more calls follow. */
   ended(): void;
-  /** The program has taken its options and state, and reads points. */
+  /** The UDF has accepted its options and state, and is ready for points. */
   ready(): void;
   /**
    * The UDF crashed, exited early or timed out. `refused` means that it rejected the script's
@@ -308,11 +308,9 @@ export interface UdfReceiver {
 
 /** A running UDF instance for one node. */
 export interface OpenUdf {
-  /** Bytes that it has not read yet. */
+  /** The number of buffered bytes that the UDF has not read yet. */
   readonly waiting: number;
-  /**
-   * Takes a point; false when too many bytes wait. Throws `Error` for a value that cannot be sent.
-   */
+  /** Sends a point. Returns false if the buffer is full. Throws if a value cannot be encoded. */
   point(group: Group, point: Point): boolean;
   /** Like `point`, for a whole batch. */
   batch(group: Group, begin: BatchBegin, points: readonly Point[]): boolean;
@@ -337,7 +335,7 @@ export interface UdfSource {
 /** A resource that an autoscale node scales. Properties that do not apply are "". */
 export interface ScaledResource {
   readonly namespace: string;
-  /** `deployments` and the like. */
+  /** The resource type, such as `deployments`. */
   readonly kind: string;
   readonly name: string;
 }

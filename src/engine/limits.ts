@@ -1,10 +1,8 @@
-/**
- * Every bound of the engine, with unit and reason, and what happens when it is reached.
- */
+/** The limits of the engine, and what happens when each is reached. */
 
 /**
- * Longest the engine works before it returns to the event loop, so that gossip, RPC and the API
- * stay prompt.
+ * How long the engine works before it yields to the event loop, so that gossip, RPC and the API
+ * stay responsive.
  */
 export const SLICE_MS = 5;
 
@@ -32,7 +30,7 @@ export const SLICE_CHECK_POINTS = 64;
  */
 export const RUN_POINTS_MIN = 16;
 export const RUN_POINTS_MAX = 256;
-/** The time that such a run should take, ms; see batch-size.ts. */
+/** The target duration of a run. See batch-size.ts. */
 export const RUN_MS = 2;
 
 /** Maximum bytes of queued writes. Further writes are rejected as `overloaded`. */
@@ -56,8 +54,8 @@ export const TIMED_MESSAGE_EVERY = 256;
 export const TIMED_MESSAGE_GAP_MS = 20;
 
 /**
- * Error lines one node may log within `ERROR_LINES_WINDOW_MS`; the rest is counted and named in the
- * next line.
+ * Maximum errors that one node logs per `ERROR_LINES_WINDOW_MS`. The next line reports how many
+ * were suppressed.
  */
 export const ERROR_LINES_MAX = 100;
 export const ERROR_LINES_WINDOW_MS = 1_000;
@@ -68,12 +66,12 @@ export const ROUTES_MAX = 65_536;
 /** Maximum size of each `SharedValues` cache, for example of measurements or pipeline outlines. */
 export const SHARED_VALUES_MAX = 4_096;
 
-/** Derived tag sets one node remembers per input series; beyond that, they are built again. */
+/** Maximum size of a node's cache of derived tag sets. Further ones are rebuilt for each point. */
 export const DERIVED_SERIES_MAX = 1_024;
 
 /**
- * Points and batches a node may hold back for one group (join, union, combine, flatten, groupBy on
- * batches).
+ * Maximum points and batches that a node buffers for one group: in join, union, combine, flatten,
+ * and groupBy on batches.
  */
 export const BUFFERED_MESSAGES_MAX = 10_000_000;
 
@@ -88,13 +86,13 @@ export const LOOPBACK_POINTS_MAX = 1_000_000;
 export const LOOPBACK_ROUNDS_AWAITED = 64;
 
 /**
- * The longest time that a stopping task may drain (posts in progress), ms; its nodes drop and count
- * the messages left after it.
+ * How long a stopping task waits for pending work, such as posts. The remaining messages are
+ * dropped and counted.
  */
 export const DRAIN_MS_MAX = 10_000;
 
 /**
- * Longest wait of a schedule before it looks at the wall clock again, ms, since that clock may be
+ * Maximum time that a schedule sleeps before it checks the wall clock again, in case the clock was
  * set.
  */
 export const SCHEDULE_WAIT_MS_MAX = 60_000;
@@ -102,14 +100,12 @@ export const SCHEDULE_WAIT_MS_MAX = 60_000;
 /** Maximum concurrent requests of one httpPost node. Each group has at most one. */
 export const POSTS_IN_FLIGHT_MAX = 16;
 
-/**
- * Messages one httpPost node holds until their post was answered. Beyond that, a message is dropped
- * and counted.
- */
+/** Maximum messages that one httpPost node queues. Further messages are dropped and counted. */
 export const POSTS_WAITING_MAX = 10_000;
 
 /**
- * Points one httpPost node holds in waiting batches. Beyond that, a batch is dropped and counted.
+ * Maximum points in the queued batches of one httpPost node. Further batches are dropped and
+ * counted.
  */
 export const POST_POINTS_WAITING_MAX = 1_000_000;
 
@@ -149,18 +145,18 @@ export const SERIES_SPARE = 20_000;
 export const SERIES_SWEEPS = 5;
 
 /**
- * Groups of one task in a snapshot. A task with more is not saved, which is logged once: writing it
- * would take too long.
+ * Maximum groups in a task's snapshot. A larger task would take too long to save, so it is skipped,
+ * and that is logged once.
  */
 export const SNAPSHOT_GROUPS_MAX = 100_000;
 
-/** Points that a task may hold to be saved; with more it is not saved. */
+/** Maximum buffered points in a task's snapshot. A task with more is not saved. */
 export const SNAPSHOT_POINTS_MAX = 1_000_000;
 
 /** Maximum fraction of time spent on a task's snapshots. Slow snapshots are taken less often. */
 export const SNAPSHOT_TIME_SHARE = 0.01;
 
-/** Idle groups that must have expired before the table of series may start over for them. */
+/** Minimum number of expired groups before the series table is reset to free their series. */
 export const EXPIRED_SERIES_MIN = 10_000;
 
 /** Maximum number of fields in a task's projection. Beyond that, parsing all fields is cheaper. */
@@ -195,5 +191,8 @@ export const QUERY_RETRY_MAX_MS = 60_000;
 export const PAST_MOMENTS_MAX = 1_000;
 export const PAST_SAMPLES_MAX = 50_000;
 
-/** An alert that only its topic remembers inhibits for this long without a point, ms. */
+/**
+ * How long an alert that was restored from its topic keeps inhibiting others if its group gets no
+ * point.
+ */
 export const RESTORED_INHIBITION_MS = 5 * 60 * 1000;

@@ -1,9 +1,9 @@
 /**
- * A node that cannot go on.
+ * A fatal error in a node, caused by the script, the data or a bug (see `cause`).
  *
- * The cause is the script, the data or a bug of this program (see `cause`). The task is stopped;
- * state of other tasks is untouched; retrying the same input fails again. Errors of single points
- * are not thrown: they are counted and logged, and the point is dropped (`NodeContext.error`).
+ * It stops the task and does not affect other tasks. Retrying the same input would fail again. An
+ * error in a single point is not thrown: it is counted and logged, and the point is dropped
+ * (`NodeContext.error`).
  */
 export class NodeError extends Error {
   override name = "NodeError";

@@ -40,7 +40,7 @@ export interface Counter {
   value: number;
 }
 
-/** Whole numbers by name. */
+/** Integer counters by name. */
 export type CountsByName<C> = { [Name in keyof C]: number };
 
 /**
@@ -55,7 +55,7 @@ export interface GroupKeeper {
   hasAlertId?(group: Group, id: string): boolean;
 }
 
-/** The data and functions that a running node may use. Made per node and task. */
+/** What a running node may use from its task and the engine. Each node has its own context. */
 export interface NodeContext {
   readonly definition: NodeDefinition;
   readonly task: { readonly id: string; readonly type: TaskType; readonly dbrps: readonly Dbrp[] };
@@ -66,11 +66,11 @@ export interface NodeContext {
   readonly inhibitors: Inhibitors;
   /** A filter that all tasks of the engine share, released when the task stops. */
   filter(expression: Expression): PointFilter;
-  /** Type of the incoming edges; sources see their own. */
+  /** The type of the incoming edges. For a source, it is the type of its output. */
   readonly input: EdgeType;
   /** Where the node's output goes; every child receives every message. */
   readonly out: NodeInput;
-  /** The first child alone (trickle). */
+  /** Sends only to the first child. Used by `trickle`. */
   readonly firstOut: NodeInput;
   /** The names of the parents, in link order. */
   readonly parents: readonly string[];
@@ -86,7 +86,7 @@ export interface NodeContext {
    * evicted from it.
    */
   groupTable(expire?: Expiring): GroupTable;
-  /** Keeps a group from expiring although no message of it is emitted yet. */
+  /** Marks a group as active, so that it does not expire while its messages are still buffered. */
   touch(group: Group): void;
   /** Registers a keeper, whose needed groups are not evicted when idle. */
   addKeeper(keeper: GroupKeeper): void;
@@ -112,8 +112,7 @@ export interface NodeContext {
   /** Registers a statistic whose value is read on demand. */
   gauge(name: string, read: () => number): void;
   /**
-   * A point could not be handled: counts it, and logs it unless the node is quiet. The caller drops
-   * it.
+   * Counts an error for a point, and logs it unless the node is quiet. The caller drops the point.
    */
   error(message: string, error: unknown, fields?: Readonly<Record<string, unknown>>): void;
   /** Marks the task as failing until this is called with `undefined`. */
@@ -126,8 +125,8 @@ export interface NodeContext {
   /** Runs once after `delayMs` unless the task has stopped; a throw fails the task. */
   after(delayMs: number, run: () => void): Cancel;
   /**
-   * Called when the task stops, after the stream was finished and what drains has drained. The stop
-   * waits for what is returned; it must be bounded in time and not reject.
+   * Registers a callback that runs when the task stops, after draining. The task waits for the
+   * returned promise, which must have a timeout and must not reject.
    */
   onStop(run: () => void | Promise<void>): void;
   /**
@@ -148,8 +147,8 @@ export interface NodeContext {
   /** Called when all nodes of the task are built, before the first message. */
   onStart(run: () => void): void;
   /**
-   * Serves `GET /tasks/<task>/<name>`. Of several with one name the last one in the script is
-   * served.
+   * Serves `GET /tasks/<task>/<name>`. If several nodes use the same name, the last in the script
+   * wins.
    */
   endpoint(name: string, read: () => Result): void;
   /** Adds the node's rows to the result of `/api/v1/rules`; see `prometheus/rule-report.ts`. */
@@ -159,13 +158,16 @@ export interface NodeContext {
    * other nodes.
    */
   watched(): GroupCounts;
-  /** Puts a point back into the engine (kapacitorLoopback); false when too many wait already. */
+  /**
+   * Writes a point back into the engine, for `kapacitorLoopback`. Returns false if the queue is
+   * full.
+   */
   writeBack(point: Point): boolean;
 }
 
 /**
- * The treatment of a quiet node's errors, as in upstream: still counted, or neither logged nor
- * counted.
+ * How a quiet node treats errors, which varies by node as in upstream: it counts them, or ignores
+ * them entirely.
  */
 export type QuietErrors = "counted" | "uncounted";
 
@@ -187,13 +189,17 @@ export interface NodeSpec<Options> {
   readonly joinsArguments?: boolean;
   readonly expand?: (call: ExpandCall) => NodeDefinition;
   readonly doc: string;
-  /** True for nodes without incoming edge that watch their parent's first edge (`stats`). */
+  /**
+   * True for nodes such as `stats`, which have no incoming edge and observe their parent's first
+   * outgoing edge.
+   */
   readonly observesParent?: boolean;
   /** True for nodes that scripts cannot call. */
   readonly hidden?: boolean;
   readonly quietErrors?: QuietErrors;
   /**
-   * True for a node with work in progress that no snapshot can hold: its task is always drained.
+   * True if the node has work in progress that cannot be saved in a snapshot, so its task is always
+   * drained on shutdown.
    */
   readonly mustDrain?: boolean;
   /** Version of the node's snapshot format, 1 by default. State of another version is ignored. */
@@ -214,7 +220,7 @@ export interface NodeSpec<Options> {
    * reported with the call's position.
    */
   refuses?(call: NodeCall): string | undefined;
-  /** Reads and checks the definition; throws `Error` with the node's text. */
+  /** Converts the definition to validated options. Throws if it is invalid. */
   options(definition: NodeDefinition): Options;
   /** Builds the running node: one input per incoming edge, or one for all edges. */
   start(options: Options, context: NodeContext): NodeInput | readonly NodeInput[];

@@ -22,7 +22,7 @@ export interface RunningTask {
   readonly dbrps: readonly Dbrp[];
 }
 
-/** A task as it is to run. Plain data. */
+/** Everything that is needed to start a task, as plain data. */
 export interface TaskDefinition extends RunningTask {
   readonly script: string;
   readonly vars: Readonly<Record<string, TickValue>>;
@@ -31,15 +31,15 @@ export interface TaskDefinition extends RunningTask {
 /** Unit of time stamps in a write. */
 export type Precision = "ns" | "u" | "ms" | "s" | "m" | "h";
 
-/** Where points go. */
+/** The destination of written points. */
 export interface WriteDestination {
   readonly db: string;
   readonly rp: string;
   /** The source partition, for `PartitionedEngine.forget`. Never 0. */
   readonly part?: number;
   /**
-   * True when these points were processed before, here or by another member: the alerts that they
-   * raise have been sent.
+   * True if these points were already processed, here or by another member, so their alerts have
+   * been sent.
    */
   readonly isRepeated?: boolean;
 }
@@ -48,7 +48,7 @@ export interface WriteDestination {
 export interface WriteChunk extends WriteDestination {
   readonly precision: Precision;
   readonly body: Uint8Array;
-  /** For lines without a time; absent: the present time. */
+  /** The timestamps for lines that have none. Defaults to the current time. */
   readonly times?: PartTimes;
   /** Accepts the valid lines and reports the others, for senders that cannot retry. */
   readonly keepsGood?: boolean;
@@ -77,15 +77,18 @@ export type WriteOutcome =
     }
   /** Nothing was written; one message per bad line. */
   | { readonly kind: "malformed"; readonly errors: readonly string[] }
-  /** The bounded backlog is full; try again later. Nothing was written. */
+  /** The write queue is full. Nothing was written, and the client should retry. */
   | { readonly kind: "overloaded" };
 
-/** The points of a chunk that were rejected while its good ones were taken. */
+/** The points that were rejected in a partial write. */
 export interface RefusedPoints {
   readonly count: number;
   /** Position of the first rejected point: its offset in the body, or its index. */
   readonly first: number;
-  /** One message for each; when there are very many, the last one says how many more there are. */
+  /**
+   * One message per rejected point. If there are very many, the last message gives the number of
+   * the rest.
+   */
   readonly errors: readonly string[];
 }
 
@@ -103,15 +106,15 @@ export interface NodeErrors {
   readonly message: string;
 }
 
-/** The work of a running task so far. */
+/** The cumulative counters of a running task. */
 export interface TaskWork {
   readonly id: string;
   readonly dbrps: readonly Dbrp[];
-  /** Named in `from` nodes; "" stands for all. */
+  /** The measurements in the task's `from` nodes. "" stands for all measurements. */
   readonly measurements: ReadonlySet<string>;
   /** Points or batches that came in since its start. */
   readonly received: number;
-  /** Points that a node could not work on. */
+  /** The number of points that caused an error in a node. */
   readonly errors: number;
   readonly runsMs: number;
 }
@@ -121,12 +124,11 @@ export type StartOutcome =
   | { readonly kind: "refused"; readonly error: string };
 
 export interface EngineHost {
-  /** Starts a task or says why not. A task that is running is rejected. */
-  start(task: TaskDefinition): StartOutcome;
   /**
-   * Drains and stops; resolves when the task's last message left it. Unknown or stopped tasks are
-   * fine.
+   * Starts a task, or returns the reason why it cannot start. Fails if the task is already running.
    */
+  start(task: TaskDefinition): StartOutcome;
+  /** Drains and stops a task. Does nothing for an unknown or stopped task. */
   stop(id: string): Promise<void>;
   isRunning(id: string): boolean;
   /**
@@ -145,20 +147,23 @@ export interface EngineHost {
    * not run here.
    */
   nodeErrors(task: string): readonly NodeErrors[] | undefined;
-  /** The work of every running task so far. */
+  /** Returns the cumulative counters of all running tasks. */
   works(): Iterable<TaskWork>;
   /** The current failure of a running task, prefixed with the node's name, or "". */
   failure(task: string): string;
   /**
-   * The reason why a running task has got no points so far; "" when it has got some, or no reason
-   * is known.
+   * Explains why a running task has received no points. Returns "" if it has, or if the reason is
+   * unknown.
    */
   noDataReason(task: string): string;
-  /** The pipeline in Graphviz form: running tasks with numbers, `labels` or `attributes`. */
+  /**
+   * Returns a running task's pipeline in Graphviz format, with its counters as `labels` or
+   * `attributes`.
+   */
   dot(task: string, view: "attributes" | "labels"): string | undefined;
   /** Points received per (db, rp, measurement). */
   ingress(): readonly IngressCount[];
-  /** The measurements that come in, with their fields and tags. */
+  /** Returns the measurements that have been written, with their fields and tags. */
   measurements(): readonly KnownMeasurement[];
   /** Endpoints of running tasks: `<task>/<endpoint>`. */
   endpoints(): readonly string[];
@@ -185,7 +190,7 @@ export interface IngressCount {
 
 /** The settings that the configuration adds to an alert node. */
 export interface GlobalHandlers {
-  /** Handler kinds that every alert node has, unless it names them itself. */
+  /** Handler kinds that are added to every alert node that does not use them itself. */
   readonly kinds: readonly string[];
   /** True when the node reports changes of the level only. */
   readonly stateChangesOnly: boolean;
@@ -206,13 +211,13 @@ export interface AlertPort {
   ): void;
   /** True if the topic has no events, which lets callers skip rendering an ID for a lookup. */
   isBlank(topic: string): boolean;
-  /** The open alerts of a topic; none when absent. */
+  /** Returns the firing alerts of a topic. */
   openStates?(topic: string): readonly EventState[];
   /** Last state of an ID in a topic, for restoring an alert node. */
   lastState(topic: string, id: string): EventState | undefined;
   /**
-   * Opens a task's anonymous topic with its inline handlers; `named`: the topic that the script
-   * names, or "". Throws `Error` when a handler's options are wrong.
+   * Opens an alert node's inline topic with its handlers. `named` is the script's named topic, or
+   * "". Throws if a handler's options are invalid.
    */
   openInline(topic: string, handlers: readonly PropertyCall[], named: string): void;
   /** The settings that the configuration adds to an alert node with these handlers. */
@@ -220,8 +225,8 @@ export interface AlertPort {
   /** Stores a state without calling any handler. This keeps the two topics of a node in sync. */
   remember(topic: string, state: EventState): void;
   /**
-   * Takes the alerts and notifications of an inline topic whose node has another number now.
-   * Returns the function that puts them into the new topic.
+   * Detaches the alerts and notifications of an inline topic whose node was renumbered. The
+   * returned function moves them to the new topic.
    */
   takeInline?(topic: string): (to: string) => void;
   /** Detaches the inline handlers; the state stays. */
@@ -232,13 +237,13 @@ export interface AlertPort {
   settled(): Promise<void>;
 }
 
-/** Where the states of tasks live across restarts. */
+/** Persistent storage for task snapshots. */
 export interface SnapshotStore {
-  /** The last one saved. Throws when it cannot be read. */
+  /** Returns the latest snapshot. Throws if it is unreadable. */
   load(task: string): TaskSnapshot | undefined;
   /**
-   * Replaces the last one; resolves when it is durable. The snapshot is not looked at after the
-   * call.
+   * Replaces the task's snapshot, and resolves when it is durable. The object is not used after the
+   * call returns.
    */
   save(task: string, snapshot: TaskSnapshot): Promise<void>;
 }
@@ -252,18 +257,16 @@ export interface EngineServices extends IoPorts {
     readonly hostname: string;
     readonly clusterId: string;
     readonly serverId: string;
-    /**
-     * The address at which people reach the web pages; empty or absent when it is not configured.
-     */
+    /** The public URL of the web UI. Empty or absent if it is not configured. */
     readonly publicUrl?: string;
   };
-  /** Absent: tasks start empty every time. */
+  /** If absent, tasks always start without state. */
   readonly snapshots?: SnapshotStore;
   /**
    * Milliseconds that local time is ahead of UTC at an instant (ms since 1970); UTC when absent.
    */
   zoneOffsetMs?(ms: number): number;
-  /** A task died of a node's error; it has already been stopped. */
+  /** Called after a task has been stopped by a fatal error in a node. */
   taskFailed(task: string, error: string): void;
   /** A task is about to be started. */
   taskStarting?(): void;

@@ -1,4 +1,4 @@
-/** Short forms of `PropertySpec` for the three usual sorts of property. */
+/** Helpers that build the common kinds of `PropertySpec`. */
 
 import type { ParamType, PropertySpec } from "#tick/environment.ts";
 

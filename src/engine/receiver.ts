@@ -1,10 +1,9 @@
 /**
- * The messages between nodes, and the interface of everything that takes them.
+ * The interface through which nodes receive messages.
  *
- * A message is a method call: the sender calls, the receiver works and calls on, and when the call
- * returns the message has run through everything below. So there is one order, nothing waits inside
- * a task, and a point costs no wrapper object. Calls for one batch are never interleaved with other
- * messages.
+ * A message is a synchronous method call. When the call returns, all later nodes have processed the
+ * message. Messages therefore stay in order, a task needs no queues, and a point needs no wrapper
+ * object. The calls for one batch are never interleaved with other messages.
  */
 
 import type { Group } from "#model/group.ts";
@@ -12,14 +11,14 @@ import type { Point } from "#model/point.ts";
 import type { BatchFold, FoldedBatch } from "./batches/batch-fold.ts";
 import type { PointRing } from "./points/point-ring.ts";
 
-/** The head of a batch. Group tags and dimensions are the group's. */
+/** The header of a batch. Its tags and dimensions come from the group. */
 export interface BatchBegin {
   /** Measurement. */
   readonly name: string;
   /** Upper time bound of the batch. */
   readonly tmaxMs: number;
   readonly tmaxNs: number;
-  /** Expected number of points; a hint, 0 = unknown. */
+  /** The expected number of points, or 0 if it is unknown. */
   readonly sizeHint: number;
   /**
    * When the query ran. All batches of one result share it. Absent if the batch is not from a query
@@ -83,8 +82,8 @@ export interface NodeInput {
 }
 
 /**
- * Sends a batch that is ready, in one call if the receiver takes it so. The ring is not changed
- * meanwhile.
+ * Sends a complete batch, in one call if the receiver supports that. The ring must not change
+ * during the call.
  */
 export function sendBatch(to: NodeInput, group: Group, begin: BatchBegin, points: PointRing): void {
   if (to.batch !== undefined) {
@@ -96,7 +95,7 @@ export function sendBatch(to: NodeInput, group: Group, begin: BatchBegin, points
   to.endBatch(group);
 }
 
-/** Sends a run of one group, in one call if the receiver takes it so. */
+/** Sends a run of points of one group, in one call if the receiver supports that. */
 export function sendRun(
   to: NodeInput,
   group: Group,
@@ -113,9 +112,7 @@ export function nextTimeOf(to: NodeInput): number {
   return to.nextTime?.() ?? Number.NEGATIVE_INFINITY;
 }
 
-/**
- * Takes everything and passes nothing on; nodes that end a chain override what they make use of.
- */
+/** Discards all messages. Nodes that end a chain override the methods that they need. */
 export class TerminalNode implements NodeInput {
   point(_group: Group, _point: Point): void {}
 
@@ -139,7 +136,7 @@ export class TerminalNode implements NodeInput {
 /** The output of a node without children. */
 export const NOWHERE: NodeInput = new TerminalNode();
 
-/** Passes every message on unchanged; nodes override what they treat differently. */
+/** Forwards every message unchanged. Subclasses override the methods that they need. */
 export class ForwardingNode implements NodeInput {
   protected readonly out: NodeInput;
 
@@ -185,9 +182,9 @@ export class ForwardingNode implements NodeInput {
 }
 
 /**
- * Passes points on immediately, in their group and with their time, or drops them. Nodes below that
- * wait for time to pass also get the time of dropped points: a filter that lets nothing through
- * would hold up a union forever.
+ * The base of nodes that immediately forward or drop each point, without changing its time. The
+ * timestamps of dropped points are still passed on as progress, because a filter that drops
+ * everything would otherwise block a later union forever.
  */
 export class ImmediateNode extends ForwardingNode {
   readonly wantsProgress: boolean;
@@ -211,7 +208,7 @@ export class ImmediateNode extends ForwardingNode {
   }
 }
 
-/** Hands batches over when they are complete, for nodes that evaluate or pass on whole ones. */
+/** The base of nodes that need whole batches. It collects the points of each batch. */
 export abstract class BatchCollectingNode extends ForwardingNode {
   #begin: BatchBegin | undefined;
   #points: Point[] = [];
@@ -237,9 +234,8 @@ export abstract class BatchCollectingNode extends ForwardingNode {
 }
 
 /**
- * Gives every message to each of several receivers, in order. A run is taken apart: a node that
- * brings the branches together again (join, union) must see each point on all of them before the
- * next one.
+ * Sends every message to several receivers in order. Runs are split into single points, because a
+ * later join or union must see each point on all branches before the next point.
  */
 export class FanOut implements NodeInput {
   readonly #receivers: readonly NodeInput[];

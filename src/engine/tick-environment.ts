@@ -1,9 +1,9 @@
 /**
- * Builds what scripts may call out of the node registry and the alert handlers.
+ * Builds the TICKscript environment from the node registry and the handler kinds.
  *
- * Every node gets `|stats` and `|deadman` by being in the same table. The alert node gets a
- * property per handler kind; each opens an object that inherits all properties of the alert, the
- * handler's own hiding those of the same name. `alert-options.ts` takes the calls apart again.
+ * Every node has `|stats` and `|deadman`. The alert node has one property per handler kind. Each
+ * returns an object with the handler's own properties, which also inherits the alert's.
+ * `alert-options.ts` later separates the two kinds of calls.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -26,9 +26,9 @@ export interface TickEnvironmentOptions {
 export interface DeadmanSettings extends DeadmanTexts {
   /** True adds a deadman to the source of every script. */
   readonly global?: boolean;
-  /** Points per interval, for the global one; 0 when not given. */
+  /** The global deadman's threshold in points per interval. Defaults to 0. */
   readonly threshold?: number;
-  /** For the global one; 10 s when not given. */
+  /** The global deadman's interval. Defaults to 10 s. */
   readonly interval?: DurationNs;
 }
 
@@ -82,8 +82,8 @@ export function nodeTypeOf(spec: AnyNodeSpec): NodeType {
 }
 
 /**
- * The alert's type with one property per handler. Objects refer to each other, so lists are filled
- * last.
+ * Returns the alert node's type with one property per handler. The types are cyclic, so their lists
+ * are filled in last.
  */
 function withHandlers(type: NodeType, handlers: readonly PropertySpec[]): NodeType {
   const properties: PropertySpec[] = [...type.properties];

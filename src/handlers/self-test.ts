@@ -137,7 +137,7 @@ function isFieldValue(value: unknown): value is FieldValue {
   return ["string", "number", "bigint", "boolean"].includes(typeof value);
 }
 
-/** A service's self-test as the API wants it. */
+/** A service test in the form that the API uses. */
 export interface ServiceSelfTest {
   readonly name: string;
   /** A getter, because the defaults follow the configuration. */

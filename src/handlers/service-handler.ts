@@ -217,7 +217,10 @@ export function receiverKey(address: string, ...parts: readonly string[]): strin
   return JSON.stringify([URL.parse(address)?.href ?? address, ...parts.slice(0, last + 1)]);
 }
 
-/** A JSON body with keys in the order given and a final newline; `undefined` members are left out. */
+/**
+ * Builds a JSON body with the keys in the given order and a final newline. `undefined` properties
+ * are omitted.
+ */
 export function jsonBody(value: object): string {
   return `${encodeJson(value)}\n`;
 }

@@ -23,7 +23,7 @@ interface Pool<C> {
   readonly clients: Map<string, PooledClient<C>>;
 }
 
-/** The access of one handler to the shared clients. */
+/** One handler's reference to the shared clients. */
 export interface ClientLease<Settings, C> {
   /** The client of a configuration element with these settings. Throws after `close`. */
   client(element: string, settings: Settings): C;

@@ -1,6 +1,6 @@
 /**
- * Finds the memory that this process can still get: from the machine, or from its container or
- * service when that has a limit.
+ * Finds the memory that is still available to this process, on the machine or within its cgroup
+ * limit.
  */
 
 import { readFileSync } from "node:fs";

@@ -36,7 +36,7 @@ export interface HeartbeatDeps {
   readonly settings: HeartbeatSettings;
   /** The data directory, which must be writable. */
   readonly directory: string;
-  /** The time since the last points came, ms; since the start when none have come. */
+  /** The time since the last points arrived, or since startup if none have, in ms. */
   readonly pointsAgeMs: () => number;
   /** The number of notifications that have been pending for too long. */
   readonly lateAlerts: () => number;

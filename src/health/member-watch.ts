@@ -11,9 +11,9 @@ import type { Clock } from "#lib/clock.ts";
 
 export interface MissingMember {
   readonly id: MemberId;
-  /** `host:port` of its API, by which people know it. */
+  /** The `host:port` of the member's API, which users know it by. */
   readonly apiAddress: string;
-  /** `left`: it was stopped properly, and has not come back. */
+  /** `left` means that the member was shut down gracefully. */
   readonly status: "failed" | "left";
   /** By this member's wall clock, ms since 1970. */
   readonly sinceMs: number;
@@ -24,9 +24,9 @@ export interface MissingMember {
   readonly orLonger: boolean;
 }
 
-/** Two members that are both alive but have no connection; one of them is this one. */
+/** This member and another live member to which it has no connection. */
 export interface CutPair {
-  /** The smaller ID first, so that both members name the pair alike. */
+  /** Sorted by ID, so that both members give the pair the same name. */
   readonly members: readonly [MemberId, MemberId];
   readonly sinceMs: number;
 }

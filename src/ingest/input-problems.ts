@@ -1,7 +1,7 @@
-/** The sources that an input cannot read at present, for alerts about alerting itself. */
+/** Tracks the sources that an input currently cannot read, for health alerts. */
 
 export interface InputProblem {
-  /** The source, by a name that people know. */
+  /** The source's display name. */
   readonly name: string;
   readonly problem: string;
 }
@@ -9,7 +9,7 @@ export interface InputProblem {
 export class InputProblems {
   readonly #problems = new Map<string, string>();
 
-  /** `undefined`: the source is read. */
+  /** Sets a source's problem. `undefined` clears it. */
   set(name: string, problem: string | undefined): void {
     if (problem === undefined) this.#problems.delete(name);
     else this.#problems.set(name, `cannot be read: ${problem}`);

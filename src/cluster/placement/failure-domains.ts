@@ -1,8 +1,8 @@
 /**
- * Where members are, and orders whose first members share no zone and no host while there is a choice.
+ * Reorders a ranking so that its first members are in different zones and on different hosts.
  *
- * All members must order alike, so places count only when every member of the table says its zone: members of releases
- * without zones rank by scores alone.
+ * All members must compute the same order. Failure domains are therefore used only if every member
+ * advertises a zone, because older releases rank by score alone.
  */
 
 import { splitHostPort } from "../messages/ip.ts";
@@ -15,7 +15,7 @@ interface FailureDomain {
 
 export class FailureDomains {
   readonly #domains = new Map<MemberId, FailureDomain>();
-  /** Equal on members that order alike; empty where places change no order. */
+  /** A fingerprint of the members' zones and hosts. Empty if they do not affect the order. */
   readonly text: string;
 
   constructor(members: readonly Pick<MemberView, "id" | "gossipAddress" | "zone">[]) {
@@ -31,13 +31,13 @@ export class FailureDomains {
     this.text = isPlain ? "" : said.sort().join();
   }
 
-  /** The first stays; each next one is the first that is in another zone than all before it, or else on another host. */
+  /** Keeps the first member first. Later positions prefer unused zones, and then unused hosts. */
   spread(order: readonly MemberId[]): readonly MemberId[] {
     if (this.text === "") return order;
     const zones = new Set<string>();
     const hosts = new Set<string>();
     const spread = new Set<MemberId>();
-    // A member that was passed over once stays unfit: places are only ever taken.
+    // One pass per preference is enough, because the sets of used zones and hosts only grow.
     for (const [wantsZone, wantsHost] of WISHES) {
       for (const member of order) {
         const { zone, host } = this.#of(member);
@@ -51,7 +51,7 @@ export class FailureDomains {
     return [...spread];
   }
 
-  /** The members that come first when the first of an order goes: alone, with its host, or with its zone. */
+  /** Returns the members that would rank first if the first member, its host or its zone failed. */
   heirs([first, ...others]: readonly MemberId[]): readonly MemberId[] {
     if (this.text === "" || first === undefined) return [];
     const lost = this.#of(first);
@@ -68,7 +68,7 @@ export class FailureDomains {
 
 const NOWHERE: FailureDomain = { host: "", zone: "" };
 
-/** Another zone and another host, another zone, another host, anything. */
+/** Pairs of (needs an unused zone, needs an unused host), in order of preference. */
 const WISHES = [
   [true, true],
   [true, false],

@@ -1,13 +1,15 @@
 /**
- * Decides which members own a topic, and in which order: rendezvous hashing over the persistent membership.
+ * Ranks the owners of each topic, by rendezvous hashing over the cluster's members.
  *
- * Every (topic, member) pair has a score; sorting the members by it gives the owners and the order of takeover. Adding or
- * removing a member moves only the topics that gain or lost it. *Home* owners are the first R of all members, well or not;
- * *acting* owners the first R of those that are not gone, so that a stand-in keeps redundancy while one is down. Scores never
- * change and are cached; rankings are computed per topic when first asked for after a change.
+ * Sorting the members by their score for a topic gives the owners and the takeover order. Adding or
+ * removing a member moves only the topics that it owns. With a redundancy of R, the home owners are
+ * the first R members, whether they are up or not. The acting owners are the first R that are not
+ * gone, so a stand-in replaces an owner that is down. Scores are cached, and rankings are computed
+ * lazily.
  *
- * Behind the best score come first those in other zones and on other hosts (`failure-domains.ts`). Acting owners are chosen from the
- * home order, not from the scores, so that an owner comes before a stand-in when the first one goes.
+ * After the top member, members in other zones and on other hosts are preferred
+ * (`failure-domains.ts`). Acting owners are chosen from the home order, so that a regular owner
+ * takes over before a stand-in does.
  */
 
 import { RANKINGS_CACHED_MAX } from "../limits.ts";
@@ -16,17 +18,17 @@ import { uuidToBytes } from "../transport/hello.ts";
 import { FailureDomains } from "./failure-domains.ts";
 
 export interface TopicOwners {
-  /** All members of the table, the first owner first. */
+  /** All members in rank order. */
   readonly ranking: readonly MemberId[];
   readonly home: readonly MemberId[];
   readonly acting: readonly MemberId[];
-  /** Members that would come first if the first acting owner went, alone or with its host or zone. */
+  /** Non-owners that would rank first if the first acting owner, its host or its zone failed. */
   readonly heirs: readonly MemberId[];
 }
 
 /**
- * `fmix64(fnv1a64(member ID bytes ‖ 0x00 ‖ UTF-8 topic))`, unsigned. FNV-1a by its published constants, the finisher is
- * MurmurHash3's.
+ * Returns the unsigned score `fmix64(fnv1a64(member ID bytes ‖ 0x00 ‖ UTF-8 topic))`. `fmix64` is
+ * the finalizer of MurmurHash3.
  */
 export function score(topic: string, member: MemberId): bigint {
   const hash = new Fnv();
@@ -36,7 +38,7 @@ export function score(topic: string, member: MemberId): bigint {
   return fmix64(hash.value);
 }
 
-/** A 64-bit mix of texts, for digests; each text is closed by 0x00. */
+/** Returns a 64-bit checksum of the strings, each terminated by a zero byte. */
 export function digestOf(...texts: readonly string[]): bigint {
   const hash = new Fnv();
   const encoder = new TextEncoder();
@@ -47,7 +49,7 @@ export function digestOf(...texts: readonly string[]): bigint {
   return fmix64(hash.value);
 }
 
-/** Owners per topic for the table given last. */
+/** Computes and caches the owners of each topic for the latest membership view. */
 export class Rankings {
   readonly #scores = new Map<string, Map<MemberId, bigint>>();
   readonly #owners = new Map<string, TopicOwners>();
@@ -60,7 +62,7 @@ export class Rankings {
   #epoch = 1;
   #changedAt = Number.NEGATIVE_INFINITY;
 
-  /** `groupOf`: the members among which a topic is ranked; `undefined` = all of the table. */
+  /** `groupOf` returns the members that may own a topic, or `undefined` for all members. */
   constructor(
     groupOf: (topic: string) => readonly MemberId[] | undefined = () => undefined,
     ignoresDomains = false,
@@ -78,22 +80,28 @@ export class Rankings {
     return this.#members;
   }
 
-  /** Where members are, as far as it changes rankings; "" when it does not. */
+  /** A fingerprint of the members' failure domains. Empty if they do not affect rankings. */
   get places(): string {
     return this.#domains.text;
   }
 
-  /** Counts the changes of the acting owners, so that an event can be compared with the owners it was sent to. */
+  /**
+   * Incremented whenever the acting owners change, to detect events that were sent to former
+   * owners.
+   */
   get epoch(): number {
     return this.#epoch;
   }
 
-  /** When the acting owners last changed; active time. */
+  /** When the acting owners last changed, on a clock that excludes process pauses. */
   get changedAt(): number {
     return this.#changedAt;
   }
 
-  /** The acting owners of some topics are others from now on; active time. */
+  /**
+   * Records that the acting owners of some topics have changed. `now` is on the clock of
+   * `changedAt`.
+   */
   ownersChanged(now: number): void {
     this.#epoch++;
     this.#changedAt = now;
@@ -103,14 +111,14 @@ export class Rankings {
     return this.#gone.has(member);
   }
 
-  /** Gone, or not in the table. */
+  /** True if the member is gone or unknown. */
   isAway(member: MemberId): boolean {
     return this.#gone.has(member) || !this.#members.includes(member);
   }
 
   /**
-   * Members with a different `redundancy` are served by the largest one, where 0 means all. `gone` members keep
-   * their homes but do not act.
+   * Applies a new view. If members differ in `redundancy`, the largest value applies, and 0 means
+   * all members. Members in `gone` remain home owners, but not acting owners.
    */
   update(view: ClusterView, gone: ReadonlySet<MemberId>): void {
     const present = view.members.filter((member) => member.status !== "removed");
@@ -121,7 +129,7 @@ export class Rankings {
     this.#owners.clear();
   }
 
-  /** The group of a topic has changed. */
+  /** Invalidates a topic's cached ranking, after the members that may own it have changed. */
   forget(topic: string): void {
     this.#owners.delete(topic);
   }
@@ -152,12 +160,14 @@ export class Rankings {
     return owners;
   }
 
-  /** The same members, the first ones apart from each other. */
+  /** Reorders the members so that the first ones are in different failure domains. */
   spread(order: readonly MemberId[]): readonly MemberId[] {
     return this.#domains.spread(order);
   }
 
-  /** Members without a part now that may have to act at once as the first: they must know what was sent. */
+  /**
+   * Returns the non-owners that may have to take over immediately, and so must know what was sent.
+   */
   successorsOf(topic: string, self: MemberId): readonly MemberId[] {
     const { acting, heirs, ranking } = this.of(topic);
     if (acting.length > 1) return heirs;
@@ -181,7 +191,9 @@ export class Rankings {
   }
 }
 
-/** The number of owners per topic, from what each member is configured with; 0 (all) is the largest. */
+/**
+ * Returns the number of owners per topic: the largest configured value, where 0 means all members.
+ */
 export function effectiveRedundancy(configured: readonly number[]): number {
   if (configured.some((redundancy) => redundancy <= 0)) return configured.length;
   return Math.min(configured.length, Math.max(1, ...configured));
@@ -190,7 +202,10 @@ export function effectiveRedundancy(configured: readonly number[]): number {
 const TWO_32 = 0x1_0000_0000;
 const FNV_PRIME_LOW = 0x1b3;
 
-/** FNV-1a, 64 bits in two halves: the prime is 2^40 + 0x1b3, so each product stays exact in a double. */
+/**
+ * 64-bit FNV-1a in two 32-bit halves. The prime is 2^40 + 0x1b3, so each product is exact in a
+ * double.
+ */
 class Fnv {
   #high = 0xcbf29ce4;
   #low = 0x84222325;

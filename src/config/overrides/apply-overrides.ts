@@ -21,7 +21,7 @@ export function elementsOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [value];
 }
 
-/** The name of an element: its key's value, or "" in sections that are one table. */
+/** Returns the value of an element's identifying key, or "" if the section is a single table. */
 export function elementName(section: Section, element: unknown): string {
   const key = section.list?.key ?? "";
   return key === "" || !isTable(element) ? "" : String(element[key] ?? "");

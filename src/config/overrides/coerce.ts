@@ -28,7 +28,7 @@ const GO_TYPES: Readonly<Record<FieldShape["kind"], string>> = {
   "table-map": "map[string]map[string]string",
 };
 
-/** `raw` in the type of the field. Throws `WeakTypeError`. */
+/** Converts `raw` to the field's type. Throws `CoercionError`. */
 export function coerceValue(spec: Field<unknown>, raw: unknown): unknown {
   const value = converted(spec.shape, raw);
   if (value !== undefined) return value;

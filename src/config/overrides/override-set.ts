@@ -34,7 +34,7 @@ export class OverrideSet {
   /** The keys of overrides that are not in effect. */
   readonly #inactive = new Set<string>();
 
-  /** Reads what is stored. Throws what the store throws. */
+  /** Reads the stored overrides. Storage errors are passed on. */
   constructor(store: OverrideStore, log: Log) {
     this.#log = log;
     const stored = new Map<string, StoredOverride>();

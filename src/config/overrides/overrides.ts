@@ -82,7 +82,7 @@ export class ConfigService {
   #tail: Promise<unknown> = Promise.resolve();
   #waiting = 0;
 
-  /** Reads and applies what is stored. Throws what the store throws. */
+  /** Reads and applies the stored overrides. Storage errors are passed on. */
   constructor({ config, store, clock, log }: ConfigServiceOptions) {
     this.#base = config;
     this.#current = config;
@@ -125,7 +125,7 @@ export class ConfigService {
     this.#inUse.set(section, inUse);
   }
 
-  /** The sections that can be changed and have elements, by name. */
+  /** Returns the overridable sections that have elements, sorted by name. */
   views(): ReadonlyMap<string, readonly ElementView[]> {
     const views = new Map<string, readonly ElementView[]>();
     for (const name of [...this.#sections.keys()].sort(compareBytes)) {
@@ -165,7 +165,10 @@ export class ConfigService {
     return new Map(changes);
   }
 
-  /** Makes a change durable and current. Rejects only with the store's errors; nothing was changed then. */
+  /**
+   * Stores and applies a change. Rejects only on a storage error, in which case nothing has
+   * changed.
+   */
   async update(target: Target, action: UpdateAction): Promise<UpdateOutcome> {
     if (this.#waiting >= UPDATES_WAITING_MAX) {
       const error = `failed to update configuration ${pathOf(target)}: too many changes are queued, the limit is ${UPDATES_WAITING_MAX}`;
@@ -305,7 +308,7 @@ export class ConfigService {
     return this.#overrides.get(key) !== undefined;
   }
 
-  /** A section of a file with overrides. Throws `OverrideError`. */
+  /** Returns a section's value from the file, with overrides applied. Throws `OverrideError`. */
   #valueOf(
     section: Section,
     overrides: readonly StoredOverride[],
@@ -334,7 +337,7 @@ export class ConfigService {
     await this.#listeners.rollBack(section, Reflect.get(this.#current, section));
   }
 
-  /** Stores the changes; when that fails the listeners get the old value back. */
+  /** Stores the changes. If that fails, the listeners get the old value back. */
   async #persist(section: string, changes: OverrideChanges): Promise<void> {
     const writes = [...changes].map(([key, override]) =>
       override === undefined ? deleteOverride(key) : putOverride(override),
@@ -375,7 +378,9 @@ export class ConfigService {
   }
 }
 
-/** Finds a duration that is too short to be meant: a client that sends `"timeout": 10` wants seconds, not nanoseconds. */
+/**
+ * Reports an implausibly short duration. `"timeout": 10` is read as nanoseconds, but means seconds.
+ */
 function tinyDurationError(
   section: Section | undefined,
   options: Readonly<Record<string, unknown>>,

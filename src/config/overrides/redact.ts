@@ -15,18 +15,18 @@ import type { Section } from "../section.ts";
 import { elementName, elementsOf, fieldsByApiName } from "./apply-overrides.ts";
 
 export interface ElementView {
-  /** "" in sections that are one table. */
+  /** The element's name, or "" if the section is a single table. */
   readonly element: string;
   readonly options: Readonly<Record<string, unknown>>;
-  /** Names of the options shown as true or false; null when there are none. */
+  /** The secret options, which show only whether they are set. Null if there are none. */
   readonly redacted: readonly string[] | null;
 }
 
-/** The change of an element by stored overrides. */
+/** How stored overrides have changed an element. */
 export interface ElementChange {
-  /** The file does not have the element. */
+  /** True if the element was added through the API. */
   readonly isAdded: boolean;
-  /** The file's values of the changed options, secrets as in a view. */
+  /** The values that the changed options have in the file, with secrets redacted. */
   readonly file: Readonly<Record<string, unknown>>;
 }
 

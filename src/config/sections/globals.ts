@@ -3,7 +3,7 @@
 import { flag, text } from "../field.ts";
 import { defineSection } from "../section.ts";
 
-/** Not a section of the file: its keys stand at the top level. */
+/** The top-level keys, declared like a section. */
 export const globals = defineSection({
   name: "",
   doc: "The hostname and data directory of this server.",

@@ -85,13 +85,13 @@ export function addressProblem(address: string): string | undefined {
   return undefined;
 }
 
-/** Splits a checked `host:port`; brackets of IPv6 are taken off. */
+/** Splits a validated `host:port`, and removes the brackets of an IPv6 address. */
 export function splitAddress(address: string): { readonly host: string; readonly port: number } {
   const { host = "", port } = splitAtPort(address) ?? {};
   return { host, port: Number(port) };
 }
 
-/** The problem when a client certificate lacks its key, or a key its certificate; else undefined. */
+/** Returns an error if only one of the client certificate and its key is set. */
 export function keyPairProblem(element: {
   readonly "ssl-cert": string;
   readonly "ssl-key": string;

@@ -163,7 +163,7 @@ export class KeyPositions {
       this.#advance();
     }
     this.#at += end.length;
-    // A multi-line string may end in up to two quotes of its own.
+    // A multi-line string may contain up to two quotes right before its closing delimiter.
     while (triple && this.#peek() === quote) this.#at++;
   }
 

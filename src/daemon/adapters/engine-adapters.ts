@@ -59,7 +59,7 @@ export interface EngineAdaptersOptions {
   readonly random: Random;
   readonly log: Log;
   readonly udfs: UdfSource;
-  /** Addresses that posts must not reach; `undefined` = no limit. */
+  /** Addresses that posts must not reach. If `undefined`, all are allowed. */
   readonly blocked: BlockList | undefined;
   readonly duties: SharedDuties;
 }
@@ -93,7 +93,7 @@ export class EngineAdapters implements IoPorts {
   }
 }
 
-/** A client per `[[influxdb]]` element, made when it is first needed. */
+/** One lazily created client per `[[influxdb]]` element. */
 class InfluxClients {
   readonly #options: EngineAdaptersOptions;
   readonly #known = new WeakMap<InfluxdbConfig, InfluxClient>();

@@ -87,7 +87,7 @@ export function readTemplate(path: string): string {
   return readUserText(readFileSync(path), path);
 }
 
-/** The beginning of the body; the rest is not read. */
+/** Reads only the start of a response body. */
 async function readBodyPrefix(response: Response): Promise<string> {
   const chunks: Uint8Array[] = [];
   let size = 0;

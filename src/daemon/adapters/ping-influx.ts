@@ -8,7 +8,7 @@ import { influxClientOf } from "#ingest/subscriptions/config.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 
-/** Resolves with why the InfluxDB of this name cannot be reached, or `undefined`. */
+/** Returns why the named InfluxDB is unreachable, or `undefined` if it responds. */
 export async function pingInflux(
   config: DaemonConfig,
   clock: Clock,

@@ -243,7 +243,7 @@ export function openComponents(parts: ClusterComponents): void {
   }
 }
 
-/** The members that may send for a topic: its owners, and those that act for them. */
+/** Returns the members that may send for a topic: its home owners and their stand-ins. */
 function ownersOf({ members }: ClusterView, { acting, home }: TopicOwners) {
   return members
     .filter(({ id }) => acting.includes(id) || home.includes(id))

@@ -25,7 +25,7 @@ export class ClusterFiles implements ClusterStore {
     }
   }
 
-  /** Asynchronous: membership changes during the write go into the next one. */
+  /** Writes asynchronously. Membership changes during a write are stored by the next write. */
   replace(file: string, bytes: Uint8Array): Promise<void> {
     return replaceFileDurably(join(this.#directory, file), bytes, FILE_MODE);
   }

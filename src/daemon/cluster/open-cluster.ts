@@ -135,18 +135,18 @@ export interface OpenCluster {
   readonly topicReads: TopicReads;
   /** The history of alerts of all members. */
   readonly history: HistoryReads;
-  /** Definitions of cluster tasks, and who runs them. */
+  /** The definitions and placement of cluster tasks. */
   readonly tasks: { readonly table: TaskReplication; readonly runners: TaskRunners };
   /** Replicated records. `of(kind)` returns the table for a record kind. */
   readonly shared: Pick<SharedRecords, "of">;
-  /** The acknowledgements of alerts by people. */
+  /** Alert acknowledgements. */
   readonly acks: AckDefinitions;
   readonly oncall: OncallService;
   /** Recurring silences. */
   readonly plans: RecurringSilenceService;
   /** Forwards configuration overrides to the other members. */
   readonly settingsChanges: SettingsChanges;
-  /** The work that one of the members that run a task does for all. */
+  /** Coordinates work that only one of a task's members performs. */
   readonly duties: SharedDuties;
   /**
    * Resolves, within a second, when topic states have been fetched from another member. Tasks can
@@ -228,7 +228,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
 }
 
 /**
- * Stops the alerts of a member that was removed from its cluster, until it is in a cluster again or
+ * Suspends notifications after this member is removed from its cluster, until it joins a cluster or
  * an operator resumes it.
  */
 function followSuspension(suspension: Suspension, membership: Cluster, alerts: AlertService): void {
@@ -325,8 +325,8 @@ function checkCapabilities(
 }
 
 /**
- * Checks the advertised RPC address. A problem is returned while this member is alone, and thrown
- * in a cluster.
+ * Checks the advertised RPC address. A standalone member returns the error, and a cluster member
+ * throws it.
  */
 function addressProblem(settings: ClusterSettings, membership: Cluster): Error | undefined {
   const text = rpcAddressProblem(settings, membership.view());

@@ -167,7 +167,7 @@ export class KafkaInput {
     return this.#reader.progress();
   }
 
-  /** One for each partition that this member reads. */
+  /** Returns the statistics of each partition that this member reads. */
   statistics(): readonly Statistic[] {
     const { group } = this.#section;
     return this.progress().map(({ topic, partition, lag, behindMs }) => ({

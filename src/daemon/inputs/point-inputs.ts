@@ -190,7 +190,7 @@ function firstFew(log: Log): (error: string) => void {
   };
 }
 
-/** One file with certificate and key. */
+/** Reads a PEM file that holds both the certificate and the key. */
 function pemOf(path: string): { readonly cert: string; readonly key: string } {
   const pem = readFileSync(path, "utf8");
   return { cert: pem, key: pem };

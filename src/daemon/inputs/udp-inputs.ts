@@ -20,11 +20,11 @@ export interface UdpInputDeps {
 }
 
 export interface UdpInputs {
-  /** One for each listener: `udp` with the tag `bind`. */
+  /** Returns the `udp` statistics of each listener, tagged with `bind`. */
   statistics(): readonly Statistic[];
 }
 
-/** Opens the enabled ones. Throws `Error` naming the address when one cannot be bound. */
+/** Opens the enabled listeners. Throws if an address cannot be bound. */
 export async function openUdpInputs(
   sections: readonly UdpConfig[],
   { write, defaultRetentionPolicy, log }: UdpInputDeps,

@@ -28,7 +28,8 @@ export function formatLogfmt(entry: StampedEntry): string {
 }
 
 /**
- * One JSON object without a newline; all values are strings, in groups also numbers and booleans.
+ * Formats an entry as JSON, without a newline. Values are strings, except that nested objects keep
+ * numbers and booleans.
  */
 export function formatJsonLine(entry: StampedEntry): string {
   const values = [...members(entry)].map(([key, value]) => [key, jsonValue(value)]);
@@ -62,7 +63,7 @@ function* members(entry: StampedEntry): Generator<readonly [string, unknown]> {
     for (const [key, value] of Object.entries(fields)) if (value !== undefined) yield [key, value];
 }
 
-/** Any value as text; never throws. */
+/** Converts any value to a string. Never throws. */
 export function shown(value: unknown): string {
   const text = withoutAckTokens(plainText(value));
   return text.length > LOG_VALUE_LENGTH_MAX ? `${text.slice(0, LOG_VALUE_LENGTH_MAX)}…` : text;

@@ -73,8 +73,8 @@ export class LogWriter {
   }
 
   /**
-   * Opens the output: `STDERR`, `STDOUT`, or a path whose directory is made when missing. An
-   * unknown level means debug. Throws the system's error when the file cannot be opened.
+   * Opens the output, which is `STDERR`, `STDOUT` or a file whose directory is created if
+   * necessary. An unknown level means debug. Throws if the file cannot be opened.
    */
   static open(clock: Clock, destination: string, level: string): LogWriter {
     const threshold = parseLogLevel(level) ?? "debug";
@@ -95,15 +95,15 @@ export class LogWriter {
   }
 
   /**
-   * Calls `listener` with every entry, below the threshold too, until the returned function is
-   * called.
+   * Calls `listener` with every entry, regardless of the log level. Returns a function that
+   * unsubscribes.
    */
   subscribe(listener: (entry: StampedEntry) => void): () => void {
     this.#sessions.add(listener);
     return () => this.#sessions.delete(listener);
   }
 
-  /** The last entries that were written, the latest at the end. */
+  /** Returns the most recent entries, oldest first. */
   recent(): readonly StampedEntry[] {
     return this.#recent.list();
   }

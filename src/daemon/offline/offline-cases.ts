@@ -1,8 +1,8 @@
 /**
- * Finds and runs test cases, and scripts over recordings, without a daemon, for `kapacitor test`.
+ * Finds and runs the test cases of `kapacitor test`, without a daemon.
  *
- * All cases share one table of the nodes that scripts may use; each case gets an engine of its own.
- * Cases run one after the other in order of their paths.
+ * Cases run sequentially, in the order of their paths. They share the TICKscript environment, but
+ * each has its own engine.
  */
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
@@ -29,7 +29,7 @@ export interface CaseOutcome {
   readonly file: string;
   /** The reason why the case could not be run; empty when it ran. */
   readonly problem: string;
-  /** The sections whose results are not the expected ones; empty when all are. */
+  /** The sections whose results differ from the expected ones. Empty if the case passed. */
   readonly differences: readonly CaseDifference[];
   /** The case with the actual results in place of the expected ones. */
   readonly updated: string;
@@ -74,7 +74,7 @@ function named<T>(path: string, call: () => T): T {
   }
 }
 
-/** A file itself, or all `*.case` files below a directory. */
+/** Returns the path itself if it is a file, or else all `*.case` files below it. */
 function caseFiles(path: string): readonly string[] {
   if (!named(path, () => statSync(path)).isDirectory()) return [path];
   return readdirSync(path, { recursive: true, withFileTypes: true })

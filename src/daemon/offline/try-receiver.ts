@@ -8,8 +8,8 @@ import { silentLog } from "#lib/log.ts";
 import { systemClock } from "../process/system.ts";
 
 /**
- * Returns the reason why a receiver did not accept the message, or `undefined`. Bounded in time;
- * never rejects.
+ * Returns why the receiver did not accept the message, or `undefined`. Has a timeout, and never
+ * rejects.
  */
 export async function tryReceiver(
   config: DaemonConfig,

@@ -18,7 +18,7 @@ const LOW = 0.7;
 export interface Descriptors {
   /** The descriptor limit, or `undefined` if the system does not report it. */
   limit(): number | undefined;
-  /** The number of descriptors that it has now. */
+  /** The number of descriptors currently open. */
   used(): number;
 }
 

@@ -41,8 +41,8 @@ export class Identity {
   }
 
   /**
-   * Reads or makes both IDs; creates the directory when only its last part is missing. Throws
-   * `Error` with one line for the operator.
+   * Reads or creates both IDs. Creates the directory if its parent exists. Throws a one-line error
+   * for the operator.
    */
   static open(directory: string, random: Random): Identity {
     createDirectory(directory);
@@ -58,8 +58,7 @@ export class Identity {
   }
 
   /**
-   * Changes the cluster ID, on disk first. Throws when it cannot be saved; the old one then still
-   * holds.
+   * Stores a new cluster ID and then applies it. Throws if the write fails, and keeps the old ID.
    */
   setClusterId(id: string): void {
     const text = id.toLowerCase();

@@ -3,7 +3,10 @@
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 
-/** `configured` is the name under which other members reach this one. Read again with each call. */
+/**
+ * `configured` is the name that other members use for this member. The system's names are not
+ * cached.
+ */
 export function machineNames(configured: string): readonly string[] {
   return namesOf([configured, hostname()], {
     hosts: read("/etc/hosts"),

@@ -1,9 +1,9 @@
 /**
- * Handles the signals of the operating system.
+ * Handles operating system signals.
  *
- * TERM and INT stop the daemon cleanly within a time limit; a second one, or the limit, stops it
- * immediately. HUP reloads the settings that may change while the daemon runs, sideload sources and
- * the load directory, one reload at a time: a HUP during a reload asks for one more.
+ * TERM and INT start a graceful shutdown. A second signal or a timeout ends the process
+ * immediately. HUP reloads the live settings, sideload sources and the load directory. A HUP during
+ * a reload queues one more reload.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -26,8 +26,8 @@ export interface SignalActions {
 }
 
 /**
- * Listens until the daemon is to end; resolves with the exit code. After a hard stop the caller
- * ends the process without waiting for anything. `ended` resolves when the daemon stops by itself.
+ * Handles signals until the daemon must exit, and returns the exit code. After a forced stop, the
+ * caller exits without waiting. `ended` resolves if the daemon stops by itself.
  */
 export function untilStopped(
   source: SignalSource,

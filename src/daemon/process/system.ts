@@ -1,4 +1,6 @@
-/** The real clock and real random numbers; the parts of the daemon get both as interfaces. */
+/**
+ * The real clock and random number generator, which the rest of the daemon uses through interfaces.
+ */
 
 import { randomBytes } from "node:crypto";
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -18,8 +20,8 @@ const RANDOM_BLOCK_BYTES = 4096;
 const WALL_STEP_MS = 2;
 
 /**
- * Wall and monotonic time of this machine. Wall time has the resolution of the monotonic source and
- * never goes back by itself; a system clock that was set is followed at the next call.
+ * This machine's wall and monotonic clocks. Wall time is derived from the monotonic clock, so it
+ * has the same resolution and moves back only if the system clock is set.
  */
 export const systemClock: Clock = { monoMs: () => performance.now(), now: readWallClock, after };
 

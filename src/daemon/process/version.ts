@@ -23,5 +23,7 @@ export const PLATFORM = "OSS";
  */
 export const API_LEVEL = "1.8.3";
 
-/** The branch and commit of this build, and the version of upstream, which scripts look for. */
+/**
+ * The branch and commit of this build, and the upstream version, which users' scripts search for.
+ */
 export const ORIGIN = `(git: ${BRANCH} ${COMMIT}, API ${API_LEVEL})`;

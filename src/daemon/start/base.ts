@@ -1,7 +1,6 @@
 /**
- * Opens the base of a daemon: its identity, its store, and its configuration in effect.
- *
- * Settings that the API stored override the file. All parts that are opened later read the result.
+ * Opens what all other components need: the daemon's identity, its database, and the effective
+ * configuration, which is the file plus the overrides stored through the API.
  */
 
 import { existsSync, rmSync, statSync } from "node:fs";
@@ -96,7 +95,8 @@ function openStore(
 ): SqliteStore {
   const log = logWriter.log.with({ service: "storage" });
   const size = existsSync(storage.boltdb) ? statSync(storage.boltdb).size : undefined;
-  // Provisioning may create an empty file before the first start. Later, an empty file is damage.
+  // Provisioning may create an empty file before the first start. On later starts, an empty file
+  // means corruption.
   if (size === 0 && identity.isNew) rmSync(storage.boltdb);
   if (size === undefined && !identity.isNew) {
     log.warn("the database of this server is missing, so it starts empty", {

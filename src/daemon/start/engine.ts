@@ -125,7 +125,7 @@ function partitionedDatabases(config: DaemonConfig): readonly Dbrp[] {
 }
 
 /**
- * The limits for one task's memory: its groups, its waiting points, and the time that it keeps idle
+ * Returns a task's memory limits: maximum groups, maximum buffered points, and the idle time of
  * groups.
  */
 function memoryOptions({ task }: DaemonConfig): Pick<TaskMasterOptions, "limits" | "groupIdleMs"> {

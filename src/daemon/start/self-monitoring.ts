@@ -71,7 +71,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   openHeartbeat(parts, inputs, lateMs, closers);
 }
 
-/** Each member reports the contact methods that fail from its own position. */
+/** Each member reports the contact methods for which its own sends fail. */
 function rotaSources({ alerting, cluster: { oncall } }: MonitoredComponents): RotaCheckDeps {
   return {
     rotas: () => oncall.rotas(),

@@ -27,7 +27,7 @@ export interface Tasks {
   readonly clusterTasks: ClusterTasks;
   readonly shared: SharedTasks;
   readonly openAlerts: OpenAlerts;
-  /** Not opened yet. */
+  /** The caller must open this service. */
   readonly deletedRules: DeletedRules;
   readonly deletedTasks: DeletedTasks;
   readonly orphans: OrphanedAlerts;

@@ -293,7 +293,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       // Points that were written again after the snapshot may have raised an older event.
       if (state.level !== (known.publishedLevel ?? known.level)) known.publishedLevel = state.level;
     }
-    // A flapping group raises no events, so its alert has the level that the topics know.
+    // A flapping group raises no events, so its alert keeps the level stored in the topics.
     this.#inhibiting?.follow(known, known.isFlapping ? state?.level : known.level);
     this.#absent?.restore(known, state);
     if (known.level !== OK && known.id !== "") this.#loaded.push(known);

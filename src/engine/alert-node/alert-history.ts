@@ -25,7 +25,7 @@ export class AlertGroup {
   readonly group: Group;
   /** Last level. */
   level: Level = 0;
-  /** The level before. */
+  /** The previous level. */
   previous: Level = 0;
   isFlapping = false;
   /** When an event was last triggered. */
@@ -70,7 +70,7 @@ export class AlertGroup {
     this.#ring = ringSize > 0 ? new Uint8Array(ringSize) : undefined;
   }
 
-  /** Plain numbers, for snapshots; the event ID is saved beside them. */
+  /** Serializes the state as numbers for snapshots. The event ID is saved separately. */
   save(): readonly number[] {
     const { level, previous, lastMs, lastNs, firstMs, firstNs } = this;
     const publishedLevel = this.publishedLevel === undefined ? 0 : 4 * (this.publishedLevel + 1);
@@ -143,7 +143,7 @@ export class AlertGroup {
     }
   }
 
-  /** The weighted share of changes in the ring, 0 … about 1. */
+  /** Returns the weighted fraction of level changes in the ring, from 0 to about 1. */
   #changeShare(): number {
     const ring = this.#ring;
     if (ring === undefined) return 0;

@@ -1,9 +1,8 @@
 /**
- * Reads an alert node's definition: levels, suppression, outputs, and its inline handlers.
+ * Reads an alert node's options: levels, suppression, outputs and inline handlers.
  *
- * Handlers open objects that inherit the alert's properties, so a call such as `.post('u').crit(…)`
- * is recorded inside the handler. Calls of inherited properties are lifted out here: a property
- * belongs to the handler only when it is the handler's own.
+ * A handler inherits the alert's properties, so in `.post('u').crit(…)` the `crit` call is recorded
+ * on the handler. This file moves such inherited calls back to the alert.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -22,7 +21,7 @@ export interface AlertOptions {
   readonly templates: AlertTemplates;
   readonly levels: LevelExpressions;
   readonly resets: LevelExpressions;
-  /** When an alert may begin; `undefined` = always. */
+  /** The condition under which an alert may start. `undefined` means always. */
   readonly startWhen: Expression | undefined;
   readonly topic: string;
   readonly category: string;

@@ -1,6 +1,6 @@
 /**
- * Makes the points that an alert node passes on: those of its events, with the tags and fields that
- * the script asked for.
+ * Builds the points that an alert node forwards for its events, with the tags and fields that the
+ * script requests.
  */
 
 import { type Level, levelName } from "#alert/level.ts";
@@ -53,7 +53,7 @@ export class AlertOutput {
     return new Point(series, out.shape, out.values, out.timeMs, out.timeNs);
   }
 
-  /** A stream point moves to another group only when a tag it is grouped by changed. */
+  /** A stream point changes its group only if one of its `groupBy` tags has changed. */
   groupOfPoint(group: Group, raised: Raised): Group {
     const { levelTag, idTag } = this.#options;
     const { tagNames } = group.dimensions;
@@ -63,7 +63,7 @@ export class AlertOutput {
     return this.#groups.find(group.name, group.dimensions, values);
   }
 
-  /** Tags of a batch are group tags. */
+  /** On a batch, added tags become group tags. */
   groupOfBatch(group: Group, raised: Raised): Group {
     const { levelTag, idTag } = this.#options;
     if (levelTag === "" && idTag === "") return group;

@@ -1,10 +1,9 @@
 /**
- * The texts of an alert node's events: ID, message and details, from their templates.
+ * Renders the ID, message and details of an alert node's events.
  *
- * Templates are parsed when the task starts. The ID is rendered once per series of a group; message
- * and details only for an event that is sent. The default templates are not run, because their
- * texts are known. A default text also replaces one whose template fails on an event's values, so
- * that the event is still sent.
+ * Templates are parsed when the task starts. The ID is rendered once per series, and the message
+ * and details only for events that are published. The default templates have fast paths. If a
+ * template fails, the default text is used, so that the event is still sent.
  */
 
 import { ackPlaceholder } from "#alert/acks/ack-url.ts";
@@ -69,7 +68,8 @@ const MESSAGE_TYPE = "kapacitor.messageInfo";
 const DETAILS_TYPE = "kapacitor.detailsInfo";
 
 /**
- * Cache of parsed templates by name and source. Parsing used to take half of a task's startup time.
+ * Cache of parsed templates by name and source. Without it, parsing takes half of a task's startup
+ * time.
  */
 let parsed = new Map<string, Template>();
 
@@ -367,7 +367,10 @@ export function groupText(group: Group): string {
   return group.id === "" ? "nil" : group.id;
 }
 
-/** Fields with the types that templates print: floats stay floats also when they are whole. */
+/**
+ * Returns the fields for templates. Floats are marked, so that whole floats are not printed as
+ * integers.
+ */
 function templateFields(point: Point): Readonly<Record<string, unknown>> {
   const { shape, values } = point;
   const fields: Record<string, unknown> = {};

@@ -29,14 +29,17 @@ export class InhibitingGroups {
     else this.#active.delete(known);
   }
 
-  /** An alert that began after the last snapshot inhibits before its group has a point again. */
+  /**
+   * Restores the inhibition of an alert that began after the last snapshot, until its group gets a
+   * point.
+   */
   restore({ id, tags = {} }: EventState): void {
     if (this.#restored.has(id)) return;
     this.#restored.set(id, tags);
     this.#set(true, (key) => tags[key]);
   }
 
-  /** The alert's group has taken over. */
+  /** Drops a restored inhibition, once the alert's group tracks it. */
   release(id: string): void {
     const tags = this.#restored.get(id);
     if (this.#restored.delete(id)) this.#set(false, (key) => tags?.[key]);

@@ -25,7 +25,7 @@ export class Inhibitors {
   version = 0;
   readonly #categories = new Map<string, TagList[]>();
 
-  /** A group becomes active. Pair every call with `deactivate`. */
+  /** Starts an inhibition for a group. Every call must be paired with `deactivate`. */
   activate(rule: InhibitRule, tag: (key: string) => string | undefined): void {
     const list = this.#listOf(rule);
     const key = valuesOf(rule.tags, tag);

@@ -18,7 +18,10 @@ export class PreviousNames {
     return this.#all[Symbol.iterator]();
   }
 
-  /** `now` has the names in the running script, which are left out. */
+  /**
+   * `now` holds the names in the running script. They are excluded, because they are not previous
+   * names.
+   */
   take(earlier: readonly AlertNames[], now: AlertNames): void {
     this.#all = earlier
       .filter((names) => names.some((name, i) => name !== now[i]))

@@ -1,4 +1,4 @@
-/** The common properties of the autoscale nodes, and the options made of them. */
+/** The properties that all autoscale nodes share, and their conversion to options. */
 
 import type { Expression } from "#tick/syntax/ast.ts";
 import { type Calls, timerMs } from "../calls.ts";
@@ -54,7 +54,7 @@ export const SCALING_PROPERTIES = [
   QUIET,
 ];
 
-/** Throws `Error` when something is missing or contradicts. */
+/** Throws if a property is missing or conflicts with another. */
 export function readScaling(calls: Calls, name: NamePart): ScalingOptions {
   const replicas = calls.lambda("replicas");
   if (replicas === undefined) throw new Error("must provide a replicas lambda expression");
@@ -76,7 +76,7 @@ export function readScaling(calls: Calls, name: NamePart): ScalingOptions {
   };
 }
 
-/** Exactly one of two properties: a name, or the tag that holds it. */
+/** Reads a name from exactly one of two properties: the fixed name, or the tag that holds it. */
 export function readName(calls: Calls, property: string): Omit<NamePart, "shownAs"> {
   const given = calls.string(property) ?? "";
   const tag = calls.string(`${property}Tag`) ?? "";

@@ -20,15 +20,15 @@ export interface TypeMismatch {
   readonly expected: FieldType | undefined;
 }
 
-/** The points of one batch so far, as their sum and number. */
+/** The running sum and count of one batch. */
 export class FoldedBatch {
-  /** Set by the first good point. */
+  /** Set by the first valid point. */
   type: FieldType | undefined = undefined;
   /** A float or an int64, depending on `type`. */
   sum: Int64 = 0;
   /** Number of valid points. */
   points = 0;
-  /** Time of the first good point. */
+  /** The time of the first valid point. */
   firstMs = 0;
   firstNs = 0;
   /** The window counts these as buffered points. */

@@ -38,7 +38,7 @@ interface Open {
 export interface BatchGateOptions {
   readonly clock: Clock;
   readonly timer: MessageTimer;
-  /** A node threw. Called once; the gate is closed then. */
+  /** Called once if a node throws. The gate is then closed. */
   failed(error: unknown): void;
 }
 
@@ -61,9 +61,7 @@ export class BatchGate {
     return this.#open !== undefined;
   }
 
-  /**
-   * Sends a batch after those before it. Resolves when it ran through, or when the gate was closed.
-   */
+  /** Queues a batch. Resolves when it has been processed, or the gate is closed. */
   send(to: NodeInput, batch: OutgoingBatch): Promise<void> {
     if (this.#closed) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -88,7 +86,7 @@ export class BatchGate {
     this.close();
   }
 
-  /** Drops what is in progress. */
+  /** Discards the current and the queued batches. */
   close(): void {
     this.#closed = true;
     const left = this.#open === undefined ? this.#waiting : [this.#open, ...this.#waiting];
@@ -135,7 +133,7 @@ export class BatchGate {
     return true;
   }
 
-  /** Pushes a few points; true when there are no more. */
+  /** Pushes the next few points. Returns true when the batch is complete. */
   #pushSome(): boolean {
     const { to, group, points } = this.#open as Open;
     for (let i = 0; i < SLICE_CHECK_POINTS; i++) {

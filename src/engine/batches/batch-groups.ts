@@ -1,7 +1,8 @@
 /**
- * The groups of a source of batches: one per set of tags, the same object every time, since nodes
- * keep their state in it. Dimensions are the sorted keys of the tags; a tag without value keeps its
- * place in the ID.
+ * Maps the tag sets of a batch source to groups.
+ *
+ * The same tags always give the same group object, because nodes keep their state in it. The
+ * dimensions are the sorted tag keys. A tag with an empty value still appears in the group ID.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -14,7 +15,7 @@ export class BatchGroups {
   readonly #dimensions = new Map<string, Dimensions>();
 
   /**
-   * `table` is where the groups are kept; a node gives its own, so that they can be saved and
+   * `table` stores the groups. A node passes its own table, so that its groups are saved and can
    * expire.
    */
   constructor(table: GroupTable = new GroupTable()) {

@@ -1,5 +1,5 @@
 /**
- * Lists the queries that a batch task would have sent in a stretch of time, for recordings and live
+ * Lists the queries that a batch task would have sent in a time range, for recordings and live
  * replays.
  *
  * There is one entry per query node, in creation order, which is the order of the entries in a

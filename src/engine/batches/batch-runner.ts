@@ -56,8 +56,8 @@ export class BatchRunner extends ForwardingNode {
   #wake: (() => void) | undefined;
 
   /**
-   * `out`: where batches go, the node's output when not given. Throws `Error` when the schedule is
-   * wrong.
+   * `out` receives the batches, and defaults to the node's output. Throws if the schedule is
+   * invalid.
    */
   constructor(plan: BatchPlan, context: NodeContext, out: NodeInput = context.out) {
     super(out);

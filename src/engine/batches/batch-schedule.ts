@@ -22,9 +22,9 @@ import { SCHEDULE_WAIT_MS_MAX } from "../limits.ts";
 import { cronTimes, type NextDue } from "./cron-times.ts";
 
 export interface ScheduleSpec {
-  /** 0 = none. */
+  /** The interval, or 0 if it is not set. */
   readonly every: DurationNs;
-  /** "" = none. */
+  /** The cron expression, or "" if it is not set. */
   readonly cron: string;
   /** For `every` only. */
   readonly align: boolean;
@@ -37,14 +37,14 @@ export interface ScheduleTimers {
 }
 
 export interface Schedule {
-  /** Calls `tick` with every time until the timers are cancelled. */
+  /** Calls `tick` at each scheduled time, until the timers are cancelled. */
   start(timers: ScheduleTimers, tick: (time: Time) => void): void;
 }
 
-/** Shortest interval; a smaller one counts as this. */
+/** The minimum interval. Shorter intervals are rounded up to it. */
 const EVERY_MS_MIN = 1;
 
-/** Throws `Error` with upstream's text where there is one. */
+/** Throws if the schedule is invalid, with upstream's message where one exists. */
 export function makeSchedule({ every, cron, align }: ScheduleSpec): Schedule {
   if (every !== 0 && cron !== "") {
     throw new Error("must not set both 'every' and 'cron' properties");

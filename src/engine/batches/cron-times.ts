@@ -1,16 +1,16 @@
 /**
- * Computes when a cron expression is due, in local time. Clock changes count as in Debian's cron.
+ * Computes when a cron expression is due, in local time.
  *
- * A job at a fixed time of day runs once a day: when an hour comes twice, the job runs in the first
- * one, and when its hour is skipped, it runs right afterwards. Expressions with `*` as minute or
- * hour follow the clock on the wall.
+ * Daylight saving time is handled as in Debian's cron. A job at a fixed time runs once a day: in
+ * the first of two repeated hours, or right after a skipped hour. Expressions with `*` as the
+ * minute or hour simply follow the local time.
  */
 
 import { Cron } from "croner";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
 
-/** The first due time after a given one; `undefined` when there is none any more. */
+/** Returns the first due time after the given time, or `undefined` if there is none. */
 export type NextDue = (after: Time) => Time | undefined;
 
 /** Returns the local UTC offset at an instant, in ms. */

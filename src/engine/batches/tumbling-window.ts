@@ -22,7 +22,7 @@ import { type BatchFold, FoldedBatch } from "./batch-fold.ts";
 export interface TumblingOptions {
   /** > 0 */
   readonly every: DurationNs;
-  /** Puts emit times on multiples of `every`. */
+  /** Aligns emit times to multiples of `every`. */
   readonly align: boolean;
 }
 
@@ -127,7 +127,7 @@ export class TumblingWindow extends ForwardingNode {
     return align ? truncateTime(next.ms, next.ns, every) : next;
   }
 
-  /** Sends the window; the next one begins at this time, or the multiple before it. */
+  /** Emits the window. The next window starts at this time, rounded down if it is aligned. */
   #close(group: Group, span: Span, ms: number, ns: number): void {
     const { name, nextMs: tmaxMs, nextNs: tmaxNs, size: sizeHint } = span;
     this.out.folded?.(group, { name, tmaxMs, tmaxNs, sizeHint }, span);
@@ -145,7 +145,7 @@ export class TumblingWindow extends ForwardingNode {
     return ms < oldest.ms || (ms === oldest.ms && ns < oldest.ns);
   }
 
-  /** Also takes windows that were saved with their points. */
+  /** Also accepts snapshots of windows that buffered their points. */
   #load(saved: unknown, from: SnapshotReader): Span {
     const values = savedList(saved);
     const [name, ms, ns, sizeOrPoints, folded] = values;

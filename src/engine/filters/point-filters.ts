@@ -16,7 +16,7 @@ import { RUN_POINTS_MAX } from "../limits.ts";
 import type { EngineServices } from "../ports.ts";
 import { FAILS, HOLDS, HOLDS_NOT, UNEVALUATED } from "./filter-cache.ts";
 
-/** Points of a run for which a condition holds. */
+/** The points of a run that match a condition. */
 export interface KeptPoints {
   /** Only the first `count` entries are valid. Do not modify the array. */
   readonly points: readonly Point[];
@@ -63,7 +63,7 @@ export class PointFilters {
     this.#run.number++;
   }
 
-  /** A filter for this condition; give it back with `release`. */
+  /** Returns a shared filter for the condition. Call `release` when it is no longer needed. */
   take(expression: Expression): PointFilter {
     rejectStaticErrors(expression);
     const lambda = compileLambda(expression);

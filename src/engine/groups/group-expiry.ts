@@ -28,7 +28,7 @@ export interface ExpiryOptions {
   after(delayMs: number, run: () => void): void;
   /** Removes the group's state in all nodes. */
   forget(group: Group): void;
-  /** Called after a walk with the number of groups that expired. */
+  /** Called after each scan with the number of groups that expired. */
   walked(expired: number): void;
 }
 
@@ -69,7 +69,7 @@ export class GroupExpiry {
     else this.#options.after(0, () => this.#resume());
   }
 
-  /** Yields where a slice ends. */
+  /** Scans all groups, and yields at the end of each slice. */
   *#walkAll(): Generator<undefined> {
     const { ticks } = this;
     let steps = 0;

@@ -1,9 +1,9 @@
 /**
- * The lambdas of one node with their state.
+ * The lambdas of one node, and their state.
  *
- * Stateful functions (`sigma`, `count`, `spread`) keep state per expression and group; it is made
- * when a group is first seen and dropped with the group, never per batch. Lambdas without state
- * share one. Taking states for a group also counts it for `working_cardinality`.
+ * Stateful functions (`sigma`, `count`, `spread`) keep their state per expression and group. The
+ * state lives as long as the group, across batches. Stateless lambdas share one state object. Every
+ * group that is used counts towards `working_cardinality`.
  */
 
 import type { Group } from "#model/group.ts";
@@ -70,12 +70,14 @@ export class GroupLambdas {
   }
 }
 
-/** Throws `SnapshotError` when what was saved is of another expression. */
+/** Throws `SnapshotError` if the state was saved for a different expression. */
 export function loadState(state: LambdaState, saved: unknown): void {
   if (!state.load(saved)) throw new SnapshotError("the state of an expression does not fit");
 }
 
-/** Throws when an expression can never have a value because of its constant types. */
+/**
+ * Throws if an expression can never be evaluated, because its constants have incompatible types.
+ */
 export function rejectStaticErrors(expression: Expression, index = 0): void {
   const problem = findStaticError(expression);
   if (problem === undefined) return;
@@ -141,8 +143,8 @@ export class GroupLambda {
   }
 
   /**
-   * Moves the points of a run for which the condition holds to the front of both lists; returns
-   * their number. `failed` gets the error of each point that cannot be evaluated.
+   * Moves the matching points of a run to the front of both lists, and returns their number.
+   * `failed` is called for each point that cannot be evaluated.
    */
   keep(groups: Group[], points: Point[], count: number, failed: (error: unknown) => void): number {
     const results = this.#shared?.results(points, count);

@@ -9,11 +9,11 @@ import type { Group } from "#model/group.ts";
 import type { StateCodec } from "../snapshots/snapshot.ts";
 
 export class GroupState<S> {
-  /** Turns the state into plain data for snapshots; `undefined`: snapshots leave it out. */
+  /** Serializes the state for snapshots. If `undefined`, the state is not saved. */
   readonly codec: StateCodec<S> | undefined;
   readonly #slot: number;
   #size = 0;
-  /** The state that was set last; `undefined` after a group was forgotten. */
+  /** The most recently set state. `undefined` after a group was deleted. */
   #newest: S | undefined = undefined;
 
   constructor(slot: number, codec?: StateCodec<S>) {
@@ -43,7 +43,7 @@ export class GroupState<S> {
     return state;
   }
 
-  /** Forgets the group; true when there was something. */
+  /** Deletes the group's state. Returns true if it had any. */
   delete(group: Group): boolean {
     if (group.state(this.#slot) === undefined) return false;
     group.setState(this.#slot, undefined);

@@ -16,7 +16,7 @@ export interface GroupBudget {
   releaseGroup(): void;
 }
 
-/** Bounded by the budget given. */
+/** The number of groups is limited by a `GroupBudget`. */
 export class GroupTable {
   /**
    * Created lazily, because most tables need only one of the two indexes, and many need neither.
@@ -24,7 +24,7 @@ export class GroupTable {
   #named: GroupIndex | undefined;
   #unnamed: GroupIndex | undefined;
   readonly #budget: GroupBudget | undefined;
-  /** The reaction to groups that were idle for too long; `undefined`: such groups stay. */
+  /** Called for groups that have been idle for too long. If `undefined`, groups never expire. */
   readonly expire: Expiring | undefined;
 
   constructor(budget?: GroupBudget, expire?: Expiring) {
@@ -37,14 +37,15 @@ export class GroupTable {
   }
 
   /**
-   * In order of creation; those grouped by name last. Groups may be added and removed meanwhile.
+   * Yields the groups in creation order, with those grouped by measurement last. The table may
+   * change during iteration.
    */
   *groups(): Generator<Group> {
     if (this.#unnamed !== undefined) yield* this.#unnamed.groups();
     if (this.#named !== undefined) yield* this.#named.groups();
   }
 
-  /** Forgets a group; the next point of it makes a new one. */
+  /** Removes a group. Its next point creates a new group. */
   remove(group: Group): void {
     if (group.owner !== this) return;
     this.#index(group.dimensions).remove(group);
@@ -52,7 +53,7 @@ export class GroupTable {
     this.#budget?.releaseGroup();
   }
 
-  /** The group of these tag values, made when missing. The values are kept, not copied. */
+  /** Returns the group with these tag values, creating it if necessary. The array is not copied. */
   find(name: string, dimensions: Dimensions, tagValues: readonly string[]): Group {
     const index = this.#index(dimensions);
     const hash = hashOf(dimensions.byName ? name : "", tagValues);
@@ -103,8 +104,8 @@ class GroupIndex {
   size = 0;
 
   *groups(): Generator<Group> {
-    // By index: the list may grow meanwhile, and closing its gaps may make this skip groups, which
-    // does no harm.
+    // Iterate by index, because the list may grow meanwhile. Compaction may make the loop skip
+    // groups, which is harmless.
     for (let i = 0; i < this.#groups.length; i++) {
       const group = this.#groups[i];
       if (group !== undefined) yield group;

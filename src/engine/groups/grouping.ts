@@ -1,9 +1,8 @@
 /**
- * Groups of one grouping node: which group a series belongs to, found once per series.
+ * Maps series to groups for one grouping node.
  *
- * The group is looked up when the first point of a series is seen; later points find it in the
- * series. Two series with the same key share one `Group`. Grouping with `*` takes all tags of each
- * series, in key order.
+ * The group is looked up for the first point of a series, and then cached in the series. Series
+ * with the same key share one `Group`. Grouping by `*` uses all tags of each series, sorted by key.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -17,7 +16,7 @@ import { SharedValues } from "../shared-values.ts";
 import type { GroupTable } from "./group-table.ts";
 import { OwnedMemo } from "./series-memo.ts";
 
-/** The tags, and perhaps the name, by which a script groups points. */
+/** The tags by which a script groups points, and whether it also groups by measurement. */
 export interface GroupingRule {
   readonly byName: boolean;
   /** Named dimensions in ascending byte order, or all tags but `exclude`. */
@@ -52,7 +51,7 @@ export function readDimensions(args: readonly TickValue[]): readonly string[] | 
 
 const rules = new SharedValues<GroupingRule>(SHARED_VALUES_MAX);
 
-/** A rule that leaves no tag out. */
+/** Creates a rule without excluded tags. */
 export function groupingRule(byName: boolean, tagNames: readonly string[] | "*"): GroupingRule {
   const key = `${byName} ${JSON.stringify(tagNames)}`;
   return rules.of(key, () => ({ byName, tagNames, exclude: [] }));
@@ -137,7 +136,7 @@ export function groupedBy(node: NodeDefinition): readonly string[] | undefined {
   return names === "*" ? undefined : names;
 }
 
-/** The measurement that a node gets, if the script names it. */
+/** Returns the measurement of a node's input, if the script specifies it. */
 export function measurementOf(node: NodeDefinition): string | undefined {
   const from = sourceOf(node, ["from"]);
   return (from && new Calls(from.calls).string("measurement")) || undefined;

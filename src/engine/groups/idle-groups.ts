@@ -27,7 +27,7 @@ export interface AgingTask {
   readonly ticks: TaskTicks;
   /** The longest gap in the data that the script's durations allow for, in ms. */
   readonly graceMs: number;
-  /** Number of its groups. */
+  /** The number of groups in the task. */
   readonly groups: number;
   /** Number of points and batches that the task has received. */
   readonly given: number;
@@ -189,7 +189,9 @@ function longestOf({ gap }: Group): number {
   return gap === 0 ? IDLE_SWEEPS_UNKNOWN : Math.max(IDLE_SWEEPS_MIN, gap * IDLE_GAPS);
 }
 
-/** The idle time from which groups have to go so that at most `kept` are left. */
+/**
+ * Returns the idle time at or above which groups must be evicted, so that at most `kept` remain.
+ */
 function cutOf(idle: Histogram, kept: number): number {
   let left = 0;
   for (const [sweeps, groups] of [...idle].sort(([a], [b]) => a - b)) {

@@ -3,7 +3,9 @@
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { GroupState } from "./group-state.ts";
 
-/** Nodes that keep nothing about a group between messages. Any other node is assumed to. */
+/**
+ * Nodes that keep no per-group state between messages. All other nodes are assumed to be stateful.
+ */
 const STATELESS: ReadonlySet<string> = new Set([
   "batch",
   "default",

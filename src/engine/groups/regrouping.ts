@@ -11,7 +11,7 @@ import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import type { GroupState } from "./group-state.ts";
 import type { GroupTable } from "./group-table.ts";
 
-/** The dimensions and tag values of the group that a group turns into. */
+/** The dimensions and tag values of an output group. */
 export interface Regrouped {
   readonly dimensions: Dimensions;
   readonly tagValues: readonly string[];

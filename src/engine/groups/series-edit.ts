@@ -1,8 +1,8 @@
 /**
- * Series with changed tags, and series of group-level output.
+ * Derives series with modified tags, and the series of per-group results.
  *
- * A changed tag set is a new series; nodes remember it per input series (`SeriesMemo`), so points
- * of one series keep sharing one object also below nodes that change tags.
+ * Modifying tags creates a new series. Nodes cache it per input series (`SeriesMemo`), so the
+ * points of one series still share one series object further down the pipeline.
  */
 
 import type { Group } from "#model/group.ts";
@@ -27,7 +27,8 @@ export function withoutTags(series: Series, keys: readonly string[]): Series {
 }
 
 /**
- * The series of a group's own output under a measurement name. Shared when it is the group's name.
+ * Returns the series for a group's results under a measurement name. It is cached if the name is
+ * the group's own.
  */
 export function groupSeries(group: Group, name: string): Series {
   if (group.name === name) return group.series;

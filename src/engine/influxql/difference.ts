@@ -1,6 +1,4 @@
-/**
- * The difference to the previous point's value. Points of the same time as the last are skipped.
- */
+/** The difference from the previous point's value. A point with the same timestamp is skipped. */
 
 import { type Int64, sub } from "#lib/int64.ts";
 import type { FieldValue } from "#model/shape.ts";

@@ -1,6 +1,6 @@
 /**
- * The time since the latest point, in whole units; exact also where nanoseconds go beyond 2^53 (104
- * days). For a late point it is 0: time does not go backwards.
+ * The time since the latest point, in whole units. It is 0 for a late point. The result is exact
+ * even beyond 2^53 nanoseconds (104 days).
  */
 
 import { div } from "#lib/int64.ts";

@@ -1,6 +1,4 @@
-/**
- * The earliest point; among several of one time the one with the larger value (false for booleans).
- */
+/** The earliest point. Ties go to the larger value, or to false for booleans. */
 
 import { compareTime } from "#lib/time.ts";
 import { ANY, compareValues } from "./function.ts";

@@ -1,11 +1,10 @@
 /**
- * Describes an InfluxQL function, which turns the values of one field of a bucket of points into a
- * result.
+ * Describes an InfluxQL function, which computes a result from one field of a bucket of points. A
+ * bucket is a batch, or consecutive stream points with the same timestamp.
  *
- * Four kinds. *Aggregates* reduce to one value. *Selectors* choose one point. *Multi* functions
- * give a batch. *Transforms* give a value per point and remember across points. The nodes in
- * `reduce/` do the rest: buckets, names, tags, times, types, errors. A bucket is a batch, or
- * consecutive points of a stream with one time.
+ * Aggregates reduce a bucket to one value, selectors choose one point, and multi functions return a
+ * batch. Transforms return one value per point, and keep state between points. The nodes in
+ * `reduce/` handle buckets, names, tags, times, types and errors.
  */
 
 import type { Int64 } from "#lib/int64.ts";
@@ -27,7 +26,7 @@ interface Common {
   readonly doc: string;
 }
 
-/** Takes the values of one bucket, with the points that hold them. */
+/** Accumulates the values of one bucket, together with their points. */
 export interface Reduction {
   add(value: FieldValue, point: Point): void;
 }
@@ -67,9 +66,9 @@ export interface Selection extends Reduction {
 export interface Multi extends Reducer<Collector> {
   readonly kind: "multi";
   resultType(input: FieldType): FieldType;
-  /** Points keep their own times whatever `usePointTimes` says. */
+  /** Results keep the times of their source points, regardless of `usePointTimes`. */
   readonly alwaysPointTimes?: boolean;
-  /** Points keep their own tags; else they have the group's. */
+  /** Results keep the tags of their source points. By default, they get the group's tags. */
   readonly keepsTags?: boolean;
   /** Emits an empty batch when there are too few points. */
   readonly emitsEmpty?: boolean;
@@ -104,8 +103,8 @@ export interface Transformer {
 export type InfluxqlFunction = Aggregate | Selector | Multi | Transform;
 
 /**
- * The name of the function in node names and results: both forecasts are `holtWinters`, as in
- * upstream.
+ * Returns the function's name in node names and results. As in upstream, both forecast functions
+ * are called `holtWinters`.
  */
 export function methodOf({ desc, name }: InfluxqlFunction): string {
   return desc ?? name;

@@ -1,12 +1,13 @@
 /**
- * Forecasts with the damped, optionally seasonal method of Holt and Winters.
+ * Forecasts with the damped Holt-Winters method, with optional multiplicative seasons (m ≥ 2).
  *
- * Values are put on a grid of `interval`; holes are NaN and do not count. The curve begins at the
- * first value and then feeds on itself, not on the data: it is fitted to them as a whole. Its
- * parameters start from a small grid of guesses and are improved by Nelder and Mead's simplex
- * method, minimising the squared error. Seasons (m ≥ 2) multiply. All of this, first guesses
- * included, is as in upstream, because forecasts differ much with it. Source: Holt (1957), Winters
- * (1960), Gardner and McKenzie (1985) for damping.
+ * Values are placed on a grid of `interval`, where gaps are NaN and ignored. The curve starts at
+ * the first value and is then computed from its own earlier values. Its parameters are fitted to
+ * the data by minimizing the squared error with the Nelder-Mead method, starting from a small grid
+ * of guesses. All steps match upstream, including the initial guesses, because forecasts are
+ * sensitive to them.
+ *
+ * Sources: Holt (1957), Winters (1960), and Gardner and McKenzie (1985) for damping.
  */
 
 import { type Int64, toFloat } from "#lib/int64.ts";
@@ -17,9 +18,9 @@ import { minimize, type Vertex } from "./nelder-mead.ts";
 
 /** Grid points that one forecast may span; a longer span gives no forecast. */
 const GRID_MAX = 100_000;
-/** Forecast points at most. */
+/** Maximum number of forecast points. */
 const FORECASTS_MAX = 100_000;
-/** The simplex search ends when the errors of its parameters deviate less than this. */
+/** The search ends when the standard deviation of the simplex's errors is below this value. */
 const EPSILON = 1e-4;
 const GUESSES: readonly number[] = [0.3, 0.7];
 
@@ -97,7 +98,10 @@ class Forecaster implements Collector {
     });
   }
 
-  /** Values by grid index, NaN where there is none; the first of several counts. */
+  /**
+   * Returns the values by grid index, with NaN for gaps. If several values share an index, the
+   * first wins.
+   */
   #grid(): number[] | undefined {
     const step = BigInt(this.#settings.interval);
     const grid: number[] = [];
@@ -116,7 +120,7 @@ class Forecaster implements Collector {
   }
 }
 
-/** α, β, γ, φ, level, trend, then one factor per place in the season. */
+/** α, β, γ, φ, level and trend, followed by one factor per position in the season. */
 type Parameters = readonly number[];
 
 function fit(grid: readonly number[], season: number): Parameters {
@@ -136,7 +140,7 @@ function fit(grid: readonly number[], season: number): Parameters {
   return best?.at ?? [];
 }
 
-/** Level, trend and seasonal factors as the beginning of the data suggests them. */
+/** Estimates the initial level, trend and seasonal factors from the start of the data. */
 function firstGuess(grid: readonly number[], season: number): readonly number[] {
   const known = (i: number): number => grid[i] || 0;
   if (season === 0) {

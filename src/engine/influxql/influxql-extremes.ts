@@ -1,7 +1,7 @@
 /**
- * Makes `top` and `bottom`, which give the n points with the most extreme values: the most extreme
- * first, and the earliest first among equal ones. Extra names are accepted and have no effect, as
- * in upstream since 1.6.5.
+ * Implements `top` and `bottom`, which return the n points with the most extreme values. Results
+ * are sorted by value, with ties broken by time. As in upstream since 1.6.5, extra names are
+ * accepted and ignored.
  */
 
 import { compareTime } from "#lib/time.ts";

@@ -1,10 +1,10 @@
-/** The common part of first, last, min and max: it keeps the one point that beats all others. */
+/** The shared implementation of `first`, `last`, `min` and `max`, which each select one point. */
 
 import type { Point } from "#model/point.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
 import type { Selection, Selector } from "./function.ts";
 
-/** True when the new value and point beat the ones kept. */
+/** Returns true if the new value and point should replace the current selection. */
 export type Beats = (
   value: FieldValue,
   point: Point,

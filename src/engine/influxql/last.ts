@@ -1,6 +1,4 @@
-/**
- * The latest point; among several of one time the one with the larger value (true for booleans).
- */
+/** The latest point. Ties go to the larger value, or to true for booleans. */
 
 import { compareTime } from "#lib/time.ts";
 import { ANY, compareValues } from "./function.ts";

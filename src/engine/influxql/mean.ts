@@ -1,4 +1,4 @@
-/** The arithmetic mean, a float also for ints. */
+/** The arithmetic mean. The result is always a float. */
 
 import { add, type Int64, toFloat } from "#lib/int64.ts";
 import { type Aggregate, type Aggregator, NUMBERS } from "./function.ts";

@@ -1,4 +1,4 @@
-/** The middle value; between two middle ones, their mean. A float also for ints. */
+/** The middle value, or the mean of the two middle values. The result is always a float. */
 
 import { type Int64, sub, toFloat } from "#lib/int64.ts";
 import type { FieldValue } from "#model/shape.ts";

@@ -1,4 +1,4 @@
-/** The point with the least value; among equal ones the earliest. */
+/** The point with the smallest value. Ties go to the earliest point. */
 
 import { compareTime } from "#lib/time.ts";
 import { compareValues, NUMBERS } from "./function.ts";

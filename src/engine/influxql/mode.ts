@@ -1,6 +1,6 @@
 /**
- * The most frequent value. Between equally frequent ones the one seen earliest; when all are
- * different, the smallest.
+ * The most frequent value. Ties go to the value seen first, or to the smallest if all values are
+ * unique.
  */
 
 import { compareTime } from "#lib/time.ts";

@@ -1,9 +1,9 @@
-/** The mean of the last n values; nothing until there are n. A float also for ints. */
+/** The mean of the last n values, as a float. There is no result until n values have arrived. */
 
 import { argument } from "../calls.ts";
 import { NUMBERS, type Transform } from "./function.ts";
 
-/** Values that one moving average may hold. */
+/** Maximum window size of a moving average. */
 const WINDOW_MAX = 1_000_000;
 
 export const movingAverage: Transform = {

@@ -57,7 +57,7 @@ function improve(simplex: Vertex[], objective: (at: readonly number[]) => Vertex
     for (const vertex of simplex) if (vertex !== worst) sum += vertex.at[i] as number;
     return sum / worst.at.length;
   });
-  /** From the centre, `scale` times as far as `to`. */
+  /** Returns the point on the line from the centre through `to`, at `scale` times the distance. */
   const towards = (to: readonly number[], scale: number): Vertex =>
     objective(centre.map((c, i) => c + scale * ((to[i] as number) - c)));
 

@@ -1,6 +1,6 @@
 /**
- * The point at a percentile: rank ⌊n·p/100 + 0.5⌋ of the values in order; none when that is out of
- * range.
+ * The point at a percentile, which has rank ⌊n·p/100 + 0.5⌋ among the sorted values. There is no
+ * result if that rank is out of range.
  */
 
 import type { Point } from "#model/point.ts";

@@ -41,7 +41,7 @@ export interface JoinOptions {
   readonly deleteAll: boolean;
 }
 
-/** The time an input has reached; undefined before its first message. */
+/** The timestamp that an input has reached. Undefined before its first message. */
 interface Head {
   ms: number;
   ns: number;
@@ -54,7 +54,10 @@ interface TimeEntry {
   readonly sets: Joined[];
 }
 
-/** Groups that share the inputs' times: one group, or with `on` all groups of the same on-tags. */
+/**
+ * Groups that share the inputs' timestamps: a single group, or with `on`, all groups with the same
+ * `on` tags.
+ */
 interface Scope {
   readonly key: string;
   /** Number of its groups. */
@@ -90,7 +93,7 @@ function sizeOf(item: Point | JoinBatch | undefined): number {
 export class JoinGroups implements GroupKeeper {
   readonly #options: JoinOptions;
   readonly #inputs: number;
-  /** Without `on` each group has times of its own. */
+  /** True without `on`, where each group tracks its own timestamps. */
   readonly #isAlone: boolean;
   readonly #context: NodeContext;
   readonly #output: JoinOutput;
@@ -112,7 +115,7 @@ export class JoinGroups implements GroupKeeper {
     this.#output = new JoinOutput(options, context.out);
     this.#byGroup = context.groupState();
     this.#outputs = context.groupTable();
-    // Several inputs may bring the same group.
+    // The same group can arrive through several inputs.
     context.gauge("working_cardinality", () => this.#groups.size);
     context.addKeeper(this);
     context.saved({
@@ -121,7 +124,9 @@ export class JoinGroups implements GroupKeeper {
     });
   }
 
-  /** True when the joined group must stay: another input feeds it, or a node below needs it. */
+  /**
+   * True if the joined group must be kept, because another input feeds it or a later node needs it.
+   */
   needs(group: Group): boolean {
     const known = this.#byGroup.get(group);
     return known !== undefined && known.out !== group && this.#context.isAlive(known.out);
@@ -197,7 +202,7 @@ export class JoinGroups implements GroupKeeper {
     this.#outputs.remove(out);
   }
 
-  /** One input has ended; after the last everything left is emitted. */
+  /** Records that an input has ended. After the last input, all pending sets are emitted. */
   finish(): void {
     if (--this.#unfinished > 0) return;
     for (const group of this.#groups.values()) {
@@ -224,7 +229,7 @@ export class JoinGroups implements GroupKeeper {
     if (isOver) this.#scopes.delete(scope.key);
   }
 
-  /** With `on`: true for groups that have exactly the on-tags. */
+  /** With `on`: true for groups whose tags are exactly the `on` tags. */
   #isMatch(group: Group): boolean {
     const { on } = this.#options;
     return on.length > 0 && group.dimensions.tagNames.length === on.length;
@@ -372,7 +377,7 @@ export class JoinGroups implements GroupKeeper {
     if (moments.length === 0 && !this.#isAlone) scope.members.delete(group);
   }
 
-  /** Forgets matching items that every input has passed. */
+  /** Drops the buffered `on` matches whose time every input has passed. */
   #dropPassed(scope: Scope): void {
     const { matches } = scope;
     for (;;) {
@@ -456,7 +461,7 @@ export class JoinGroups implements GroupKeeper {
   }
 }
 
-/** Has every input sent something later? */
+/** True if every input has reached a later time. */
 function hasPassed({ heads }: Scope, ms: number, ns: number): boolean {
   for (const head of heads) {
     if (head === undefined || compareTime(head.ms, head.ns, ms, ns) <= 0) return false;

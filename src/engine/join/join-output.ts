@@ -1,11 +1,10 @@
 /**
- * Builds the results of a join out of its sets.
+ * Builds the output of a join from its sets.
  *
- * A point's result has every input's fields under its prefix; a missing input is filled with the
- * field names of the first input present, or the set is dropped. Batches are joined point by point,
- * by time; where nothing is left, an empty batch is emitted, so that a count of it is 0. The
- * output's shape is remembered with the input shapes of the last set, because the next set usually
- * has the same.
+ * An output point has every input's fields, with that input's prefix. A missing input is filled
+ * using the field names of the first present input, or else the set is dropped. Batches are joined
+ * point by point, by time. If no points remain, an empty batch is emitted, so that its count is 0.
+ * The output shape is cached, because consecutive sets usually have the same input shapes.
  */
 
 import { compareTime, roundTime, type Time } from "#lib/time.ts";
@@ -49,7 +48,7 @@ export class JoinOutput {
     this.#prefixes = options.as.map((name) => name + options.delimiter);
   }
 
-  /** Emits the set, filled if need be; drops incomplete points of an inner join. */
+  /** Emits the set, filling in missing inputs. An inner join drops incomplete points instead. */
   emit(group: Group, set: Joined, ms: number, ns: number): void {
     const { items } = set;
     const first = items.find((item) => item !== undefined);
@@ -165,7 +164,7 @@ function areShaped(
   return true;
 }
 
-/** The earliest of the points that are next in each list. */
+/** Returns the earliest of the lists' next points. */
 function earliest(lists: readonly (readonly Timed[])[], at: readonly number[]): Timed | undefined {
   let best: Timed | undefined;
   lists.forEach((list, i) => {

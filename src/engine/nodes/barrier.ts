@@ -1,11 +1,11 @@
 /**
- * Says "no earlier time will follow" for groups that have fallen silent, so that nodes below can go
- * on.
+ * Emits barriers, which promise that no earlier timestamp will follow in a group, so that later
+ * nodes can make progress without data.
  *
- * Driven by the wall clock, per group from its first message. `idle`: when nothing came for that
- * long, the barrier is the time of the last point plus `idle` (and again after every further
- * `idle`). `period`: the wall-clock time, every period. Messages before the last barrier are
- * dropped. With `delete` the group is forgotten after each barrier, here and in all nodes below.
+ * Each group has a wall-clock timer from its first message. With `idle`, a barrier is emitted after
+ * each idle interval, at the last point's time plus the idle time. With `period`, a barrier with
+ * the wall-clock time is emitted periodically. Messages older than the last barrier are dropped.
+ * With `delete`, each barrier also deletes the group here and in all later nodes.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -157,7 +157,7 @@ class Barrier extends ForwardingNode {
     watch.cancel = this.#context.after(delayMs, () => this.#due(group, watch));
   }
 
-  /** Times of the monotonic clock are saved as distances from now. */
+  /** Monotonic times are saved relative to the current time. */
   #save({ lastMs, lastNs, barrierMs, barrierNs, touchedMs, dueMs }: Watch): unknown {
     const nowMs = this.#context.services.clock.monoMs();
     const hadBarrier = barrierMs !== Number.NEGATIVE_INFINITY;

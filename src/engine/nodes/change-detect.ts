@@ -1,9 +1,8 @@
 /**
- * Passes a point on only when a watched field differs from the last point passed on, in value or
- * type.
+ * Forwards a point only if a watched field differs in value or type from the last forwarded point.
  *
- * A watched field that the point lacks is an error, counted, and that field is ignored. The first
- * point of a group passes; each batch starts over.
+ * A missing watched field is counted as an error and ignored. The first point of each group, and of
+ * each batch, is always forwarded.
  */
 
 import type { Group } from "#model/group.ts";

@@ -1,11 +1,10 @@
 /**
- * Combines points of one time with each other: one output point per combination that the lambdas
+ * Combines points with the same timestamp, and emits one point per combination that the lambdas
  * accept.
  *
- * Points of a group whose time rounds to the same value are held; when the time changes (or a batch
- * ends) every choice of k of them (k lambdas), in order of arrival, is tried: each lambda in turn
- * takes the first point of the choice that it accepts and that is not taken yet. Too many
- * combinations end the task.
+ * A group's points are buffered until the rounded time changes or the batch ends. With k lambdas,
+ * every subset of k points is then tried in arrival order. Each lambda in turn takes the first
+ * unused point of the subset that it accepts. Too many combinations fail the task.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -231,9 +230,7 @@ class Combine extends ForwardingNode {
   }
 }
 
-/**
- * For each lambda in turn, the first point of the choice that it accepts and that is still free.
- */
+/** Assigns to each lambda in turn the first unused point of the subset that it accepts. */
 function pick(choice: readonly Candidate[]): readonly Point[] | undefined {
   const free = [...choice];
   const points: Point[] = [];
@@ -246,7 +243,7 @@ function pick(choice: readonly Candidate[]): readonly Point[] | undefined {
   return points;
 }
 
-/** Moves ascending indexes below `n` to the next combination; false after the last. */
+/** Advances ascending indexes below `n` to the next combination. Returns false after the last. */
 function nextCombination(chosen: number[], n: number): boolean {
   const k = chosen.length;
   let i = k - 1;

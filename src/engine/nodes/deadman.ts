@@ -35,7 +35,7 @@ export const DEADMAN_DEFAULTS: DeadmanTexts = {
 const FIELD = "emitted";
 const NOWHERE_IN_SCRIPT: Position = { line: 0, char: 0 };
 
-/** The method with the texts that the configuration gives. */
+/** Creates the `deadman` method with the configured ID and message. */
 export function makeDeadman(texts: DeadmanTexts): AnyNodeSpec {
   return defineNode({
     method: "deadman",

@@ -1,6 +1,6 @@
 /**
- * Removes fields and tags. A deleted tag is no longer grouped by. A point may end without any
- * field.
+ * Removes fields and tags. A deleted tag is also removed from the grouping. A point may be left
+ * without fields.
  */
 
 import type { Group } from "#model/group.ts";

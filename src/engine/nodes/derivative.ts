@@ -1,10 +1,10 @@
 /**
- * The rate of change of a field against the previous point of the group, per `unit`.
+ * Computes the rate of change of a field between consecutive points of a group, per `unit`.
  *
- * The first point gives nothing. A point that cannot be used because of its type leaves the
- * previous one in place; one with the same time, or with a negative rate under `nonNegative`,
- * becomes the previous one but is dropped. A late point has its rate to the latest one, which stays
- * the previous one. Each batch starts over.
+ * The first point of a group or batch produces no output. A point of an unsupported type is
+ * ignored. A point with the same timestamp as the previous point, or with a negative rate under
+ * `nonNegative`, is dropped but becomes the new reference. A late point is compared with the latest
+ * point, which remains the reference.
  */
 
 import { type DurationNs, toFloat } from "#lib/int64.ts";

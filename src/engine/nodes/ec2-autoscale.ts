@@ -1,6 +1,4 @@
-/**
- * Scales Auto Scaling groups of Amazon EC2 by the points' values; gives a point for each change.
- */
+/** Scales Amazon EC2 Auto Scaling groups based on the data, and emits a point for each change. */
 
 import { defineNamedScaling } from "../autoscale/named-scaling.ts";
 

@@ -1,8 +1,9 @@
 /**
- * Computes new fields (or tags) from each point.
+ * Computes new fields or tags from each point.
  *
- * Later expressions see earlier results by name, but a field or tag of the point with that name
- * wins there; the output has the result. An expression that fails drops the point.
+ * Later expressions can refer to earlier results by name. If the point has a field or tag of that
+ * name, they see the point's value instead, while the output has the result. A point is dropped if
+ * an expression fails.
  */
 
 import type { Group } from "#model/group.ts";
@@ -81,7 +82,7 @@ export const evalNode = defineNode<Options>({
   start: (options, context) => new Eval(options, context),
 });
 
-/** The sources of the output fields: a slot of the input, or −1 − the index of a scope entry. */
+/** The source of each output field: an input slot, or −1 − i for scope entry i. */
 interface Plan {
   readonly from: Shape;
   readonly types: readonly (FieldType | undefined)[];

@@ -1,9 +1,10 @@
 /**
- * Turns points of one time into one wide point: field names are built from tag values.
+ * Merges points with the same timestamp into one wide point, whose field names are built from tag
+ * values.
  *
- * Points of a group whose time rounds to the same value are collected; when the time changes (or a
- * barrier passes it, or a batch ends) one point is emitted with the group's tags. The end of the
- * stream lets nothing go, as in upstream.
+ * A group's points are collected until the rounded time changes, a barrier passes it, or the batch
+ * ends. One point with the group's tags is then emitted. As in upstream, nothing is flushed at the
+ * end of the stream.
  */
 
 import type { DurationNs } from "#lib/int64.ts";

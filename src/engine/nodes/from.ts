@@ -94,8 +94,8 @@ export const from = defineNode<Options>({
 });
 
 /**
- * The choice for a series of another database, retention policy or measurement: its points are
- * dropped.
+ * The cached result for a series of another database, retention policy or measurement. Its points
+ * are dropped.
  */
 interface NoMatch {
   readonly owner: GroupTable;
@@ -112,7 +112,7 @@ class From extends ForwardingNode {
   readonly #context: NodeContext;
   readonly #grouping: Grouping;
   readonly #table: GroupTable;
-  /** True when all points that fit are of one measurement of one database. */
+  /** True if the node selects exactly one database and measurement. */
   readonly #hasOneHome: boolean;
   /**
    * The groups of the series in `#home`, by series index. A dense array avoids a cache miss per
@@ -136,7 +136,7 @@ class From extends ForwardingNode {
   readonly #sendsProgress: boolean;
   #last: Series | undefined;
   #lastChoice: Group | NoMatch;
-  /** True when the node takes the points of a run together, and so checks their names only once. */
+  /** True if the node processes whole runs, and so checks the names only once per run. */
   readonly takesRuns: boolean;
 
   constructor(options: Options, context: NodeContext) {

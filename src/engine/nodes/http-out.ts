@@ -1,7 +1,6 @@
 /**
- * Keeps the latest point or batch of every group, for the API to show.
- *
- * Rows are made when somebody asks, not per point. Groups are shown in first-seen order.
+ * Keeps the latest point or batch of every group for the API. Rows are built on request, with
+ * groups in first-seen order.
  */
 
 import type { Group } from "#model/group.ts";

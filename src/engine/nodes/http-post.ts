@@ -102,7 +102,10 @@ interface Content {
   readonly points: readonly Point[];
 }
 
-/** Templates in use at a time: one URL, one body. Older ones belong to an earlier configuration. */
+/**
+ * A node uses only a URL template and a body template. Further cache entries are from an earlier
+ * configuration.
+ */
 const TEMPLATES_MAX = 4;
 
 class HttpPost extends BatchCollectingNode {
@@ -162,7 +165,7 @@ class HttpPost extends BatchCollectingNode {
     if (!taken) this.#dropped.value++;
   }
 
-  /** Never dropped: the nodes below would keep their state of the group forever. */
+  /** A deletion is never dropped, because later nodes would keep the group's state forever. */
   override deleteGroup(group: Group): void {
     this.#queue.follow(() => this.out.deleteGroup(group), { always: true });
   }
@@ -199,7 +202,7 @@ class HttpPost extends BatchCollectingNode {
     this.#context.error("failed to POST data", new Error("too many posts are waiting"));
   }
 
-  /** The status, or 0 without a result. Never rejects. */
+  /** Returns the HTTP status, or 0 if there was no response. Never rejects. */
   async #send(content: () => Content): Promise<number> {
     try {
       const { services } = this.#context;
@@ -272,7 +275,7 @@ class HttpPost extends BatchCollectingNode {
   }
 }
 
-/** Finds errors in an endpoint's `row-template` that show with any data. */
+/** Finds the errors in an endpoint's `row-template` that would occur for all data. */
 export function rowTemplateErrors(name: string, source: string): readonly string[] {
   const sample = templateData({ row: {}, name: "", tags: {}, points: [] });
   return staticTemplateErrors(source, sample, { name, functions: JSON_FUNCTIONS }).map(

@@ -1,10 +1,10 @@
 /**
  * Writes points to InfluxDB.
  *
- * A point is turned into a line and put into the sink's buffer, which writes in the background,
- * repeats what failed and counts what it had to drop; the task never waits. Database and retention
- * policy are the point's own unless given. Batches have none, so they need them given. The stop of
- * the task waits, for a bounded time, until everything is written.
+ * Points are added to the sink's buffer, which writes in the background, retries failures and
+ * counts dropped points. The task never blocks on it. The database and retention policy default to
+ * the point's own. Batches have none, so the script must set them. A stopping task waits for the
+ * buffer to flush, with a timeout.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -111,12 +111,12 @@ export function outputPrecision(text: string): LinePrecision | undefined {
   }
 }
 
-/** The place to which a series' points are written, and the beginning of their lines. */
+/** The write target of a series, and the common prefix of its lines. */
 interface Destination {
   readonly name: string;
   readonly target: PointTarget;
   readonly key: string;
-  /** The reason why line protocol cannot hold the points; `undefined` when it can. */
+  /** Why the series cannot be written as line protocol, or `undefined` if it can. */
   readonly problem: string | undefined;
 }
 

@@ -1,13 +1,11 @@
 /**
- * Joins points (or batches) of the same time and group from several inputs into one.
+ * Joins points or batches with the same time and group from several inputs.
  *
- * Times are rounded to the tolerance first. A message of an input is put into the first incomplete
- * set of its time, so points of one time pair first with first. A complete set is emitted
- * immediately; an incomplete one is decided (filled or dropped) only when every input has moved
- * past its time in that group. An input that never sends a group holds it up until a barrier comes.
- *
- * With `on`, points grouped by exactly those tags match every more specific point with the same
- * values; the result has the specific group.
+ * Times are first rounded to the tolerance. Each message goes into the first set of its time that
+ * lacks its input. A complete set is emitted immediately. An incomplete set is filled or dropped
+ * once every input has passed its time in that group, so an input that never sends a group blocks
+ * it until a barrier arrives. With `on`, a point that is grouped by exactly those tags matches
+ * every more specific point with the same values, and the result has the more specific group.
  */
 
 import type { DurationNs } from "#lib/int64.ts";

@@ -1,6 +1,4 @@
-/**
- * Scales what runs in a Kubernetes cluster by the points' values; gives a point for each change.
- */
+/** Scales Kubernetes workloads based on the data, and emits a point for each change. */
 
 import { Autoscaler } from "../autoscale/autoscaler.ts";
 import {

@@ -1,4 +1,4 @@
-/** Writes every point and batch that passes to the log, unchanged otherwise. */
+/** Logs every point and batch, and forwards it unchanged. */
 
 import { LogGroup } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";

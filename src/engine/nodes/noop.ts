@@ -1,8 +1,6 @@
 /**
- * A hidden node that passes everything on and does nothing.
- *
- * Upstream puts one under a childless node that is watched by `stats`, where it takes a node
- * number. Scripts cannot call it.
+ * A hidden node that forwards everything unchanged. Upstream inserts it below a childless node that
+ * `stats` observes, so it affects the numbering of nodes. Scripts cannot call it.
  */
 
 import { defineNode } from "../node.ts";

@@ -1,8 +1,9 @@
 /**
  * Runs a Flux script on a schedule. Every table of the result becomes a batch.
  *
- * The text is sent as it is, with T − offset as its `now`; its `range` says what is read, so
- * `period` has no effect. A batch's upper time bound is its latest point, or T without any.
+ * At a tick T, the script is sent unchanged, with T − offset as `now`. Its own `range` selects the
+ * data, so `period` has no effect. A batch's upper time bound is the time of its latest point, or T
+ * if it is empty.
  */
 
 import { type DurationNs, neg } from "#lib/int64.ts";
@@ -63,8 +64,8 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
 }
 
 /**
- * The queries that a node would send, for recordings. Throws `Error` as the start of the task
- * would.
+ * Returns the queries that the node would send, for recordings. Throws the same errors as starting
+ * the task.
  */
 export function fluxRecordingPlan(
   definition: NodeDefinition,

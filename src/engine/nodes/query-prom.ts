@@ -44,7 +44,7 @@ interface Options extends PromSpec {
   readonly texts: LabelTemplatesSpec;
 }
 
-/** 1m, as Prometheus evaluates rules. */
+/** One minute, the default evaluation interval of Prometheus. */
 const STEP = 60_000_000_000;
 
 export const queryProm = defineNode<Options>({

@@ -86,8 +86,8 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
 }
 
 /**
- * The queries that a query node would send for a task on these databases, for recordings;
- * `alignGroup` has no effect on them. Throws `Error` as the start of the task would.
+ * Returns the queries that the node would send, for recordings. They ignore `alignGroup`. Throws
+ * the same errors as starting the task.
  */
 export function recordingPlan(
   definition: NodeDefinition,

@@ -1,8 +1,8 @@
 /**
- * Keeps one of N points of a group, or the points whose time is a multiple of a duration.
+ * Keeps every Nth point of a group, or the points whose time is a multiple of a duration.
  *
- * Counting starts with the first point, which is kept; in batches it starts over with each batch
- * and counts the points within (upstream's documentation says batches).
+ * The first point is always kept. On batches, counting restarts with each batch and counts its
+ * points, although upstream's documentation says that batches are counted.
  */
 
 import type { DurationNs, Int64 } from "#lib/int64.ts";

@@ -1,4 +1,4 @@
-/** Moves all times by a duration: points and the end time of batches, not barriers. */
+/** Shifts the times of points and the end times of batches. Barriers are not shifted. */
 
 import type { DurationNs } from "#lib/int64.ts";
 import { addDuration } from "#lib/time.ts";

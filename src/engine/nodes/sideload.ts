@@ -1,9 +1,9 @@
 /**
- * Adds fields and tags from files, which it finds by the tags of a point.
+ * Adds fields and tags from files that are selected by a point's tags.
  *
- * `order` gives templates of file names, the most specific first; the first file that has a key
- * wins, else the default counts. Only tags decide, so a series' values are looked up once and again
- * after the files were read again.
+ * `order` lists templates for file names, the most specific first. The first file that has a key
+ * wins, and otherwise the default applies. The values depend only on tags, so they are cached per
+ * series until the files are reloaded.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -71,7 +71,10 @@ export const sideload = defineNode<Options>({
   start: (options, context) => new Sideload(options, context),
 });
 
-/** The sources that the sideload nodes of a script have; they are read before it starts. */
+/**
+ * Returns the sources of a script's sideload nodes, so that they can be loaded before the task
+ * starts.
+ */
 export function sideloadSources(nodes: readonly NodeDefinition[]): readonly string[] {
   return nodes.flatMap(({ type, calls }) =>
     type.method === sideload.method ? (new Calls(calls).string("source") ?? []) : [],
@@ -207,7 +210,7 @@ class Sideload extends ForwardingNode {
     return new Point(series, this.#to ?? point.shape, held, point.timeMs, point.timeNs);
   }
 
-  /** The shape with the fields added, and where they are in it. */
+  /** Computes the output shape and the slots of the added fields. */
   #learn(shape: Shape): void {
     const names = [...shape.names];
     const types: FieldType[] = [...shape.types];
@@ -221,7 +224,9 @@ class Sideload extends ForwardingNode {
     this.#to = internShape(names, types);
   }
 
-  /** A tag that is a dimension may have changed, and with it the group. */
+  /**
+   * Returns the output group, which differs from the input group if a `groupBy` tag has changed.
+   */
   #groupOf(group: Group, { series }: Point): Group {
     const { tagNames } = group.dimensions;
     if (!tagNames.some((name) => this.#options.tags.has(name))) return group;
@@ -232,7 +237,7 @@ class Sideload extends ForwardingNode {
   }
 }
 
-/** A value as the default's type; `undefined` when it is not possible. */
+/** Converts a value to the type of its default. Returns `undefined` if that is impossible. */
 function converted(held: unknown, kind: FieldDefault["kind"]): FieldValue | undefined {
   switch (kind) {
     case "int":

@@ -1,4 +1,4 @@
-/** Counts the consecutive points for which a lambda holds: 1, 2, …; −1 while it does not. */
+/** Counts the consecutive points for which a lambda is true. The count is −1 while it is false. */
 
 import type { Expression } from "#tick/syntax/ast.ts";
 import { argument, Calls } from "../calls.ts";

@@ -1,6 +1,6 @@
 /**
- * For how long a lambda has held, in units, measured on data time: 0.0 at first, and for points
- * from before that; −1.0 while it does not hold.
+ * Measures how long a lambda has been true, in units of data time. The duration is 0 for the first
+ * point and for older points, and −1 while the lambda is false.
  */
 
 import { type DurationNs, toFloat } from "#lib/int64.ts";

@@ -1,10 +1,10 @@
 /**
- * Emits at an interval how many points its parent has emitted, per group, as points of their own.
+ * Periodically emits how many points its parent has emitted, per group.
  *
- * Driven by the wall clock. It watches the parent's first outgoing edge and takes nothing from it.
- * Counts start at 0 with the task. Before any group is known it emits one ungrouped 0. Kept from
- * upstream: the first aligned point carries the rounded time at which waiting began, so the first
- * gap may be one to two intervals.
+ * It runs on the wall clock, and observes the parent's first outgoing edge without consuming from
+ * it. Counts start at 0 with the task. Until a group is known, it emits one ungrouped 0. As in
+ * upstream, the first aligned point has the rounded time at which the wait began, so the first gap
+ * is one to two intervals.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -79,7 +79,8 @@ class Stats {
   readonly #series: GroupState<Series>;
   readonly #ungrouped: Group;
   /**
-   * The count of all points at the last tick; `undefined`: it is sent only while no group is known.
+   * The total count at the last tick. If `undefined`, the total is emitted only while no group is
+   * known.
    */
   #lastTotal: number | undefined;
   #dueMs = 0;
@@ -139,7 +140,7 @@ class Stats {
     this.#wait(waitMs, restored === undefined ? now : restored.from);
   }
 
-  /** Waits for the first tick; its points carry the time given, or the clock's. */
+  /** Waits for the first tick. Its points get the given time, or else the current time. */
   #wait(waitMs: number, from: Time | undefined): void {
     const { clock } = this.#context.services;
     this.#waitedFrom = from;

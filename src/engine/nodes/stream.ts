@@ -1,6 +1,6 @@
 /**
- * The source of a stream task: everything the fork gives to the task. Its children are `from`
- * nodes.
+ * The source of a stream task, which emits all points that are routed to the task. Its children are
+ * `from` nodes.
  */
 
 import { defineNode } from "../node.ts";

@@ -1,4 +1,4 @@
-/** Scales services of a Docker Swarm by the points' values; gives a point for each change. */
+/** Scales Docker Swarm services based on the data, and emits a point for each change. */
 
 import { defineNamedScaling } from "../autoscale/named-scaling.ts";
 

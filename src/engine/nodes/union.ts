@@ -148,7 +148,9 @@ class Union {
     this.#out.finish();
   }
 
-  /** True when the merged group must stay: another input feeds it, or a node below needs it. */
+  /**
+   * True if the merged group must be kept, because another input feeds it or a later node needs it.
+   */
   needs(group: Group): boolean {
     if (group.owner === this.#groups) return false;
     const own = this.#groups.known(this.#nameOf(group), group.dimensions, group.tagValues);
@@ -203,7 +205,7 @@ class Union {
     return this.#rename === "" ? begin : { ...begin, name: this.#rename };
   }
 
-  /** One group object per group, whichever input a message came by. */
+  /** Returns the same output group for equal groups from different inputs. */
   groupOf(group: Group): Group {
     return this.#groups.find(this.#nameOf(group), group.dimensions, group.tagValues);
   }
@@ -231,7 +233,7 @@ class Union {
     return emitted;
   }
 
-  /** A group that expired while its message waited is not brought back by it. */
+  /** A buffered message must not revive a group that has expired in the meantime. */
   #send(message: Message): void {
     const { kind, ms, ns, group } = message;
     const out = this.#out;

@@ -1,6 +1,6 @@
 /**
- * Passes on points for which a lambda holds. A point that the lambda cannot evaluate is dropped and
- * counted. Batches pass also when nothing is left in them.
+ * Forwards the points for which a lambda is true. A point that cannot be evaluated is dropped and
+ * counted. A batch is forwarded even if it becomes empty.
  */
 
 import type { Group } from "#model/group.ts";

@@ -1,11 +1,11 @@
 /**
- * Collects the points of each group into batches by time or by number.
+ * Collects the points of each group into batches, by time or by count.
  *
- * Data drives it: a batch is emitted when a point (or barrier) reaches the next emit time, so a gap
- * gives one batch, not many, and it may be empty. With `every` > 0 a window is closed on the left
- * and is emitted before the point is added; with `every` 0 it is emitted after each point and is
- * closed on the right. Late points are kept in order of arrival; only a leading run of old ones is
- * dropped. Time windows swallow barriers (a batch comes out, or nothing).
+ * Windows are driven by the data: a batch is emitted when a point or barrier reaches the next emit
+ * time. A gap in the data therefore gives one batch, which may be empty. If `every` is positive, a
+ * window includes its start and is emitted before the new point is added. If `every` is 0, a window
+ * includes its end and is emitted after each point. Points stay in arrival order, and old ones are
+ * dropped only from the front. Time windows do not forward barriers.
  */
 
 import { type DurationNs, neg } from "#lib/int64.ts";
@@ -91,8 +91,7 @@ export const window = defineNode<Options>({
 });
 
 /**
- * One group's time window: its points, and when it is emitted. One object, since there are many of
- * them.
+ * One group's time window: its points and its next emit time. They share one object to save memory.
  */
 class Span extends PointRing {
   readonly name: string;
@@ -110,7 +109,7 @@ class Span extends PointRing {
 class TimeWindow extends ForwardingNode {
   readonly #options: Options;
   readonly #spans: GroupState<Span>;
-  /** `period` subtracted from a time, see `addDuration`. */
+  /** The negated `period`, for `addDuration`. */
   readonly #minusPeriod: DurationNs;
   readonly #held: BufferedPoints;
 
@@ -210,9 +209,7 @@ class TimeWindow extends ForwardingNode {
     span.nextNs = next.ns;
   }
 
-  /**
-   * Forgets what is too old for the window that is emitted next; gives the number of points left.
-   */
+  /** Drops the points that are too old for the next window, and returns the number remaining. */
   #drop(span: Span): number {
     const oldest = addDuration(span.nextMs, span.nextNs, this.#minusPeriod);
     this.#held.release(span.dropBefore(oldest.ms, oldest.ns, false));

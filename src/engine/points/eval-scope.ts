@@ -25,9 +25,9 @@ export class EvalScope {
   readonly #lambdas: GroupLambdas;
   /** For each expression, the index of its result. */
   readonly #targets: readonly number[];
-  /** Indexes of entries that are no results and take the point's own value. */
+  /** The indexes of entries that are copied from the point instead of being computed. */
   readonly #own: readonly number[];
-  /** Where the entries of `#own` are in points of the last shape, −1 = no such field. */
+  /** The slots of the `#own` entries in the last shape, or −1 for a missing field. */
   #slots: readonly number[] = [];
   #shape: Shape | undefined;
 

@@ -1,4 +1,4 @@
-/** Renames one field of points; a field that had the new name is replaced. */
+/** Renames one field of each point. An existing field with the new name is replaced. */
 
 import type { Point } from "#model/point.ts";
 import { type FieldValue, internShape, type Shape } from "#model/shape.ts";

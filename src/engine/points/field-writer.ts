@@ -1,9 +1,8 @@
 /**
- * Sets one field of points: a new values array, the series shared, the new shape found once per old
- * shape.
+ * Sets one field on each point, by copying the values and sharing the series.
  *
- * A node that adds the same field to every point sees the same few shapes again and again; the last
- * one is remembered, so the usual point costs one array copy and no look-up.
+ * A node sees the same few shapes repeatedly, so the output shape for the last input shape is
+ * cached. A typical point costs one array copy and no lookup.
  */
 
 import { Point } from "#model/point.ts";
@@ -49,7 +48,7 @@ export class FieldWriter {
   }
 }
 
-/** Finds one field in points; remembers where it was in the last shape. */
+/** Reads one field from points, and caches its slot for the last shape. */
 export class FieldReader {
   readonly name: string;
   #shape: Shape | undefined;

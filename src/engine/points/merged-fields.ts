@@ -16,7 +16,7 @@ export interface Fields {
 interface Plan {
   readonly from: readonly Shape[];
   readonly to: Shape;
-  /** For each value of all parts, in their order, its place in the result. */
+  /** The output slot of each input value, in input order. */
   readonly places: readonly number[];
 }
 

@@ -1,8 +1,8 @@
 /**
- * A queue of points in order of arrival: push at the end, drop at the start, read by index.
+ * A FIFO queue of points with access by index.
  *
- * A plain ring of references that doubles when full. It lets go of dropped points immediately, so a
- * window holds exactly its points. Not bounded by itself: its owner drops.
+ * It is a ring buffer that doubles when full. Dropped points are released immediately, so that they
+ * can be garbage collected. The owner must limit its size.
  */
 
 import type { Point } from "#model/point.ts";
@@ -24,7 +24,7 @@ export class PointRing {
     this.#size++;
   }
 
-  /** The point `index` places after the oldest; 0 ≤ index < size. */
+  /** Returns the point at `index`, where 0 is the oldest. The index must be less than `size`. */
   at(index: number): Point {
     return this.#items[(this.#start + index) & (this.#items.length - 1)] as Point;
   }
@@ -42,7 +42,8 @@ export class PointRing {
   }
 
   /**
-   * Drops the leading run of points before a time (`orAt`: also those at it); returns their number.
+   * Drops points from the front while they are before a time, or also at it if `orAt` is set.
+   * Returns their number.
    */
   dropBefore(ms: number, ns: number, orAt: boolean): number {
     const before = this.#size;

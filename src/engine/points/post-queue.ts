@@ -20,7 +20,7 @@ export interface PostJob {
 }
 
 interface Entry {
-  /** Absent for messages that only keep their place in the order. */
+  /** Absent for messages that need no work, but must be delivered in order. */
   readonly job: PostJob | undefined;
   readonly deliver: () => void;
   done: boolean;
@@ -99,7 +99,7 @@ export class PostQueue {
     return promise;
   }
 
-  /** Delivers nothing more; returns the number of jobs lost. */
+  /** Stops delivering results, and returns the number of jobs lost. */
   close(): number {
     this.#closed = true;
     return this.#jobs;

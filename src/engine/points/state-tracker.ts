@@ -1,9 +1,9 @@
 /**
- * The common part of `stateCount` and `stateDuration`: a predicate per group, and a field that says
- * for how long it has held.
+ * The shared implementation of `stateCount` and `stateDuration`, which add a field that says how
+ * long a predicate has been true for a group.
  *
- * A point that the predicate cannot evaluate is dropped, counted, and leaves the state alone. Each
- * batch starts over; the predicate's own state does not.
+ * A point that cannot be evaluated is dropped and counted, and does not change the state. The count
+ * or duration restarts with each batch, but stateful functions in the predicate do not.
  */
 
 import type { Group } from "#model/group.ts";
@@ -22,10 +22,10 @@ export interface StateTrackerOptions<S> {
   readonly as: string;
   readonly type: FieldType;
   fresh(): S;
-  /** The state as plain data, and back. */
+  /** Serializes and restores the state. */
   save(state: S): readonly number[];
   load(saved: readonly number[]): S;
-  /** The value for a point in the state, or out of it. */
+  /** Returns the field's value for a point, depending on whether the predicate is true. */
   track(state: S, inState: boolean, point: Point): FieldValue;
 }
 

@@ -24,8 +24,8 @@ import { type AnyNodeSpec, type Counter, defineNode, type NodeContext, QUIET } f
 import { type BatchBegin, BatchCollectingNode } from "../receiver.ts";
 
 /**
- * The first pause before a program is started again, ms; it doubles up to the longest while the
- * program keeps failing.
+ * The initial delay before a UDF is restarted. It doubles up to a maximum while the UDF keeps
+ * failing.
  */
 const PAUSE_MS = 1_000;
 const PAUSE_MAX_MS = 60_000;
@@ -103,7 +103,7 @@ class Udf extends BatchCollectingNode {
   #udf: OpenUdf | undefined;
   #state: Uint8Array = new Uint8Array();
   #pauseMs = PAUSE_MS;
-  /** The program has taken these options before. */
+  /** True if the UDF has accepted these options before. */
   #hasWorked = false;
   /** Since when the program has been ready, in monotonic ms. */
   #readyMs = Number.POSITIVE_INFINITY;
@@ -145,7 +145,7 @@ class Udf extends BatchCollectingNode {
 
   override deleteGroup(): void {}
 
-  /** Ends the program's input; the points that it still gives go through the nodes below. */
+  /** Closes the UDF's input. Its remaining output is still forwarded. */
   override finish(): void {
     this.#isFinished = true;
     this.#requestState();
@@ -169,7 +169,7 @@ class Udf extends BatchCollectingNode {
       (state) => {
         this.#state = state;
       },
-      // The program is gone, and the receiver gets the reason.
+      // The UDF has exited, which is reported through the receiver.
       () => {},
     );
   }

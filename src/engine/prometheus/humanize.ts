@@ -1,6 +1,6 @@
 /**
- * Numbers as people read them, with four significant digits: the results of Prometheus' `humanize…`
- * functions.
+ * Formats numbers with four significant digits, like the `humanize…` template functions of
+ * Prometheus.
  */
 
 import { formatTimeGo } from "#lib/time.ts";

@@ -39,7 +39,7 @@ const VARIABLES = ["$labels", "$externalLabels", "$externalURL", "$value"];
 
 const NOWHERE: TemplateDeps = { externalUrl: "", now: () => 0, query: () => [] };
 
-/** Finds the error that makes a text unusable for every series; `undefined` when there is none. */
+/** Returns an error that the template would cause for every series, or `undefined`. */
 export function labelTemplateError(text: string): string | undefined {
   try {
     parsed("text", text, NOWHERE);
@@ -76,7 +76,7 @@ export class LabelTemplates {
   /** True if a template may call `query`. */
   readonly hasQueries: boolean;
 
-  /** Throws `TemplateError` for texts that are no templates. */
+  /** Throws `TemplateError` if a template is invalid. */
   constructor({ labels, annotations }: LabelTemplatesSpec, deps: LabelTemplatesDeps) {
     const world: TemplateDeps = {
       externalUrl: deps.externalUrl,

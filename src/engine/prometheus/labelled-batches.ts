@@ -1,8 +1,7 @@
 /**
- * Gives batches the labels and annotations of a rule: labels are tags, annotations are fields
- * beside `value`.
+ * Adds a rule's labels to batches as tags, and its annotations as fields next to `value`.
  *
- * A label whose text depends on the value makes another series of each value, as in Prometheus.
+ * As in Prometheus, a label that depends on the value creates a new series for each value.
  */
 
 import type { Group } from "#model/group.ts";
@@ -19,7 +18,7 @@ import type { PromSample } from "./template-functions.ts";
 /** The measurement name for series without a metric name. */
 const NAMELESS = "prometheus";
 
-/** A series as the texts of a rule see it. */
+/** Converts a series to the sample that a rule's templates see. */
 export function sampleOf(
   name: string,
   tags: Readonly<Record<string, string>>,

@@ -1,9 +1,8 @@
 /**
- * The report of a rule's nodes: when the rule was evaluated, how that went, and which alerts it
- * has.
+ * Reports a rule's last evaluation, its result and its active alerts.
  *
- * The report travels as an endpoint's rows, since another member may run the task (`/api/v1/rules`
- * asks it there).
+ * The report is encoded as the rows of a task endpoint, so that `/api/v1/rules` can fetch it from
+ * the member that runs the task.
  */
 
 import { type Level, OK } from "#alert/level.ts";
@@ -17,7 +16,7 @@ export const RULE_REPORT = "\0rules";
 export interface Evaluation {
   readonly time: Time;
   readonly seconds: number;
-  /** Empty when it went well. */
+  /** Empty if the evaluation succeeded. */
   readonly error: string;
 }
 

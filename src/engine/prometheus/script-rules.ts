@@ -49,7 +49,7 @@ export function rulesOfScript(nodes: readonly NodeDefinition[]): readonly Script
   });
 }
 
-/** The queryProm whose answers a node gets. */
+/** Returns the `queryProm` node that feeds a node. */
 export function queryAbove({ parents }: NodeDefinition): NodeDefinition | undefined {
   const [parent] = parents;
   return parent === undefined || parent.type.method === "queryProm" ? parent : queryAbove(parent);

@@ -2,7 +2,7 @@
  * The functions that Prometheus adds to Go's templates, for the labels and annotations of its
  * rules.
  *
- * `query` must answer immediately, so the database is asked before a template is rendered
+ * `query` must return synchronously, so its queries are run before a template is rendered
  * (`label-templates.ts`).
  */
 
@@ -43,7 +43,7 @@ export interface TemplateDeps {
   readonly externalUrl: string;
   /** Seconds since 1970. */
   now(): number;
-  /** Throws `ValueError` when there is no answer. */
+  /** Throws `ValueError` if the query's result is not available. */
   query(text: string): readonly PromSample[];
 }
 
@@ -52,7 +52,7 @@ export const REFUSED_FUNCTIONS: ReadonlyMap<string, string> = new Map([
   ["tmpl", "Prometheus has it in consoles only"],
 ]);
 
-/** Labels as templates see them: one that is missing is an empty text. */
+/** Wraps labels for templates, so that a missing label is an empty string. */
 export function labelMap(labels: Readonly<Record<string, string>>): GoStringMap {
   return new GoStringMap(labels, "");
 }

@@ -1,4 +1,4 @@
-/** Sends one point per bucket, with the value that an aggregate found. */
+/** Emits one point per bucket, with the result of an aggregate function. */
 
 import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";

@@ -1,8 +1,8 @@
 /**
- * Collects points in buckets, for functions that need a whole one.
+ * The base of nodes that collect points into buckets for a function.
  *
- * A bucket is a batch, or consecutive points of a group with one time; a stream's bucket is emitted
- * when a point with another time arrives, so the last one of a stream stays.
+ * A bucket is a batch, or consecutive points of a group with the same timestamp. On a stream, a
+ * bucket is emitted when a point with another timestamp arrives, so the last bucket stays open.
  */
 
 import type { Group } from "#model/group.ts";
@@ -25,7 +25,7 @@ import {
 import type { FunctionCall } from "./function-call.ts";
 import { FunctionInput } from "./function-input.ts";
 
-/** The values collected for one bucket. `type` and `reduction` are set by the first good point. */
+/** The values collected for one bucket. `type` and `reduction` are set by the first valid point. */
 export class Bucket<R extends Reduction> {
   name: string;
   /** The group's series. */
@@ -38,10 +38,10 @@ export class Bucket<R extends Reduction> {
   askedMs: number | undefined;
   /** Number of valid points. */
   points = 0;
-  /** Time of the last good point. */
+  /** The time of the last valid point. */
   lastMs = 0;
   lastNs = 0;
-  /** The good points, when they are kept. */
+  /** The valid points, if the node keeps them. */
   readonly kept: Point[] = [];
 
   constructor(name: string, series: Series, ms: number, ns: number) {
@@ -88,7 +88,7 @@ export abstract class BucketNode<R extends Reduction> extends ForwardingNode {
     this.#keepsPoints = context.input === "stream";
   }
 
-  /** Sends what the function made of a bucket that is complete. */
+  /** Emits the function's result for a complete bucket. */
   protected abstract emit(group: Group, bucket: Bucket<R>): void;
 
   override point(group: Group, point: Point): void {

@@ -2,7 +2,7 @@
  * Reads the field that an InfluxQL function works on, and rejects values that it cannot use.
  *
  * The first value of a bucket decides its type. Points of another type, or without the field, are
- * errors of their own and skipped.
+ * skipped and counted as errors.
  */
 
 import type { Point } from "#model/point.ts";
@@ -37,8 +37,8 @@ export class FunctionInput {
   }
 
   /**
-   * The value, or `undefined` when `read` would skip the point. `expected`: the type of the values
-   * before.
+   * Returns the value, or `undefined` if `read` would skip the point. `expected` is the type of the
+   * earlier values.
    */
   find(point: Point, expected: FieldType | undefined): FieldValue | undefined {
     const held = this.#reader.read(point);

@@ -1,4 +1,4 @@
-/** Sends a batch per bucket, with the values that a function of many results found. */
+/** Emits one batch per bucket, for functions that return several values. */
 
 import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";

@@ -1,6 +1,6 @@
 /**
- * Shapes of results: one field with the name that the script gives it, of whatever type the
- * function gives.
+ * Caches the shapes of results, which have a single field with the script's name and the function's
+ * result type.
  */
 
 import { type FieldType, internShape, type Shape } from "#model/shape.ts";

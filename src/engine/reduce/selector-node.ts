@@ -1,4 +1,6 @@
-/** Sends the point of each bucket that a selector chose, with all its tags and fields. */
+/**
+ * Emits the point that a selector function chooses from each bucket, with all its tags and fields.
+ */
 
 import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";

@@ -1,7 +1,4 @@
-/**
- * Sums up the points of a window as they come, for functions whose result depends on sum and number
- * alone.
- */
+/** Aggregates a window incrementally, for functions that depend only on the sum and the count. */
 
 import { add, type Int64 } from "#lib/int64.ts";
 import type { Point } from "#model/point.ts";
@@ -24,7 +21,9 @@ export class SumFold implements BatchFold {
   readonly #of: string;
   readonly #input: FunctionInput;
 
-  /** `of` names function and field: a script may have changed since a sum was saved. */
+  /**
+   * `of` identifies the function and field, to detect that the script has changed since a snapshot.
+   */
   constructor(of: string, input: FunctionInput) {
     this.#of = of;
     this.#input = input;

@@ -1,5 +1,6 @@
 /**
- * Sends a value per point, from a function that remembers the points before; a batch starts over.
+ * Emits one value per point, for functions that keep state between points. The state resets with
+ * each batch.
  */
 
 import type { Group } from "#model/group.ts";

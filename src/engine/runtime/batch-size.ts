@@ -1,10 +1,9 @@
 /**
- * Decides how many points are pushed into the tasks together, between two clock reads.
+ * Chooses the size of a run: the points that are pushed into the tasks between two clock reads.
  *
- * Long runs keep the processor's caches warm, short ones keep to the slice. The cost of a point is
- * not known beforehand (two tasks may cost more than a thousand), so the last run is the measure:
- * the next one has as many points as fit in `RUN_MS`. It may be much shorter than the last one, and
- * at most twice as long.
+ * Long runs use the CPU caches better, and short runs keep within the time slice. The cost of a
+ * point is unpredictable, so it is estimated from the previous run. The next run has as many points
+ * as fit into `RUN_MS`, but at most twice as many as the previous run.
  */
 
 import { RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "../limits.ts";

@@ -1,9 +1,8 @@
 /**
- * A pipeline in Graphviz form. Texts are exactly upstream's.
+ * Formats a pipeline in Graphviz format, exactly as upstream does.
  *
- * Three forms: edges only (for tasks that do not run), and two with numbers for running ones:
- * `attributes` (machine-readable) and `labels` (for drawing). The batch source is left out of the
- * edges.
+ * A task that is not running shows only its edges. A running task also shows counters, as
+ * `attributes` (machine-readable) or `labels` (for drawing). The batch source has no edges.
  */
 
 import { formatGoDuration } from "#lib/duration.ts";

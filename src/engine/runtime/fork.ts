@@ -18,7 +18,7 @@ import { atOnce, type FieldNeeds, NO_FIELDS, unionOf } from "./projection.ts";
 import type { TagCondition } from "./tag-condition.ts";
 import { type PointTally, type TagBucket, TagIndex } from "./tag-index.ts";
 
-/** A task as the fork sees it: the points that it wants, and the ways to hand them over. */
+/** A task as the fork sees it: which points it needs, and how to deliver them. */
 export interface ForkTarget {
   readonly dbrps: readonly Dbrp[];
   /** Measurements wanted; "" stands for all. */
@@ -30,7 +30,7 @@ export interface ForkTarget {
    * Takes the first `count` points, in order; the list may be overwritten. Absent: `push` for each.
    */
   pushRun?(points: Point[], count: number): void;
-  /** True when `pushRun` leaves the list as it is: then all such targets see the same one. */
+  /** True if `pushRun` does not modify the list, so that it can be shared between targets. */
   readonly keepsRuns?: boolean;
   /** Points that fail this condition may be skipped. Applies only to targets with `hasOneRoute`. */
   readonly condition?: TagCondition | undefined;
@@ -44,7 +44,7 @@ export interface ForkTarget {
   follow?(tally: PointTally | undefined): void;
 }
 
-/** Points of the run for targets that get the same ones. */
+/** Collects a run's points for the targets that get the same points. */
 interface Bucket {
   readonly targets: ForkTarget[];
   readonly points: Point[];
@@ -56,13 +56,13 @@ interface Route {
   readonly version: number;
   readonly targets: readonly ForkTarget[];
   /**
-   * One lane for all targets that only this route feeds, plus one for each target with several
+   * One bucket for all targets that only this route feeds, plus one for each target with several
    * routes, which must see all its points in order.
    */
   readonly buckets: readonly Bucket[];
   /** The index of targets that have a tag condition. */
   readonly tagged: TagIndex | undefined;
-  /** Nothing, everything, or the fields that some task looks at. */
+  /** The fields that tasks read: none, all or a list. */
   readonly wants: boolean | readonly string[];
   /** Like `wants`, for readers that can parse other fields on demand (`DEFER_OTHERS`). */
   readonly wantsFirst: boolean | readonly string[];
@@ -70,16 +70,16 @@ interface Route {
 
 export class Fork {
   readonly #targets = new Set<ForkTarget>();
-  /** Measurement → the targets that name it; "" → those that want all. */
+  /** The targets by measurement. The key "" holds those that read all measurements. */
   readonly #wanting = new Map<string, Set<ForkTarget>>();
   readonly #routes = new Map<string, Route>();
   /** Targets with a condition on tags, by the key of their route. */
   readonly #tagged = new Map<string, TagIndex>();
   readonly #slot = takeSlot();
   readonly #memo = new OwnedMemo<Route>(this.#slot, this);
-  /** Lanes of targets that several routes feed. */
+  /** The buckets of targets that several routes feed. */
   #mixed = new Map<ForkTarget, Bucket>();
-  /** Lanes that got points of the run being processed. */
+  /** The buckets that have points of the current run. */
   readonly #busy: Bucket[] = [];
   readonly #busyTagged: TagBucket[] = [];
   readonly #scratch: Point[] = [];
@@ -139,8 +139,8 @@ export class Fork {
   }
 
   /**
-   * Gives the point to every task that wants it; those without a condition on tags in the order in
-   * which they were started.
+   * Pushes the point into every task that reads it. Tasks without a tag condition get it in start
+   * order.
    */
   push(point: Point): void {
     const { targets, tagged } = this.#routeOf(point.series);
@@ -200,8 +200,8 @@ export class Fork {
   }
 
   /**
-   * The fields of a series that tasks read: none, all or these. The array stays the same object
-   * while the result does.
+   * Returns the fields of a series that tasks read: none, all or a list. An unchanged list is the
+   * same object.
    */
   wants(series: Series): boolean | readonly string[] {
     return this.#routeOf(series).wants;
@@ -298,7 +298,7 @@ export class Fork {
   }
 }
 
-/** True when all points of the target are of one database, retention policy and measurement. */
+/** True if the target reads exactly one database, retention policy and measurement. */
 export function hasOneRoute({
   dbrps,
   measurements,
@@ -317,7 +317,7 @@ function routeKey({ dbrps, measurements }: ForkTarget): string {
   return keyOf(only?.db ?? "", only?.rp ?? "", measurement);
 }
 
-/** `undefined` when nobody wants the points. */
+/** Returns `undefined` if no task reads the points. */
 function needsOf(
   targets: readonly ForkTarget[],
   measurement: string,

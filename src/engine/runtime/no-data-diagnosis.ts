@@ -1,6 +1,5 @@
 /**
- * Finds the reason why a running task gets no points: they come to another database, or there are
- * none.
+ * Explains why a running task gets no points: they are written to another database, or not at all.
  */
 
 import { nearestName } from "#lib/did-you-mean.ts";

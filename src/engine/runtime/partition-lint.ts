@@ -36,15 +36,15 @@ const STATELESS: ReadonlySet<string> = new Set([
   "flatten",
 ]);
 
-/** `tags`: the tags by which the source is divided into partitions; empty = not known. */
+/** `tags` are the tags by which the source is partitioned. Empty if they are unknown. */
 export function partitionWarnings(
   nodes: readonly NodeDefinition[],
   tags: readonly string[],
 ): readonly string[] {
   const grouped = new Map<NodeDefinition, Dimensions>();
   /**
-   * Nodes whose groups span partitions, and the nodes below them: only the first one of a chain
-   * gets advice.
+   * Returns the nodes whose groups span partitions, and their descendants. Only the first node of a
+   * chain gets a warning.
    */
   const spanning = new Set<NodeDefinition>();
   const advice: string[] = [];
@@ -78,8 +78,7 @@ const ENDLESS = `remembers without end, and begins anew ${AFTER}`;
 const COUNTS = `counts points, and begins elsewhere ${AFTER}`;
 
 /**
- * The reason why reading some of the past again does not restore the node's state; `undefined` when
- * it does.
+ * Returns why rereading recent history cannot restore the node's state, or `undefined` if it can.
  */
 function endlessOf({ type, args, calls: made }: NodeDefinition): string | undefined {
   const calls = new Calls(made);

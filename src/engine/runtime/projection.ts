@@ -1,11 +1,10 @@
 /**
- * Finds the fields that a task reads, by walking its nodes from the ends to the source.
+ * Finds the fields that a task reads, by walking its nodes from the leaves to the source.
  *
- * Most tasks read one or two fields of ten. Fields that no task reads are checked but not converted
- * when a line is parsed, which saves a large part of the cost of a point. A node that shows whole
- * points to the outside (events, endpoints, logs) needs all fields; so does every node that does
- * not say otherwise. An alert shows few of the points that it evaluates: where it gets the very
- * points that were read, it asks for their other fields when it raises an event.
+ * Most tasks read only one or two fields. The parser validates the other fields without converting
+ * them, which saves much of the cost of a point. By default a node needs all fields, as do nodes
+ * that export whole points in events, endpoints or logs. An alert node that gets unmodified points
+ * defers the other fields until it raises an event.
  */
 
 import { DEFER_OTHERS } from "#model/line-protocol/point-cursor.ts";
@@ -18,7 +17,7 @@ import type { AnyNodeSpec } from "../node.ts";
 import type { EngineServices } from "../ports.ts";
 import { SharedValues } from "../shared-values.ts";
 
-/** Among the names may be `DEFER_OTHERS`. */
+/** The list may include `DEFER_OTHERS`. */
 export type FieldNeeds = "all" | ReadonlySet<string>;
 
 export const NO_FIELDS: FieldNeeds = new Set<string>();
@@ -27,7 +26,7 @@ export const ALL_LATER: FieldNeeds = new Set([DEFER_OTHERS]);
 
 /** The fields that one `from` directly below the source needs. */
 export interface SourceNeeds {
-  /** "" = any. */
+  /** "" means any measurement. */
   readonly measurement: string;
   readonly fields: FieldNeeds;
 }

@@ -50,8 +50,8 @@ export class RetriedWrites {
 }
 
 /**
- * True for points that a member reads from a source itself, and for messages that their sender does
- * not repeat.
+ * True if the chunk is never retried: this member reads it from a source, or its sender does not
+ * resend it.
  */
 function isRead(chunk: SentChunk | WriteChunk): boolean {
   if (chunk.part !== undefined) return true;

@@ -1,8 +1,8 @@
 /**
- * The statistics of a running task, under upstream's names.
- * Every node has five counters; kinds add
- * their own. Throughput is points per second that entered the task, over the time since it was last
- * asked for (at least one second).
+ * The statistics of a running task, with upstream's names.
+ *
+ * Every node has five common counters, and some nodes add their own. Throughput is the rate of
+ * incoming points since the previous request, measured over at least one second.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -63,7 +63,7 @@ export function edgeCountsOf(task: Task): readonly EdgeCount[] {
 /** Shortest time over which a rate is measured. */
 const RATE_WINDOW_MS = 1_000;
 
-/** Points per second, measured between two looks. */
+/** Measures points per second between two reads. */
 export class RateMeter {
   readonly #clock: Clock;
   #sinceMs: number;

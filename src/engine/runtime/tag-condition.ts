@@ -1,11 +1,11 @@
 /**
- * Reads from a task's first condition the tags that a series must have, so that the task gets only
- * points that may pass.
+ * Extracts the tag values that a task's first condition requires, so that the task gets only series
+ * that can match.
  *
- * Of thousands of tasks on one stream most ask for a host of their own: `"host" == 'a' AND "usage"
- * > 90.0`. A point of another host fails there without an error, and changes nothing but counters;
- * so tag-index.ts finds such tasks by the tags, and the others are not asked. Only comparisons at
- * the front of the condition are used, before anything that might fail.
+ * With thousands of tasks on one stream, most select their own host: `"host" == 'a' AND "usage" >
+ * 90.0`. A point of another host would only change counters, so tag-index.ts skips the task. Only
+ * the comparisons at the start of the condition are used, before anything that could raise an
+ * error.
  */
 
 import type { NodeDefinition } from "#tick/environment.ts";
@@ -27,7 +27,7 @@ export interface TagCondition {
   readonly numbers: readonly string[];
 }
 
-/** The tags that decide whether a condition holds, when all of `expressions` must. */
+/** Returns the tag values that are required for all `expressions` to be true. */
 export function tagConditionOf(expressions: readonly Expression[]): TagCondition | undefined {
   const tags = new Map<string, string>();
   const numbers: string[] = [];
@@ -40,8 +40,8 @@ export function tagConditionOf(expressions: readonly Expression[]): TagCondition
       continue;
     }
     const { tag, value } = compared;
-    // A second value for the same tag is left out: points with the first one reach the task, and
-    // fail its condition there.
+    // Ignore a second value for the same tag. Points with the first value reach the task and fail
+    // its condition there.
     if (!tags.has(tag)) tags.set(tag, value);
     before = numbers.length;
   }
@@ -138,8 +138,8 @@ function conjunctsOf(node: Expression): readonly Expression[] {
 }
 
 /**
- * A tag with its value, the name of a field that is compared with a number, or `undefined` for all
- * else.
+ * Returns a tag with its required value, the name of a field that is compared with a number, or
+ * `undefined` for anything else.
  */
 function comparisonOf(
   node: Expression,
@@ -154,7 +154,7 @@ function comparisonOf(
   return isNumeric(node, constant) ? reference.name : undefined;
 }
 
-/** True when the operator takes every number beside this constant. */
+/** True if the operator can compare this constant with any number without an error. */
 function isNumeric({ operator }: Binary, constant: Expression): boolean {
   const { kind } = constant;
   if (kind !== "int" && kind !== "float") return false;

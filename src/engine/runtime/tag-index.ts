@@ -1,10 +1,10 @@
 /**
  * Indexes the tasks of one measurement by their tag conditions.
  *
- * Tasks that require the same tags and values share a lane, which is cached per series. The cost of
- * a point therefore depends only on the tasks that match. Skipped points still count as received,
- * through `points`. A point that would make the conditions fail, such as one with a missing tag,
- * goes to all tasks, because each must count the error.
+ * Tasks that require the same tags and values share a bucket, which is cached per series. The cost
+ * of a point therefore depends only on the tasks that match. Skipped points still count as
+ * received, through `points`. A point that would make the conditions fail, such as one with a
+ * missing tag, goes to all tasks, because each must count the error.
  */
 
 import type { Point } from "#model/point.ts";
@@ -53,7 +53,7 @@ export class TagIndex implements PointTally {
     return this.#needs;
   }
 
-  /** True when more fields are needed than before. */
+  /** Returns true if the target needs fields that no earlier target needed. */
   add(target: ForkTarget, condition: TagCondition): boolean {
     const key = formKey(target, condition);
     let form = this.#forms.get(key);
@@ -77,7 +77,7 @@ export class TagIndex implements PointTally {
     this.#list = [...this.#forms.values()];
   }
 
-  /** Adds a point to the matching lanes. Lanes that were empty are appended to `busy`. */
+  /** Adds a point to the matching buckets. Buckets that were empty are appended to `busy`. */
   deal(point: Point, busy: TagBucket[]): void {
     this.points++;
     const forms = this.#list;
@@ -109,16 +109,16 @@ function formKey({ waitsForTime }: ForkTarget, { tags, numbers }: TagCondition):
   return JSON.stringify([tags, numbers, waitsForTime === true]);
 }
 
-/** Conditions that differ in the values of their tags alone. */
+/** The conditions that differ only in their tag values. */
 class TagForm {
   readonly #tags: readonly string[];
   readonly #numbers: readonly string[];
   readonly #isTimed: boolean;
   readonly #buckets = new Map<string, TagBucket>();
   /**
-   * Caches the lane for each series of `#home`, by series index. An entry is valid if its
-   * generation in `#rounds` equals `#found`, or `#missed` for a series without a lane. Adding a
-   * lane invalidates only the latter.
+   * Caches the bucket for each series of `#home`, by series index. An entry is valid if its
+   * generation in `#rounds` equals `#found`, or `#missed` for a series without a bucket. Adding a
+   * bucket invalidates only the latter.
    */
   #home: SeriesOwner = NO_HOME;
   #places: (TagBucket | undefined)[] = [];

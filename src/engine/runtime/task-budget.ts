@@ -1,9 +1,9 @@
 /**
- * Limits the memory of one task: groups, and points buffered, counted over all its nodes.
+ * Limits the groups and buffered points of one task, across all its nodes.
  *
- * A script that groups by a tag with endless values, or joins with a stream that fell silent, grows
- * until the process dies and takes all other tasks with it. With a limit only this task dies, and
- * its error names the limit. Counting costs an addition per group or held point; 0 means no limit.
+ * A script that groups by an unbounded tag, or joins with a silent stream, would otherwise exhaust
+ * the memory of the whole process. With a limit, only that task fails, and its error names the
+ * limit. 0 means no limit.
  */
 
 import type { GroupBudget } from "../groups/group-table.ts";

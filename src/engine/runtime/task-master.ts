@@ -1,10 +1,9 @@
 /**
- * The tasks that run in one engine, and the fork in front of them.
+ * Starts and stops the tasks of one engine, and routes points to them through the fork.
  *
- * Starting reads the script with the environment given, builds the pipeline and joins it to the
- * fork. A task that dies leaves the fork immediately; points in flight skip it. Points that
- * `kapacitorLoopback` puts back wait in a bounded queue until the point being processed has run
- * through all tasks, so no node is entered twice.
+ * A failed task is removed from the fork immediately, and gets no further points. Points from
+ * `kapacitorLoopback` wait in a bounded queue until the current point has passed through all tasks,
+ * so that no node is re-entered.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -34,20 +33,18 @@ export interface TaskMasterOptions {
   readonly specs: ReadonlyMap<string, AnyNodeSpec>;
   /** Prefix of anonymous topics: `main`, or the ID of a replay. */
   readonly name: string;
-  /**
-   * True when batches are handed in with `Task.pushBatch`, as replays do; queries are not run then.
-   */
+  /** True if batches come from `Task.pushBatch`, as in replays. Queries are not run then. */
   readonly takesBatches?: boolean;
   /** The limits of one task's memory; none when absent. */
   readonly limits?: TaskLimits;
-  /** Groups without a message for this long are forgotten; 0 or absent = never. */
+  /** Groups that are idle for this long are deleted. 0 or absent means never. */
   readonly groupIdleMs?: number;
   /** Absent: only `groupIdleMs` evicts groups. Ignored when that is set. See `IdleGroups`. */
   readonly idleGroups?: {
     readonly forgetsSilent: boolean;
     isMemoryShort(): boolean;
   };
-  /** The interval at which the states of tasks are saved, ms; 0 or absent = only when they stop. */
+  /** The interval between task snapshots. If 0 or absent, tasks are saved only when they stop. */
   readonly snapshotIntervalMs?: number;
   /**
    * Databases fed by a partitioned source. After a restart, their tasks reread history instead of
@@ -76,14 +73,11 @@ export class TaskMaster {
   readonly #tasks = new Map<string, Task>();
   /** Tasks that ran here since the process began. */
   readonly #started = new Set<string>();
-  /** Tasks that still have something to send. */
+  /** Stopped tasks that are still flushing their output. */
   readonly #stopping = new Map<string, Promise<unknown>>();
   readonly #events: TaskMasterEvents;
   readonly #keeper: SnapshotKeeper;
-  /**
-   * The services and settings of every task: one object, since there may be a hundred thousand
-   * tasks.
-   */
+  /** The dependencies of all tasks, in one shared object to save memory. */
   readonly #deps: TaskDeps;
   #loopback: Point[] = [];
 
@@ -94,7 +88,7 @@ export class TaskMaster {
     this.#filters = new PointFilters(services);
     this.#timer = new MessageTimer(services.clock);
     const intervalMs = options.snapshotIntervalMs ?? 0;
-    // A replay begins with nothing and leaves nothing behind.
+    // A replay neither loads nor saves snapshots.
     const store = options.takesBatches === true ? undefined : services.snapshots;
     this.#keeper = new SnapshotKeeper({ services, store, intervalMs }, () => this.#tasks.values());
     this.#deps = {
@@ -158,7 +152,8 @@ export class TaskMaster {
   }
 
   /**
-   * Drains and stops; unknown tasks are fine. The task is gone immediately, also while it drains.
+   * Drains and stops a task, and does nothing for an unknown task. The task is unlisted
+   * immediately, before it has drained.
    */
   async stop(id: string): Promise<void> {
     const task = this.#tasks.get(id);
@@ -214,9 +209,9 @@ export class TaskMaster {
   }
 
   /**
-   * Runs `points[from … end − 1]` through all tasks that want them, task by task. Never throws. Now
-   * and then one of them goes alone, so that it can be timed. `cursor` has read them, where some of
-   * their fields were left for later.
+   * Pushes `points[from … end − 1]` through the tasks that read them, one task at a time. Never
+   * throws. Occasionally a point is pushed alone so that it can be timed. `cursor` parses deferred
+   * fields on demand.
    */
   pushRun(points: readonly Point[], from: number, end: number, cursor?: PointCursor): void {
     let first = from;
@@ -232,7 +227,10 @@ export class TaskMaster {
     this.#run.begin(undefined, 0);
   }
 
-  /** Points put back by tasks since the last call; the caller pushes them. */
+  /**
+   * Returns the points that `kapacitorLoopback` has queued since the last call. The caller pushes
+   * them.
+   */
   takeLoopback(): readonly Point[] {
     const points = this.#loopback;
     if (points.length > 0) this.#loopback = [];
@@ -252,8 +250,8 @@ export class TaskMaster {
   }
 
   /**
-   * True when the saved state is useless: the member now reads other parts of the source, or the
-   * same points again.
+   * True if the task's snapshot must not be used, because the member now reads other partitions or
+   * rereads the same points.
    */
   #isReadAgain(definition: RunningTask): boolean {
     return this.isPartitioned(definition) && !this.#started.has(definition.id);

@@ -70,7 +70,7 @@ export class TaskMemories {
 
 const keyOf = ({ db, rp }: Dbrp): string => `${db}\0${rp}`;
 
-/** The time that a node holds points, ms. */
+/** Returns how long a node buffers points, in ms. */
 function spanOf({ type, calls }: NodeDefinition): number {
   switch (type.method) {
     case "window":

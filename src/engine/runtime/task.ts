@@ -42,7 +42,7 @@ import { groupsByTags, isUngrouped, type TaskCondition, taskConditionOf } from "
 import type { PointTally } from "./tag-index.ts";
 import { memoryOf, type TaskMemory } from "./task-memory.ts";
 
-/** One batch from outside. */
+/** A batch that the caller supplies, as in a replay. */
 export interface TaskBatch {
   readonly group: Group;
   readonly begin: BatchBegin;
@@ -51,7 +51,9 @@ export interface TaskBatch {
 
 /** The services and callbacks of the engine that a task uses. */
 export interface TaskDeps extends PipelineDeps {
-  /** Takes the task out of the engine; called once, after it has stopped itself. */
+  /**
+   * Removes the task from the engine. Called once, after the task has stopped because of an error.
+   */
   failed(task: Task, error: NodeError): void;
   /** Called on a normal stop, after draining and before the state is released. */
   ending(task: Task): void;
@@ -70,12 +72,12 @@ const roots: Group[] = [];
 export class Task implements AgingTask, ForkTarget, PipelineOwner {
   readonly definition: RunningTask;
   readonly pipeline: Pipeline;
-  /** Measurements named in `from` nodes; "" stands for all. */
+  /** The measurements in the task's `from` nodes. "" stands for all measurements. */
   readonly measurements: ReadonlySet<string>;
   readonly startedMs: number;
   readonly keepsRuns: boolean;
   readonly condition: TaskCondition | undefined;
-  /** The stretch of past data that the task needs; see task-memory.ts. */
+  /** How much history the task needs to rebuild its state. See task-memory.ts. */
   readonly memory: TaskMemory;
   /** Set when a node has failed. */
   death: NodeError | undefined = undefined;
@@ -84,7 +86,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   #root: Group | undefined = undefined;
   readonly #entry: NodeInput;
   readonly #needs: readonly SourceNeeds[];
-  /** Points that were pushed into it. */
+  /** The number of points pushed into the task. */
   #received = 0;
   /** Counts all points of the task's measurement, including those that the tag index skips. */
   #tally: PointTally | undefined = undefined;
@@ -256,7 +258,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     }
   }
 
-  /** Hands in the result of one query. Never throws. */
+  /** Pushes one batch of a query result into the task. Never throws. */
   pushBatch(query: number, { group, begin, points }: TaskBatch): void {
     this.pipeline.wake();
     const feed = this.pipeline.feeds[query];
@@ -286,8 +288,8 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   }
 
   /**
-   * Resolves when nodes have finished their work after `drain`, or `DRAIN_MS_MAX` later;
-   * `undefined` when none is left.
+   * Resolves when the nodes have finished their work after `drain`, or after `DRAIN_MS_MAX`.
+   * Returns `undefined` if no work is pending.
    */
   drained(): Promise<void> | undefined {
     const first = this.pipeline.draining();
@@ -298,7 +300,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     const late = Promise.withResolvers<void>();
     const cancel = this.#deps.services.clock.after(DRAIN_MS_MAX, late.resolve);
     const all = async (): Promise<void> => {
-      // Messages that one node lets go may have to be drained by the next.
+      // Messages that one node flushes may give the next node more work to drain.
       let waiting: Promise<unknown> | undefined = first;
       for (; waiting !== undefined; waiting = this.pipeline.draining()) await waiting;
     };
@@ -307,8 +309,8 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   }
 
   /**
-   * Drains and stops. Stopping twice does nothing. `undefined` when everything is done immediately;
-   * else a promise for what nodes still have to send, bounded in time.
+   * Drains and stops the task. Idempotent. Returns a promise, with a timeout, if nodes still have
+   * output to send.
    */
   stop(): Promise<unknown> | undefined {
     this.drain();
@@ -336,7 +338,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     return this.pipeline.stop();
   }
 
-  /** The state of all nodes. Only between messages. */
+  /** Returns the state of all nodes. Call it only between messages. */
   snapshot(): TaskSnapshot {
     return takeSnapshot(this.pipeline.snapshotSources([this.#rootGroup]));
   }
@@ -374,10 +376,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     this.betweenMessages(() => this.#guard(() => this.pipeline.evictIdle(groups.filter(isOver))));
   }
 
-  /**
-   * Runs now, or when the batch in progress has ended; not at all when the task has stopped by
-   * then.
-   */
+  /** Runs now, or after the current batch. Does nothing if the task has stopped by then. */
   betweenMessages(run: () => void): void {
     this.pipeline.defer(() => {
       if (this.#running && !this.#drained) run();
@@ -416,7 +415,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   }
 }
 
-/** Measurements named in `from` nodes; "" stands for all. */
+/** Returns the measurements in the `from` nodes. "" stands for all measurements. */
 export function measurementsOf(nodes: readonly NodeDefinition[]): ReadonlySet<string> {
   const measurements = new Set<string>();
   for (const node of nodes) {

@@ -19,25 +19,25 @@ interface Due {
 export interface TimedTask {
   readonly targets: Set<ForkTarget>;
   readonly isTimed: boolean;
-  /** The lane's current deadline. Its other entries in the heap are stale. */
+  /** The current deadline. Heap entries with a different deadline are stale. */
   due: Due | undefined;
-  /** Number of the last point that it got. */
+  /** The sequence number of the last point delivered. */
   given: number;
 }
 
 export class TimedTasks {
   readonly #heap = new Heap<Due>((a, b) => a.ms - b.ms);
-  /** The earliest deadline of any lane, in ms. */
+  /** The earliest of all deadlines, in ms. */
   next = Number.POSITIVE_INFINITY;
 
-  /** Gives a point at once to the tasks of a lane. */
+  /** Delivers a matching point immediately. */
   give(timedTask: TimedTask, point: Point, number: number): void {
     timedTask.given = number;
     for (const target of timedTask.targets) target.push(point);
     this.plan(timedTask);
   }
 
-  /** Pushes the point to all lanes whose deadline it has reached, unless they already got it. */
+  /** Delivers the point to all tasks whose deadline it has reached, unless they already have it. */
   pushToDue(point: Point, number: number): void {
     const reached: TimedTask[] = [];
     for (let due = this.#heap.first; due !== undefined; due = this.#heap.first) {
@@ -53,7 +53,7 @@ export class TimedTasks {
     this.next = this.#heap.first?.ms ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Updates the lane's deadline. */
+  /** Updates the deadline of a set of tasks. */
   plan(timedTask: TimedTask): void {
     let ms = Number.POSITIVE_INFINITY;
     for (const target of timedTask.targets) ms = Math.min(ms, target.nextTime?.() ?? ms);

@@ -1,10 +1,9 @@
 /**
- * Measures the time that nodes work, on a sample of messages.
+ * Samples the processing time of nodes.
  *
- * Reading a clock twice per node and point would cost as much as the nodes themselves, so only one
- * in `TIMED_MESSAGE_EVERY` messages entering the engine is timed, in all tasks, and fewer under
- * load. A node's time excludes the nodes below it: the time spent in a child is subtracted when the
- * child's call returns.
+ * Reading the clock twice per node and point would cost as much as the nodes themselves. Only one
+ * in `TIMED_MESSAGE_EVERY` messages is therefore timed, and fewer under load. A node's time
+ * excludes the time spent in its children.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -33,14 +32,14 @@ export class MessageTimer {
   #left = 1;
   /** No message of a run is timed before this, monotonic ms. */
   #pausedUntil = Number.NEGATIVE_INFINITY;
-  /** Time spent in finished calls below the current one. */
+  /** The time spent in the current call's children. */
   #belowMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** A message enters the engine; decides whether it is timed. */
+  /** Called when a message enters the engine. Decides whether it is timed. */
   next(): void {
     this.active = --this.#left === 0;
     if (this.active) this.#left = TIMED_MESSAGE_EVERY;
@@ -66,7 +65,7 @@ export class MessageTimer {
     this.active = false;
   }
 
-  /** Starts a timed call; returns what `leave` wants. */
+  /** Starts timing a call. Pass the result to `leave`. */
   enter(): TimedCall {
     const call = { startMs: this.#clock.monoMs(), outerMs: this.#belowMs };
     this.#belowMs = 0;

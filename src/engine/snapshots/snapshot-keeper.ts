@@ -1,11 +1,10 @@
 /**
- * Saves the state of running tasks at an interval and when they stop, and gives it back when they
+ * Saves snapshots of running tasks, periodically and when they stop, and loads them when tasks
  * start.
  *
- * A snapshot is taken between two messages, so it is a state the task was really in. Taking one
- * stops the engine for a moment; a task that takes long is saved less often
- * (`SNAPSHOT_TIME_SHARE`), and one that is too large (`SNAPSHOT_GROUPS_MAX`, `SNAPSHOT_POINTS_MAX`)
- * is not saved at all, which is logged once.
+ * A snapshot is taken between two messages, so it is consistent. Taking it blocks the engine, so
+ * slow tasks are saved less often (`SNAPSHOT_TIME_SHARE`). A task that is too large
+ * (`SNAPSHOT_GROUPS_MAX`, `SNAPSHOT_POINTS_MAX`) is not saved, and that is logged once.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -17,9 +16,9 @@ import { SNAPSHOT_VERSION, type TaskSnapshot } from "./snapshot.ts";
 
 export interface SnapshotKeeperOptions {
   readonly services: EngineServices;
-  /** Absent: nothing is saved. */
+  /** If absent, no snapshots are saved. */
   readonly store: SnapshotStore | undefined;
-  /** 0: only when tasks stop. */
+  /** With 0, tasks are saved only when they stop. */
   readonly intervalMs: number;
 }
 
@@ -31,11 +30,11 @@ export class SnapshotKeeper {
   /** When a task may be saved next, monotonic ms. */
   readonly #notBefore = new Map<string, number>();
   readonly #tooLarge = new Set<string>();
-  /** Tasks that began without the state that is stored for them. */
+  /** Tasks that started without loading their stored snapshot. */
   readonly #passed = new Set<string>();
-  /** Tasks that nothing is stored for. */
+  /** Tasks that have no stored snapshot. */
   readonly #unstored = new Set<string>();
-  /** Writes on their way. */
+  /** Writes in flight. */
   readonly #writing = new Set<Promise<void>>();
   #cancel: Cancel = () => {};
   /** Tasks to be saved in this round. */

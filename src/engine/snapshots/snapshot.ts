@@ -32,10 +32,7 @@ export interface TaskSnapshot {
 export const SNAPSHOT_VERSION = 1;
 
 type SavedDimensions = readonly [byName: boolean, tagNames: readonly string[]];
-/**
- * `table` is the place of the group's table among all tables of the task; −1 is the task's own
- * group.
- */
+/** `table` is the index of the group's table within the task, or −1 for the task's root group. */
 type SavedGroup = readonly [
   table: number,
   name: string,
@@ -53,19 +50,21 @@ type SavedShape = readonly [names: readonly string[], types: readonly FieldType[
 
 export interface SavedNode {
   readonly version: number;
-  /** Per group state of the node, in order: group and state. */
+  /** For each per-group state of the node, the pairs of group and saved state. */
   readonly groups: readonly (readonly (readonly [group: number, state: unknown])[])[];
   readonly parts: readonly unknown[];
 }
 
-/** The snapshot is damaged or of another form. Nothing should be taken from it. */
+/** The snapshot is corrupt or has an unexpected format, and must be discarded. */
 export class SnapshotError extends Error {
   override name = "SnapshotError";
 }
 
 /** Turns the state of one group into plain data, and back. */
 export interface StateCodec<S> {
-  /** True when a new state gives the same results, for any group that no `GroupKeeper` needs. */
+  /**
+   * True if discarding the state of a group that no `GroupKeeper` needs cannot change any result.
+   */
   readonly isDisposable?: boolean;
   save(state: S, out: SnapshotWriter): unknown;
   /** `undefined` leaves the group without state. Throws `SnapshotError`. */
@@ -94,7 +93,7 @@ export interface NodeStates {
   readonly parts: readonly SavedPart[];
 }
 
-/** Everything of a task that a snapshot is made of. */
+/** The parts of a task that a snapshot covers. */
 export interface SnapshotSources {
   readonly names: readonly string[];
   /** In the order of the nodes. */
@@ -111,14 +110,14 @@ export function takeSnapshot(sources: SnapshotSources): TaskSnapshot {
 }
 
 /**
- * Fills tables and states of a task that has not started. Throws `SnapshotError`; the task is of no
- * use then.
+ * Restores a task that has not started yet. Throws `SnapshotError`, after which the task must be
+ * discarded.
  */
 export function restoreSnapshot(saved: TaskSnapshot, sources: SnapshotSources): void {
   new SnapshotReader(saved, sources).read();
 }
 
-/** True when the snapshot is of these nodes. */
+/** True if the snapshot was taken from the same nodes. */
 export function snapshotFits(saved: TaskSnapshot, names: readonly string[]): boolean {
   if (saved.version !== SNAPSHOT_VERSION || !Array.isArray(saved.nodes)) return false;
   return saved.nodes.length === names.length && saved.nodes.every((name, i) => name === names[i]);
@@ -222,7 +221,7 @@ export class SnapshotWriter {
     return saved;
   }
 
-  /** The group's number; −1 when it is not known to its task any more. */
+  /** Returns the group's index, or −1 if the task no longer has the group. */
   group(group: Group): number {
     return this.#groups.known(group) ?? -1;
   }
@@ -349,7 +348,7 @@ export function savedText(saved: unknown): string {
   return saved;
 }
 
-/** A field's value, or a number of any sort, as JSON keeps it. */
+/** Encodes a field value or number so that JSON preserves it exactly. */
 export function saveValue(value: FieldValue): unknown {
   if (typeof value === "bigint") return { $i: String(value) };
   if (typeof value !== "number") return value;
@@ -375,7 +374,7 @@ export function loadValue(saved: unknown): FieldValue {
   throw new SnapshotError("a value wanted");
 }
 
-/** The head of a batch, saved as it is. */
+/** Reads a saved batch header. */
 export function readBegin(saved: unknown): BatchBegin {
   if (typeof saved !== "object" || saved === null) throw new SnapshotError("a batch wanted");
   const { name, tmaxMs, tmaxNs, sizeHint } = saved as Readonly<Record<string, unknown>>;
@@ -387,7 +386,7 @@ export function readBegin(saved: unknown): BatchBegin {
   };
 }
 
-/** A time, saved as it is. */
+/** Reads a saved timestamp. */
 export function readTime(saved: unknown): Time {
   if (typeof saved !== "object" || saved === null) throw new SnapshotError("a time wanted");
   const { ms, ns } = saved as Readonly<Record<string, unknown>>;

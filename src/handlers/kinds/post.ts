@@ -56,7 +56,7 @@ const options = optionsSchema({
 
 type PostOptions = Static<typeof options>;
 
-/** By `capture-response`. */
+/** The response rules for each value of `capture-response`. */
 const RESPONSE_CAPTURE = { true: "all", false: "nothing", undefined: "start" } as const;
 
 export const post = defineHandler<PostOptions>({

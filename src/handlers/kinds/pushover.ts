@@ -118,5 +118,5 @@ export const pushover = defineHandler<Static<typeof options>>({
     ),
 });
 
-/** Silent for a recovery, quiet, normal, high. */
+/** Pushover priorities by level: silent, quiet, normal and high. */
 const PRIORITIES: Readonly<Record<Level, string>> = { 0: "-2", 1: "-1", 2: "0", 3: "1" };

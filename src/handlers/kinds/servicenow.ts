@@ -189,7 +189,7 @@ export const servicenow = defineHandler<Static<typeof options>>({
     ),
 });
 
-/** Clear, info, warning, critical. */
+/** ServiceNow severities by level: clear, info, warning and critical. */
 const SEVERITIES: Readonly<Record<Level, string>> = { 0: "0", 1: "5", 2: "4", 3: "1" };
 
 function templateData(event: AlertEvent): GoStruct {

@@ -5,7 +5,7 @@ import type { HandlerKind } from "#alert/handler.ts";
 
 export interface OptionDoc {
   readonly name: string;
-  /** "text", "duration", "list of texts" and others. */
+  /** The option's type as the API names it, such as "text", "duration" or "list of texts". */
   readonly takes: string;
   readonly doc: string;
 }

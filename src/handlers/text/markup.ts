@@ -8,7 +8,7 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 
-/** The escaping that keeps one service from reading a text as markup. */
+/** The escaping rules for one service's markup. */
 export interface Markup {
   /** Matches the characters that have a meaning in the markup. */
   readonly special: RegExp;

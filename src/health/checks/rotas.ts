@@ -9,7 +9,7 @@ import type { HealthIssue } from "../health-issue.ts";
 
 /** Interval for recomputing shifts, in ms. They are also recomputed after every edit. */
 const COUNT_MS = 60_000;
-/** A gap becomes critical this long before it starts, in ms, on the last day to ask a colleague. */
+/** A gap becomes critical this long before it starts, when little time is left to find cover. */
 const CRITICAL_MS = 24 * 60 * 60_000;
 
 export interface RotaCheckDeps {

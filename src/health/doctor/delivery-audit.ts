@@ -1,4 +1,4 @@
-/** Checks the invariant of delivery on every member: at rest, no notification is due. */
+/** Checks on every member that no notification is due without being scheduled. */
 
 import type { DeliveryAudit } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";

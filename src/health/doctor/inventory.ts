@@ -29,7 +29,7 @@ export const Inventory = Type.Object({
    * InfluxDB servers that cannot send their writes here by subscription. Older releases omit this.
    */
   silent: Type.Optional(Names),
-  /** The member was removed from its cluster and sends no alerts; absent otherwise. */
+  /** Set if the member was removed from its cluster and sends no alerts. */
   aside: Marker,
   /**
    * InfluxDB servers whose single subscription several members compete for. Absent if there are

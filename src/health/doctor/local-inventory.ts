@@ -31,7 +31,7 @@ export interface InventoryDeps {
   readonly silent: readonly string[];
   /** Authentication is on, and there is no administrator yet. */
   readonly lacksAdmin: boolean;
-  /** It was removed from its cluster and sends no alerts. */
+  /** True if this member was removed from its cluster and sends no alerts. */
   readonly isSuspended: boolean;
   /** InfluxDB servers whose single subscription several members compete for. */
   readonly contested: readonly string[];

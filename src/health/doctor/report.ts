@@ -13,7 +13,7 @@ export type PathCheckName = (typeof PATH_CHECKS)[number];
 
 /**
  * The reasons why a check can fail. `silent`: timeout. `no-way-there`, `no-way-back`: UDP works in
- * one direction only. `lossy`: too many datagrams were lost. `rejected-us`: the member responded
+ * one direction only. `lossy`: too many datagrams were lost. `refused-us`: the member responded
  * with a rejection.
  */
 export const FAULTS = [
@@ -38,7 +38,7 @@ export interface PathCheck {
   readonly address: string;
   /** Duration of the check. */
   readonly ms: number;
-  /** `undefined` when all is well. */
+  /** `undefined` if the check passed. */
   readonly fault?: Fault | undefined;
   /** The underlying error message. May be empty. */
   readonly detail: string;
@@ -53,16 +53,16 @@ export const MemberFacts = Type.Object({
   id: Text,
   clusterId: Text,
   version: Text,
-  /** The commit that it was built from; absent from older members. */
+  /** The commit that the member was built from. Older releases omit it. */
   build: Type.Optional(Text),
   protocolMin: Count,
   protocolMax: Count,
-  /** Its wall clock, ms since 1970. */
+  /** The member's wall clock, in Unix ms. */
   wallMs: Type.Number(),
   /** Fingerprints of `[cluster] encryption-keys`, in their order. */
   keys: listOf(Text, KEYS_MAX),
   redundancy: Count,
-  /** Its API is behind TLS. */
+  /** True if the member's API uses TLS. */
   apiTls: Type.Boolean(),
   /** Milliseconds since the caller's last UDP ping, or −1 if there was none. */
   pingAgeMs: Type.Number(),
@@ -77,7 +77,7 @@ export interface ClockOffset extends ClockReading {
 /** Everything one member found. */
 export interface MemberReport {
   readonly facts: MemberFacts;
-  /** Members as it sees them, itself included. */
+  /** The reporting member's view of all members, including itself. */
   readonly members: readonly { readonly id: string; readonly status: MemberStatus }[];
   readonly checks: readonly PathCheck[];
   readonly clocks: readonly ClockOffset[];

@@ -1,4 +1,4 @@
-/** Finds clusters whose members all depend on one host or one zone. Pure. */
+/** Finds clusters whose members all depend on one host or one zone. */
 
 import { splitHostPort } from "#cluster/messages/ip.ts";
 import { effectiveRedundancy } from "#cluster/placement/ranking.ts";

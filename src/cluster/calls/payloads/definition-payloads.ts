@@ -56,7 +56,7 @@ export function encodeDefinition<V>(definition: Definition<V>): readonly unknown
   return [definition.key, definition.value, ...encodeEdit(definition)];
 }
 
-/** The last three items of every definition, which `encodeEdit` makes. */
+/** The schema of the last three items of every definition. See `encodeEdit`. */
 export const edit = { counter: Count, member: MemberSchema, at: Count };
 
 /** The key must match `keyPattern`. The value is only checked to be an object. */

@@ -1,8 +1,6 @@
 /**
- * Counts the errors of a running node, remembers the last one, and writes the node's lines to the
- * log.
- *
- * The journal is made with the first error or line, which few of thousands of nodes ever have.
+ * Counts and logs the errors of a running node, and remembers the last error. A journal is created
+ * lazily, because most nodes never log anything.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -12,7 +10,7 @@ import { ERROR_LINES_MAX, ERROR_LINES_WINDOW_MS } from "../../limits.ts";
 
 export class NodeJournal {
   errors = 0;
-  /** The last error, with the words of the log; `undefined` while there was none. */
+  /** The last error as it was logged, or `undefined` if there was none. */
   lastError: { readonly message: string; readonly error: unknown } | undefined;
   failure: Error | undefined = undefined;
   readonly log: Log;

@@ -14,7 +14,7 @@ const NO_CALLS: PropertyCall[] = [];
 /** Keyed by the source node's type, which is unique per environment, and then by structure. */
 const outlines = new WeakMap<NodeType, SharedValues<readonly NodeDefinition[]>>();
 
-/** The same nodes in the same order. Of their calls only `quiet` is left. */
+/** Returns the same nodes in the same order, without any property calls except `quiet`. */
 export function outlineOf(nodes: readonly NodeDefinition[]): readonly NodeDefinition[] {
   const [source] = nodes;
   if (source === undefined) return nodes;

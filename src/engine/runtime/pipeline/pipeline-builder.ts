@@ -1,8 +1,8 @@
 /**
- * Turns the nodes that a script describes into running ones.
+ * Builds running nodes from a script's node definitions.
  *
- * Nodes are built from the last to the first, so a node gets its output ready-made. Links whose
- * ends carry different things are rejected here, as upstream does when a task is enabled.
+ * Nodes are built from last to first, so each node's children already exist. As in upstream, a link
+ * between a stream and a batch edge is rejected at this point, when the task is enabled.
  */
 
 import { assert, errorMessage } from "#lib/errors.ts";
@@ -23,7 +23,7 @@ interface Link {
   readonly input: number;
 }
 
-/** The links and receivers of the nodes while the pipeline is built, by the places of the nodes. */
+/** The links and inputs of the nodes while the pipeline is being built, by node index. */
 interface Plan {
   readonly indexes: ReadonlyMap<NodeDefinition, number>;
   /** In the order of the script. */
@@ -38,7 +38,7 @@ export class PipelineBuilder {
   readonly #pipeline: Pipeline;
   readonly #plan: Plan;
 
-  /** Throws `Error` for a node that this program lacks. */
+  /** Throws if a node type is not implemented. */
   constructor(pipeline: Pipeline, definitions: readonly NodeDefinition[]) {
     this.#pipeline = pipeline;
     this.#plan = {
@@ -148,7 +148,7 @@ export class PipelineBuilder {
   }
 }
 
-/** Counts for a `stats` node whose parent has no child to carry messages to. */
+/** Counts messages for a `stats` node whose parent has no other child. */
 class Watcher implements NodeInput {
   readonly #counts: GroupCounts;
 

@@ -1,9 +1,8 @@
 /**
- * The running nodes of one task, and what they share: time, limits, what has to be done when the
- * task stops.
+ * The running nodes of one task, and what they share: timers, limits and shutdown callbacks.
  *
- * There may be a hundred thousand tasks that wait for their first point, so what only some need is
- * made when it is used.
+ * There may be 100,000 tasks that have not received a point yet, so optional parts are created
+ * lazily.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -51,7 +50,7 @@ export interface PipelineDeps {
   readonly limits: TaskLimits;
   /** After this long without a message a group is forgotten; 0 = never. */
   readonly groupIdleMs: number;
-  /** True when `IdleGroups` sweeps the task, so that messages have to mark their groups. */
+  /** True if `IdleGroups` sweeps the task, so that each message must mark its group as active. */
   readonly tracksIdleGroups: boolean;
   /** Called with the number of groups that have expired. */
   expired(groups: number): void;
@@ -77,7 +76,7 @@ const NO_ENDPOINTS: ReadonlyMap<string, () => Result> = new Map();
 
 export class Pipeline implements NodeDeps {
   readonly nodes: readonly RunningNode[];
-  /** Takes what enters the task. */
+  /** The input of the task's source node. */
   readonly source: NodeInput;
   /** Counts the groups and points that the nodes hold. */
   readonly budget: TaskBudget;
@@ -99,7 +98,7 @@ export class Pipeline implements NodeDeps {
   #takesNoMore = false;
   #stopped = false;
 
-  /** Throws `Error` with the node's text when the task cannot run; nothing is left behind then. */
+  /** Throws if the task cannot run, after releasing everything that was created. */
   constructor(owner: PipelineOwner, definitions: readonly NodeDefinition[], deps: PipelineDeps) {
     this.#owner = owner;
     this.deps = deps;
@@ -123,8 +122,7 @@ export class Pipeline implements NodeDeps {
       this.expiry.start();
     }
     this.#builder = undefined;
-    // Only a start reads calls and arguments, with the expressions in them, so their memory is
-    // freed.
+    // Calls and arguments are needed only to start the task, so release their memory.
     const outline = outlineOf(this.nodes.map(({ definition }) => definition));
     this.nodes.forEach((node, i) => {
       node.definition = outline[i] ?? node.definition;
@@ -139,7 +137,7 @@ export class Pipeline implements NodeDeps {
     return this.#owner.received;
   }
 
-  /** Made when something is logged, which few tasks ever do. */
+  /** Created lazily, because most tasks never log anything. */
   get log(): Log {
     const { services, taskMaster } = this.deps;
     return services.log.with({ task_master: taskMaster, task: this.task.id });
@@ -227,13 +225,16 @@ export class Pipeline implements NodeDeps {
     this.#isAwake = true;
   }
 
-  /** True when it never had a timer or a batch, and its nodes have nothing to save. */
+  /** True if the pipeline has never had a timer or a batch, and its nodes have no state to save. */
   get isIdle(): boolean {
     if (this.#isAwake) return false;
     return this.nodes.every(({ parts }) => parts.every(({ isBlank }) => isBlank === true));
   }
 
-  /** The parts of the task that a snapshot saves; `loose` are the groups that no node made. */
+  /**
+   * Returns the parts of the task that a snapshot saves. `loose` lists the groups that no node
+   * created.
+   */
   snapshotSources(loose: readonly Group[]): SnapshotSources {
     return {
       names: this.nodes.map((node) => node.name),
@@ -265,8 +266,8 @@ export class Pipeline implements NodeDeps {
   }
 
   /**
-   * Cancels timers and gives everything back. Does not drain; call `drain()` before. The promise,
-   * when there is one, is for what nodes still have to write; it does not reject.
+   * Cancels timers and releases all resources. Call `drain()` first. The returned promise, if any,
+   * resolves when the nodes have finished writing, and never rejects.
    */
   stop(): Promise<unknown> | undefined {
     this.#takesNoMore = true;
@@ -332,8 +333,8 @@ export class Pipeline implements NodeDeps {
   }
 
   /**
-   * Nodes are built from the last to the first, and of several with one name the last one is
-   * served.
+   * The last node in the script wins a name. Nodes are built in reverse order, so that is the first
+   * to register.
    */
   endpoint(name: string, read: () => Result): void {
     this.#endpoints ??= new Map();
@@ -384,7 +385,7 @@ export class Pipeline implements NodeDeps {
     });
   }
 
-  /** Tables whose groups end when they are idle, those of the last node first. */
+  /** Returns the tables whose groups can expire, starting with the last node's. */
   #expiring(): readonly ExpiringTable[] {
     return this.nodes.toReversed().flatMap(({ tables, out }) =>
       tables.flatMap((table) => {

@@ -1,10 +1,9 @@
 /**
- * One running node: the parts of its task that it may use (`NodeContext`), and data for statistics,
- * snapshots and the DOT form.
+ * One running node. It implements `NodeContext`, and holds the data for statistics, snapshots and
+ * DOT output.
  *
- * A hundred thousand tasks have some three hundred thousand of these, so there is one object with
- * shared methods, and parts that most nodes never have (errors, times, lists with something in
- * them) are made when they are needed.
+ * 100,000 tasks have about 300,000 nodes, so methods are shared, and rarely used parts such as
+ * errors, timings and lists are created lazily.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -77,10 +76,7 @@ const NONE: readonly never[] = [];
 const NO_FIELDS: Readonly<Record<string, unknown>> = {};
 
 export class RunningNode implements NodeContext {
-  /**
-   * The node as the script describes it; without calls and arguments when the task runs
-   * (`Pipeline.start`).
-   */
+  /** The node's definition. `Pipeline.start` removes its calls and arguments. */
   definition: NodeDefinition;
   out: NodeInput = NOWHERE;
   outEdges: readonly Edge[] = NONE;
@@ -149,7 +145,7 @@ export class RunningNode implements NodeContext {
     return this.#journal?.failure;
   }
 
-  /** Mean time of a message, ns; 0 before the first that was timed. */
+  /** The mean processing time of a message in ns, or 0 if none has been timed. */
   get averageNs(): number {
     return this.#timer?.averageNs ?? 0;
   }
@@ -339,7 +335,7 @@ function isNamed(some: NamedCounter | Readonly<Record<string, number>>): some is
   return typeof some.name === "string";
 }
 
-/** Throws `Error` for a node that this program lacks. */
+/** Throws if the node type is not implemented. */
 export function specOf(
   { type }: NodeDefinition,
   { specs }: Pick<PipelineDeps, "specs">,
