@@ -1,6 +1,6 @@
 /**
- * One program under three names. The name it was called by decides, then the first word; each role is loaded
- * only when it is wanted, so that small commands start fast.
+ * The entry point of all three programs. The executable's name selects the role, or else the first
+ * argument does. Each role is imported lazily, so that small commands start quickly.
  */
 
 import { basename } from "node:path";
@@ -9,7 +9,7 @@ import { prepareDaemonRuntime, runsDaemon } from "#cli/process/runtime-environme
 
 type Role = "kapacitord" | "kapacitorctl" | "kapacitor";
 
-/** Chooses the program to run, and gives the remaining words of the command line. */
+/** Selects the role, and returns it with the remaining arguments. */
 function roleOf(name: string, words: readonly string[]): readonly [Role, readonly string[]] {
   if (name === "kapacitord" || name === "kapacitorctl") return [name, words];
   const [first, ...rest] = words;
@@ -39,11 +39,11 @@ async function main(role: Role, words: readonly string[]): Promise<number> {
 
 const [role, words] = roleOf(basename(process.argv0), process.argv.slice(2));
 if (role === "kapacitord" && runsDaemon(words)) await prepareDaemonRuntime();
-// Hardly any environment names one, and starts shall be quick.
+// Most environments set no proxy, so load this code only if it is needed.
 if (["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"].some((name) => process.env[name])) {
   (await import("#cli/process/proxies.ts")).installProxyRules(process.env);
 }
 const code = await main(role, words);
-// A stopped daemon may have connections of others still open; nothing is left to wait for.
+// Exit explicitly, because clients' connections may still be open after the daemon has stopped.
 if (role === "kapacitord") process.exit(code);
 process.exitCode = code;

@@ -187,7 +187,7 @@ export function tagged<V extends Record<string, TSchema>>(
   });
 }
 
-/** One of the given words. */
+/** One of the given strings. */
 export function oneOf<const T extends string>(words: readonly T[]): Schema<T> {
   return Type.String({ pattern: `^(${words.join("|")})$` }) as TSchema as Schema<T>;
 }

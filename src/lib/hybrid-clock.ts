@@ -1,41 +1,48 @@
 /**
- * A hybrid logical clock: stamps near wall time that never run backwards, on one member or from a message to its receiver.
+ * A hybrid logical clock. Its timestamps stay close to wall time, but never go backwards, either on
+ * one member or from a message's sender to its receiver.
  *
- * A stamp is one number, milliseconds × 1024 + a counter: exact in a double until the year 2248, compared by subtraction,
- * made without allocating. A counter that is full runs over into the next millisecond, as it does while the wall clock
- * stands or has stepped back. Stamps of others pull the clock ahead, but never further than a bound, so that one wrong
- * clock does not become everybody's. Pure: the time is given.
+ * A timestamp is a single number, milliseconds × 1024 + a counter, which is exact in a double until
+ * the year 2248. A full counter overflows into the next millisecond. Remote timestamps advance the
+ * clock only up to a bound, so that one wrong clock cannot affect all members. The caller supplies
+ * the wall time.
  */
 
-/** Stamps of the hybrid clock in a millisecond. */
+/** The number of timestamps per millisecond. */
 export const STAMPS_PER_MS = 1024;
 
-/** A stamp of another member's hybrid clock is believed up to this far ahead of the wall clock here, ms. */
+/**
+ * How far another member's timestamp may be ahead of the local wall clock. Later ones are clamped.
+ */
 export const HLC_AHEAD_MAX_MS = 60_000;
 
-/** Larger is later; 0 = not stamped. */
+/** A hybrid clock timestamp. Larger values are later, and 0 means none. */
 export type HybridTime = number;
 
 export class HybridClock {
   #last: HybridTime;
   #clamps = 0;
 
-  /** No stamp will be of a millisecond before `fromMs`: an earlier start may have used those. */
+  /**
+   * Timestamps start at `fromMs` or later, because a previous process may have used earlier ones.
+   */
   constructor(fromMs = 0) {
     this.#last = Math.min(Math.max(0, fromMs * STAMPS_PER_MS - 1), Number.MAX_SAFE_INTEGER);
   }
 
-  /** The latest stamp made or received. */
+  /** The latest timestamp that was issued or received. */
   get last(): HybridTime {
     return this.#last;
   }
 
-  /** Stamps of others that were further ahead than is believed. */
+  /** The number of remote timestamps that were clamped because they were too far ahead. */
   get clamps(): number {
     return this.#clamps;
   }
 
-  /** A stamp for what happens here now; later than all before. `nowMs`: wall clock, whole ms. */
+  /**
+   * Issues a timestamp that is later than all earlier ones. `nowMs` is the wall time in whole ms.
+   */
   tick(nowMs: number): HybridTime {
     const wall = nowMs * STAMPS_PER_MS;
     const next = wall > this.#last ? wall : this.#last + 1;
@@ -43,13 +50,16 @@ export class HybridClock {
     return this.#last;
   }
 
-  /** Like `tick`, and every stamp of that millisecond is used up; returns the last of them. */
+  /** Like `tick`, but uses up the rest of that millisecond, and returns its last timestamp. */
   close(nowMs: number): HybridTime {
     this.#last = lastOf(millisOf(this.tick(nowMs)));
     return this.#last;
   }
 
-  /** A stamp of another member: what is made here from now on is later. Returns it, or the latest that is believed. */
+  /**
+   * Observes a remote timestamp, so that later local ones exceed it. Returns it, clamped if it is
+   * too far ahead.
+   */
   hear(stamp: HybridTime, nowMs: number): HybridTime {
     if (stamp <= this.#last) return stamp;
     const latest = Math.max(this.#last, lastOf(nowMs + HLC_AHEAD_MAX_MS));

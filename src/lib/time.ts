@@ -76,8 +76,8 @@ export function addDuration(ms: number, ns: number, duration: DurationNs): Time 
 }
 
 /**
- * Largest multiple of `duration` since year 1 that is not after the time; `duration` ≤ 0 changes
- * nothing.
+ * Rounds the time down to a multiple of `duration` since year 1. Does nothing if `duration` is not
+ * positive.
  */
 export function truncateTime(ms: number, ns: number, duration: DurationNs): Time {
   if (duration <= 0) return { ms, ns };
@@ -93,7 +93,10 @@ export function truncateTime(ms: number, ns: number, duration: DurationNs): Time
   return timeFromNanos(nanos - over);
 }
 
-/** Nearest multiple of `duration` since year 1, half up; `duration` ≤ 0 changes nothing. */
+/**
+ * Rounds the time to the nearest multiple of `duration` since year 1, with halves rounded up. Does
+ * nothing if `duration` is not positive.
+ */
 export function roundTime(ms: number, ns: number, duration: DurationNs): Time {
   if (duration <= 0) return { ms, ns };
   const down = truncateTime(ms, ns, duration);

@@ -1,11 +1,10 @@
 /**
- * Converts the definitions of users from the Bolt database of the original Kapacitor into rows of ours, so that replacing
- * the binary is enough.
+ * Imports upstream's Bolt database, so that migrating only requires replacing the binary.
  *
- * These are tasks, templates, handlers, states of topics, overrides of the configuration, definitions of the load
- * directory, and users. Recordings are found by their files. The history of replays is left behind, and so are the
- * snapshots of running nodes, which only the original's nodes can read. The code was tried with databases of 1.5.5 and of
- * the later layout.
+ * It converts tasks, templates, handlers, topic states, configuration overrides, load directory
+ * entries and users. Recordings are discovered from their files. Replays and node snapshots are not
+ * imported, because only upstream can read its snapshots. It was tested with databases of 1.5.5 and
+ * of the later layout.
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
@@ -36,7 +35,7 @@ export interface Taken {
   readonly problems: readonly string[];
 }
 
-/** The member that counts as the author of the handlers from now on, and the time of their change. */
+/** The member and time that are recorded as the last edit of the imported handlers. */
 export interface Taker {
   readonly member: MemberId;
   readonly nowMs: number;
@@ -45,7 +44,10 @@ export interface Taker {
 type Json = Readonly<Record<string, unknown>>;
 type Reader = (key: string, value: Uint8Array) => readonly Write[];
 
-/** Reads a whole database. Throws `BoltError` when the file is damaged; a damaged value is a problem of its own. */
+/**
+ * Reads a whole database. Throws `BoltError` if the file is corrupt. An unreadable value is
+ * reported in `problems`.
+ */
 export function readOriginal(bytes: Uint8Array, taker: Taker): Taken {
   const root = openBolt(bytes);
   const writes: Write[] = [];
@@ -120,7 +122,10 @@ function templateOf(id: string, raw: GobStruct) {
 
 const typeOf = (raw: GobStruct): "stream" | "batch" => (raw["Type"] === 1 ? "batch" : "stream");
 
-/** The types of vars by number, with the member that has the value and what a missing one stands for. */
+/**
+ * Var types by upstream's number, each with the property that holds its value and the default for a
+ * missing value.
+ */
 const VARS: readonly (readonly [type: string, member: string, zero: unknown])[] = [
   ["unknown", "", null],
   ["bool", "BoolValue", false],
@@ -167,7 +172,7 @@ function stateOf(topic: string, id: string, raw: Json): Write {
   return put(topicEvents, topicEventKey(topic, id), { topic, state });
 }
 
-/** The original's number for all privileges on a resource. */
+/** Upstream's number for all privileges on a resource. */
 const ALL_PRIVILEGES = 4;
 
 const RESOURCES: Readonly<Record<string, Permission>> = {
@@ -203,7 +208,7 @@ function jsonOf(bytes: Uint8Array): Json {
   return recordOf(parsed.value);
 }
 
-/** JSON values stand in an envelope: `{"version": 1, "value": …}`. */
+/** Unwraps a JSON value from its envelope, `{"version": 1, "value": …}`. */
 function versioned(bytes: Uint8Array): Json {
   return recordOf(jsonOf(bytes)["value"]);
 }

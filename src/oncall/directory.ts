@@ -12,7 +12,7 @@
 export interface ContactMethod {
   readonly kind: string;
   readonly options: Readonly<Record<string, unknown>> | null;
-  /** The delay from the moment when it is the person's turn in the escalation, in ms. */
+  /** The delay after the escalation reaches this person, in ms. */
   readonly afterMs: number;
 }
 

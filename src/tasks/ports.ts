@@ -66,9 +66,9 @@ export interface TaskServices {
   readonly topics: Pick<Topics, "list" | "delete">;
   /** Used to drop the snapshots of deleted tasks. Absent if there are no snapshots. */
   readonly snapshots?: { delete(task: string): Promise<void> };
-  /** Called before a task is deleted; absent: the alerts of deleted rules stay open. */
+  /** Called before a task is deleted. If absent, the alerts of deleted rules keep firing. */
   readonly gone?: Pick<DeletedRules, "expect">;
-  /** Absent: the inline topics of a task are deleted with it, and its handlers get no recovery. */
+  /** If absent, a task's inline topics are deleted with it, and its handlers get no recoveries. */
   readonly deleted?: Pick<DeletedTasks, "record" | "retire">;
   /**
    * Refreshes this member's topic states before a task reads them, with a timeout. Absent if they
@@ -153,7 +153,7 @@ export type TaskQuery =
   | { readonly what: "show"; readonly task: string; readonly view: "attributes" | "labels" }
   | { readonly what: "endpoint"; readonly task: string; readonly endpoint: string };
 
-/** The members that are to run each cluster task, and those that do; implemented by the cluster. */
+/** Tracks which members are assigned to each cluster task, and which ones run it. */
 export interface TaskRunners {
   join(local: LocalTasks): Promise<void>;
   onChange(listener: () => void): void;

@@ -41,10 +41,13 @@ import {
   templateKind,
 } from "./task-store.ts";
 
-/** The pipeline and the error of a task, from its script: the task need not run. */
+/** A task's pipeline and error, derived from its script. The task need not be running. */
 export interface Inspection {
   readonly dot: string;
-  /** The stored runtime error, or why the stored script no longer compiles; else empty. */
+  /**
+   * The stored runtime error, or why the stored script no longer compiles. Empty if there is
+   * neither.
+   */
   readonly error: string;
 }
 
@@ -432,8 +435,7 @@ export class TaskService {
       const result = this.#services.language.evaluate(task.script, this.#vars(task));
       return result.dbrps.length > 0;
     } catch {
-      // A script that no longer compiles does not show whether it names dbrps, so keep those
-      // stored.
+      // The dbrps of a script that no longer compiles are unknown, so keep the stored ones.
       return false;
     }
   }

@@ -1,10 +1,9 @@
 /**
- * Tasks and templates as they are stored, and the reads both services share.
+ * The stored form of tasks and templates, and the reads that both services share.
  *
- * Values are JSON with exact integers (vars may hold any int64). Times are RFC 3339 text in UTC
- * with up to nine fractional digits, exactly as the API shows them; `NEVER` is the unset time. A
- * stored task of a template carries the template's script, so a task runs even when its template is
- * gone.
+ * Values are JSON with exact integers, because vars may hold any int64. Times are RFC 3339 in UTC,
+ * exactly as the API shows them, and `NEVER` is the unset time. A task made from a template stores
+ * a copy of the script, so it still runs if the template is deleted.
  */
 
 import { type Static, type TObject, Type } from "@sinclair/typebox";
@@ -180,7 +179,7 @@ export class TaskIndex {
   }
 }
 
-/** The part of a sorted collection that a list request wants. */
+/** The part of a sorted collection that a list request selects. */
 export interface Page {
   /** A glob over IDs. "" matches all, and a malformed glob matches none. */
   readonly pattern: string;

@@ -1,4 +1,4 @@
-/** Weekdays and times of day as people type them. Both times and weekly hours are made of these. */
+/** Parses weekdays and times of day as users type them, for absolute times and for weekly hours. */
 
 export const WEEKDAYS = [
   "monday",
@@ -10,10 +10,7 @@ export const WEEKDAYS = [
   "sunday",
 ] as const;
 
-/**
- * Removes what copying from a chat, a document or a contact card adds: invisible marks, other
- * spaces and dashes.
- */
+/** Removes invisible characters, and normalizes the spaces and dashes of pasted text. */
 export function plainText(text: string): string {
   return text
     .replace(/\p{Cf}/gu, "")

@@ -12,13 +12,16 @@ import { readDay, weekday } from "../zones/wall-time.ts";
 import { formatClock, parseClock, parseWeekday, plainText } from "./day-and-clock.ts";
 
 export interface TimeContext {
-  /** The IANA zone of a time that names none. Without it, such a time is rejected. */
+  /** The IANA time zone for input without a zone. If absent, such input is rejected. */
   readonly zone?: string;
-  /** Allows durations, weekdays and times without a date: the nearest one before or after `ms`. */
+  /**
+   * Allows durations, weekdays and times without a date. They resolve to the nearest match before
+   * or after `ms`.
+   */
   readonly relativeTo?: { readonly ms: number; readonly direction: "past" | "future" };
   /** The time that `today` and `now` refer to. The default is that of `relativeTo`. */
   readonly nowMs?: number;
-  /** The time of day that a day alone means. Without it, such a day is rejected. */
+  /** The time of day for input that has only a date. If absent, such input is rejected. */
   readonly dayStart?: { readonly zone: string; readonly second: number };
 }
 
@@ -63,7 +66,10 @@ type OffsetAt = (ms: number) => number;
 interface ZonedClock {
   readonly second: number;
   readonly offsetAt: OffsetAt;
-  /** The user did not type the time of day, so a clock change is not the user's error. */
+  /**
+   * True if the user did not type the time of day, so that a daylight saving time change is not
+   * reported as an error.
+   */
   readonly isImplied: boolean;
 }
 
@@ -128,8 +134,8 @@ function candidateDays(
 }
 
 /**
- * Returns the time on the first of the days on which it lies in the wanted direction, or on the
- * last.
+ * Returns the time on the first candidate day that lies in the requested direction, or else on the
+ * last candidate.
  */
 function resolve(days: readonly number[], clock: ZonedClock, { relativeTo }: TimeContext): number {
   const { second, offsetAt, isImplied } = clock;

@@ -47,7 +47,10 @@ export function parseWeeklyHours(given: unknown): WeeklyHours {
   return ranges;
 }
 
-/** Returns the text to store: unchanged if earlier releases read it alike. Throws `ValidationError`. */
+/**
+ * Returns the text to store, which is unchanged if earlier releases parse it the same way. Throws
+ * `ValidationError`.
+ */
 export function normalizeHours(given: unknown): string {
   const hours = parseWeeklyHours(given);
   const text = String(given).trim();

@@ -5,7 +5,9 @@ import { isZone } from "./wall-time.ts";
 
 /** The runtime knows an abbreviation such as CEST only in the locales where it is common. */
 const LOCALES = ["en-US", "en-GB", "en-AU", "en-CA", "en-IN", "en-NZ", "en-ZA", "ja-JP"];
-/** Names can come from data, in any mix of upper and lower case. */
+/**
+ * The cache is limited, because zone names can come from data, in any mix of upper and lower case.
+ */
 const CACHED_MAX = 1_000;
 
 const cache = new Map<string, TimeZone>();

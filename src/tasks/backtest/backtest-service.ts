@@ -1,6 +1,6 @@
 /**
- * Runs backtests: which alerts would a script have raised on a recording, or on recent data in
- * InfluxDB?
+ * Runs backtests: finds the alerts that a script would have raised on a recording, or on recent
+ * data in InfluxDB.
  *
  * The data is written to a file, and a child process runs the script on it (`backtest.ts`), so the
  * daemon's CPU time and memory are not affected. The process is killed if the request is aborted.

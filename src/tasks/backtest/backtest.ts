@@ -63,7 +63,7 @@ export interface BacktestReport {
   readonly start: string;
   readonly stop: string;
   readonly alerts: readonly BacktestedAlert[];
-  /** Measurements in the data of a stream task, also those that the script does not want. */
+  /** All measurements in a stream task's data, including those that the script does not read. */
   readonly measurements: readonly string[];
   readonly errors: readonly { readonly node: string; readonly error: string }[];
 }

@@ -32,7 +32,7 @@ export interface ClusterTasksDeps {
   readonly resolvedOf?: (task: string) => string | undefined;
 }
 
-/** A running task as the member that runs it sees it. */
+/** The state of a running task, as reported by the member that runs it. */
 export interface ShownTask {
   /** `null` if the task has failed with `error`. */
   readonly stats: TaskStats | null;

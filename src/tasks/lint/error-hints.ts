@@ -1,6 +1,6 @@
 /**
- * Finds errors that do not stop a task from running: in its templates and regular expressions, and
- * in the row templates that it uses.
+ * Finds errors that do not stop a task from running, in its templates, its regular expressions and
+ * the row templates that it uses.
  */
 
 import { Calls } from "#engine/calls.ts";
@@ -15,8 +15,8 @@ import type { StoredTask } from "../task-store.ts";
 type Script = Pick<StoredTask, "id" | "script" | "type" | "vars">;
 
 /**
- * Matches scripts that may hold a template or a pattern, or may name a row template of the
- * configuration.
+ * Matches scripts that may contain a template or a regular expression, or may use a configured row
+ * template.
  */
 const MAY_HAVE_ANY = /\{\{|post|[=!]~/i;
 

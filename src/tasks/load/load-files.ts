@@ -1,7 +1,4 @@
-/**
- * Reads the definitions in files of the load directory: scripts with the settings beside them, and
- * handlers.
- */
+/** Reads the files of the load directory: scripts with their settings files, and handlers. */
 
 import { createHash } from "node:crypto";
 import { Type } from "@sinclair/typebox";

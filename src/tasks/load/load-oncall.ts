@@ -1,4 +1,4 @@
-/** People and rotas of the load directory. */
+/** Loads people and rotas from the load directory. */
 
 import type { EditResult } from "#lib/edits.ts";
 import { readOncall } from "#lib/formats/definition-file.ts";

@@ -71,7 +71,7 @@ export interface DeletedTasksDeps extends InlineHandlersDeps {
   readonly log: Log;
 }
 
-/** The work on one record. It stops when it is no longer the task's entry in `#jobs`. */
+/** The work for one deleted task. It is cancelled by removing or replacing its entry in `#jobs`. */
 interface Job {
   readonly id: string;
   readonly deletion: Deletion;
@@ -84,14 +84,14 @@ interface Job {
 export class DeletedTasks {
   readonly #deps: DeletedTasksDeps;
   readonly #jobs = new Map<string, Job>();
-  /** Evaluated scripts of existing tasks. A change of a task's row makes the entry outdated. */
+  /** Caches the alert nodes of existing tasks. An entry is stale once the task's row changes. */
   readonly #nodes = new Map<string, { modified: string; nodes: Nodes | undefined }>();
 
   constructor(deps: DeletedTasksDeps) {
     this.#deps = deps;
   }
 
-  /** Resumes the deletions of earlier starts. */
+  /** Resumes the deletions that were recorded before a restart. */
   open(): void {
     for (const [id, deletion] of this.#deps.store.table(deletedTaskKind).entries()) {
       if (!this.#jobs.has(id)) this.#schedule(id, deletion);
@@ -116,7 +116,7 @@ export class DeletedTasks {
     const unfinished = this.#topicsOf(id).filter((topic) => this.#isUnfinished(topic));
     const nodes = unfinished.length === 0 ? undefined : inlineNodesOf(task, this.#deps);
     let kept = unfinished.filter((topic) => nodes?.get(topic)?.options.noRecoveries === false);
-    // Another member that has its own task of this ID continues the alerts.
+    // If another member has a local task with this ID, that task continues the alerts.
     if (kept.length > 0 && task.cluster === undefined && (await runners.owners(id)).length > 0) {
       kept = [];
     }
@@ -180,7 +180,7 @@ export class DeletedTasks {
     return this.#jobs.get(job.id) === job;
   }
 
-  /** Never resolves when the job is cancelled meanwhile, which ends its work. */
+  /** Sleeps. If the job is cancelled meanwhile, it never resolves, which ends the job. */
   #pause(job: Job, ms: number): Promise<void> {
     return new Promise((resolve) => {
       if (this.#isCurrent(job)) job.cancel = this.#deps.clock.after(ms, resolve);
@@ -212,7 +212,7 @@ export class DeletedTasks {
       alerts.publish(sharedRecoveryOf(alert.topic, alert.state, ending), "local");
     }
     job.resolved = Object.fromEntries(abandoned.map((one) => [keyOf(one), one.state.time.ms]));
-    // This member may be the one that sends the recoveries of the others.
+    // This member may be the one that sends the recoveries for the other members.
     if (others.length > 0)
       await this.#pause(job, DELETED_DISCOVERY_MS + others.length * DELETION_STAGGER_MS);
     await this.#awaitDelivery(job, abandoned);
@@ -308,7 +308,7 @@ export class DeletedTasks {
     log.warn(what, { task: job.id, events, count: alerts.length });
   }
 
-  /** Deletes the topics that no task uses. Of the record, only `resolved` is kept. */
+  /** Deletes the topics that no task uses, and reduces the record to `resolved`. */
   async #finish(job: Job, resolved: Resolved | undefined): Promise<void> {
     const { clock, store, topics } = this.#deps;
     const { id } = job;

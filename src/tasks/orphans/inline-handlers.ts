@@ -17,7 +17,7 @@ export interface InlineNode {
   readonly receivers: readonly string[];
 }
 
-/** By inline topic. `undefined` for a script that this version rejects. */
+/** Returns the alert nodes by inline topic, or `undefined` if this version rejects the script. */
 export function inlineNodesOf(
   { id, script, vars }: Pick<StoredTask, "id" | "script" | "vars">,
   { alerts, language }: InlineHandlersDeps,

@@ -7,7 +7,7 @@ import { OK } from "#alert/level.ts";
 import type { Topics } from "#alert/ports.ts";
 import { GLOB_LENGTH_MAX } from "#lib/limits.ts";
 
-/** The engine of live tasks is `main`, that of a replay has the replay's name. */
+/** The engine is `main` for live tasks, and the replay's ID for a replay. */
 interface TopicOwner {
   readonly engine: string;
   readonly task: string;

@@ -25,7 +25,9 @@ export interface OpenAlertsDeps {
    * it.
    */
   readonly local: Pick<Topics, "list" | "events" | "event">;
-  /** True while `DeletedTasks` has the recoveries for the handlers of this task. */
+  /**
+   * True while `DeletedTasks` is responsible for sending this task's recoveries to its handlers.
+   */
   readonly isDeleted: (task: string) => boolean;
   /** See `AlertService`. */
   readonly settled: () => Promise<void>;

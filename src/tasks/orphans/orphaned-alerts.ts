@@ -88,7 +88,7 @@ export class OrphanedAlerts {
     return reason === undefined || willEnd ? "" : this.#confirmed(task, reason);
   }
 
-  /** The text of the reason, once it is known that no other member continues the task. */
+  /** Returns the reason's text, once it is confirmed that no other member continues the task. */
   #confirmed(task: string, reason: Reason): string {
     const known = this.#elsewhere.get(task);
     if (known === undefined || this.#isOld(known)) void this.#queryMembers(task);

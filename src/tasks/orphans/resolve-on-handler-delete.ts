@@ -1,8 +1,8 @@
 /**
- * Before a handler is deleted, resolves the alerts that it has sent and that no task will resolve.
+ * Before a handler is deleted, sends recoveries for the orphaned alerts that it has notified.
  *
- * Users who move a task and its handler to another topic delete the old handler before the next data
- * arrives, with which the task would have resolved its alerts in the old topic.
+ * Users who move a task and its handler to another topic often delete the old handler before the
+ * next point arrives. Only that point would have made the task resolve its alerts in the old topic.
  */
 
 import type { AlertTimeline, TimelineOutcome } from "#alert/history/timeline.ts";
@@ -42,7 +42,7 @@ export function withResolveOnDelete(deps: ResolveOnDeleteDeps): HandlerDefinitio
   };
 }
 
-/** The firing alerts that the handler wanted and that no task will resolve. */
+/** Returns the firing alerts that matched the handler and that no task will resolve. */
 async function orphanedAlerts(
   topic: string,
   handler: string,

@@ -1,8 +1,8 @@
 /**
- * Series of query results as lines of a batch recording: one JSON object each.
+ * Encodes query results for a batch recording, as one JSON object per series and line.
  *
- * `{"name","tmax","group","byname","tags","points":[{"fields","tags","time"}]}`; keys are absent
- * when empty, maps are sorted.
+ * The format is `{"name","tmax","group","byname","tags","points":[{"fields","tags","time"}]}`.
+ * Empty keys are omitted, and maps are sorted.
  */
 
 import type { ResultSeries } from "#engine/io-ports.ts";

@@ -1,4 +1,4 @@
-/** Every bound of recordings and replays, with unit and reason. */
+/** The limits of recordings and replays. */
 
 /** Maximum concurrent recordings. Each uses memory and a file. Further requests are rejected. */
 export const RECORDINGS_RUNNING_MAX = 64;
@@ -15,10 +15,10 @@ export const RECORDING_CHUNK_CHARS = 64 * 1024;
  */
 export const RECORDING_BACKLOG_CHARS_MAX = 64 * 1024 * 1024;
 
-/** Bytes of recorded lines that a replay reads immediately. */
+/** Bytes of recorded lines that a replay reads at a time. */
 export const REPLAY_BODY_BYTES = 64 * 1024;
 
-/** Longest a replay works before it returns to the event loop, ms. */
+/** How long a replay works before it yields to the event loop. */
 export const REPLAY_SLICE_MS = 5;
 
 /** Maximum size of one recorded batch, which is read into memory as a whole. */

@@ -28,7 +28,7 @@ export interface BatchRecording {
   readonly signal: AbortSignal;
 }
 
-/** Rejects with the reason of the first failure; what was written until then stays. */
+/** Rejects on the first failure. The data written so far stays in the file. */
 export async function recordBatches(
   nodes: readonly NodeDefinition[],
   { queries, dbrps, start, stop, now, path, signal }: BatchRecording,

@@ -23,7 +23,7 @@ import { zip } from "./zip-writer.ts";
 export interface QueryRecording {
   readonly query: string;
   readonly type: RecordingType;
-  /** Name of an InfluxDB; "" = the default one. */
+  /** The name of an InfluxDB, or "" for the default. */
   readonly cluster: string;
 }
 

@@ -20,7 +20,7 @@ export interface RecordedBatch {
   readonly name: string;
   readonly byName: boolean;
   readonly tags: Readonly<Record<string, string>>;
-  /** As recorded, but not before the last point. */
+  /** The recorded end time, raised to the last point's time if necessary. */
   readonly tmax: Time;
   /** Not empty, unless `isEnd` is set. */
   readonly points: readonly Point[];
@@ -35,10 +35,7 @@ export function readBatches(text: string, what: string): readonly RecordedBatch[
   return [...taken, batches.end()].filter((batch) => batch !== undefined);
 }
 
-/**
- * Takes lines and gives a batch whenever one is complete. Batches without points are left out, as
- * on replay.
- */
+/** Assembles batches from lines. Batches without points are skipped. */
 export class BatchLines {
   readonly #what: string;
   #line = 0;
@@ -68,7 +65,7 @@ export class BatchLines {
     return this.#open > 0 ? undefined : this.end();
   }
 
-  /** Reads the last batch when no more lines come; undefined when none was begun. */
+  /** Returns the last batch at the end of the input, or `undefined` if there is none. */
   end(): RecordedBatch | undefined {
     if (this.#begun.length === 0) return undefined;
     const json = this.#begun.join("\n");
@@ -122,7 +119,7 @@ function batchOf(input: unknown): RecordedBatch | undefined {
   return { name, byName: optional(input, "byname", "boolean") ?? false, tags, tmax, points };
 }
 
-/** Reads points; those with the same tags share a series, those with the same fields a shape. */
+/** Parses points, and shares series and shape objects between them. */
 class PointReader {
   readonly #name: string;
   readonly #tags: Readonly<Record<string, string>>;

@@ -1,4 +1,4 @@
-/** The error for an error in a recording. */
+/** The error for an invalid recording. */
 
 /** A file is not a valid recording. Nothing was changed. */
 export class RecordingError extends Error {

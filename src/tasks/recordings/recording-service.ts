@@ -39,7 +39,7 @@ import { StreamRecordingWriter } from "./recording-writer.ts";
 
 /** The stream of points that all tasks share. */
 export interface PointTap {
-  /** Gives the target the points it wants until cancelled. */
+  /** Delivers matching points to the target until it is cancelled. */
   tap(target: ForkTarget): Cancel;
 }
 

@@ -1,8 +1,8 @@
 /**
- * Recordings and replays as they are stored, and their lists.
+ * The stored form of recordings and replays, and their listing.
  *
- * A recording's points are in a file of the `[replay]` directory, named after its ID and type.
- * Lists show the newest first; within one second the greater ID comes first.
+ * A recording's data is in a file in the `[replay]` directory, named after its ID and type. Lists
+ * are sorted newest first, with ties within a second broken by descending ID.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -19,8 +19,8 @@ const Status = Type.Union([
 ]);
 
 /**
- * The fields of recordings and of replays. The date is that of the start while it runs, then of the
- * end. Progress is 0 or 1.
+ * The fields that recordings and replays share. The date is the start time while running, and the
+ * end time afterwards. Progress is 0 or 1.
  */
 const shared = {
   id: Text,
@@ -35,7 +35,7 @@ const shared = {
 const RecordingSchema = Type.Object({
   ...shared,
   type: Type.Union([Type.Literal("stream"), Type.Literal("batch")]),
-  /** Bytes; 0 while it runs, −1 when the file is missing. */
+  /** The size in bytes. It is 0 while recording, and −1 if the file is missing. */
   size: Type.Number(),
   /**
    * The task whose data was recorded. Absent for queries, imported files and rows from older

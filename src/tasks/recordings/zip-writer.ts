@@ -1,9 +1,9 @@
 /**
- * Writes ZIP archives as a stream: deflated entries whose sizes follow them, so nothing is kept but
- * their list.
+ * Streams ZIP archives with deflated entries. Each entry's size follows its data, so only the
+ * directory is kept in memory.
  *
- * Times and dates are zero, as in archives of upstream. Sizes are 32 bits wide; what does not fit
- * is an error. Source: PKWARE APPNOTE 4.3 (public).
+ * Times and dates are zero, as in upstream's archives. Sizes are limited to 32 bits. Source: PKWARE
+ * APPNOTE 4.3.
  */
 
 import type { DeflateRaw } from "node:zlib";
@@ -29,8 +29,8 @@ interface Written {
 }
 
 /**
- * The archive's bytes in order; the comment is ASCII. Rejects when an entry does, or when the
- * archive becomes too large.
+ * Yields the archive's bytes. The comment must be ASCII. Throws if an entry fails or the archive
+ * becomes too large.
  */
 export async function* zip(entries: Iterable<ZipEntry>, comment = ""): AsyncGenerator<Uint8Array> {
   const list: Written[] = [];

@@ -67,7 +67,7 @@ async function openBatches(path: string): Promise<ReplayData> {
   };
 }
 
-/** Marks errors in the data, so that people do not look for them in the task. */
+/** Labels errors that come from the data, so that users do not look for them in the task. */
 async function failingAs(run: () => Promise<void>): Promise<void> {
   try {
     await run();

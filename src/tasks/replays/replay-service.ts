@@ -61,7 +61,10 @@ export interface ReplayEngine {
   close(): Promise<void>;
 }
 
-/** Makes an engine that takes batches from outside. `taskFailed` is called when its task dies. */
+/**
+ * Creates an engine whose batches are supplied by the caller. `taskFailed` is called if its task
+ * fails.
+ */
 export type MakeReplayEngine = (
   name: string,
   taskFailed: (task: string, error: string) => void,

@@ -1,6 +1,6 @@
 /**
- * Topics as a replay sees them. It starts without state, and handlers get the events in its data.
- * It never resolves an alert that was firing before the replay: that alert gets its state back.
+ * The alert port of a replay. A replay starts without alert state, and its events go to the real
+ * handlers. If a live alert was firing before the replay, its state is restored afterwards.
  */
 
 import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
@@ -85,7 +85,10 @@ export class ReplayedAlerts implements AlertPort {
     this.#raised.set(topic, known.set(raised.state.id, raised));
   }
 
-  /** Maps the replay's inline topic to the live task's, because both notify the same receivers. */
+  /**
+   * Returns the live alert's state. An inline topic is mapped to the live task's, because both
+   * notify the same receivers.
+   */
   #openBefore(topic: string, id: string): EventState | undefined {
     const live = this.#isOwn(topic) ? `main${topic.slice(this.#replay.length)}` : topic;
     const state = this.#alerts.lastState(live, id);

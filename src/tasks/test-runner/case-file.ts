@@ -3,7 +3,7 @@
  *
  * `-- name --` on a line of its own starts a section. Lines before the first section are comments.
  * Unknown sections are an error, so that a typing error cannot hide a check. `docs/testing.md`
- * describes each section; `run-case.ts` carries them out.
+ * describes each section; `run-case.ts` runs them.
  */
 
 /** The sections that contain expected output. */

@@ -35,14 +35,14 @@ export interface OfflineDeps {
   readonly environment: TickEnvironment;
   readonly specs: ReadonlyMap<string, AnyNodeSpec>;
   zoneOffsetMs?(ms: number): number;
-  /** Where `sideload` reads files when a recording is run; cases bring their own. */
+  /** The source of `sideload` files for recordings. Test cases contain their own files. */
   readonly sideloads?: SideloadSource;
 }
 
 export interface OfflineOptions {
-  /** Where the clock starts; 1970 when not given. */
+  /** The initial time of the clock. Defaults to 1970. */
   readonly start?: Time;
-  /** Batches are handed in; queries are not run. */
+  /** True if the caller supplies the batches, so that queries are not run. */
   readonly takesBatches?: boolean;
   /** Rejects names of databases and endpoints, which would need a configuration. */
   readonly isStrict?: boolean;
@@ -68,7 +68,7 @@ export interface RunError {
   readonly error: string;
 }
 
-/** The task's ID in offline runs when nobody names it. */
+/** The default task ID in offline runs. */
 export const OFFLINE_TASK = "t";
 
 /** Number of microtasks in the longest promise chain from a response to the task. */
@@ -155,7 +155,7 @@ export class OfflineEngine {
           .handlerReports(event.topic)
           .filter(({ id }) => wanted.has(id));
         const handlers = notified.map(({ kind }) => kind);
-        // Nothing is sent, but later decisions depend on what would have been.
+        // Nothing is sent, but record it, because later decisions depend on what was sent.
         const { topic, id } = event;
         for (const handler of wanted) this.alerts.learned({ topic, id, handler }, event, true);
         this.#raised({ event, previousLevel, handlers, handlerIds: notified.map(({ id }) => id) });

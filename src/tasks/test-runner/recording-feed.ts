@@ -67,7 +67,7 @@ export async function openRecording(
   return StreamFeed.open(path, options);
 }
 
-/** The distance by which all times are moved. */
+/** Returns the offset that is added to all timestamps. */
 function shiftOf(first: Time | undefined, from: Time | undefined): DurationNs {
   if (first === undefined || from === undefined) return 0;
   return timeDifference(from.ms, from.ns, first.ms, first.ns);
@@ -149,7 +149,7 @@ class StreamFeeder {
   }
 }
 
-/** Databases and policies, each once, in the order of the recording. */
+/** Collects the distinct dbrps in the order of the recording. */
 class SeenDbrps {
   readonly #byKey = new Map<string, Dbrp>();
 
@@ -261,7 +261,7 @@ async function firstTime(queries: readonly QueryBatches[]): Promise<Time | undef
   return first === undefined ? undefined : { ms: first.timeMs, ns: first.timeNs };
 }
 
-/** The query whose next batch ends first; -1 when none has any. */
+/** Returns the query whose next batch ends first, or -1 if no batches are left. */
 function endsFirst(queues: readonly BatchQueue[]): number {
   let best = -1;
   let bestTime: Time | undefined;

@@ -138,7 +138,7 @@ class CaseRun {
     await this.#feed(offline, script);
   }
 
-  /** The first failure that no section of the case shows; undefined when there is none. */
+  /** Returns the first failure that no section of the case would show, or `undefined`. */
   unseenFailure(): string | undefined {
     const failure = this.#offline?.died ?? this.#refused;
     if (failure !== "") return this.#sections.has("error") ? undefined : `task: ${failure}`;

@@ -20,9 +20,9 @@ export interface RecordedRun {
   readonly vars: Readonly<Record<string, TickValue>>;
   /** If absent, the type is taken from the script. */
   readonly type: TaskType | undefined;
-  /** Paths of recordings; several are those of a batch task's queries, in order. */
+  /** The paths of the recordings. A batch task has one per query, in order. */
   readonly files: readonly string[];
-  /** RFC 3339; times as recorded when absent. */
+  /** The RFC 3339 time to which the first point is shifted. If absent, times stay as recorded. */
   readonly from: string | undefined;
   /** Unit of the times in a stream recording. */
   readonly precision: LinePrecision;
@@ -39,7 +39,7 @@ export interface RunReport {
   readonly errors: readonly { readonly node: string; readonly error: string }[];
 }
 
-/** One event as one handler would have got it; `handler` is "" when the topic has none. */
+/** An event as one handler would have received it. `handler` is "" if the topic has no handlers. */
 export interface RunEvent {
   readonly topic: string;
   readonly handler: string;
@@ -47,8 +47,8 @@ export interface RunEvent {
 }
 
 /**
- * Throws `TickError` for a script that cannot be read, `RecordingError` for files, `Error` when it
- * cannot start.
+ * Throws `TickError` for an invalid script, `RecordingError` for an invalid file, and `Error` if
+ * the task cannot start.
  */
 export async function runRecording(run: RecordedRun, deps: OfflineDeps): Promise<RunReport> {
   const { environment } = deps;

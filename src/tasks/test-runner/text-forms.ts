@@ -1,8 +1,8 @@
 /**
- * Points, batches and events as test cases show them, one line each.
+ * Formats points, batches and events for test cases, one per line.
  *
- * Points look like line protocol without escapes; times are offsets from 1970 (`10s`), or RFC 3339
- * from 1980 on, where offsets would be unreadable.
+ * Points look like line protocol without escapes. Times are offsets from 1970, such as `10s`, or
+ * RFC 3339 from 1980 on, where offsets would be unreadable.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -27,7 +27,9 @@ export function timeText(ms: number, ns: number): string {
   return formatTickDuration(fromBigInt(nanos));
 }
 
-/** Nanoseconds of `10s`, `-1m`; `undefined` when it is no duration. */
+/**
+ * Parses a duration such as `10s` or `-1m` to nanoseconds. Returns `undefined` if it is invalid.
+ */
 export function nanosOf(duration: string): bigint | undefined {
   const negative = duration.startsWith("-");
   const parsed = parseInfluxDuration(negative ? duration.slice(1) : duration);

@@ -79,7 +79,7 @@ export function readRule(alert: NodeDefinition, places: ThresholdPositions): Rea
 /** Prometheus rules have their condition in the query, so the query's `value` is charted. */
 const givenBy = (alert: NodeDefinition): string => (queryAbove(alert) === undefined ? "" : "value");
 
-/** Nothing but the levels decides on notifications. */
+/** True if only the level conditions determine the notifications. */
 function isUnconditional({ resets, startWhen, flapping, category, limit }: AlertOptions): boolean {
   const others = [...resets, startWhen, flapping];
   return others.every((one) => one === undefined) && category === "" && limit === 0;

@@ -10,7 +10,7 @@ import { LEVEL_NAMES, type Level, type LevelName, OK } from "#alert/level.ts";
 
 export type Operator = ">" | ">=" | "<" | "<=";
 
-/** Operators in words, in front of a number. */
+/** The wording of each operator before a number. */
 export const OPERATOR_WORDS: Readonly<Record<Operator, string>> = {
   ">": "above",
   ">=": "from",
@@ -49,12 +49,10 @@ export interface Rule {
   readonly field: string;
   readonly levels: readonly LevelThreshold[];
   readonly held: Held | null;
-  /**
-   * Only changes of the level cause notifications; otherwise each point that is not OK does, too.
-   */
+  /** If true, only level changes cause notifications. Otherwise every non-OK point does too. */
   readonly "changes-only": boolean;
   /**
-   * With `changes-only`: the time after which a level that lasts causes another notification; null:
+   * With `changes-only`: the interval at which an unchanged level is notified again. Null means
    * never.
    */
   readonly "repeats-ms": number | null;
@@ -109,7 +107,10 @@ export class RuleEvaluator {
   }
 }
 
-/** For how long the threshold has held, in its units or in points; -1 while it does not. */
+/**
+ * Returns how long the threshold has been exceeded, in time units or points, or -1 if it is not
+ * exceeded.
+ */
 function heldFor(held: Held): (at: number, value: number) => number {
   const holds = testOf(held);
   const unit = held["unit-ms"];

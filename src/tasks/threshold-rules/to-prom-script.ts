@@ -6,7 +6,7 @@ import type { Rule } from "./rule.ts";
 import { numberText, PROPERTIES, receiverProperty } from "./to-script.ts";
 
 export interface PromRuleOptions {
-  /** Name of the [[prometheus]]; empty: the default one. */
+  /** The name of the `[[prometheus]]` entry. Empty means the default. */
   readonly database: string;
   readonly metric: string;
   /** The label to alert by. If empty, all series are aggregated. */

@@ -7,7 +7,9 @@ import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
 import { type Held, type LevelThreshold, OPERATOR_WORDS, type Rule } from "./rule.ts";
 
-/** The parts of a script that a rule does not contain: its data and the receiver of its alerts. */
+/**
+ * The parts of a script that are not in the rule: its data source and the receiver of its alerts.
+ */
 export interface RuleOptions {
   readonly db: string;
   readonly rp: string;
@@ -41,7 +43,7 @@ export function receiverProperty(address: string): "post" | "email" | "topic" {
   return /^[^\s@]+@[^\s@]+\.[^\s@]+$/.test(address) ? "email" : "topic";
 }
 
-/** A number of the rule as a var, and what the comment above it says. */
+/** A number of the rule as a var, with the comment to write above it. */
 interface Var {
   readonly comment: string;
   readonly name: string;

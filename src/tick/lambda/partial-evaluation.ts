@@ -1,19 +1,19 @@
 /**
- * Evaluates a condition some of whose references are missing, with three-valued logic as in SQL.
+ * Evaluates a condition with missing references, with three-valued logic as in SQL.
  *
- * A comparison with a missing reference is unknown. `unknown OR TRUE` is true and
- * `unknown AND FALSE` is false, in either order. `if` needs only the branch that it chooses.
+ * A comparison with a missing reference is unknown. `unknown OR TRUE` is true and `unknown AND
+ * FALSE` is false, in either order. `if` needs only the branch that it chooses.
  */
 
 import type { Call, Expression } from "../syntax/ast.ts";
 
 export interface PartialScope {
   has(name: string): boolean;
-  /** Evaluates a condition that needs no missing reference. */
+  /** Evaluates a condition whose references are all present. */
   holds(condition: Expression): boolean;
 }
 
-/** The result depends on this reference. */
+/** A result that is unknown, because it depends on this missing reference. */
 export interface Unknown {
   readonly missing: string;
 }
@@ -34,7 +34,7 @@ export function evaluatePartially(node: Expression, scope: PartialScope): boolea
   return "missing" in reduced ? reduced : scope.holds(reduced);
 }
 
-/** An equivalent expression that needs no missing reference, if there is one. */
+/** Returns an equivalent expression without missing references, if there is one. */
 function reduce(node: Expression, scope: PartialScope): Expression | Unknown {
   switch (node.kind) {
     case "reference":
