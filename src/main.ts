@@ -10,40 +10,40 @@ import { prepareDaemonRuntime, runsDaemon } from "#cli/process/runtime-environme
 type Role = "kapacitord" | "kapacitorctl" | "kapacitor";
 
 /** Selects the role, and returns it with the remaining arguments. */
-function roleOf(name: string, words: readonly string[]): readonly [Role, readonly string[]] {
-  if (name === "kapacitord" || name === "kapacitorctl") return [name, words];
-  const [first, ...rest] = words;
+function roleOf(name: string, args: readonly string[]): readonly [Role, readonly string[]] {
+  if (name === "kapacitord" || name === "kapacitorctl") return [name, args];
+  const [first, ...rest] = args;
   if (first === "kapacitord" || first === "daemon") return ["kapacitord", rest];
   if (first === "kapacitorctl") return ["kapacitorctl", rest];
   if (first === "kapacitor") return ["kapacitor", rest];
-  if (first === "member" || first === "doctor") return ["kapacitorctl", words];
-  return ["kapacitor", words];
+  if (first === "member" || first === "doctor") return ["kapacitorctl", args];
+  return ["kapacitor", args];
 }
 
-async function main(role: Role, words: readonly string[]): Promise<number> {
+async function main(role: Role, args: readonly string[]): Promise<number> {
   switch (role) {
     case "kapacitord":
-      return (await import("#cli/kapacitord.ts")).runKapacitord(words);
+      return (await import("#cli/kapacitord.ts")).runKapacitord(args);
     case "kapacitorctl": {
       const { runKapacitorctl } = await import("#cli/kapacitorctl.ts");
       enableDefaultJit();
-      return runKapacitorctl(words);
+      return runKapacitorctl(args);
     }
     case "kapacitor": {
       const { runKapacitor } = await import("#cli/kapacitor.ts");
       enableDefaultJit();
-      return runKapacitor(words);
+      return runKapacitor(args);
     }
   }
 }
 
-const [role, words] = roleOf(basename(process.argv0), process.argv.slice(2));
-if (role === "kapacitord" && runsDaemon(words)) await prepareDaemonRuntime();
+const [role, args] = roleOf(basename(process.argv0), process.argv.slice(2));
+if (role === "kapacitord" && runsDaemon(args)) await prepareDaemonRuntime();
 // Most environments set no proxy, so load this code only if it is needed.
 if (["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"].some((name) => process.env[name])) {
   (await import("#cli/process/proxies.ts")).installProxyRules(process.env);
 }
-const code = await main(role, words);
+const code = await main(role, args);
 // Exit explicitly, because clients' connections may still be open after the daemon has stopped.
 if (role === "kapacitord") process.exit(code);
 process.exitCode = code;

@@ -2,6 +2,8 @@
  * Limits and timeouts for alerts and their delivery. Constants that end in `_MS` are milliseconds.
  */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
+
 /** The limits of one handler's queue. */
 export interface DeliveryLimits {
   /** Deferred notifications are released only while fewer than this many are queued. */
@@ -20,7 +22,7 @@ export const DELIVERY_LIMITS: DeliveryLimits = {
   waitingMax: 5_000,
   inFlightMax: 64,
   attemptTimeoutMs: 30_000,
-  ageMaxMs: 3_600_000,
+  ageMaxMs: HOUR_MS,
   drainMs: 10_000,
 };
 
@@ -101,7 +103,7 @@ export const GROUP_EVENTS_MAX = 1_000;
 export const GROUP_TAGS_MAX = 16;
 
 /** The maximum `wait` and `interval` of a group. */
-export const GROUP_TIME_MAX_MS = 60 * 60 * 1000;
+export const GROUP_TIME_MAX_MS = HOUR_MS;
 
 /** After a takeover, an overdue group waits this long to collect its events. */
 export const GROUP_GATHER_MS = 100;
@@ -122,7 +124,7 @@ export const EARLY_EVENTS_MAX = 10_000;
  * How long a resolved alert is kept after all members know of its recovery, followed by the
  * interval and batch size of the cleanup.
  */
-export const RECOVERED_KEPT_MS = 24 * 60 * 60 * 1000;
+export const RECOVERED_KEPT_MS = DAY_MS;
 export const RECOVERED_SWEEP_MS = 5 * 60 * 1000;
 export const RECOVERED_AT_ONCE = 1_000;
 
@@ -139,8 +141,8 @@ export const ACK_CALLS_MAX = 20;
 export const ACKS_MAX = 20_000;
 
 /** How long an acknowledgement is kept after its alert is resolved, and the cleanup interval. */
-export const ACK_KEPT_MS = 24 * 60 * 60 * 1000;
-export const ACKS_SWEEP_MS = 60 * 60 * 1000;
+export const ACK_KEPT_MS = DAY_MS;
+export const ACKS_SWEEP_MS = HOUR_MS;
 
 /**
  * If data arrives later than this, on-call handlers use its arrival time as the incident's start.
@@ -158,7 +160,7 @@ export const PROCESS_PAUSE_MS = 3_000;
 export const CATCH_UP_MS = 5_000;
 
 /** The maximum `after` and `repeat`. */
-export const ESCALATION_TIME_MAX_MS = 7 * 24 * 60 * 60 * 1000;
+export const ESCALATION_TIME_MAX_MS = 7 * DAY_MS;
 
 /** The minimum `repeat`. */
 export const REPEAT_MIN_MS = 10_000;
@@ -180,17 +182,17 @@ export const TIME_OFF_MAX = 100;
 export const PERSON_NAME_MAX = 100;
 
 /** The maximum `after` of a contact method. */
-export const CONTACT_AFTER_MAX_MS = 24 * 60 * 60 * 1000;
+export const CONTACT_AFTER_MAX_MS = DAY_MS;
 
 /** How long past shifts are kept for reports, and the maximum revisions per rota or person. */
-export const ONCALL_PAST_KEPT_MS = 366 * 24 * 60 * 60 * 1000;
+export const ONCALL_PAST_KEPT_MS = 366 * DAY_MS;
 export const ONCALL_VERSIONS_MAX = 100;
 
 /** How far ahead shifts are computed, both for display and to find the next person on call. */
-export const ONCALL_AHEAD_MAX_MS = 100 * 24 * 60 * 60 * 1000;
+export const ONCALL_AHEAD_MAX_MS = 100 * DAY_MS;
 
 /** Coverage gaps and unreachable people are reported this long in advance. */
-export const ONCALL_WARNED_MS = 7 * 24 * 60 * 60 * 1000;
+export const ONCALL_WARNED_MS = 7 * DAY_MS;
 
 /** The number of rotas whose shifts are computed before yielding to the event loop. */
 export const ROTAS_AT_ONCE = 4;
@@ -202,7 +204,7 @@ export const SHIFT_REMINDERS_TICK_MS = 10_000;
 export const SHIFT_REMINDERS_PLAN_MS = 10 * 60 * 1000;
 
 /** People are notified of a swap only if it was changed within this time. */
-export const SWAP_NOTIFICATION_MS = 60 * 60 * 1000;
+export const SWAP_NOTIFICATION_MS = HOUR_MS;
 
 /** How often on-call records older than `ONCALL_PAST_KEPT_MS` are deleted. */
 export const ONCALL_SWEEP_MS = 6 * 60 * 60 * 1000;
@@ -231,7 +233,7 @@ export const SILENCES_MAX = 10_000;
 export const SILENCES_KEPT_MAX = 10_000;
 
 /** How long a silence is kept after its planned end. It is longer than any plausible clock skew. */
-export const SILENCE_KEPT_MS = 7 * 24 * 60 * 60 * 1000;
+export const SILENCE_KEPT_MS = 7 * DAY_MS;
 
 /** How often silences check whether the clock was set back. */
 export const SILENCES_CLOCK_MS = 1_000;
@@ -252,7 +254,7 @@ export const RECURRING_SILENCE_LENGTH_MAX = 64 * 1024;
  * Each occurrence of a recurring silence is created this long in advance, so that members of older
  * releases get it in time.
  */
-export const RECURRING_SILENCES_AHEAD_MS = 24 * 60 * 60 * 1000;
+export const RECURRING_SILENCES_AHEAD_MS = DAY_MS;
 
 /** How often recurring silences create their next occurrences. */
 export const RECURRING_SILENCES_TICK_MS = 10 * 60 * 1000;
@@ -273,7 +275,7 @@ export const ORDERED_EVENTS_MAX = 50_000;
  * How long a recovery, or any event of a `keep: all` handler, is retried. Time under a silence does
  * not count.
  */
-export const DEFERRED_AGE_MAX_MS = 7 * 24 * 60 * 60 * 1000;
+export const DEFERRED_AGE_MAX_MS = 7 * DAY_MS;
 
 /** How often the reconciler checks timers and retries. */
 export const RECONCILE_TICK_MS = 500;
@@ -389,4 +391,4 @@ export const REFRESH_MIN_MS = 1_000;
 /**
  * With `persist-topics = false`, how long after startup timers wait for their alerts to fire again.
  */
-export const STATELESS_RECORD_KEPT_MS = 60 * 60 * 1000;
+export const STATELESS_RECORD_KEPT_MS = HOUR_MS;

@@ -1,5 +1,7 @@
 /** The limits of handlers. */
 
+import { HOUR_MS } from "#lib/time-units.ts";
+
 /** How much of a response is read. It is enough for any useful error message. */
 export const RESPONSE_BYTES_MAX = 16_384;
 
@@ -19,7 +21,7 @@ export const EXEC_OUTPUT_MAX = 16_384;
 export const EXEC_WAIT_MS = 20_000;
 
 /** A program is killed after this long, because it blocks the next one. */
-export const EXEC_MS_MAX = 3_600_000;
+export const EXEC_MS_MAX = HOUR_MS;
 
 /** The size of a body template file, in bytes. */
 export const TEMPLATE_FILE_MAX = 1_048_576;

@@ -24,7 +24,7 @@ test("the trace says so, and the handler is broken until a template fits", async
   expect(await told()).toEqual(["ok", "", "sent"]);
 });
 
-test("what can never fit shows before the first alert, and is told to who defines it", async () => {
+test("a template that can never work shows before the first alert, and is reported when it is defined", async () => {
   const fake = new FakeKind();
   const kind = {
     ...fake.kind(),

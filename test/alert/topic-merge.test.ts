@@ -178,7 +178,7 @@ describe("a topic that was deleted", () => {
     expect(again.events("t2", 0)).toHaveLength(1);
   });
 
-  test("is deleted whole where no stamp is told", async () => {
+  test("is deleted whole where no timestamp is given", async () => {
     const store = new MemoryStore();
     const topics = new TopicTable(new StoredTopics(store, new VirtualClock()), silentLog);
     for (let i = 0; i < 1_001; i++) topics.merge("t", stamped(`id${i}`, i + 1));
@@ -205,7 +205,7 @@ describe("a topic that was deleted", () => {
     expect(topics.merge("t2", stamped("a", 5))).toBe(false);
   });
 
-  test("tells nobody of an event that was raised before, and says so", async () => {
+  test("sends no event that was raised before, and says so", async () => {
     const fake = new FakeKind();
     const { service } = bench([fake.kind()]);
     service.handlers.set(spec());

@@ -174,7 +174,7 @@ describe.each(tried)("%s", (method, call) => {
     expect([0, 1]).toContain(cardinality ?? -1);
   });
 
-  test("tells the end of the stream exactly once", async () => {
+  test("signals the end of the stream exactly once", async () => {
     const { t, seen } = rig(call);
     await t.write("m,h=a v=1 1000000\n");
     await t.engine.stop("t");

@@ -64,7 +64,7 @@ for (const one of HTTP_KINDS) {
   const [innerWords = "", neverWords = "never"] = service?.words ?? [];
 
   describe(one.kind, () => {
-    test.each(EVENTS)("%s is told", async (_name, event) => {
+    test.each(EVENTS)("%s is reported", async (_name, event) => {
       for (const level of [3, 0] as const) {
         const { handler, told } = against(one, () => undefined);
         expect(await deliver(handler, { ...event, level })).toEqual({ kind: "sent" });
@@ -90,7 +90,7 @@ for (const one of HTTP_KINDS) {
       });
     }
 
-    test("five times slower, then told", async () => {
+    test("five times slower, then reported", async () => {
       const slower = service?.slower ?? SLOWER;
       const { handler, told } = against(one, (_request, n) => (n <= 5 ? slower() : undefined));
       for (let i = 0; i < 5; i++) expect((await send(handler)).kind).toBe("slower");

@@ -159,7 +159,7 @@ describe("the level before", () => {
     expect(service.get("t")?.level).toBe(OK);
   });
 
-  test("is told right of each event of a storm that waits for a slow receiver, also at one data time", async () => {
+  test("gets the right value for each event of a storm that waits for a slow receiver, also at one data time", async () => {
     const fake = new FakeKind();
     const { service } = bench([fake.kind()]);
     service.handlers.set(spec());
@@ -172,7 +172,7 @@ describe("the level before", () => {
 });
 
 describe("delivery", () => {
-  test("a late event is told with the time of its data, and given as it is to what raises it again", async () => {
+  test("a late event is sent with its data time, and passed unchanged to handlers that republish it", async () => {
     const [outside, inside] = [new FakeKind(), new FakeKind()];
     const { service } = bench([outside.kind("out"), inside.kind("in", false)]);
     service.handlers.set(spec({ id: "a", kind: "out" }));
@@ -184,7 +184,7 @@ describe("delivery", () => {
     expect(inside.sent.map((one) => one.event)).toEqual([late]);
   });
 
-  test("handlers are asked in the order of their IDs, and each outcome is told once", async () => {
+  test("handlers are called in the order of their IDs, and each outcome is reported once", async () => {
     const fake = new FakeKind();
     const { service, ownership } = bench([fake.kind()]);
     for (const id of ["c", "a", "b"]) service.handlers.set(spec({ id }));
@@ -218,7 +218,7 @@ describe("delivery", () => {
     });
   });
 
-  test("a cancelled send is aborted and not told", async () => {
+  test("a cancelled send is aborted and not reported", async () => {
     const fake = new FakeKind();
     fake.answer = () => new Promise<Outcome>(() => {});
     const { service, ownership } = bench([fake.kind()]);
@@ -319,7 +319,7 @@ describe("delivery", () => {
   });
 });
 
-test("a topic handler that cannot tell anybody here is refused, unless it is forced", () => {
+test("a topic handler that cannot send from here is rejected, unless it is forced", () => {
   const kind = { ...new FakeKind().kind("lost"), checkHere: () => 'no receiver "pager"' };
   const { service } = bench([kind]);
   const lost = spec({ kind: "lost" });
@@ -331,7 +331,7 @@ test("a topic handler that cannot tell anybody here is refused, unless it is for
 });
 
 describe("inline handlers", () => {
-  test("that cannot tell anybody here are refused, but not of tasks that were stored", async () => {
+  test("that cannot send from here are rejected, except in stored tasks", async () => {
     const fake = new FakeKind();
     const lost = { ...fake.kind("lost"), checkHere: () => 'no receiver "pager"' };
     const { service, logged } = bench([fake.kind(), lost]);
@@ -380,7 +380,7 @@ describe("inline handlers", () => {
       return { ...all, fake, tell };
     }
 
-    test("tell what it raised before, and go when nothing is left", async () => {
+    test("send what it raised before, and close when nothing is left", async () => {
       const { clock, fake, ownership, tell } = stopped();
       clock.advance(9_000);
       await tell("a");
@@ -410,7 +410,7 @@ describe("inline handlers", () => {
       expect(fake.ids()).toEqual(["a"]);
     });
 
-    test("tell it also when the task was deleted; its topic is forgotten behind that", async () => {
+    test("send it also when the task was deleted, and its topic is forgotten afterwards", async () => {
       const { clock, fake, ownership, service, tell } = stopped();
       await service.delete(TOPIC);
       await tell("a");
@@ -475,7 +475,7 @@ describe("inline handlers", () => {
 });
 
 describe("trace", () => {
-  test("tells what stopped an event and what became of a send", async () => {
+  test("shows what stopped an event and the outcome of a send", async () => {
     const fake = new FakeKind();
     fake.answer = async () => ({ kind: "rejected", error: "bad request" });
     const { service } = bench([fake.kind()]);
@@ -499,7 +499,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("names the values that are told as null", () => {
+  test("names the values that are sent as null", () => {
     const { service } = bench([]);
     service.accept(event({ fields: { ratio: Number.POSITIVE_INFINITY, v: 1 } }));
     const [evaluation] = service.reports.trace("t", "cpu:host=h1");
@@ -528,7 +528,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("a send that another owner did is told as such, once", async () => {
+  test("a send by another owner is shown as such, once", async () => {
     const fake = new FakeKind();
     fake.answer = () => new Promise(() => {});
     const { service } = bench([fake.kind()]);
@@ -543,7 +543,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("names handlers that others have told of an alert while this member was away", () => {
+  test("names the handlers that other members notified while this member was away", () => {
     const { service, ownership } = bench([new FakeKind().kind()]);
     for (const id of ["now", "before", "never"]) service.handlers.set(spec({ id }));
     const told = (id: string, second: number): void => {
@@ -559,7 +559,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("whoever only waited for another owner hears that it has told the handler", () => {
+  test("a member that only waited for another owner learns that it has sent the notification", () => {
     const { service } = bench([new FakeKind().kind()]);
     service.handlers.set(spec());
     service.accept(event());

@@ -58,7 +58,7 @@ function begin(
 }
 
 describe("after", () => {
-  test("a handler hears of an alert that is still open when its time has passed, once", async () => {
+  test("a handler is notified once of an alert that is still firing after its delay", async () => {
     const { raise, pass, told } = begin({ after: "15m" });
     await raise(CRITICAL);
     await pass(15 * MINUTE - 2);
@@ -72,7 +72,7 @@ describe("after", () => {
     expect(told()).toEqual([OK]);
   });
 
-  test("what is over before that is told to nobody, nor is its recovery", async () => {
+  test("an alert that resolves before the delay notifies nobody, nor does its recovery", async () => {
     const { raise, pass, told, kept } = begin({ after: "15m" });
     await raise(CRITICAL);
     await pass(10 * MINUTE);
@@ -106,7 +106,7 @@ describe("after", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("whoever was notified hears of the recovery, though `match` asks for another level", async () => {
+  test("whoever was notified gets the recovery, though `match` asks for another level", async () => {
     const { raise, pass, told } = begin({ after: "1m", match: "level() == CRITICAL" });
     await raise(CRITICAL);
     await pass(2 * MINUTE);
@@ -223,7 +223,7 @@ describe("after", () => {
 });
 
 describe("repeat", () => {
-  test("a handler hears at once, and again until the alert is over", async () => {
+  test("a handler is notified at once, and again until the alert resolves", async () => {
     const { raise, pass, told } = begin({ repeat: "1h" });
     await raise(WARNING);
     expect(told()).toEqual([WARNING]);
@@ -315,7 +315,7 @@ describe("repeat", () => {
 });
 
 describe("an alert that somebody has", () => {
-  test("is told to nobody else until it is given back", async () => {
+  test("is sent to nobody else until it is unacknowledged", async () => {
     const { raise, pass, told, take } = begin({ after: "15m", repeat: "1h" });
     await raise(CRITICAL);
     await pass(10 * MINUTE);
@@ -367,7 +367,7 @@ describe("an alert that somebody has", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("can be left out by `match`, by handlers that hear of each event", async () => {
+  test("can be excluded by `match`, in handlers that get every event", async () => {
     const { raise, told, take } = begin({ match: "acknowledged() == FALSE" });
     await raise(CRITICAL);
     take();
@@ -407,7 +407,7 @@ describe("a silence", () => {
     expect(told()).toEqual([WARNING]);
   });
 
-  test("delays the news that an alert got worse, after which the handler is told of it", async () => {
+  test("delays the notification that an alert got worse, which is sent afterwards", async () => {
     const { raise, pass, told, service, clock } = begin({ after: "1m" });
     await raise(WARNING);
     await pass(2 * MINUTE);
@@ -421,7 +421,7 @@ describe("a silence", () => {
   });
 });
 
-test("a handler that loses its steps hears at once of what it waited for, and of its end", async () => {
+test("a handler that loses its escalation gets the waiting alert at once, and its recovery", async () => {
   const { raise, pass, told, service } = begin({ after: "1h" });
   await raise(CRITICAL);
   await pass(MINUTE);
@@ -451,7 +451,7 @@ describe("a process that did not run for an hour", () => {
     clock.now = () => ({ ...now(), ms: now().ms + 60 * MINUTE * 1000 });
   };
 
-  test("first hears which alerts are over, and then notifies of the others", async () => {
+  test("first learns which alerts have resolved, and then notifies of the others", async () => {
     const { raise, pass, told, clock } = begin({ after: "15m" });
     await raise(CRITICAL, "over");
     await raise(WARNING, "open");
@@ -493,7 +493,7 @@ describe("a wall clock that is set back by an hour", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("hides no alert that comes back before the time at which the last one was told", async () => {
+  test("hides no alert that returns with a time before that of the last one sent", async () => {
     const { raise, pass, told, clock } = begin({ after: "1m" });
     await raise(CRITICAL);
     await pass(2 * MINUTE);
@@ -508,7 +508,7 @@ describe("a wall clock that is set back by an hour", () => {
 });
 
 describe("a handler that is defined while an alert is open", () => {
-  test("hears of it when its time has passed, and not of one that somebody has", async () => {
+  test("is notified after its delay, but not of an acknowledged alert", async () => {
     const { raise, pass, told, take, service, fake } = begin({ match: "FALSE" });
     await raise(CRITICAL);
     await raise(CRITICAL, "other");
@@ -521,7 +521,7 @@ describe("a handler that is defined while an alert is open", () => {
     expect(fake.ids()).toEqual(["other"]);
   });
 
-  test("goes on from what it was told when it gets `repeat`", async () => {
+  test("continues from its last notification when it gets `repeat`", async () => {
     const { raise, pass, told, service } = begin({});
     await raise(CRITICAL);
     expect(told()).toEqual([CRITICAL]);

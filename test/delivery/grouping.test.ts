@@ -79,7 +79,7 @@ function storm(group: object, answer?: () => Outcome) {
 }
 
 describe("a group", () => {
-  test("is told in one message when it has waited, the worst first, and each event ends", async () => {
+  test("is sent in one message after its wait, the worst first, and each event ends", async () => {
     const { fake, named, ownership, pass, raise, service } = storm({ wait: "30s" });
     raise("a", WARNING);
     await pass(20);
@@ -104,7 +104,7 @@ describe("a group", () => {
     );
   });
 
-  test("is told again an interval after the last message, with how things are then", async () => {
+  test("is sent again an interval after the last message, with the current state", async () => {
     const { fake, named, pass, raise } = storm({ wait: "10s", interval: "5m" });
     raise("a", CRITICAL);
     raise("b", CRITICAL);
@@ -160,7 +160,7 @@ describe("a group", () => {
     expect(named()[1]).toEqual(["flaps"]);
   });
 
-  test("is told of a recovery when an earlier start was told of the alert", async () => {
+  test("includes a recovery when the alert was sent before a restart", async () => {
     const first = storm({ wait: "30s" });
     first.raise("a", CRITICAL);
     await first.pass(30);
@@ -178,7 +178,7 @@ describe("a group", () => {
     expect(named()).toEqual([["b", "a"]]);
   });
 
-  test("is told of a recovery that a silence held back, though the alert came and went again", async () => {
+  test("includes a recovery that a silence suppressed, though the alert fired and resolved again", async () => {
     const { clock, named, pass, raise, service } = storm({ wait: "1s", interval: "0s" });
     raise("a", CRITICAL);
     await pass(2);
@@ -198,7 +198,7 @@ describe("a group", () => {
     expect(named()).toEqual([["a"], ["a"]]);
   });
 
-  test("of nothing but what is over tells nobody", async () => {
+  test("of only resolved alerts notifies nobody", async () => {
     const { fake, ownership, pass, raise } = storm({ wait: "30s" });
     raise("a", CRITICAL);
     raise("a", OK);
@@ -227,7 +227,7 @@ describe("a group", () => {
     expect(fake.sent[0]?.event.tags).toEqual({ dc: "eu" });
   });
 
-  test("is told as things are when a receiver that was off is back", async () => {
+  test("is sent with the current state when a receiver is back", async () => {
     let isOff = true;
     const { fake, named, pass, raise } = storm({ wait: "1s", interval: "10s" }, () =>
       isOff ? { kind: "retry", error: "refused" } : { kind: "sent" },
@@ -279,7 +279,7 @@ describe("a group", () => {
     expect(second.named()).toEqual([["a"]]);
   });
 
-  test("does not tell what was silenced meanwhile before the silence is over", async () => {
+  test("does not send an alert that was silenced meanwhile until the silence ends", async () => {
     const { clock, named, pass, raise, service } = storm({ wait: "30s", interval: "1s" });
     service.recovered();
     raise("a", CRITICAL);
@@ -312,7 +312,7 @@ describe("a group", () => {
     expect(named().length).toBe(1);
   });
 
-  test("tells nothing that the handler does not want to know any more", async () => {
+  test("sends nothing that the handler no longer matches", async () => {
     const { fake, pass, service, ownership } = storm({ wait: "30s" });
     service.handlers.set(
       spec({ group: { wait: "30s" }, match: "changed() == TRUE AND level() >= WARNING" }),
@@ -346,7 +346,7 @@ describe("a group", () => {
     expect(fake.sent.map((one) => one.event.level)).toEqual([CRITICAL]);
   });
 
-  test("stays at the level of what was told before, also where match asks for fields", async () => {
+  test("stays at the level that was last sent, also where match uses fields", async () => {
     const { fake, pass, service, ownership } = storm({});
     service.handlers.set(spec({ group: { wait: "10s" }, match: '"used" > 90.0 OR level() == OK' }));
     const raise = (id: string, level: Level, used: number, second: number) =>

@@ -16,7 +16,7 @@ function opened() {
   return { clock, logged, health };
 }
 
-test("the first failure is told at once with its reason, further ones once a minute as a number", () => {
+test("the first failure is logged at once with its reason, and further ones once a minute as a count", () => {
   const { clock, logged, health } = opened();
   health.failed({ id: "cpu" }, "Slack answered with status 404: no_team");
   expect(logged.length).toBe(1);
@@ -33,7 +33,7 @@ test("the first failure is told at once with its reason, further ones once a min
   expect(logged.length).toBe(3);
 });
 
-test("an answer ends the trouble; what was not told yet is told at the end", () => {
+test("a response ends the failure, and unlogged failures are logged then", () => {
   const { logged, health } = opened();
   health.failed({ id: "a" }, "refused");
   expect(health.reason).toBe("refused");
@@ -44,14 +44,14 @@ test("an answer ends the trouble; what was not told yet is told at the end", () 
   expect(logged.length).toBe(2);
 });
 
-test("what another member sends ends the trouble here, too", () => {
+test("a send by another member clears the failure here, too", () => {
   const { health } = opened();
   health.failed({ id: "a" }, "refused");
   health.sentElsewhere({ id: "a" });
   expect(health.reason).toBe("");
 });
 
-test("a member that fails with what another one sends stays in trouble as long as it goes on failing", () => {
+test("a member that fails to send what another member sends stays unhealthy while it keeps failing", () => {
   const { clock, health } = opened();
   for (let i = 0; i < 10; i++) {
     const event = { id: `id${i}` };

@@ -184,7 +184,7 @@ test.each([
   },
 );
 
-test("what there is nothing to tell of ends without an attempt", async () => {
+test("an event with nothing to send ends without an attempt", async () => {
   const b = new Bench({ inFlightMax: 1 });
   b.tell("a1");
   const ended = (_: Outcome, why: string): unknown => b.ends.push(why);
@@ -241,7 +241,7 @@ describe("closing", () => {
     expect(b.ends).toEqual(["a1:sent"]);
   });
 
-  test("what is left is given up and told", async () => {
+  test("what is left is dropped and reported", async () => {
     const b = new Bench({ drainMs: 1000 });
     b.tell("a1");
     b.tell("a2");

@@ -120,7 +120,7 @@ describe("500 alerts at once", () => {
     ["five in two seconds", () => perWindow(5, 2_000), 200, 25],
     ["thirty a minute", () => perWindow(30, 60_000), 1_000, BURST],
     ["twenty a second", () => bucket(20, 50, true), 25, BURST],
-  ])("are told to a receiver that takes %s, hardly any refused", async (...given) => {
+  ])("are sent to a receiver that accepts %s, with hardly any rejected", async (...given) => {
     const [, counting, idealS, refusedMost] = given;
     const world = new World();
     const queue = world.handler("slack", counting());
@@ -132,7 +132,7 @@ describe("500 alerts at once", () => {
     expect(world.refused).toBeLessThanOrEqual(refusedMost);
   });
 
-  test("hold up nobody who tells another receiver", async () => {
+  test("do not delay a handler with another receiver", async () => {
     const world = new World();
     const busy = world.handler("slack", perWindow(1, 1_000));
     const healthy = world.handler("pager", TAKES_ALL);
@@ -238,7 +238,7 @@ describe("the line", () => {
   });
 });
 
-test("who takes over from another member goes on at the pace that it had found", async () => {
+test("a member that takes over keeps the rate limit that the other had learned", async () => {
   const world = new World();
   const queue = world.handler("slack", perWindow(1, 1_000));
   queue.receiverQueue.adoptRate({ pausedMs: 5_000, gapMs: 1_050 });

@@ -46,7 +46,7 @@ function begin(match = "", kept: Kept = {}, group?: object) {
 }
 
 describe("a receiver that forgets", () => {
-  test("hears of an alert once in a while until it is over, and what it knows of it", async () => {
+  test("gets a firing alert periodically until it resolves, with its last notification", async () => {
     const { raise, pass, told, reminders } = begin();
     await raise(WARNING);
     expect(told()).toEqual([[WARNING, OK]]);
@@ -67,7 +67,7 @@ describe("a receiver that forgets", () => {
     expect(reminders.rows.size).toBe(0);
   });
 
-  test("is told the event as it was, and nothing of that is a change", async () => {
+  test("gets the event unchanged, and no refresh counts as a change", async () => {
     const { fake, raise, pass, service } = begin();
     await raise(CRITICAL);
     await pass(61);
@@ -81,7 +81,7 @@ describe("a receiver that forgets", () => {
     expect(service.get("t")?.collected).toBe(1);
   });
 
-  test("is not reminded while a newer event is told anyway", async () => {
+  test("gets no refresh while a newer event is being sent", async () => {
     const { raise, pass, told } = begin();
     for (let i = 0; i < 5; i++) {
       await raise(CRITICAL);
@@ -119,7 +119,7 @@ describe("a receiver that forgets", () => {
     expect(told()).toEqual([[CRITICAL, OK]]);
   });
 
-  test("hears nothing more when the topic or the handler is gone", async () => {
+  test("gets nothing more when the topic or the handler is gone", async () => {
     for (const end of ["topic", "handler"]) {
       const { raise, pass, told, service, reminders } = begin();
       await raise(CRITICAL);
@@ -138,7 +138,7 @@ describe("a receiver that forgets", () => {
     expect(told().length).toBe(1);
   });
 
-  test("that an earlier release told learns of the end, but not of what it never wanted", async () => {
+  test("that an earlier release notified gets the recovery, but not of alerts that it never matched", async () => {
     for (const match of ["", "level() != WARNING"]) {
       const before = begin(match);
       await before.raise(WARNING);
@@ -151,7 +151,7 @@ describe("a receiver that forgets", () => {
   });
 });
 
-test("a kind that is told once is not reminded", async () => {
+test("a kind that is notified once gets no refresh", async () => {
   const fake = new FakeKind();
   const { service, ownership, clock } = bench([fake.kind()]);
   service.handlers.set(spec());

@@ -22,7 +22,7 @@ async function refused() {
   };
 }
 
-test("another owner sends the recovery: the trouble is over", async () => {
+test("another owner sends the recovery, which ends the failure", async () => {
   const { service, reasons } = await refused();
   expect(reasons()).toEqual(["no_team"]);
   const recovery = event({ level: 0, time: { ms: 2_000_000, ns: 0 } });

@@ -77,7 +77,7 @@ describe("the daemon", () => {
     expect(mustRun("kapacitor", "-url", member.url, "list", "topic-handlers")).toContain("hook");
   });
 
-  test("lives on when it is told to reload while it reads the load directory for the first time", async () => {
+  test("survives a reload signal while it reads the load directory for the first time", async () => {
     const path = directory();
     const load = join(path, "load");
     mkdirSync(join(load, "tasks"), { recursive: true });
@@ -126,7 +126,7 @@ describe("the daemon", () => {
     expect(await member.kill("SIGTERM")).toBe(0);
   });
 
-  test("tells the service manager that it is ready, alive, and stopping", async () => {
+  test("notifies the service manager that it is ready, alive, and stopping", async () => {
     const path = directory();
     const member = await open(path);
     await member.kill("SIGTERM");

@@ -85,7 +85,7 @@ const historyOn = async (place: number): Promise<string> => {
   return events.map((one) => [one.id, one.level, ...told(one).toSorted()].join(" ")).join("\n");
 };
 
-test("every member tells the same history, also of what happened while it was away", async () => {
+test("every member shows the same history, also of what happened while it was away", async () => {
   const { process: away } = cluster.at(2);
   await away.kill("SIGKILL");
   const rest = [cluster.at(0), cluster.at(1)];

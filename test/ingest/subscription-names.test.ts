@@ -18,7 +18,7 @@ test.each<[string, OtherSubscribers, "cluster" | "server" | undefined]>([
   expect(subscriptionNames(section, company, []).mode).toBe(expected);
 });
 
-test("a member's names are told from those of others and of people", () => {
+test("a member's names are distinguished from those of other members and of users", () => {
   const { by, standIn, former } = subscriptionNames(
     { name: "default", "subscription-mode": "" },
     among,

@@ -303,7 +303,7 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([ours("a")]);
     });
 
-    test("without subscription-mode a member follows those that do not tell where they get their points", async () => {
+    test("without subscription-mode, a member follows those that do not advertise their data address", async () => {
       const common = `kapacitor-${CLUSTER}`;
       await influxd.query("CREATE DATABASE a");
       const others = () => [{ id: "old" }];
@@ -499,7 +499,7 @@ describe.skipIf(missing !== undefined)(
       expect(subscriptions.count).toBe(0);
     });
 
-    test("one that nobody has configured is told of once while it is missing, and linked when it comes", async () => {
+    test("an unconfigured InfluxDB is logged once while it is missing, and linked when it appears", async () => {
       await influxd.query("CREATE DATABASE a");
       await influxd.kill();
       const lines: string[] = [];

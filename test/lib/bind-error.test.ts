@@ -14,7 +14,7 @@ test("a taken address is named with its port, whatever the runtime says", async 
   first.stop(true);
 });
 
-test("other trouble keeps its words", async () => {
+test("other errors keep their message", async () => {
   const address = { host: "::1", port: 7 };
   const failed = binding("udp", address, () => Promise.reject(new Error("no route")));
   await expect(failed).rejects.toThrow("listen udp [::1]:7: no route");

@@ -75,7 +75,7 @@ describe("stamps of others", () => {
     expect(next).toBeGreaterThan(believed);
   });
 
-  test("what is heard again is believed as before, however far ahead this member's own time is", () => {
+  test("a repeated timestamp is accepted as before, however far ahead this member's own time is", () => {
     const clock = new HybridClock();
     const own = clock.tick(NOW + 3_600_000);
     expect(clock.hear(own, NOW)).toBe(own);
@@ -83,7 +83,7 @@ describe("stamps of others", () => {
     expect(clock.clamps).toBe(1);
   });
 
-  test("any history: own stamps rise, are later than what was heard, and stay within the bound", () => {
+  test("in any history, own timestamps rise, exceed those received, and stay within the bound", () => {
     const step = fc.record({
       wall: fc.integer({ min: -100_000, max: 100_000 }),
       heard: fc.option(fc.integer({ min: -200_000, max: 200_000 })),

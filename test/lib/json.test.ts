@@ -56,7 +56,7 @@ describe("parseJson", () => {
   });
 });
 
-describe("what is wrong with a text of several lines is told with its line", () => {
+describe("an error in a multi-line text is reported with its line", () => {
   test.each([
     ['{\n "a": 1\n "b": 2}', 3],
     ['{"a": [1,\n 2,\n]}', 3],

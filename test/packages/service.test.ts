@@ -110,7 +110,7 @@ describeFull("a service", "systemd-nspawn", () => {
     expect(state("ActiveState")).toBe("active");
   });
 
-  test("while another version takes its place, no alert is lost, and none told twice", async () => {
+  test("an upgrade loses no alert and sends none twice", async () => {
     const before = state("MainPID");
     let isOver = false;
     let last = 1;

@@ -37,7 +37,7 @@ const states = (town: Town): readonly string[] =>
   town.members.map((member) => [...town.program(member).states().keys()].sort().join());
 
 describe.each(SKEWS.map((skews) => [skews] as const))("clocks apart by %p ms", (skews) => {
-  test("what is raised after the deletion, at once, is told once each; by whoever it was deleted", () => {
+  test("events raised right after the deletion are sent once each, whoever deleted the topic", () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const town = formed(seed, skews);
       town.raise({ id: "old" });

@@ -318,7 +318,7 @@ describe("file", () => {
     old.close();
   });
 
-  test("a second opener is told that the file is in use", async () => {
+  test("a second opener gets the error that the file is in use", async () => {
     const store = open();
     await store.commit([put(things, "a", 1)]);
     const child = Bun.spawnSync([process.execPath, join(import.meta.dir, "crash-child.ts"), path]);

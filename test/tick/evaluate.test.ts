@@ -372,7 +372,7 @@ describe("vetScript", () => {
     );
   });
 
-  test("goes on inside a chain: wrong quotes, a wrong operator and an unknown property are all told", () => {
+  test("continues inside a chain: wrong quotes, a wrong operator and an unknown property are all reported", () => {
     const script = `stream
     |from()
         .measurement("cpu")

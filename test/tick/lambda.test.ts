@@ -311,7 +311,7 @@ describe("scopes", () => {
     ]);
   });
 
-  test("introspection tells tag-only and stateful lambdas", () => {
+  test("introspection identifies tag-only and stateful lambdas", () => {
     const isTag = (name: string): boolean => name === "h";
     expect(lambdaOf("\"h\" == 'a'").usesOnlyTags(isTag)).toBe(true);
     expect(lambdaOf('"h" == \'a\' AND "v" > 1').usesOnlyTags(isTag)).toBe(false);

@@ -117,7 +117,7 @@ describe("a program", () => {
     });
   });
 
-  test("is told its options, gets points and gives others, then ends", async () => {
+  test("gets its options and points, emits other points, then exits", async () => {
     const { udf, heard } = open(udfsOf("sum"), {
       options: [
         { name: "field", values: [{ kind: "string", value: "v" }] },

@@ -4,13 +4,14 @@
  */
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import { type CoverageGap, formatGap } from "#oncall/coverage-gaps.ts";
 import type { HealthIssue } from "../health-issue.ts";
 
 /** Interval for recomputing shifts, in ms. They are also recomputed after every edit. */
 const COUNT_MS = 60_000;
 /** A gap becomes critical this long before it starts, when little time is left to find cover. */
-const CRITICAL_MS = 24 * 60 * 60_000;
+const CRITICAL_MS = DAY_MS;
 
 export interface RotaCheckDeps {
   rotas(): readonly { readonly id: string; readonly zone: string }[];

@@ -86,7 +86,7 @@ test("a handler that wants changes alone has notified, however often the level i
   });
 });
 
-test("a repeat that is told at last counts for the change that failed", async () => {
+test("a repeat that is finally sent counts for the change that failed", async () => {
   const { service, fake, raise, told } = world();
   service.handlers.set(spec());
   fake.answer = async () => ({ kind: "rejected", error: "no_team" });
@@ -98,7 +98,7 @@ test("a repeat that is told at last counts for the change that failed", async ()
   expect(await told()).toEqual(["OK→CRITICAL h1:failed h1:told"]);
 });
 
-test("what another member has told is kept under its name", async () => {
+test("a send by another member is recorded under its name", async () => {
   const { service, raise, history, clock } = world();
   await raise(CRITICAL);
   const told = event({ time: { ms: 1_001_000, ns: 0 } });
@@ -173,7 +173,7 @@ test("what is taken up again after a start was raised when it was raised first",
   expect(events).toMatchObject([{ atMs: 1_600_000_000_000, previousLevel: OK }]);
 });
 
-test("among many recoveries each is remembered until it may have been told, and no longer", () => {
+test("among many recoveries, each is remembered while it may still be sent, and no longer", () => {
   const clock = new VirtualClock();
   const ends: string[] = [];
   const add = (entry: HistoryEntry): void => {

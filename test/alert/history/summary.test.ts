@@ -75,7 +75,7 @@ test.each([
   expect([...events, ...tasks].map(({ worst }) => worst)).toEqual([CRITICAL, CRITICAL]);
 });
 
-test("what had begun before is trouble, but no new alert", () => {
+test("an alert that began before the range adds firing time, but is not counted", () => {
   const summary = summaryOf(
     change(30, CRITICAL, OK),
     change(40, WARNING, CRITICAL, { id: "b", taskName: "other" }),

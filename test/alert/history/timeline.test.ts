@@ -60,7 +60,7 @@ test("an earlier alert of the same ID is not this one", () => {
   expect(timelineOf([])).toBeUndefined();
 });
 
-test("what another member saw a moment later, and nobody is told, takes nobody away", () => {
+test("a duplicate that another member saw a moment later, and that is not sent, removes nobody", () => {
   const wanted = { stage: "own", verdict: "passed", reason: "wanted" } as const;
   const twice = [CRITICAL, { slack: wanted }] as const;
   expect(alert([CRITICAL, { slack: sent }], twice)).toEqual({ slack: "told" });

@@ -52,7 +52,7 @@ test("each member knows what the other has missed, page by page", async () => {
   expect(await ids(a)).toBe("e5 e4 e2 e1");
 });
 
-test("what a member did is told by the clock of the one that is asked", async () => {
+test("a member's actions are shown by the clock of the member that is asked", async () => {
   const { a, b, clock, took } = members(120_000);
   took(b, 1);
   const told = event({ id: "e1", time: { ms: 1, ns: 0 } });
@@ -62,7 +62,7 @@ test("what a member did is told by the clock of the one that is asked", async ()
   expect([one?.atMs, one?.ends[0]?.atMs, one?.time.ms]).toEqual([NOW_MS, NOW_MS, 1]);
 });
 
-test("who told a handler says so in its own words, and once", async () => {
+test("the member that sent a notification provides its entry, once", async () => {
   const { a, b, clock, took } = members();
   took(a, 1);
   took(b, 1);

@@ -143,7 +143,7 @@ describe("what a silence covers", () => {
   });
 });
 
-test("a silenced event changes the topic, is not told, and the trace says so", async () => {
+test("a silenced event changes the topic, is not sent, and the trace says so", async () => {
   const fake = new FakeKind();
   const { service, clock } = bench([fake.kind()]);
   service.handlers.set(spec());

@@ -33,7 +33,7 @@ const handler = (more: Partial<HandlerSpec>): HandlerSpec => ({
   ...more,
 });
 
-test("a member tells how many new words it knows as a role", () => {
+test("a member advertises its number of capabilities as a role", () => {
   const roles = withCapabilityRole(["worker"]);
   expect(splitCapabilityRole(roles, true)).toEqual({
     roles: ["worker"],
@@ -43,7 +43,7 @@ test("a member tells how many new words it knows as a role", () => {
   expect(Math.max(...roles.map(({ length }) => length))).toBeLessThan(32);
 });
 
-test("members of releases that tell nothing know what these releases knew", () => {
+test("members of releases that advertise nothing have the capabilities of those releases", () => {
   expect(splitCapabilityRole(["worker"], false)).toEqual({ roles: ["worker"], capabilityCount: 0 });
   expect(splitCapabilityRole(["worker"], true)).toEqual({
     roles: ["worker"],

@@ -115,6 +115,6 @@ describe("owners", () => {
   });
 });
 
-test("digests tell where one text ends and the next begins", () => {
+test("checksums distinguish where one text ends and the next begins", () => {
   expect(digestOf("ab", "c")).not.toBe(digestOf("a", "bc"));
 });

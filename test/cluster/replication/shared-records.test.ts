@@ -104,7 +104,7 @@ function membersWith(...aheadMs: readonly number[]) {
 const ark: Boat = { id: "ark", crew: 8 };
 
 describe("an edit", () => {
-  test("is on all members, which are told of it, and on disk", async () => {
+  test("is on all members, which are notified of it, and on disk", async () => {
     const { site, restart } = membersWith(0, 0, 0);
     const [a, b] = [site(1).boats(), site(2).boats()];
     const saved = await a.put(ark);
@@ -318,7 +318,7 @@ describe("a member of another release", () => {
   });
 });
 
-test("a listener that fails is logged, and what it was told of holds", async () => {
+test("a listener that fails is logged, and the change still applies", async () => {
   const { site } = membersWith(0, 0);
   const [a, b] = [site(1).boats(), site(2).boats()];
   b.onChange(() => {

@@ -274,7 +274,7 @@ describe("the key ring", () => {
     expect(seen(500 + KEY_USE_MS)).toBe(false);
   });
 
-  test("reports are one: seen by either is seen, and fingerprints tell nothing else", () => {
+  test("reports are merged: seen by either is seen, and fingerprints reveal nothing else", () => {
     const [a, b] = [new KeyRing(systemCrypto), new KeyRing(systemCrypto)];
     for (const ring of [a, b]) ring.set([k1, k2], true);
     a.recordUse(a.keys[0], 0);

@@ -195,7 +195,7 @@ test("more calls than may be in flight wait for their turn", async () => {
   expect(most).toBe(IN_FLIGHT_MAX);
 });
 
-test("a process that is gone is told as refused", async () => {
+test("a process that is gone is reported as refused", async () => {
   const [a, b] = await Member.pair();
   await a.up(b.id);
   await b.close();
@@ -253,7 +253,7 @@ test("a member that is not in the view cannot be called", async () => {
   expect(a.links.notify(memberId(99), "note", 1)).toBe(false);
 });
 
-test("a connection to a member that leaves the view is told as lost", async () => {
+test("a connection to a member that leaves the view is reported as lost", async () => {
   const [a, b] = await Member.pair();
   await until(() => a.states.length === 1 && b.states.length === 1);
   a.see([a]);
@@ -298,7 +298,7 @@ test("a member of another cluster is turned away and counted", async () => {
   expect(b.states).toEqual([]);
 });
 
-test("a removed member is told so", async () => {
+test("a removed member is informed", async () => {
   const [a, b] = await Member.pair({ removed: [memberId(1)] });
   await until(() => a.removedBy.length > 0);
   expect(a.removedBy[0]).toBe(b.id);

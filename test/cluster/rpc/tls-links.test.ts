@@ -39,7 +39,7 @@ test("TLS and keys work together, and a joining call passes", async () => {
   expect(await a.links.callAddress(b.address, "join", 3, HANG_MS)).toBe(3);
 });
 
-test("a process that is gone is told as refused under TLS too", async () => {
+test("a process that is gone is reported as refused under TLS too", async () => {
   const [a, b] = await Member.pair({ tls: good });
   await a.up(b.id);
   await b.close();

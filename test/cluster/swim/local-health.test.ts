@@ -22,7 +22,7 @@ function quietMember(): { swim: Swim; afterFailedSends(...members: readonly numb
   return { swim, afterFailedSends };
 }
 
-test("sends that fail to one member, however often, are that member's trouble", () => {
+test("sends that fail to one member, however often, count only against that member", () => {
   const { swim, afterFailedSends } = quietMember();
   expect(swim.health.score).toBe(0);
   expect(afterFailedSends(1)).toBe(0);

@@ -93,7 +93,7 @@ test("a plain cluster that is switched over member by member keeps all alive", (
   expect(marks).toEqual([]);
 });
 
-test("a member that was forgotten in the last step is heard by nobody, and warned of once a minute", () => {
+test("a member that was forgotten in the last step is ignored by all, with a warning once a minute", () => {
   const village = formed(3, [k1, k2]);
   const warnings: string[] = [];
   village.onStep = (_member, _input, actions) => {

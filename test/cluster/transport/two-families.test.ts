@@ -39,7 +39,7 @@ test.skipIf(!hasV6)("datagrams and their answers go from one family to the other
   for (const { socket } of members) socket.close();
 });
 
-test("of a name's addresses others are told the one that is listened on", () => {
+test("of a name's addresses, the one that is listened on is advertised", () => {
   const both = ["127.0.0.1", "::1"].map((host) => ({ host, port: 9090 }));
   const told = (bound: string, from = both) => nearestAddress(from, bound)?.host;
   expect(["", "0.0.0.0", "127.0.0.1"].map((bound) => told(bound))).toEqual(

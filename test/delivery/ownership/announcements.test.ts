@@ -65,7 +65,7 @@ function carry(from: Side, to: Side): number {
 const known = (side: Side): Record<string, string> => Object.fromEntries(side.runners.ofMember(A));
 
 describe("a list of inline topics", () => {
-  test("is told when it is complete, then change by change", () => {
+  test("is announced when it is complete, then change by change", () => {
     const [a, b] = [new Side(A, B), new Side(B, A)];
     a.list.put("main:t:x", "1");
     expect(a.told).toEqual([]);
@@ -88,7 +88,7 @@ describe("a list of inline topics", () => {
     expect(a.counts.get("inline_list_repaired")).toBe(0);
   });
 
-  test("is told anew to a member that starts anew, and by one that did", () => {
+  test("is announced again to a restarted member, and by a restarted member", () => {
     const a = new Side(A, B);
     a.list.put("main:t:x", "1");
     a.list.ready();

@@ -45,7 +45,7 @@ describe("the order of what a member raises", () => {
   test.each([
     ["a late one", 15],
     ["one of the same time", 20],
-  ])("%s is later than what a handler was told late of the one before", (_, second) => {
+  ])("%s is later than a deferred notification of the previous event", (_, second) => {
     const [alert, over, again] = placed([raised(20, 3), raised(second, 0), raised(second, 3)]) as [
       AlertEvent,
       AlertEvent,
@@ -62,7 +62,7 @@ describe("the order of what a member raises", () => {
     }
   });
 
-  test("a higher level of the same time is later than what a handler was told late of the one before", () => {
+  test("a higher level at the same time is later than a deferred notification of the previous event", () => {
     const [warning, critical] = placed([raised(20, 2), raised(20, 3)]) as [AlertEvent, AlertEvent];
     const late = lateEvent(warning, "a");
     expect(compareStamps(stampOf(late), stampOf(critical))).toBeLessThan(0);
@@ -86,7 +86,7 @@ describe("the order of what a member raises", () => {
     expect([ok?.time.ms, again?.time.ms]).toEqual([1_001, 1_002]);
   });
 
-  test("hosts that share an ID are told apart, and each of them is one event", () => {
+  test("hosts that share an ID are distinguished, and each of them is one event", () => {
     const hosts = ["a", "b", "c"].map((host) => raised(1, 3, { tags: { host } }));
     const all = placed([...hosts, ...hosts]);
     expect(all.map(({ time }) => time.ms - 1_000)).toEqual([0, 1, 2, 0, 1, 2]);

@@ -119,7 +119,7 @@ describe("what others sent", () => {
     expect(raisedAt(stamps)).toBeGreaterThan(lastOf(NOW + 60_000));
   });
 
-  test("is cut when it is too far ahead, in events and in what is passed on; told once per minute", () => {
+  test("is clamped when it is too far ahead, in events and in forwarded messages, and logged once per minute", () => {
     const { stamps, clock, entries } = member();
     const wrong = sent(NOW + 3_600_000);
     const pass = { kind: "pass", event: wrong, handlers: null, failed: [] } as const;
@@ -151,7 +151,7 @@ describe("deleted topics", () => {
     expect(raisedAt(stamps)).toBeGreaterThan(before);
   });
 
-  test("a member that hears of a deletion stamps later than it", () => {
+  test("a member that learns of a deletion issues later timestamps", () => {
     const { stamps } = member();
     expect(stamps.remoteDeletion("t", NOW + 30_000, memberId(2))).toEqual({
       before: lastOf(NOW + 30_000),

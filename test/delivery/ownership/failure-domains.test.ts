@@ -99,7 +99,7 @@ test("no two acting owners share a zone or a host while another one is there, wh
   );
 });
 
-test("when the first owner goes, alone or with its host or zone, one comes first that knew what was told", () => {
+test("when the first owner, its host or its zone fails, the next first owner knows what was sent", () => {
   fc.assert(
     fc.property(places, fc.nat(255), fc.integer({ min: 1, max: 3 }), (at, mask, redundancy) => {
       const ids = at.map((_, i) => memberId(i + 1));

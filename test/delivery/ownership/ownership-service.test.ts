@@ -176,7 +176,7 @@ describe("a member alone", () => {
     expect(site.sends.map(({ ms }) => ms)).toEqual([5, 5, 3]);
   });
 
-  test("the event that it told last counts as that, also where the clock of the host was set back", async () => {
+  test("the last sent event is recognized, also where the clock of the host was set back", async () => {
     const { site } = alone();
     for (const event of [alert("a", 5), alert("a", 3, 0)]) {
       site.service.publish(event, "cluster");
@@ -291,7 +291,7 @@ describe("a member alone", () => {
     },
   );
 
-  test("what an earlier start left is told in the order in which it was raised, and what came since is told once", async () => {
+  test("events from before a restart are sent in the order in which they were raised, and later ones are sent once", async () => {
     const { site, store } = alone();
     site.outcome = undefined;
     const times = Array.from({ length: 12 }, (_, i) => 100 - i);
@@ -309,7 +309,7 @@ describe("a member alone", () => {
     expect(store.table(pendingAlerts).count()).toBe(0);
   });
 
-  test("settled tells of a disk that refuses; the alert is sent all the same, and written when there is room", async () => {
+  test("settled reports a failing disk; the alert is still sent, and is written when there is space", async () => {
     const store = new FailingStore();
     const { clock, site } = alone(store);
     store.failing = true;
@@ -329,7 +329,7 @@ describe("a member alone", () => {
     expect(store.table(pendingAlerts).count()).toBe(1);
   });
 
-  test("what was told while the disk refused everything is not told again by the next start", async () => {
+  test("what was sent while the disk rejected all writes is not sent again after a restart", async () => {
     const store = new FailingStore();
     const { clock, site } = alone(store);
     site.outcome = undefined;
@@ -636,7 +636,7 @@ describe("on real sockets", () => {
     return all;
   }
 
-  test("200 events raised on both of two members are told 200 times, by the first owner", async () => {
+  test("200 events raised on both of two members are sent 200 times, by the first owner", async () => {
     const all = await sites(2);
     for (let i = 0; i < 200; i++) {
       for (const { site } of all) site.service.publish(alert(`id${i % 7}`, i), "cluster");

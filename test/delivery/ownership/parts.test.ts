@@ -57,7 +57,7 @@ describe("what is to be done", () => {
   const batch = { kind: "batch", number: 1, to: memberId(2) } as const;
   const told: Output = { ...batch, batch: { notices: [], events: [] } };
 
-  test("others are told behind the first sends, and before all else", () => {
+  test("other members are informed after the first sends, and before everything else", () => {
     const order = (waiting: readonly Output[]): readonly string[] => {
       const outputs = new Outputs();
       for (const output of waiting) outputs.push(output);

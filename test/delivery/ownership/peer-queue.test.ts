@@ -83,7 +83,7 @@ describe("notices that come fast", () => {
   const queue = new PeerQueue();
   queue.addMessage(DONE);
 
-  test("the first goes at once, those behind it together, at a time that is told once", () => {
+  test("the first goes at once, and the following ones together, at a time that is requested once", () => {
     expect(kinds(queue.take(PEER, 1, 0))).toEqual(["done"]);
     queue.addMessage(DONE);
     queue.addMessage(DONE);

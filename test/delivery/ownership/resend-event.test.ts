@@ -19,7 +19,7 @@ const tries = (event: AlertEvent, handler: string, times: number): AlertEvent =>
 const isNewsAfter = (told: AlertEvent, late: AlertEvent): boolean =>
   !wasSentBefore({ event: late, stamp: stampOf(late) }, stampOf(told));
 
-test("an owed event is no news for who was told it, after any number of attempts", () => {
+test("a deferred event is not new to a receiver that got it, after any number of attempts", () => {
   for (let i = 0; i < 500; i++) {
     const handler = `handler ${i}`;
     const time = { ms: sampleAlert.time.ms, ns: random.below(1_000_000) };
@@ -41,7 +41,7 @@ test("a worse level is news after a step that was placed at the same time", () =
   expect(isNewsAfter(critical, critical)).toBe(false);
 });
 
-test("what repeats an alert is news for who was told it, also when the first attempts fail", () => {
+test("a repeat is new to a receiver that got the alert, also when the first attempts fail", () => {
   for (let i = 0; i < 500; i++) {
     const handler = `handler ${i}`;
     const told = tries(sampleAlert, handler, random.below(4));

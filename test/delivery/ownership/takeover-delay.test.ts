@@ -91,7 +91,7 @@ describe("three owners", () => {
     expect(dues(() => {}, 100)).toEqual([100, 100 + DELAY_MS, 100 + 2 * DELAY_MS]);
   });
 
-  test("leave a receiver alone that asked one of them for a pause, however long ago that one was heard", () => {
+  test("honor a pause that a receiver requested from one of them, however long that member has been silent", () => {
     const pausedUntil = 100 + 20 * DELAY_MS;
     const times = dues((lane) => {
       heldBy(0, 100)(lane);
@@ -116,7 +116,7 @@ describe("three owners", () => {
     },
   );
 
-  test("leave one that asked what was told a moment to begin", () => {
+  test("give a member that asked for the log a moment to begin", () => {
     const due = 100 + DELAY_MS;
     const early = dues(() => {}, 100, [{ rank: 0, at: due - 2 * GRACE_MS }]);
     expect(early).toEqual([100, due, due + DELAY_MS]);

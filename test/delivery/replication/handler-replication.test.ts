@@ -134,7 +134,7 @@ describe("a full disk", () => {
     expect(again.ids).toEqual(["t/new", "t/old"]);
   });
 
-  test("of an owner is told to who makes a handler, however often it is pushed, and has it when there is room", async () => {
+  test("of an owner is reported to the creator of a handler, however often it is pushed, and stores it when there is space", async () => {
     const sites = new Sites(2);
     await sites.link();
     const makeRoom = fill(sites.site(2));
@@ -309,7 +309,7 @@ describe("the gate on live owners", () => {
     expect(await sites.site(1).replication.create(spec("h"), false)).toEqual({ kind: "done" });
   });
 
-  test("what is wrong with the request is told before the owners are asked", async () => {
+  test("an invalid request is reported before the owners are contacted", async () => {
     const sites = new Sites(2);
     sites.site(2).member.reachable = false;
     const edit = await sites.site(1).replication.create(spec("n", { kind: "bogus" }), false);

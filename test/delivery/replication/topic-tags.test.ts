@@ -18,14 +18,14 @@ test.each(states)("a stored state is read as it was", (state) => {
   expect(topicEvents.decode(topicEvents.encode(row))).toEqual(row);
 });
 
-test("members tell each other", () => {
+test("members exchange them", () => {
   const answer = syncTopic.parseAnswer(wire(encodeSyncTopicResponse({ states, next: "" })));
   expect(answer.states).toEqual(states);
   const read = { known: true, topics: [], states };
   expect(readTopics.parseAnswer(wire(encodeReadResponse(read)))).toEqual(read);
 });
 
-test("a member of an earlier release tells none", () => {
+test("a member of an earlier release reports none", () => {
   const { tags: _tags, ...earlier } = wire(
     encodeReadResponse({ known: true, topics: [], states }),
   ) as {

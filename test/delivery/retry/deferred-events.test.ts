@@ -84,7 +84,7 @@ describe("when a silence ends", () => {
     silence: { ...silence.silence, ends: { ms: silence.silence.ends.ms + 1, ns: 0 } },
   };
 
-  test("the recovery of what was never told is not told alone", async () => {
+  test("a recovery is not sent if its alert was never sent", async () => {
     const { service, clock, raise, pass, told } = begin();
     service.silences.put(betweenTicks);
     await raise(CRITICAL);
@@ -156,7 +156,7 @@ describe("when a silence ends", () => {
     expect(told()).toEqual([CRITICAL, OK]);
   });
 
-  test("it is told after a restart, too", async () => {
+  test("it is sent after a restart, too", async () => {
     const first = begin();
     first.service.silences.put(silence);
     await first.raise(CRITICAL);
@@ -225,7 +225,7 @@ describe("when a silence ends", () => {
     },
   );
 
-  test("nothing is told to a handler that was deleted", async () => {
+  test("nothing is sent to a deleted handler", async () => {
     const { service, raise, pass, told, owed } = begin();
     service.silences.put(silence);
     await raise(CRITICAL);
@@ -362,7 +362,7 @@ describe("a handler that is deleted and defined again", () => {
   });
 });
 
-test("an alert that goes on is told however long its receiver was off", async () => {
+test("a firing alert is sent however long its receiver was down", async () => {
   const { fake, raise, pass, told } = begin();
   fake.answer = async () => ({ kind: "retry", error: "503" });
   await raise(CRITICAL);
@@ -382,7 +382,7 @@ test("what failed before a silence waits for the end of the silence, and the que
   expect(service.reports.waits("t", "h1").map(({ reason }) => reason)).toEqual(["silence"]);
 });
 
-test("the trace says why an owed event is not told any more", async () => {
+test("the trace says why a deferred event is no longer sent", async () => {
   const { service, fake, raise, pass, told } = begin();
   fake.answer = async () => ({ kind: "retry", error: "503" });
   await raise(WARNING);
@@ -396,7 +396,7 @@ test("the trace says why an owed event is not told any more", async () => {
 });
 
 describe("a member that was removed from its cluster", () => {
-  test("sends nothing, and tells what is not as it was known when it goes on by itself", async () => {
+  test("sends nothing, and sends what has changed when it resumes alone", async () => {
     const { service, raise, pass, told } = begin();
     await raise(WARNING);
     service.setSuspended(true, "removed");
@@ -411,7 +411,7 @@ describe("a member that was removed from its cluster", () => {
     expect(told()).toEqual([WARNING, CRITICAL]);
   });
 
-  test("tells nothing of that time when it joins a cluster, which has told it", async () => {
+  test("sends nothing from that period when it joins a cluster that has sent it", async () => {
     const { service, raise, pass, told } = begin();
     service.setSuspended(true, "removed");
     await raise(CRITICAL);
@@ -432,7 +432,7 @@ describe("a member that was removed from its cluster", () => {
 });
 
 describe("a receiver that refuses", () => {
-  test("is told the newest event when it takes events again", async () => {
+  test("gets the newest event when it accepts events again", async () => {
     const { fake, raise, pass, told } = begin();
     fake.answer = async () => ({ kind: "rejected", error: "401" });
     await raise(WARNING, CRITICAL);
@@ -458,7 +458,7 @@ describe("a receiver that refuses", () => {
     expect(fake.sent.length).toBeLessThan(70);
   });
 
-  test("for one event is told all others", async () => {
+  test("for one event gets all the others", async () => {
     const { fake, service, pass } = begin();
     fake.answer = async ({ event: { id } }) =>
       id === "bad" ? { kind: "rejected", error: "400" } : SENT;
@@ -562,7 +562,7 @@ describe("a service that is switched on after hours", () => {
   });
 });
 
-test("after a crash that lost its state, what is owed is how things are: its recovery is a change", async () => {
+test("after a crash that lost the state, the deferred event is the current state, so its recovery is a change", async () => {
   const before = begin();
   before.service.silences.put(silence);
   await before.raise(CRITICAL);
@@ -577,7 +577,7 @@ describe("more events at once than a handler's queue takes", () => {
   test.each([
     ["the newest", false],
     ["all", true],
-  ])("are all told, none twice, where it wants %s", async (_, all) => {
+  ])("are all sent, none twice, where it wants %s", async (_, all) => {
     const fake = new FakeKind();
     const { service, clock } = bench([fake.kind()], {
       limits: { waitingMax: 10 },

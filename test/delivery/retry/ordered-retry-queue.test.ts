@@ -53,7 +53,7 @@ test("it is the default of those whose readers want every event", () => {
   expect(kinds.sort()).toEqual(["kafka", "log", "mqtt", "tcp"]);
 });
 
-describe("every event is told in order", () => {
+describe("every event is sent in order", () => {
   test("after a silence, with those that come before its end is noticed", async () => {
     const { raise, pass, silence, told } = begin();
     silence(60);
@@ -128,7 +128,7 @@ describe("every event is told in order", () => {
   });
 });
 
-test("a handler that wants the newest alone from now on is told how things are, and nothing older", async () => {
+test("a handler that switches to the newest event only gets the current state and nothing older", async () => {
   const { fake, raise, pass, service } = begin();
   fake.answer = async () => ({ kind: "retry", error: "503" });
   for (const level of [WARNING, CRITICAL, OK, CRITICAL]) await raise(level);

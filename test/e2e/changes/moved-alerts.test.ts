@@ -54,7 +54,7 @@ test("a task that is deleted with its handler", async () => {
   }
 });
 
-test("a task that moves between two topics of one receiver, which hears last that the alert goes on", async () => {
+test("a task that moves between two topics of one receiver, whose last notification says that the alert is firing", async () => {
   for (const cluster of lab.clusters) {
     const path = `/${cluster.members.length}/both`;
     const handlers = { ...lab.handlerFor("d", path), ...lab.handlerFor("e", path) };

@@ -40,7 +40,7 @@ const isTaken = (host: string): boolean => host.endsWith("7");
 const levelsOf = (path: string) => hosts.map((host) => heard.get(`${path} ${host}`) ?? []);
 const client = (place: number) => ["kapacitor", "-url", cluster.at(place).process.url] as const;
 
-test("a second person hears of what nobody has, once, and of its end", async () => {
+test("a second person is notified once of unacknowledged alerts, and of their recovery", async () => {
   const write = (level: "CRITICAL" | "OK", second: number, members = cluster.members) =>
     cluster.write(hosts.map((host) => point(host, level, second)).join(""), members);
   await write("CRITICAL", 0);

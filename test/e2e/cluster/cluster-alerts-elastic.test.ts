@@ -59,7 +59,7 @@ test("a member is added and another one removed while alerts come", async () => 
   if (!wasCut) expect(arrived.length - keys.length).toBe(0);
 });
 
-test("what debug/vars tells of the cluster has the names that are documented", async () => {
+test("the cluster's counters in debug/vars have the documented names", async () => {
   cluster = await TestCluster.open();
   await cluster.write(point("vars", "CRITICAL", 0));
   await cluster.arrivals([expected("vars", "CRITICAL", 0)]);

@@ -89,7 +89,7 @@ async function shared(id: string, count: number, by = cluster.members): Promise<
 }
 
 describe("a script with a handler of its own", () => {
-  test("on all members tells each change once, and every member remembers it for itself", async () => {
+  test("on all members sends each change once, and every member remembers it for itself", async () => {
     await defineInline("once");
     await shared("once", 3);
     const hosts = Array.from({ length: 50 }, (_, i) => `h${i}`);
@@ -106,7 +106,7 @@ describe("a script with a handler of its own", () => {
     }
   });
 
-  test("on one member, or with other handlers on another one, is told by each", async () => {
+  test("on one member, or with other handlers on another one, is sent by each", async () => {
     await defineInline("alone", [cluster.at(0)]);
     await cluster.write(lines("alone", ["a"], "CRITICAL", 0));
     const key = expected("a", "CRITICAL", 0);
@@ -117,7 +117,7 @@ describe("a script with a handler of its own", () => {
     expect(await cluster.arrivals([other])).toEqual([key, other, other]);
   });
 
-  test("goes on when the member that tells it is killed, restarted, and its task reloaded", async () => {
+  test("continues when the member that sends it is killed, restarted, and its task reloaded", async () => {
     await defineInline("on");
     await shared("on", 3);
     const [first, ...others] = cluster.ranking(topicOf("on"));
@@ -143,7 +143,7 @@ describe("a script with a handler of its own", () => {
 });
 
 describe("a member that shares nothing", () => {
-  test("tells its alerts by itself, as those of the others", async () => {
+  test("sends its alerts by itself, like those of the others", async () => {
     await cluster.close();
     cluster = await TestCluster.open({
       members: 2,

@@ -21,7 +21,7 @@ afterEach(() => {
 const sum = (counts: readonly number[]): number => counts.reduce((all, one) => all + one, 0);
 
 describe("an endpoint that fails", () => {
-  test("the first owner tries once, and the next one tells it", async () => {
+  test("the first owner tries once, and the next one sends it", async () => {
     cluster.webhook.statusOf = (request) => (request <= 1 ? 500 : 200);
     await cluster.write(point("six", "CRITICAL", 0));
     const keys = [expected("six", "CRITICAL", 0)];
@@ -71,7 +71,7 @@ describe("kapacitorctl topic owners", () => {
     }
   });
 
-  test("tells who stands in for an owner that is gone, as JSON with all members", async () => {
+  test("shows who stands in for an owner that is gone, as JSON with all members", async () => {
     const [first, second, third] = cluster.ranking();
     if (first === undefined || second === undefined || third === undefined) throw new Error("3");
     await first.process.kill("SIGKILL");

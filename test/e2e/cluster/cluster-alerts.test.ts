@@ -41,7 +41,7 @@ describe("a cluster whose members stay", () => {
     expect(await cluster.counters("secondary-handle-count")).toEqual([0, 0, 0]);
   });
 
-  test("a webhook that answers 500 at first is told once in the end", async () => {
+  test("a webhook that responds with 500 at first is notified once in the end", async () => {
     cluster.webhook.requests = 0;
     cluster.webhook.statusOf = (request) => (request <= 1 ? 500 : 200);
     await cluster.write(point("six", "CRITICAL", 0));
@@ -61,7 +61,7 @@ describe("a cluster whose members stay", () => {
     }
   });
 
-  test("a late point that its task sees last is the news, told once with its own time", async () => {
+  test("a late point that its task sees last is the newest state, sent once with its own time", async () => {
     const changes = [
       ["CRITICAL", 10],
       ["OK", 20],
@@ -77,7 +77,7 @@ describe("a cluster whose members stay", () => {
     expect(last?.level).toBe("OK");
   });
 
-  test("hosts that share an ID and turn critical at one time are each told once", async () => {
+  test("hosts that share an ID and turn critical at one time are each sent once", async () => {
     const script = `stream|from().measurement('disk').groupBy('host')
       |alert().id('disk').message('{{ index .Tags "host" }}').crit(lambda: "v" > 2).topic('disks')`;
     const dbrps = [{ db: "telegraf", rp: "autogen" }];
@@ -110,7 +110,7 @@ describe("a cluster whose members stay", () => {
     expect(await cluster.arrivals(keys, 2_500)).toEqual(keys);
   });
 
-  test("every member tells the same of a handler, with its match", async () => {
+  test("every member shows the same handler, with its match", async () => {
     cluster.defineHandler(cluster.at(2), "matched", "m", { match: "level() == CRITICAL" });
     const answers = await Promise.all(
       cluster.members.map(({ process }) =>
@@ -133,7 +133,7 @@ describe("owners that wait for each other", () => {
   });
   afterEach(() => cluster?.close());
 
-  test("a webhook that takes three times the delay is told once", async () => {
+  test("a webhook that takes three times the delay is notified once", async () => {
     cluster.webhook.delayMs = 3 * WAIT_MS;
     await cluster.write(point("four", "CRITICAL", 0));
     const keys = [expected("four", "CRITICAL", 0)];
@@ -217,7 +217,7 @@ describe("a cluster that loses members", () => {
     );
   });
 
-  test("a host whose clock was an hour ahead once is told of after a restart of every member", async () => {
+  test("a host whose clock was once an hour ahead still alerts after a restart of every member", async () => {
     cluster = await TestCluster.open();
     const ahead = Math.round(Date.now() / 1000) - BASE_SECONDS + 3_600;
     await cluster.write(point("ahead", "CRITICAL", ahead));
@@ -235,7 +235,7 @@ describe("a cluster that loses members", () => {
     expect(await cluster.arrivals(keys)).toEqual(keys);
   });
 
-  test("a host whose clock falls behind is told of after a restart of every member", async () => {
+  test("a host whose clock falls behind still alerts after a restart of every member", async () => {
     cluster = await TestCluster.open();
     await cluster.write(point("behind", "CRITICAL", 3_600));
     await cluster.write(point("behind", "OK", 3_610));

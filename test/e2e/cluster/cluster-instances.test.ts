@@ -33,7 +33,7 @@ stream
         .topic('cpu')
 `;
 
-test("two members of one file on one host form a cluster, and tell an alert once", async () => {
+test("two members of one file on one host form a cluster, and send an alert once", async () => {
   const steps = INSTANCES.map((instance) => instance * 100);
   const [api, gossip, rpc] = [
     await freePort(HOST, steps),

@@ -57,7 +57,7 @@ async function people(...ids: readonly string[]): Promise<void> {
   }
 }
 
-test("people hear of their turn and of a swap once, and members that die or come back say the same", async () => {
+test("people are notified once of their shift and of a swap, and members that die or return agree", async () => {
   await people("chris", "dana");
   const [now, minute] = [Date.now(), 60_000];
   // Dana's turn begins in half an hour.

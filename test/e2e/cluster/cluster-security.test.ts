@@ -323,7 +323,7 @@ describe("mutual TLS between members", () => {
   tls-certificate = ${file("member.pem")}
   tls-private-key = ${file("member.key")}`;
 
-  test("members join and tell alerts once; one without a certificate cannot be added", async () => {
+  test("members join and send alerts once; one without a certificate cannot be added", async () => {
     const lab = await TestCluster.open({ members: 2, rpc: tls });
     cluster = lab;
     const keysSent = [expected("tls", "CRITICAL", 0)];

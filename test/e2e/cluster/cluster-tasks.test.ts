@@ -149,7 +149,7 @@ describe("three members that run each task twice", () => {
     expect(stats["node-stats"]?.["from1"]?.["collected"]).toBeGreaterThan(0);
   });
 
-  test("it moves when a runner is killed and comes back, and every alert is told once", async () => {
+  test("it moves when a runner is killed and comes back, and every alert is sent once", async () => {
     const where = await placed(cluster.members, "twice");
     const victim = memberOf(where[0]);
     const left = cluster.members.filter((member) => member !== victim);

@@ -30,7 +30,7 @@ describe.skipIf(problem !== undefined)(title("wrong clocks"), () => {
   afterEach(() => cluster?.close());
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-  test("an hour before and after: 1000 changes arrive 1000 times; doctor tells which clocks differ", async () => {
+  test("an hour before and after: 1000 changes arrive 1000 times, and doctor reports which clocks differ", async () => {
     const offsets = ["-1h", "+0", "+1h"];
     cluster = await TestCluster.open({ launch: (place) => fakeClock(offsets[place] ?? "+0") });
     const keys: string[] = [];

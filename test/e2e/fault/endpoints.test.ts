@@ -70,7 +70,7 @@ describe("a send that is cut short", () => {
     expect((await takenOver()) - before).toBe(1);
   });
 
-  test("an endpoint that does not answer within the handler's time limit: reported, and told by a later try", async () => {
+  test("an endpoint that does not respond within the handler's timeout is reported, and notified by a retry", async () => {
     const { webhook } = cluster;
     const options = { url: webhook.url, timeout: "1s" };
     cluster.defineHandler(cluster.at(0), "t", "hook", { options });

@@ -164,7 +164,7 @@ describe.skipIf(problem !== undefined)(
       );
     }
 
-    test("one side of a partition changes a state: told at most once per side, and equal everywhere after it", async () => {
+    test("one side of a partition changes a state: it is sent at most once per side, and equal everywhere afterwards", async () => {
       const [first, second, third] = cluster.ranking();
       if (first === undefined || second === undefined || third === undefined) throw new Error("3");
       lab.cut([place(first)], [place(second), place(third)]);

@@ -62,7 +62,7 @@ interface Digest {
   readonly events: readonly { readonly id: string; readonly level: string }[];
 }
 
-test("an alert that came back in a group while the daemon was stopped is told as over later", async () => {
+test("an alert that came back in a group while the daemon was stopped gets its recovery later", async () => {
   const { defineHandler, defineTask, member, webhook, write } = await site({
     group: { wait: "1s", interval: "1s" },
   });

@@ -91,7 +91,7 @@ describe("a receiver that wants every event, and was away", () => {
   );
 });
 
-describe("two hosts that share an event ID, and a handler that hears of alerts that nobody has", () => {
+describe("two hosts that share an event ID, and a handler for unacknowledged alerts", () => {
   const both = (used: number, second: number) =>
     ["a", "b"].map((host) => `disk,host=${host} used=${used} ${1_700_000_000 + second}`);
   const levels = ({ received }: Webhook) => received.map(({ level }) => level);

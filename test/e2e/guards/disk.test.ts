@@ -52,7 +52,7 @@ async function smallDisk(name: string, options: string): Promise<SmallDisk> {
 const canMount = Bun.spawnSync(["unshare", "-rm", "true"]).success;
 
 describe.skipIf(!canMount)("a disk", () => {
-  test("that is full costs no alert: who writes is told, writes again, and nobody hears of it twice", async () => {
+  test("that is full loses no alert: the writer gets an error and retries, and nothing is sent twice", async () => {
     const { path: disk, inside, file } = await smallDisk("full", "size=24m");
     const directory = join(scratch, "on-full");
     const lone = await startLone({ directory, disk, inside });
@@ -117,7 +117,7 @@ describe.skipIf(!canMount)("a disk", () => {
     }
   });
 
-  test("that is full is told to the service outside; a process that hangs calls nobody", async () => {
+  test("that is full is reported to the heartbeat service; a process that hangs calls nobody", async () => {
     const { path: disk, inside, file } = await smallDisk("watched", "size=24m");
     const calls: string[] = [];
     const service = Bun.serve({

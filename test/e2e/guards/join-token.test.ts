@@ -8,7 +8,7 @@ afterEach(cleanUp);
 
 const WITH_USERS = ["env", "KAPACITOR_HTTP_AUTH_ENABLED=true", "KAPACITOR_AUTH_ENABLED=true"];
 
-test("a member joins with its token alone, and a wrong one is told from none", async () => {
+test("a member joins with its token alone, and a wrong token is distinguished from none", async () => {
   const [first, second] = await Promise.all(
     ["one", "two"].map((name) =>
       Member.create({ name, host: "127.0.0.1", directory: openDirectory(), launch: WITH_USERS }),

@@ -53,7 +53,7 @@ function processes(): readonly string[] {
   });
 }
 
-test("a backtest tells of each alert, and raises none", async () => {
+test("a backtest reports each alert, and raises none", async () => {
   const answer = await ask("short");
   expect(answer.status).toBe(200);
   const { alerts } = (await answer.json()) as { alerts: { counts: unknown }[] };

@@ -42,7 +42,7 @@ async function changed(
   await until("questions", () => site.mock.questions.length > asked + 2);
 }
 
-test("who was notified of an alert hears that it is over when its rule is gone, once", async () => {
+test("whoever was notified of an alert gets one recovery when its rule is deleted", async () => {
   const site = await siteOf(fileOf(rule("Stays"), rule("Goes")));
   await until("both alerts", () => told(site).length === 2);
   await changed(site, { "rules/test.yml": fileOf(rule("Stays")) });

@@ -53,7 +53,7 @@ describe.skipIf(kafkaMissing() !== undefined)("a daemon and a Kafka that asks wh
     expect(await cluster.arrivals([alert])).toEqual([alert]);
   });
 
-  test("a wrong password is told with its setting, and stands in no log", async () => {
+  test("a wrong password is reported with its setting, and appears in no log", async () => {
     const daemon = await startLone({ directory: openDirectory(), sections: section("wr0ng") });
     undo.push(() => daemon.close());
     const script = 'dbrp "telegraf"."autogen"\nstream|from()';

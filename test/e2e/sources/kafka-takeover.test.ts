@@ -123,7 +123,7 @@ describe.skipIf(kafkaMissing() !== undefined)("members that share a topic", () =
     });
   }
 
-  test("tell what one alone tells, each once, while one is killed and one is added", async () => {
+  test("send what one alone sends, each once, while one is killed and one is added", async () => {
     const sending = send();
     await Bun.sleep(PHASE_SECONDS * 1000);
     await Promise.all([shared, again].map((one) => one.members.at(-1)?.process.kill("SIGKILL")));

@@ -48,7 +48,7 @@ describe.skipIf(kafkaMissing() !== undefined)("a cluster of two that reads Kafka
     await kafka?.close();
   });
 
-  test("tells each alert once, and says how far it has read", async () => {
+  test("sends each alert once, and reports how far it has read", async () => {
     await until("both have their share", async () => {
       const shares = await Promise.all(
         cluster.members.map(({ process }) => statistics(process, "kafka-input")),

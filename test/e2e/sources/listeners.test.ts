@@ -129,7 +129,7 @@ describe.skipIf(mosquittoMissing() !== undefined)("a real mosquitto", () => {
 const collectd = Bun.which("collectd", { PATH: `${process.env["PATH"]}:/usr/sbin` });
 
 describe.skipIf(collectd === null)("a real collectd", () => {
-  test("is heard by both", async () => {
+  test("is received by both", async () => {
     await watch("collectd", "uptime_value");
     const configuration = join(scratch, "collectd.conf");
     const servers = HOSTS.map((host) => `Server "${host}" "${ports.collectd}"`).join("\n");

@@ -102,7 +102,7 @@ test("a database that hangs delays neither tasks that ask another one nor those 
 if (FULL) {
   const missing = prometheusMissing();
   describe.skipIf(missing !== undefined)(`Debian's Prometheus ${missing ?? ""}`, () => {
-    test("tells of a target that is gone and comes again; its own end ends nothing", async () => {
+    test("reports a target that disappears and returns; its own shutdown resolves nothing", async () => {
       const prometheus = await startPrometheus();
       undo.push(() => prometheus.close());
       const daemon = await daemonAt(prometheus.url);

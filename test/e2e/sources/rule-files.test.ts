@@ -29,7 +29,7 @@ async function api(daemon: LoneDaemon, path: string) {
   return (await answer.json()) as { readonly data: Record<string, unknown[]> };
 }
 
-test("a rule waits, fires and ends, and Prometheus' API tells so", async () => {
+test("a rule is pending, fires and resolves, and the Prometheus API shows that", async () => {
   const mock = new PrometheusMock();
   undo.push(() => mock.close());
   mock.series = [{ metric: { __name__: "up", job: "node" }, value: "0" }];

@@ -29,7 +29,7 @@ const RULES = JSON.stringify({
 
 const missing = prometheusMissing();
 describe.skipIf(missing !== undefined)(`Debian's Prometheus ${missing ?? ""}`, () => {
-  test("sends an alert and its end to three members, and people hear of each once", async () => {
+  test("sends an alert and its recovery to three members, and each is notified once", async () => {
     let used = 95;
     const target = Bun.serve({
       port: 0,

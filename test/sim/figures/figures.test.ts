@@ -31,7 +31,7 @@ describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
     }
   });
 
-  test("hear of a fact within 60 ms, and send it no oftener than the limit", () => {
+  test("learn of an update within 60 ms, and send it no more often than the limit", () => {
     const times = SEEDS.map((seed) => spread(formed(n, seed).village).allMs);
     expect(median(times)).toBeLessThanOrEqual(60);
     const { missed, sendsMax } = reach(formed(n, 1).village, 100, 0.05);

@@ -39,7 +39,7 @@ describe.each(SEEDS)("seed %i: while a handler is busy", (seed) => {
     expectStream(crew);
   });
 
-  test("an event that the first owner cannot be given is told by the next one after the wait", () => {
+  test("an event that cannot reach the first owner is sent by the next one after the wait", () => {
     const crew = busy(seed, { redundancy: 2 }, (one) => one.ranking().slice(0, 2));
     const [first = 0, , third = 0] = crew.ranking();
     crew.at(1_100, () => crew.cutBetween(first, third));
@@ -51,7 +51,7 @@ describe.each(SEEDS)("seed %i: while a handler is busy", (seed) => {
     expectStream(crew);
   });
 
-  test("an event whose request hangs at the first owner is told by the next one", () => {
+  test("an event whose request hangs at the first owner is sent by the next one", () => {
     const crew: Crew = busy(seed, {
       judge: ({ id, member }) =>
         id === "stuck" && member === first ? { kind: "hangs" } : undefined,

@@ -37,7 +37,7 @@ describe("members that all raise the same", () => {
     expect(copies).toBeLessThan(5 * members);
   });
 
-  test("owners that are not told by the first are told when it dies", () => {
+  test("owners that the first has not informed are informed when it dies", () => {
     const { crew, others } = started(3);
     const first = crew.ranking()[0] ?? 0;
     stream(crew, "id", 100, 100, crew.members);

@@ -39,7 +39,7 @@ describe("without faults", () => {
     },
   );
 
-  test("a burst of a thousand at once is told once each", () => {
+  test("a burst of a thousand events is sent once each", () => {
     const crew = new Crew({ seed: 1, members: 3, endpointMs: 50 });
     for (let i = 0; i < 1000; i++) crew.raise({ id: `id${i}` }, 100, crew.members, 20);
     crew.run(20_000);
@@ -108,7 +108,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("an endpoint that refuses the first owner is told by the next at once", () => {
+  test("an endpoint that rejects the first owner is notified by the next at once", () => {
     const crew: Crew = new Crew({
       seed,
       members: 3,
@@ -123,7 +123,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("a slow endpoint with a long queue before it is told once, however long the queue is", () => {
+  test("a slow endpoint is notified once, however long its queue is", () => {
     const crew = new Crew({ seed, members: 3, delayMs: 1000, endpointMs: 2500, atOnce: 4 });
     for (let i = 0; i < 60; i++) crew.raise({ id: `id${i}` }, 100 + i * 20);
     crew.run(120_000);

@@ -28,7 +28,7 @@ describe("batch tasks on unaligned schedules", () => {
     [0, "the first owner leads"],
     [1, "the second owner leads"],
     [2, "the third member leads, with two owners"],
-  ])("each change is told once, whoever leads (%i: %s)", (who) => {
+  ])("each change is sent once, whoever leads (%i: %s)", (who) => {
     for (let seed = 1; seed <= sized(1, 10); seed++) {
       const crew = cluster(seed, who === 2 ? 2 : 0);
       const all = roles(crew);
@@ -48,7 +48,7 @@ describe("batch tasks on unaligned schedules", () => {
     }
   });
 
-  test("what only another one sees is told after the wait, and it leads from then on", () => {
+  test("an event that only another member sees is sent after the wait, and that member leads from then on", () => {
     const crew = cluster(1);
     const [lead, other] = roles(crew);
     say(crew, lead, 8000, 3);
@@ -82,7 +82,7 @@ describe("batch tasks on unaligned schedules", () => {
     }
   });
 
-  test("the first owner dies while it keeps an event: the next one tells it", () => {
+  test("the first owner dies while it holds an event: the next one sends it", () => {
     const crew = cluster(3);
     const [owner, second, third] = roles(crew);
     say(crew, second, 8000, 3);
@@ -97,7 +97,7 @@ describe("batch tasks on unaligned schedules", () => {
 });
 
 describe("repeats of one level", () => {
-  test("counted from different starts they are told once per interval", () => {
+  test("counted from different starts, they are sent once per interval", () => {
     const crew = cluster(2);
     const [lead, other] = roles(crew);
     for (let i = 0; i < 10; i++) {
@@ -156,7 +156,7 @@ describe("producers that agree", () => {
   });
 });
 
-test("what was dropped when another one raised it is told when the lead raises it after a change", () => {
+test("an event that was dropped when another member raised it is sent when the lead raises it after a change", () => {
   for (let seed = 1; seed <= sized(1, 10); seed++) {
     const crew = cluster(seed, 1);
     const [, lead, other] = roles(crew);

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { sized } from "#test/support/full.ts";
 import { Crew, eventOf } from "./crew.ts";
 
-test("a member that comes to own a topic learns what was told before it did", () => {
+test("a new owner of a topic learns what was sent before", () => {
   for (let seed = 1; seed <= sized(1, 20); seed++) {
     const crew = new Crew({ seed, members: 4, redundancy: 2 });
     const [first = 0, second = 1, , fourth = 3] = crew.ranking();

@@ -52,7 +52,7 @@ test("run by one member alone it takes the way of one member", () => {
   expect(crew.busy).toEqual([]);
 });
 
-test("other handlers make it another topic: both sets are told", () => {
+test("other handlers make it another topic: both sets are notified", () => {
   const crew = running({ seed: 2, members: 3 }, ["slack", "slack", "pagerduty"]);
   raise(crew, "a", 2100);
   crew.run(15_000);
@@ -74,7 +74,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("all are killed while alerts wait for a slow endpoint: each is told, and only what was begun twice", () => {
+  test("all are killed while alerts wait for a slow endpoint: each is sent, and only those in flight twice", () => {
     const crew = running({ seed, members: 3, redundancy: 2, atOnce: 2, endpointMs: 300 });
     for (let i = 0; i < 30; i++) raise(crew, `id${i}`, 2100 + i * 10);
     const begun = new Set<string>();
@@ -92,7 +92,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("a member whose task is stopped under load passes on at once, and nothing is told twice", () => {
+  test("a member whose task is stopped under load hands off at once, and nothing is sent twice", () => {
     const crew = running({ seed, members: 3 });
     const [stops = 0, ...others] = crew.ranking(TOPIC);
     for (let i = 0; i < 100; i++) {
@@ -133,7 +133,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
   });
 });
 
-test("a member taken out of the cluster tells its alerts by itself", () => {
+test("a member removed from the cluster sends its alerts by itself", () => {
   const crew = running({ seed: 5, members: 3 });
   crew.at(2100, () => crew.remove(2));
   raise(crew, "a", 12_000);

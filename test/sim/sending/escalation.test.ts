@@ -101,7 +101,7 @@ test("members that see an alert begin at different times send each step once", (
   }
 });
 
-test("nobody hears of what somebody has, nor of its end", () => {
+test("nobody is notified of an acknowledged alert, nor of its recovery", () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const town = formed(seed);
     const began = raise(town, 3);

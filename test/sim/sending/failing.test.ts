@@ -41,7 +41,7 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     [10_000, 12_000],
     [60_000, 60_000],
     [600_000, BACKOFF_MAX_MS + 10_000],
-  ])("a receiver that was off for %d ms is told all soon, each once", (offMs, soonMs) => {
+  ])("a receiver that was down for %d ms soon gets every event once", (offMs, soonMs) => {
     const town = formed(seed, "refuses");
     for (let i = 0; i < 100; i++) town.raise({ id: `e${i}` });
     town.run(offMs);

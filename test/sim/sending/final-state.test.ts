@@ -28,7 +28,7 @@ test.each(
   expect(course.settle()).toEqual([]);
 });
 
-test("an owed event that comes again after a restart does not hold up those behind it", () => {
+test("a deferred event that returns after a restart does not block later ones", () => {
   const course = new Course(183, { members: 3, haste: 8, down: 2 });
   course.play();
   expect(course.settle()).toEqual([]);

@@ -35,7 +35,7 @@ const all = (level: number, count = IDS): readonly string[] =>
 const first = (town: Town): SimMember => town.ranked()[0] ?? town.at(0);
 
 describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %i", (seed) => {
-  test("nobody takes over while a group is open, however long, and each event is told once", () => {
+  test("nobody takes over while a group is open, however long, and each event is sent once", () => {
     const town = formed(seed);
     storm(town);
     town.run(WAIT_MS);
@@ -50,7 +50,7 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     expect(town.wrong).toEqual([]);
   });
 
-  test("what is silenced while its group is open is told when the silence is over, once", () => {
+  test("an alert that is silenced while its group is open is sent once when the silence ends", () => {
     const town = formed(seed);
     storm(town);
     for (const member of town.members) {
@@ -75,7 +75,7 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     ["killed", (_: Town, member: SimMember) => member.crash(false)],
     ["stopped", (town: Town, member: SimMember) => town.stop(member)],
     ["cut off", (town: Town, member: SimMember) => town.cut([member])],
-  ])("who collects them is %s: the next owner tells all, soon and once", (_, away) => {
+  ])("the member that collects them is %s: the next owner sends all, soon and once", (_, away) => {
     const town = formed(seed);
     storm(town);
     const collecting = first(town);

@@ -61,7 +61,7 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     expect(town.wrong).toEqual([]);
   });
 
-  test("alerts that waited for a slow receiver are told once, those under way perhaps twice", () => {
+  test("alerts that waited for a slow receiver are sent once, those in flight perhaps twice", () => {
     const town = formed(seed, { match: "changed() == TRUE" });
     town.endpoints.setMood("h", undefined, { kind: "slow", ms: 4_000 });
     storm(town);

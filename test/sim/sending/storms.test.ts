@@ -21,7 +21,7 @@ function storm(seed: number): Town {
 const ids = (town: Town): readonly string[] => town.arrivals().map(({ id }) => id);
 
 describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %i", (seed) => {
-  test("the first owner tells all of a storm, each once, however long it takes", () => {
+  test("the first owner sends each event of a storm once, however long it takes", () => {
     const town = storm(seed);
     town.run(4 * DELAY_MS);
     expect(ids(town).length).toBeLessThan(ALERTS);
@@ -33,7 +33,7 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     expect(town.wrong).toEqual([]);
   });
 
-  test("a first owner that dies in a storm and is back leaves the rest to who tells it: twice is only what was under way", () => {
+  test("a first owner that dies in a storm and returns leaves the rest to the sender, and only requests in flight are duplicated", () => {
     const town = storm(seed);
     const [first = town.at(0)] = town.ranked();
     town.run(2 * DELAY_MS);

@@ -6,6 +6,7 @@
  * row are lost while small pings succeed, the packet size for that peer is halved.
  */
 
+import { HOUR_MS } from "#lib/time-units.ts";
 import { PACKET_MIN } from "../../limits.ts";
 import type { MonoMs } from "../../ports.ts";
 import type { Core } from "../core.ts";
@@ -16,7 +17,7 @@ const TCP_ONLY_AFTER = 5;
 const UDP_RETRY_MS = 60_000;
 const PAD_EVERY_MS = 60_000;
 const PADS_LOST_MAX = 3;
-const LOG_EVERY_MS = 3_600_000;
+const LOG_EVERY_MS = HOUR_MS;
 
 interface Padded {
   readonly entry: Entry;
