@@ -3,6 +3,8 @@
  * texts without a code, so they must not change.
  */
 
+import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
+
 export const ANOTHER_OWNER = "another owner";
 /** Only older releases write this reason. */
 export const SUPERSEDED = "superseded";
@@ -15,11 +17,48 @@ export const SILENCE_PREFIX = "silence ";
  */
 export const SENT_ELSEWHERE = `${ANOTHER_OWNER} has sent it`;
 
-export type ReasonCode = "sent-elsewhere" | "other-owner" | "superseded";
+export const MATCH_FALSE = "the match expression is false";
 
-/** Decodes a stored or received reason. Server code branches on the code, never on the text. */
-export function reasonCode(reason: string): ReasonCode | undefined {
-  if (reason === SENT_ELSEWHERE) return "sent-elsewhere";
-  if (reason.startsWith(ANOTHER_OWNER)) return "other-owner";
-  return reason.startsWith(SUPERSEDED) ? "superseded" : undefined;
+/** The reason of a failed step is one of these words, optionally followed by `: ` and an error. */
+const FAILURES = new Map<string, ReasonCode>([
+  ["failed", "failed"],
+  ["expired", "expired"],
+  ["dropped", "dropped"],
+  ["passedOn", "passed-on"],
+]);
+
+export type ReasonCode =
+  | "sent-elsewhere"
+  | "other-owner"
+  | "superseded"
+  | "silenced"
+  | "match-false"
+  | "service-disabled"
+  | "failed"
+  | "expired"
+  | "dropped"
+  | "passed-on";
+
+/**
+ * Decodes a stored or received reason. Other code branches on the code, never on the text. `detail`
+ * is the silence's ID or the receiver's error.
+ */
+export function decodeReason(reason: string): {
+  readonly code: ReasonCode | undefined;
+  readonly detail: string;
+} {
+  if (reason === SENT_ELSEWHERE) return { code: "sent-elsewhere", detail: "" };
+  if (reason === MATCH_FALSE) return { code: "match-false", detail: "" };
+  if (reason.startsWith(ANOTHER_OWNER)) return { code: "other-owner", detail: "" };
+  if (reason.startsWith(SUPERSEDED)) return { code: "superseded", detail: "" };
+  if (reason.startsWith(SILENCE_PREFIX))
+    return { code: "silenced", detail: reason.slice(SILENCE_PREFIX.length) };
+  const [, word = "", detail = ""] = /^(\w+)(?:: (.*))?$/s.exec(reason) ?? [];
+  const code = FAILURES.get(word);
+  return {
+    code: code === "failed" && detail === SERVICE_DISABLED ? "service-disabled" : code,
+    detail,
+  };
 }
+
+export const reasonCode = (reason: string): ReasonCode | undefined => decodeReason(reason).code;

@@ -26,8 +26,17 @@ export const Diagnostic = named("Diagnostic", {
   char: integer("1-based byte column."),
   message: string(),
   hint: string(),
+  summary: optional(string("A short form of the message.")),
+  replacement: optional(string("The name that was probably meant at this position.")),
 });
 export type Diagnostic = Static<typeof Diagnostic>;
+
+export const ScriptNode = object({
+  name: string(),
+  line: integer("0 for an implicit node."),
+  parents: list(string()),
+});
+export type ScriptNode = Static<typeof ScriptNode>;
 
 export const VetResult = named("VetResult", {
   faults: list(Diagnostic),
@@ -35,7 +44,7 @@ export const VetResult = named("VetResult", {
   template: boolean("The script declares vars without a value."),
   vars: Vars,
   dbrps: list(Dbrp),
-  nodes: list(object({ name: string(), line: integer(), parents: list(string()) })),
+  nodes: list(ScriptNode),
 });
 export type VetResult = Static<typeof VetResult>;
 
@@ -97,6 +106,7 @@ export const endpoints = {
   "POST /scripts/vet": {
     id: "vetScript",
     summary: "Checks a script for errors, like `kapacitor vet`.",
+    query: query({ fixes: flag("Adds `summary` and `replacement` to errors that have them.") }),
     body: Script,
     response: VetResult,
     errors: [400],

@@ -66,6 +66,12 @@ export const HandlerOutcome = named("HandlerOutcome", {
 });
 export type HandlerOutcome = Static<typeof HandlerOutcome>;
 
+export const LevelChange = object({ time: time(), level: Level });
+export type LevelChange = Static<typeof LevelChange>;
+
+export const PendingEscalation = object({ handler: string(), at: time() });
+export type PendingEscalation = Static<typeof PendingEscalation>;
+
 export const ListedEvent = named("ListedEvent", {
   topic: string(),
   id: string(),
@@ -77,10 +83,10 @@ export const ListedEvent = named("ListedEvent", {
   task: string(),
   stuck: string("Why the alert is orphaned, or empty."),
   silence: string("The ID of an active silence that matches, or empty."),
-  changes: list(object({ time: time(), level: Level })),
+  changes: list(LevelChange),
   handlers: nullable(list(HandlerOutcome)),
   acknowledged: nullable(Ack),
-  next: list(object({ handler: string(), at: time() }), "Pending escalations, earliest first."),
+  next: list(PendingEscalation, "Pending escalations, earliest first."),
 });
 export type ListedEvent = Static<typeof ListedEvent>;
 

@@ -1,11 +1,12 @@
 /** Creates the parts that turn events into notifications, and connects them. */
 
 import { type AlertEvent, originalOf } from "#alert/event.ts";
+import { MATCH_FALSE } from "#alert/trace-reasons.ts";
 import type { Store } from "#storage/store.ts";
 import type { DeliveryContext } from "./context.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { due } from "./due.ts";
-import { GIVEN_UP, MATCH_FALSE, stopped } from "./explain.ts";
+import { GIVEN_UP, stopped } from "./explain.ts";
 import { FormerReceivers } from "./former-receivers.ts";
 import { HandlerLifecycle } from "./handler-lifecycle.ts";
 import { LogRecord } from "./log/record.ts";

@@ -3,13 +3,11 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { SUSPENDED } from "#alert/silences/silence.ts";
 import type { TraceStep } from "#alert/trace.ts";
-import { SILENCE_PREFIX } from "#alert/trace-reasons.ts";
+import { MATCH_FALSE, SILENCE_PREFIX } from "#alert/trace-reasons.ts";
 import type { Decision, IdleReason, SendReason, WaitReason } from "./due.ts";
 import type { RecordSituation } from "./situation.ts";
 
 export type Explanation = Pick<TraceStep, "stage" | "verdict" | "reason">;
-
-export const MATCH_FALSE = "the match expression is false";
 
 const SEND: Readonly<Record<SendReason, string>> = {
   event: "deferred, now due",

@@ -10,6 +10,7 @@ import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { MatchVerdict } from "#alert/match.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
+import { MATCH_FALSE } from "#alert/trace-reasons.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { Dispatcher } from "./dispatcher.ts";
@@ -18,7 +19,6 @@ import { followSilence, isEverDue } from "./escalation/timers.ts";
 import {
   type Explanation,
   explain,
-  MATCH_FALSE,
   NEVER_NOTIFIED,
   NOT_ON_CALL,
   silencedBy,

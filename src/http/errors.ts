@@ -74,7 +74,8 @@ export function isUnexpected(thrown: unknown): boolean {
 
 function asApiError(thrown: unknown): ApiError {
   if (thrown instanceof ApiError) return thrown;
-  if (thrown instanceof TaskError) return new ApiError(STATUS[thrown.reason], thrown.message);
+  if (thrown instanceof TaskError)
+    return new ApiError(STATUS[thrown.reason], thrown.message, "json", thrown.code);
   if (thrown instanceof StorageError) return failure(thrown.message);
   return failure(`internal error: ${errorMessage(thrown)}`);
 }

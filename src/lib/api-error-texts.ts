@@ -6,4 +6,3 @@
 export const MISSING_DBRP = "must specify dbrp";
 export const SERVICE_DISABLED = "service is not enabled";
 export const CANNOT_CALL_FUNCTION = "Cannot call function";
-export const NO_SUCH_RECORDING = "there is no recording";

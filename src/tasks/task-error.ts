@@ -10,15 +10,23 @@
  * `http/errors.ts` maps these reasons to HTTP status codes.
  */
 
+import type { ApiErrorCode } from "#lib/http/error-code.ts";
+
 export type TaskErrorReason = "invalid" | "not-found" | "changed" | "failed";
 
 export class TaskError extends Error {
   override name = "TaskError";
   readonly reason: TaskErrorReason;
+  readonly code: ApiErrorCode | undefined;
 
-  constructor(reason: TaskErrorReason, message: string, options?: ErrorOptions) {
+  constructor(
+    reason: TaskErrorReason,
+    message: string,
+    options?: ErrorOptions & { readonly code?: ApiErrorCode },
+  ) {
     super(message, options);
     this.reason = reason;
+    this.code = options?.code;
   }
 }
 

@@ -15,6 +15,8 @@ export interface ScriptDiagnostic {
   readonly char: number;
   readonly message: string;
   readonly hint: string;
+  readonly summary?: string;
+  readonly replacement?: string;
 }
 
 export interface VettedNode {
@@ -60,8 +62,15 @@ export function vettedScript(script: string, environment: TickEnvironment): Vett
 }
 
 function diagnosticOf(error: TickError): ScriptDiagnostic {
-  const { line = 0, char = 0, hint = "" } = error;
-  return { line, char, message: error.withoutPosition, hint };
+  const { line = 0, char = 0, hint = "", summary, replacement } = error;
+  return {
+    line,
+    char,
+    message: error.withoutPosition,
+    hint,
+    ...(summary && { summary }),
+    ...(replacement && { replacement }),
+  };
 }
 
 interface Word {

@@ -6,6 +6,7 @@
 import { errorMessage } from "#lib/errors.ts";
 import { assignmentProblem, methodProblem } from "./arguments.ts";
 import { callHint, commaHint, valueHint } from "./call-hints.ts";
+import type { Hint } from "./diagnostic.ts";
 import { positionPrefix, TickError } from "./diagnostic.ts";
 import type {
   NodeDefinition,
@@ -28,6 +29,7 @@ import {
   specOf,
   type Target,
   unknownMember,
+  unknownMemberSummary,
 } from "./property-lookup.ts";
 import type { OpenedObject } from "./scope.ts";
 import type { Call, ChainOperator, Identifier, Reference } from "./syntax/ast.ts";
@@ -79,7 +81,7 @@ export class ChainEvaluator {
     const target = targetOf(left);
     if (target === undefined) {
       const text = `no method or property "${call.name}" on ${typeText(left)}`;
-      return this.#failAt(text, call.position);
+      return this.#failAt(text, call.position, { summary: unknownMemberSummary(call.name) });
     }
     const result =
       operator === "."
@@ -222,11 +224,11 @@ export class ChainEvaluator {
   }
 
   /** Fails with the position included in the message. */
-  #failAt(message: string, position: Position, hint?: string): never {
+  #failAt(message: string, position: Position, hint?: Hint): never {
     return this.#fail(positionPrefix(position) + message, position, hint);
   }
 
-  #fail(message: string, position: Position, hint?: string): never {
+  #fail(message: string, position: Position, hint?: Hint): never {
     throw new TickError(message, { script: this.#script, position, hint });
   }
 }

@@ -7,10 +7,21 @@
 
 import type { Position } from "./environment.ts";
 
+/** A hint, or its parts for editors. */
+export type Hint =
+  | string
+  | {
+      readonly text?: string | undefined;
+      /** The name that was probably meant. It takes the place of `text`. */
+      readonly replacement?: string | undefined;
+      /** A short form of the message, without the position and Go's type names. */
+      readonly summary?: string;
+    };
+
 export interface TickErrorDetails {
   readonly script: string;
   readonly position?: Position | undefined;
-  readonly hint?: string | undefined;
+  readonly hint?: Hint | undefined;
   readonly cause?: unknown;
 }
 
@@ -38,6 +49,8 @@ export class TickError extends Error {
   /** The line of the script, shortened around the column when it is very long. */
   readonly sourceLine: string | undefined;
   readonly hint: string | undefined;
+  readonly replacement: string | undefined;
+  readonly summary: string | undefined;
   readonly #caretAt: number = 0;
 
   constructor(message: string, details: TickErrorDetails) {
@@ -45,7 +58,10 @@ export class TickError extends Error {
     const { position, script } = details;
     this.line = position?.line;
     this.char = position?.char;
-    this.hint = details.hint;
+    const hint = typeof details.hint === "string" ? { text: details.hint } : (details.hint ?? {});
+    this.replacement = hint.replacement;
+    this.summary = hint.summary;
+    this.hint = hint.replacement === undefined ? hint.text : `did you mean ${hint.replacement}?`;
     if (position !== undefined) {
       const excerpt = excerptAt(script, position);
       this.sourceLine = excerpt.text;

@@ -13,6 +13,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import { methodProblem } from "./arguments.ts";
 import { ChainEvaluator } from "./chain.ts";
 import { shareCalls } from "./common-calls.ts";
+import type { Hint } from "./diagnostic.ts";
 import { HintedError, positionPrefix, TickError } from "./diagnostic.ts";
 import type {
   Position,
@@ -244,11 +245,11 @@ class Evaluator {
     }
   }
 
-  #error(message: string, position?: Position, hint?: string): TickError {
+  #error(message: string, position?: Position, hint?: Hint): TickError {
     return new TickError(message, { script: this.#script, position, hint });
   }
 
-  #fail(message: string, position?: Position, hint?: string): never {
+  #fail(message: string, position?: Position, hint?: Hint): never {
     throw this.#error(message, position, hint);
   }
 
@@ -570,11 +571,11 @@ const WORDS: Readonly<Record<string, string>> = {
   or: "OR",
 };
 
-function undefinedHint(name: string, names: readonly string[]): string | undefined {
+function undefinedHint(name: string, names: readonly string[]): Hint {
   const word = WORDS[name];
   if (word !== undefined) return `write ${word}`;
   const near = nearestName(name, names);
-  if (near !== undefined) return `did you mean ${near}?`;
+  if (near !== undefined) return { replacement: near };
   // An empty list of names means that a field reference was used outside of a lambda.
   if (names.length === 0) return "write lambda: before what reads fields and tags";
   return `write "${name}" for a field or tag, '${name}' for a string`;

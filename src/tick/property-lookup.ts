@@ -7,6 +7,7 @@
  */
 
 import { nearestName } from "#lib/did-you-mean.ts";
+import type { Hint } from "./diagnostic.ts";
 import type {
   NodeDefinition,
   NodeType,
@@ -133,7 +134,7 @@ function sourceHint({ nodes }: TickEnvironment, target: Target, name: string): s
 
 export interface LookupError {
   readonly message: string;
-  readonly hint: string | undefined;
+  readonly hint: Hint;
 }
 
 /** Builds the error for an unknown method or property. */
@@ -150,17 +151,23 @@ export function unknownMember(
     const message =
       `no ${KINDS[operator]} "${name}" on ${goType}, but ${right.what} does exist. ` +
       `Use '${right.operator}' operator instead: '${use}'.`;
-    return { message, hint: `write ${right.operator}${name}(…) instead of ${operator}${name}(…)` };
+    const text = `write ${right.operator}${name}(…) instead of ${operator}${name}(…)`;
+    return { message, hint: text };
   }
   const names = operator === "@" ? environment.dynamic.keys() : memberNames(environment, target);
   const known = [...names].map(plainUrl);
   const near = SYNONYMS[name.toLowerCase()]?.find((word) => known.includes(word));
   const suggestion = near ?? nearestName(name, known);
-  const hint =
+  const text =
     suggestion === undefined
       ? (HINTS[operator] ?? sourceHint(environment, target, name))
-      : `did you mean ${suggestion}?`;
+      : undefined;
+  const hint = { text, replacement: suggestion, summary: unknownMemberSummary(name) };
   return { message: `no method or property "${name}" on ${goType}`, hint };
+}
+
+export function unknownMemberSummary(name: string): string {
+  return `unknown method or property: ${name}`;
 }
 
 function rightOperator(

@@ -2,10 +2,10 @@
 
 import { render } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import type { Session } from "#api/users.ts";
 import { AlertsPage } from "./alerts/alerts-page.tsx";
-import { get } from "./api/api.ts";
+import { call } from "./api/api.ts";
 import { clearResponseCache, useConnectionState, usePolled } from "./api/polled.ts";
-import type { Session } from "./api/responses.ts";
 import { CurrentUser } from "./api/user.ts";
 import { ClusterPage } from "./cluster/cluster-page.tsx";
 import { LazyPage } from "./components/lazy-page.tsx";
@@ -41,7 +41,7 @@ const loadPerson = async () => (await import("./person/person-page.tsx")).Person
 function Pages() {
   const route = useRoute();
   const reach = useConnectionState();
-  const session = usePolled("session", (signal) => get<Session>("/sessions", signal), USER_MS);
+  const session = usePolled("session", (signal) => call("GET /sessions", { signal }), USER_MS);
   const { data: user, refresh } = session;
   /** Distinguishes an expired session from signing out. */
   const isIn = useRef(false);

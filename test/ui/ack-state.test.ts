@@ -1,11 +1,13 @@
 /** Tests the acknowledgement status and pending escalations in the alert details. */
 
 import { describe, expect, test } from "bun:test";
+import type { LevelName } from "#alert/level.ts";
+import type { Ack } from "#api/acks.ts";
+import type { TraceStep } from "#api/topics.ts";
 import { alertOf } from "../../src/ui/alerts/alert.ts";
-import type { Acknowledgement, LevelName } from "../../src/ui/api/responses.ts";
 import { ackStateOf } from "../../src/ui/event/ack-state.ts";
 import { extendRange, formatEscalations } from "../../src/ui/event/pending-escalations.ts";
-import { type AlertContext, entriesOf, type TraceStep } from "../../src/ui/event/timeline.ts";
+import { type AlertContext, entriesOf } from "../../src/ui/event/timeline.ts";
 
 const NOW = Date.parse("2026-12-22T03:12:00Z");
 const MINUTE = 60_000;
@@ -33,7 +35,7 @@ const steps = [
 ];
 const evaluations = [{ time: at(-9), level: "CRITICAL", previousLevel: "OK", steps }] as const;
 
-function said(ack: Partial<Acknowledgement> | null, level: LevelName = "CRITICAL") {
+function said(ack: Partial<Ack> | null, level: LevelName = "CRITICAL") {
   const whole = ack && {
     user: "Anna",
     verified: false,

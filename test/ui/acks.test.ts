@@ -1,12 +1,13 @@
 /** Tests how the alert list shows, filters and reassigns acknowledged alerts. */
 
 import { describe, expect, test } from "bun:test";
+import type { Ack } from "#api/acks.ts";
+import type { HandlerOutcome, ListedEvent } from "#api/topics.ts";
 import { reassignTargets } from "../../src/ui/acks/reassign-targets.ts";
 import { statusLines } from "../../src/ui/acks/status-lines.ts";
 import { type Alert, alertOf } from "../../src/ui/alerts/alert.ts";
 import { compileFilter } from "../../src/ui/alerts/filter/filter.ts";
 import { listingOf } from "../../src/ui/alerts/listing.ts";
-import type { Acknowledgement, HandlerOutcome, ListedEvent } from "../../src/ui/api/responses.ts";
 import { silencesOf } from "../../src/ui/silences/draft.ts";
 import { matchesAll } from "../../src/ui/silences/matchers.ts";
 
@@ -31,7 +32,7 @@ function alert(id: string, more: Partial<ListedEvent> = {}): Alert {
     ...more,
   });
 }
-const ackOf = (user: string, more: Partial<Acknowledgement> = {}): Acknowledgement => ({
+const ackOf = (user: string, more: Partial<Ack> = {}): Ack => ({
   user,
   verified: false,
   since: at(-1),

@@ -1,7 +1,7 @@
 /** Tests the count of critical alerts in the document title, and announcements of new ones. */
 
 import { expect, test } from "bun:test";
-import type { EventList } from "../../src/ui/api/responses.ts";
+import type { EventList } from "#api/topics.ts";
 import { titleOf } from "../../src/ui/components/title.ts";
 import { criticalIn, formatAnnouncement, NewAlertTracker } from "../../src/ui/layout/critical.ts";
 

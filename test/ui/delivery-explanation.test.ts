@@ -1,14 +1,11 @@
 /** Tests how the alert details explain notification outcomes. */
 
 import { describe, expect, test } from "bun:test";
-import type { LevelName, Silence } from "../../src/ui/api/responses.ts";
+import type { LevelName } from "#alert/level.ts";
+import type { Silence } from "#api/silences.ts";
+import type { TraceStep } from "#api/topics.ts";
 import { explainDelivery, receiversOf } from "../../src/ui/event/delivery-explanation.ts";
-import {
-  type AlertContext,
-  buildTimeline,
-  entriesOf,
-  type TraceStep,
-} from "../../src/ui/event/timeline.ts";
+import { type AlertContext, buildTimeline, entriesOf } from "../../src/ui/event/timeline.ts";
 
 /** Use today's date, because times on other days are formatted with their date. */
 const NOON = new Date().setHours(12, 0, 0, 0);

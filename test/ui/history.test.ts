@@ -20,28 +20,30 @@ describe("the time range", () => {
     expect(spanOf(new URLSearchParams()).name).toBe("7");
     expect(spanOf(new URLSearchParams("days=30")).name).toBe("30");
     const other = spanOf(new URLSearchParams("from=2026-12-01T00:00:00Z&to=2026-12-02T00:00:00Z"));
-    expect(buildQuery(other, "", 0)).toBe(
-      "since=2026-12-01T00:00:00.000Z&until=2026-12-02T00:00:00.000Z",
-    );
+    expect(buildQuery(other, "", 0)).toMatchObject({
+      since: "2026-12-01T00:00:00.000Z",
+      until: "2026-12-02T00:00:00.000Z",
+    });
     expect(SPANS.map((span) => stepOf(span, at(22, 14)))).toEqual(["5m", "10m", "1h", "4h"]);
   });
 });
 
 test("filter terms become the topic, level, match and text parameters", () => {
-  const words = buildQuery(
+  const query = buildQuery(
     spanOf(new URLSearchParams()),
     `topic:disk dc!=eu critical "it's full" x=`,
     0,
   );
-  const query = new URLSearchParams(words);
-  expect(query.get("topic")).toBe("disk");
-  expect(query.get("level")).toBe("critical");
-  expect(query.get("match")).toBe(`"dc" != 'eu'`);
-  expect(query.getAll("text")).toEqual(["it's full"]);
+  expect(query).toMatchObject({
+    topic: ["disk"],
+    level: ["critical"],
+    match: `"dc" != 'eu'`,
+    text: ["it's full"],
+  });
 });
 
 test("regex and level matchers become conditions, and unsupported matchers are rejected", () => {
-  const match = (filter: string) => new URLSearchParams(buildQuery(night, filter, 0)).get("match");
+  const match = (filter: string) => buildQuery(night, filter, 0).match;
   expect(match("tag:path=~/var/.* level!~OK|INFO")).toBe(
     String.raw`"path" =~ /^(?:\/var\/.*)$/ AND (level() == WARNING OR level() == CRITICAL)`,
   );

@@ -1,6 +1,8 @@
 /** Tests the filtering, grouping, folding and freezing of rows in the alert list. */
 
 import { describe, expect, test } from "bun:test";
+import type { LevelName } from "#alert/level.ts";
+import type { ListedEvent } from "#api/topics.ts";
 import { type Alert, alertOf, failingHandlers, findUnnotified } from "../../src/ui/alerts/alert.ts";
 import { compileFilter, termFor, toggleTerm } from "../../src/ui/alerts/filter/filter.ts";
 import {
@@ -13,7 +15,6 @@ import {
   listingOf,
   NO_GROUPING,
 } from "../../src/ui/alerts/listing.ts";
-import type { LevelName, ListedEvent } from "../../src/ui/api/responses.ts";
 import { matchesAll, parseMatchers } from "../../src/ui/silences/matchers.ts";
 
 function alert(id: string, level: LevelName = "CRITICAL", more: Partial<ListedEvent> = {}): Alert {

@@ -1,9 +1,9 @@
 /** Tests the chart of the on-call report. */
 
 import { expect, test } from "bun:test";
+import type { NightAlert } from "#api/oncall-report.ts";
 import { lanesOf } from "../../src/ui/oncall-report/night-lanes.tsx";
 import { spanOf } from "../../src/ui/oncall-report/ranges.ts";
-import type { NightAlert } from "../../src/ui/oncall-report/responses.ts";
 
 const at = (clock: string): string => `2027-03-16T${clock}:00.000Z`;
 const ms = (clock: string): number => Date.parse(at(clock));

@@ -11,7 +11,7 @@ import {
   lanesOf,
 } from "../../src/ui/oncall/calendar.ts";
 import { loadsOf } from "../../src/ui/oncall/hours.ts";
-import type { Shift } from "../../src/ui/oncall/responses.ts";
+import type { Shift } from "../../src/ui/oncall/schedule.ts";
 import { swapPeriods } from "../../src/ui/oncall/swapping.ts";
 import { fromWallTime } from "../../src/ui/oncall/zone.ts";
 

@@ -1,7 +1,8 @@
 /** Tests how the Handlers page finds handlers that sent notifications before a restart. */
 
 import { expect, test } from "bun:test";
-import type { HandlerHealth, HandlerOutcome } from "../../src/ui/api/responses.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
+import type { HandlerOutcome } from "#api/topics.ts";
 import { findPastSenders, withPastSends } from "../../src/ui/handlers/past-sends.ts";
 
 const unused = (topic: string, handler: string): HandlerHealth => ({
@@ -19,8 +20,8 @@ const event = (topic: string, handler: string, outcome: HandlerOutcome["outcome"
 
 test("a noisy topic does not hide an older notification, and only sent ones count", async () => {
   const handlers = [unused("noisy", "ops"), unused("quiet", "ops"), unused("quiet", "pager")];
-  const senders = await findPastSenders(handlers, async (path) =>
-    path.includes("topic=noisy")
+  const senders = await findPastSenders(handlers, async ({ topic }) =>
+    topic.includes("noisy")
       ? { events: [event("noisy", "ops", "told")], next: "more" }
       : { events: [event("quiet", "ops", "told"), event("quiet", "pager", "silenced")], next: "" },
   );

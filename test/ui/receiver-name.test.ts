@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
 import { alertOf, withoutHandlerFailures } from "../../src/ui/alerts/alert.ts";
-import type { HandlerHealth } from "../../src/ui/api/responses.ts";
 import { mergeRotaHandlers } from "../../src/ui/handlers/rota-handlers.ts";
 
 test("a person is listed once, regardless of how many contact methods were used", () => {

@@ -1,8 +1,9 @@
 /** Tests the conversion between forms and definitions for rotas and people. */
 
 import { describe, expect, test } from "bun:test";
+import type { Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import type { RotaDefinition, Shift } from "../../src/ui/oncall/responses.ts";
+import type { Shift } from "../../src/ui/oncall/schedule.ts";
 import {
   delayMs,
   idFor,
@@ -36,7 +37,7 @@ describe("a rota", () => {
   });
 
   test("keeps the spelling of an unchanged handoff rule", () => {
-    const known: RotaDefinition = {
+    const known: Rota = {
       id: "a",
       zone: "UTC",
       people: ["b"],

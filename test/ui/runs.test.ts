@@ -1,15 +1,11 @@
 /** Tests the aggregation of task state across members. */
 
 import { expect, test } from "bun:test";
-import {
-  type MemberRuns,
-  type Run,
-  summarizeRuns,
-  tasksOnOtherMembers,
-} from "../../src/ui/tasks/runs.ts";
+import type { MemberTasks, TaskRun } from "#api/cluster.ts";
+import { summarizeRuns, tasksOnOtherMembers } from "../../src/ui/tasks/runs.ts";
 import { clusterStateOf, type Task } from "../../src/ui/tasks/task.ts";
 
-function run(id: string, more: Partial<Run> = {}): Run {
+function run(id: string, more: Partial<TaskRun> = {}): TaskRun {
   return {
     id,
     cluster: true,
@@ -23,7 +19,7 @@ function run(id: string, more: Partial<Run> = {}): Run {
   };
 }
 
-const member = (name: string, tasks: readonly Run[], answered = true): MemberRuns => ({
+const member = (name: string, tasks: readonly TaskRun[], answered = true): MemberTasks => ({
   id: name,
   "api-address": `${name}:9092`,
   answered,
@@ -59,7 +55,7 @@ test("counters cover all members, and standby members are not listed as running"
 });
 
 test("an alert is counted once, unless the members receive different points", () => {
-  const total = (more: Partial<Run>) =>
+  const total = (more: Partial<TaskRun>) =>
     summarizeRuns("cpu", [
       member("a", [run("cpu", { alerts: 5, ...more })]),
       member("b", [run("cpu", { alerts: 3, ...more })]),

@@ -7,9 +7,12 @@ import { compactJsonResponse } from "../response.ts";
 import { route } from "../route.ts";
 
 export const scripts = [
-  route("POST /scripts/vet", ({ body }, { language }) => {
+  route("POST /scripts/vet", ({ body, query }, { language }) => {
     const vetted = language.vet(body.script);
-    return compactJsonResponse({ ...vetted, vars: vetted.vars as Vars });
+    const faults = query.fixes
+      ? vetted.faults
+      : vetted.faults.map(({ line, char, message, hint }) => ({ line, char, message, hint }));
+    return compactJsonResponse({ ...vetted, faults, vars: vetted.vars as Vars });
   }),
   route("POST /scripts/format", (call, { language }) => {
     try {

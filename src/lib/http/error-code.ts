@@ -5,4 +5,9 @@
 
 export const ERROR_CODE_HEADER = "X-Kapacitor-Error-Code";
 
-export type ApiErrorCode = "alert-not-firing" | "auth-disabled" | "silence-end" | "unknown-rota";
+export type ApiErrorCode =
+  | "alert-not-firing"
+  | "auth-disabled"
+  | "no-backtest-data"
+  | "silence-end"
+  | "unknown-rota";

@@ -9,7 +9,6 @@
 import type { BacktestBody } from "#api/backtests.ts";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { measurementsOf } from "#engine/runtime/task.ts";
-import { NO_SUCH_RECORDING } from "#lib/api-error-texts.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -24,7 +23,7 @@ import { recordBatches } from "../recordings/record-batches.ts";
 import type { RawQueries } from "../recordings/record-query.ts";
 import type { RecordingService } from "../recordings/recording-service.ts";
 import { aborted } from "../running-jobs.ts";
-import { failed, invalid, notFound, TaskError } from "../task-error.ts";
+import { failed, invalid, TaskError } from "../task-error.ts";
 import { recordExtremes } from "./history-extremes.ts";
 import { HistoryCache, type HistoryFile } from "./history-files.ts";
 import { type HistoryRequest, recordHistory } from "./history-stream.ts";
@@ -61,6 +60,7 @@ export interface BacktestDeps {
   runInChildProcess(job: BacktestJob, signal: AbortSignal): Promise<Uint8Array<ArrayBuffer>>;
 }
 
+const NO_DATA = { code: "no-backtest-data" } as const;
 const TOO_LONG = `the backtest took longer than ${BACKTEST_MS_MAX / 1000} s: choose a shorter time range`;
 
 const WITHOUT_INFLUXDB = "add it as [[influxdb]] to the configuration, or choose a recording";
@@ -114,7 +114,8 @@ export class BacktestService {
     try {
       return await this.#slots.run(() => this.#run(body, script, wants, signal), signal);
     } catch (error) {
-      if (error instanceof UnknownInfluxdb) throw invalid(`${error.message}: ${WITHOUT_INFLUXDB}`);
+      if (error instanceof UnknownInfluxdb)
+        throw new TaskError("invalid", `${error.message}: ${WITHOUT_INFLUXDB}`, NO_DATA);
       throw error instanceof TaskError ? error : failed(errorMessage(error));
     } finally {
       this.#active--;
@@ -185,7 +186,8 @@ export class BacktestService {
     const id = body.recording ?? "";
     if (id !== "") {
       const recording = recordings.get(id);
-      if (recording === undefined) throw notFound(`${NO_SUCH_RECORDING} ${JSON.stringify(id)}`);
+      if (recording === undefined)
+        throw new TaskError("not-found", `there is no recording ${JSON.stringify(id)}`, NO_DATA);
       if (recording.status !== "finished") throw failed(`the recording is ${recording.status}`);
       if (recording.type !== script.type) {
         throw failed(
@@ -221,7 +223,11 @@ export class BacktestService {
       await this.#fetch(script, isQuick, { dbrps, start, stop, path, signal, progress });
     } catch (error) {
       recordings.files.remove(path);
-      throw error;
+      // A stream recording can replace data that InfluxDB does not provide.
+      if (script.type !== "stream" || signal.aborted || error instanceof UnknownInfluxdb)
+        throw error;
+      const reason = error instanceof TaskError ? error.reason : "failed";
+      throw new TaskError(reason, errorMessage(error), { ...NO_DATA, cause: error });
     }
     return this.#past.keep(key, path);
   }

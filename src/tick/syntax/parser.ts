@@ -9,6 +9,7 @@
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { quoteGo } from "#lib/formats/go-quote.ts";
 import { fromBigInt, INT64_MAX, type Int64 } from "#lib/int64.ts";
+import type { Hint } from "../diagnostic.ts";
 import { TickError, TickSyntaxError } from "../diagnostic.ts";
 import type { Position } from "../environment.ts";
 import { regexError } from "../lambda/regex.ts";
@@ -182,15 +183,17 @@ class Parser {
     const what = token.kind === "error" ? token.text : token.kind;
     const { line, char } = token.position;
     const list = expected.map((kind) => `"${kind}"`).join(",");
+    // A longer list of expected tokens does not help in an editor.
+    const wanted = expected.length > 3 ? "" : `, expected ${expected.join(" or ")}`;
     const snippet = snippetAt(this.#script, token.offset);
     return this.#error(
       `unexpected ${what} line ${line} char ${char} in "${snippet}". expected: ${list}`,
       token.position,
-      syntaxHint(this.#script, token, expected),
+      { text: syntaxHint(this.#script, token, expected), summary: `unexpected ${what}${wanted}` },
     );
   }
 
-  #error(text: string, position: Position, hint?: string): TickError {
+  #error(text: string, position: Position, hint?: Hint): TickError {
     return new TickSyntaxError(text, { script: this.#script, position, hint });
   }
 

@@ -1,11 +1,12 @@
 /** Helpers for showing an alert's assignee and its next escalation. */
 
+import type { Ack } from "#api/acks.ts";
+import type { PendingEscalation } from "#api/topics.ts";
 import type { Alert } from "../alerts/alert.ts";
-import type { Acknowledgement, PendingEscalation } from "../api/responses.ts";
 import { formatDuration, formatFutureTime, formatTime } from "../components/format.ts";
 
 /** Returns "since 02:55", or "until 08:00" if the acknowledgement expires. */
-export function formatAckTime({ since, until }: Acknowledgement): string {
+export function formatAckTime({ since, until }: Ack): string {
   return until === null
     ? `since ${formatTime(Date.parse(since))}`
     : `until ${formatFutureTime(Date.parse(until))}`;

@@ -2,8 +2,8 @@
 
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { receiverName } from "#alert/receiver-name.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
 import type { Alert } from "../alerts/alert.ts";
-import type { HandlerHealth } from "../api/responses.ts";
 import { Name } from "../components/name.tsx";
 import { type ReassignTarget, reassignTargets } from "./reassign-targets.ts";
 

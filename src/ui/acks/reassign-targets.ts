@@ -1,7 +1,7 @@
 /** Finds the handlers that alerts can be reassigned to: those that all their topics share. */
 
+import type { HandlerHealth } from "#api/handlers.ts";
 import type { Alert } from "../alerts/alert.ts";
-import type { HandlerHealth } from "../api/responses.ts";
 import { formatTime } from "../components/format.ts";
 import { formatDue } from "./ack-format.ts";
 

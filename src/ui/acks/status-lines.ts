@@ -4,8 +4,8 @@
  */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
+import type { HandlerOutcome } from "#api/topics.ts";
 import type { Alert } from "../alerts/alert.ts";
-import type { HandlerOutcome } from "../api/responses.ts";
 import type { StatusIconName } from "../components/level-icon.tsx";
 import { formatAckTime, formatDue, isUnacknowledged, nextEscalation } from "./ack-format.ts";
 

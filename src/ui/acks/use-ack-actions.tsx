@@ -4,8 +4,9 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import type { AckBody } from "#api/acks.ts";
 import type { Alert } from "../alerts/alert.ts";
-import { post } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
@@ -23,12 +24,7 @@ export interface AckActions {
   readonly feedback: ComponentChildren;
 }
 
-interface Change {
-  readonly action: "take" | "give back" | "hand" | "note";
-  readonly user?: string;
-  readonly handler?: string;
-  readonly comment?: string;
-}
+type Change = Omit<AckBody, "alerts">;
 
 /** The maximum number of alerts per request. */
 const BATCH_SIZE = 1000;
@@ -40,9 +36,11 @@ async function postChange(alerts: readonly Alert[], change: Change): Promise<rea
     const named = alerts
       .slice(from, from + BATCH_SIZE)
       .map(({ topic, id }) => ({ topic, event: id }));
-    const response = await post<{ readonly unreached: readonly string[] }>("/alerts/acks", {
-      alerts: named,
-      ...change,
+    const response = await call("POST /alerts/acks", {
+      body: {
+        alerts: named,
+        ...change,
+      },
     });
     for (const address of response.unreached) unreached.add(address);
   }

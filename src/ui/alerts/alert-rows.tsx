@@ -1,8 +1,8 @@
 /** The rows of firing, silenced and resolved alerts, with their actions. */
 
+import type { Silence } from "#api/silences.ts";
 import { isUnacknowledged } from "../acks/ack-format.ts";
 import type { AckActions } from "../acks/use-ack-actions.tsx";
-import type { Silence } from "../api/responses.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { formatFutureTime, formatRoughDuration, pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";

@@ -1,10 +1,18 @@
 /** The UI's model of an alert: its start and end, its level over time, and its notifications. */
 
-import type { HandlerHealth, HandlerOutcome, LevelName, ListedEvent } from "../api/responses.ts";
+import type { LevelName } from "#alert/level.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
+import type { HandlerOutcome, LevelChange, ListedEvent } from "#api/topics.ts";
 import { durationMs } from "../components/format.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
 
+export interface Change extends LevelChange {
+  /** Not a real change: the alert already had this level at the start of the time range. */
+  readonly isOld?: boolean;
+}
+
 export interface Alert extends Omit<ListedEvent, "handlers"> {
+  readonly changes: readonly Change[];
   readonly key: string;
   /** The message, or the ID if the message is empty. */
   readonly title: string;

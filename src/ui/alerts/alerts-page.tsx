@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { DAY_MS } from "#lib/time-units.ts";
 import { useAckActions } from "../acks/use-ack-actions.tsx";
-import { remove } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { pluralize } from "../components/format.ts";
 import { FiringCountChart, LevelTimeline } from "../components/level-timeline.tsx";
@@ -179,7 +179,9 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
               silence={alerts.silences.get(alert.silence)}
               covered={alerts.silenced.filter(({ silence }) => silence === alert.silence).length}
               end={(id) =>
-                runAction("Could not expire the silence", () => remove(`/alerts/silences/${id}`))
+                runAction("Could not expire the silence", () =>
+                  call("DELETE /alerts/silences/:id", { params: { id } }),
+                )
               }
             />
           )}

@@ -6,10 +6,11 @@
  */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
+import type { HistoryEvent } from "#api/history.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { encodePart, get } from "../api/api.ts";
-import type { Change, HistoryPage } from "../api/responses.ts";
+import { listHistory } from "../api/api.ts";
 import { levelBefore } from "../event/recent-history.ts";
+import type { Change } from "./alert.ts";
 import { type Alert, withChanges } from "./alert.ts";
 
 /** Rows that become visible within this time share a request. */
@@ -21,7 +22,7 @@ const FOLDED_MAX = 50;
 /** The maximum number of pages per batch. More changes would not be visible in the timeline. */
 const PAGES_MAX = 5;
 
-const FIELDS = ["topic", "id", "time", "level", "previousLevel"];
+const FIELDS = ["topic", "id", "time", "level", "previousLevel"] as const;
 
 /** Level changes by alert key, oldest first. */
 const cache = new Map<string, readonly Change[]>();
@@ -56,17 +57,18 @@ async function flushQueue(): Promise<void> {
 }
 
 async function loadChanges(alerts: readonly Alert[]): Promise<void> {
-  const ids = [...new Set(alerts.map(({ id }) => id))]
-    .map((id) => `&id=${encodePart(id)}`)
-    .join("");
-  const fields = FIELDS.map((field) => `&fields=${field}`).join("");
+  const ids = [...new Set(alerts.map(({ id }) => id))];
   const since = Date.now() - DAY_MS;
   const from = new Date(since).toISOString();
-  const found: HistoryPage["events"][number][] = [];
+  const found: Pick<HistoryEvent, (typeof FIELDS)[number]>[] = [];
   let after = "";
   for (let page = 0; page < PAGES_MAX; page++) {
-    const path = `/alerts/history?limit=1000&since=${from}&after=${after}${fields}${ids}`;
-    const { events, next } = await get<HistoryPage>(path);
+    const { events, next } = await listHistory(FIELDS, {
+      limit: 1000,
+      since: from,
+      after,
+      id: ids,
+    });
     found.push(...events);
     after = next;
     if (after === "") break;

@@ -1,13 +1,13 @@
 /** Warnings above the alert list about failing or missing handlers. */
 
 import { receiverName } from "#alert/receiver-name.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
+import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
 import { formatList } from "../acks/ack-format.ts";
-import type { HandlerHealth } from "../api/responses.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name, truncateMessage, truncateName } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { SERVICE_DISABLED } from "../event/timeline.ts";
 import { editLink } from "../handlers/edit-link.ts";
 import {
   type Alert,

@@ -3,7 +3,7 @@
  * interacts with it.
  */
 
-import type { LevelName } from "../api/responses.ts";
+import type { LevelName } from "#alert/level.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { type Alert, type Fold, foldSimilar, propertyOf, rankOf, withoutFolding } from "./alert.ts";

@@ -1,11 +1,14 @@
 /** Loads the data of the Alerts page. */
 
 import { useMemo } from "preact/hooks";
-import { get } from "../api/api.ts";
+import type { Member } from "#api/cluster.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
+import type { Silence } from "#api/silences.ts";
+import type { EventList } from "#api/topics.ts";
+import { call } from "../api/api.ts";
 import { type Polled, usePolled } from "../api/polled.ts";
-import type { Cluster, EventList, HandlerHealth, Member, Silence } from "../api/responses.ts";
 import { loadRuns, summarizeRuns, TASKS_PER_REQUEST_MAX } from "../tasks/runs.ts";
-import { TASK_QUERY, type Task, type TaskCounts } from "../tasks/task.ts";
+import { listTasks, type Task, type TaskCounts } from "../tasks/task.ts";
 import { type Alert, alertOf, HEALTH_TOPIC } from "./alert.ts";
 
 export interface Alerts {
@@ -65,11 +68,6 @@ function splitAlerts(list: EventList): AlertLists {
 
 const EVERY_MS = 2000;
 
-interface Handlers {
-  readonly handlers: readonly HandlerHealth[];
-  readonly "own-receivers": number;
-}
-
 /** Data that is loaded only when it is shown. */
 type Extras = Pick<Alerts, "silences" | "tasks" | "members">;
 
@@ -78,7 +76,7 @@ const NOTHING: Extras = { silences: new Map(), tasks: undefined, members: [] };
 /** Returns the alert list as soon as it has loaded, without waiting for the other requests. */
 export function useAlerts(): Polled<Alerts> {
   const polled = usePolled("alerts", loadEvents, EVERY_MS);
-  const health = usePolled("health", (signal) => get<Handlers>("/alerts/health", signal), EVERY_MS);
+  const health = usePolled("health", (signal) => call("GET /alerts/health", { signal }), EVERY_MS);
   const list = polled.data;
   const parts = list && splitAlerts(list);
   const [isQuiet, isSilenced] = [parts?.firing.length === 0, (parts?.silenced.length ?? 0) > 0];
@@ -106,7 +104,7 @@ export function useAlerts(): Polled<Alerts> {
 }
 
 const loadEvents = (signal: AbortSignal): Promise<EventList> =>
-  get("/alerts/events?min-level=INFO&recovered=1d", signal);
+  call("GET /alerts/events", { query: { "min-level": "INFO", recovered: "1d" }, signal });
 
 async function loadExtras(
   isQuiet: boolean,
@@ -116,24 +114,19 @@ async function loadExtras(
   const [silences, tasks, members] = await Promise.all([
     isSilenced ? activeSilences(signal) : [],
     isQuiet ? loadTaskSummary(signal) : undefined,
-    isQuiet ? get<Cluster>("/cluster", signal).then((cluster) => cluster.members) : [],
+    isQuiet ? call("GET /cluster", { signal }).then((cluster) => cluster.members) : [],
   ]);
   return { silences: new Map(silences.map((one) => [one.id, one])), tasks, members };
 }
 
 async function activeSilences(signal: AbortSignal): Promise<readonly Silence[]> {
-  const path = "/alerts/silences?status=active";
-  return (await get<{ readonly silences: readonly Silence[] }>(path, signal)).silences;
+  return (await call("GET /alerts/silences", { query: { status: "active" }, signal })).silences;
 }
 
 async function loadTaskSummary(signal: AbortSignal): Promise<TaskSummary> {
-  type Tasks = { readonly tasks: readonly Task[] };
   const [{ tasks, counts }, failed] = await Promise.all([
-    get<Tasks & { readonly counts: TaskCounts }>(
-      `/tasks?limit=${SAMPLE_SIZE}&counts=true${TASK_QUERY}`,
-      signal,
-    ),
-    get<Tasks>(`/tasks?failed=true&limit=${FAILED_LISTED}${TASK_QUERY}`, signal),
+    listTasks({ limit: SAMPLE_SIZE, counts: true }, signal),
+    listTasks({ failed: true, limit: FAILED_LISTED }, signal),
   ]);
   const enabled = tasks.filter(({ status }) => status === "enabled");
   const ids = enabled.map(({ id }) => id);

@@ -2,7 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { LevelName } from "../api/responses.ts";
+import type { LevelName } from "#alert/level.ts";
 import type { Alert } from "./alert.ts";
 import {
   type FrozenListing,

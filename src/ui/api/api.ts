@@ -2,6 +2,10 @@
  * The API client. It uses relative URLs, so that the UI works under a reverse proxy's path prefix.
  */
 
+import { type ApiRequest, createClient } from "#api/client.ts";
+import type { RequestQuery } from "#api/endpoints.ts";
+import type { HistoryEvent } from "#api/history.ts";
+import { type ApiErrorCode, ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 
 const ROOT = "kapacitor/v1";
@@ -12,24 +16,30 @@ const CSRF_HEADER = { "X-Kapacitor-Page": "1" };
 /** An error response from the server. The status is 0 if there was no response. */
 export class ApiError extends Error {
   readonly status: number;
+  readonly code: ApiErrorCode | undefined;
 
-  constructor(status: number, message: string) {
+  constructor(status: number, message: string, code?: ApiErrorCode) {
     super(message);
     this.status = status;
+    this.code = code;
   }
 }
 
-export const get = <T>(path: string, signal?: AbortSignal): Promise<T> =>
-  send<T>("GET", path, undefined, signal);
-/** Aborting the signal cancels the request, which lets the server stop its work. */
-export const post = <T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> =>
-  send<T>("POST", path, body, signal);
-export const put = <T>(path: string, body: unknown): Promise<T> => send<T>("PUT", path, body);
-export const patch = <T>(path: string, body: unknown): Promise<T> => send<T>("PATCH", path, body);
-export const remove = (path: string): Promise<void> => send<void>("DELETE", path);
+/** Aborting a call's signal cancels the request, which lets the server stop its work. */
+export const { call } = createClient(send);
 
-/** Encodes a name as a path segment or query value. */
-export const encodePart = encodeURIComponent;
+/** Returns a page of the history with these fields of its events, or with all if there are none. */
+export async function listHistory<Field extends keyof HistoryEvent>(
+  fields: readonly Field[],
+  query: RequestQuery<"GET /alerts/history">,
+  signal?: AbortSignal,
+) {
+  const { events, next } = await call("GET /alerts/history", {
+    query: { ...query, fields },
+    signal,
+  });
+  return { events: events as readonly Pick<HistoryEvent, Field>[], next };
+}
 
 /** `there`: the server responds. `away`: it does not. `locked`: it requires authentication. */
 export type ConnectionState = "there" | "away" | "locked";
@@ -63,7 +73,7 @@ const CACHE_MAX_AGE_MS = 1000;
 let changedAt = Number.NEGATIVE_INFINITY;
 
 /** Responses with an ETag, by path. A 304 returns the same object, which avoids a re-render. */
-const etagCache = new Map<string, { readonly etag: string; readonly answer: unknown }>();
+const etagCache = new Map<string, { readonly etag: string; readonly value: unknown }>();
 
 /** Treats invalid JSON, such as a truncated response or a proxy's error page, as no response. */
 function parseResponse(text: string): unknown {
@@ -79,12 +89,7 @@ function parseResponse(text: string): unknown {
 /** Status codes with which a proxy reports that the server is unreachable. */
 const GATEWAY: ReadonlySet<number> = new Set([502, 504]);
 
-async function send<T>(
-  method: string,
-  path: string,
-  body?: unknown,
-  signal?: AbortSignal,
-): Promise<T> {
+async function send({ method, path, body, signal }: ApiRequest): Promise<unknown> {
   const isRead = method === "GET";
   const known = isRead ? etagCache.get(path) : undefined;
   const allowsCached = isRead && performance.now() - changedAt > CACHE_MAX_AGE_MS;
@@ -118,14 +123,17 @@ async function send<T>(
   const isLocked = response.status === 401;
   // A failed sign-in does not change the connection state.
   if (path !== "/sessions" || method === "GET") setConnectionState(isLocked ? "locked" : "there");
-  if (response.status === 304 && known !== undefined) return known.answer as T;
-  if (!response.ok) throw new ApiError(response.status, errorIn(text) ?? response.statusText);
+  if (response.status === 304 && known !== undefined) return known.value;
+  if (!response.ok) {
+    const code = response.headers.get(ERROR_CODE_HEADER) as ApiErrorCode | null;
+    throw new ApiError(response.status, errorIn(text) ?? response.statusText, code ?? undefined);
+  }
   if (!isRead && DEFINITION.test(path))
     warn(textOfHeader(response.headers.get(WARNING_HEADER) ?? ""));
-  const answer = parseResponse(text) as T;
+  const value = parseResponse(text);
   const etag = response.headers.get("ETag");
-  if (etag !== null) etagCache.set(path, { etag, answer });
-  return answer;
+  if (etag !== null) etagCache.set(path, { etag, value });
+  return value;
 }
 
 /**
@@ -147,8 +155,8 @@ export async function streamLines(
     }
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = "";
-    for (let encodePart = await reader.read(); !encodePart.done; encodePart = await reader.read()) {
-      const lines = (rest + encodePart.value).split("\n");
+    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+      const lines = (rest + chunk.value).split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) onLine(line);
     }

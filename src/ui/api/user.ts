@@ -2,7 +2,7 @@
 
 import { createContext } from "preact";
 import { useContext, useState } from "preact/hooks";
-import type { Session } from "./responses.ts";
+import type { Session } from "#api/users.ts";
 
 export const CurrentUser = createContext<Session | undefined>(undefined);
 

@@ -1,41 +1,37 @@
 /** The Cluster page: the members and the results of the health checks. */
 
 import { useCallback, useEffect, useState } from "preact/hooks";
-import { type ApiError, get } from "../api/api.ts";
+import type { DoctorReport } from "#api/cluster.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import type { Cluster } from "../api/responses.ts";
 import { pluralize } from "../components/format.ts";
 import { Command, StatusIcon } from "../components/level-icon.tsx";
 import { Loading } from "../components/loading.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { setTitle } from "../components/title.ts";
-import { adviceText, type Problem, problemText, reportedBy } from "./problem.ts";
+import { adviceText, problemText, reportedBy } from "./problem.ts";
 
 const EVERY_MS = 3000;
-
-interface Report {
-  readonly ok: boolean;
-  readonly checks: readonly unknown[];
-  readonly problems: readonly Problem[];
-  readonly members: readonly { readonly id: string; readonly version: string }[];
-}
 
 export function ClusterPage() {
   const { data, loadError } = usePolled(
     "cluster-page",
-    (signal) => get<Cluster>("/cluster", signal),
+    (signal) => call("GET /cluster", { signal }),
     EVERY_MS,
   );
-  const [report, setReport] = useState<Report>();
+  const [report, setReport] = useState<DoctorReport>();
+  const [isRunning, setRunning] = useState(false);
   const [statusText, setStatusText] = useState("");
   const runChecks = useCallback(async (): Promise<void> => {
+    setRunning(true);
     setStatusText("Running health checks. This takes a few seconds.");
     try {
-      setReport(await get<Report>("/cluster/doctor"));
+      setReport(await call("GET /cluster/doctor"));
       setStatusText("");
     } catch (error) {
       setStatusText(`Could not run the health checks: ${(error as ApiError).message}.`);
     }
+    setRunning(false);
   }, []);
   useEffect(() => {
     setTitle("Cluster");
@@ -55,12 +51,7 @@ export function ClusterPage() {
             : `${alive} of ${members.length} members are up`}
         </p>
         <p class="go">
-          <button
-            type="button"
-            class="act"
-            disabled={statusText.startsWith("Running")}
-            onClick={runChecks}
-          >
+          <button type="button" class="act" disabled={isRunning} onClick={runChecks}>
             Run checks again
           </button>
         </p>

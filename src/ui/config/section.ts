@@ -1,25 +1,9 @@
 /** Loads the configuration and resets overrides. */
 
-import { encodePart, get, post } from "../api/api.ts";
+import type { ConfigAction } from "#api/config.ts";
+import { call } from "../api/api.ts";
 
 type Options = Readonly<Record<string, unknown>>;
-
-interface ConfigResponse {
-  readonly sections: Readonly<
-    Record<
-      string,
-      {
-        readonly elements: readonly {
-          readonly link: { readonly href: string };
-          readonly options: Options;
-          readonly redacted: readonly string[] | null;
-          readonly file?: Options;
-          readonly added?: boolean;
-        }[];
-      }
-    >
-  >;
-}
 
 /** A TOML table: a section, or one element of a section that is an array of tables. */
 export interface ConfigElement {
@@ -36,7 +20,7 @@ export interface ConfigElement {
 }
 
 export async function load(signal?: AbortSignal): Promise<readonly ConfigElement[]> {
-  const { sections } = await get<ConfigResponse>("/config?overrides=true", signal);
+  const { sections } = await call("GET /config", { query: { overrides: true }, signal });
   return Object.entries(sections).flatMap(([section, { elements }]) =>
     elements.map(({ link, options, redacted, file = {}, added = false }) => ({
       section,
@@ -57,17 +41,19 @@ export const isChanged = ({ file, isAdded }: ConfigElement): boolean =>
  * A request that removes the override of one option, or an element that was added through the API.
  */
 export interface Reset {
-  readonly path: string;
-  readonly body: Readonly<Record<string, readonly string[]>>;
+  readonly params: { readonly section: string; readonly element: string };
+  readonly body: ConfigAction;
 }
 
 export function resetOf({ section, name, isAdded }: ConfigElement, option: string): Reset {
-  return isAdded
-    ? { path: `/config/${encodePart(section)}`, body: { remove: [name] } }
-    : { path: `/config/${encodePart(section)}/${encodePart(name)}`, body: { delete: [option] } };
+  return {
+    params: { section, element: name },
+    body: isAdded ? { remove: [name] } : { delete: [option] },
+  };
 }
 
-export const reset = ({ path, body }: Reset): Promise<unknown> => post(path, body);
+export const reset = (request: Reset): Promise<unknown> =>
+  call(request.body.remove ? "POST /config/:section" : "POST /config/:section/:element", request);
 
 /** Formats an option's value. For a secret, shows only whether it is set. */
 export function formatValue(value: unknown, isSecret: boolean): string {

@@ -1,8 +1,8 @@
 /** Validates the script on the server while the user types. */
 
 import { useEffect, useState } from "preact/hooks";
-import { get, post } from "../api/api.ts";
-import type { ScriptVocabulary, VetResult } from "./responses.ts";
+import type { ScriptWords, VetResult } from "#api/scripts.ts";
+import { call } from "../api/api.ts";
 
 const DEBOUNCE_MS = 200;
 
@@ -18,11 +18,11 @@ export function useDiagnostics(text: string): VetResultWithText | undefined {
     if (text.trim() === "") return undefined;
     const controller = new AbortController();
     const look = async (): Promise<void> => {
-      const found = await post<VetResult>(
-        "/scripts/vet",
-        { script: text },
-        controller.signal,
-      ).catch(() => undefined);
+      const found = await call("POST /scripts/vet", {
+        query: { fixes: true },
+        body: { script: text },
+        signal: controller.signal,
+      }).catch(() => undefined);
       if (found !== undefined && !controller.signal.aborted) setVetResult({ ...found, text });
     };
     const timer = setTimeout(look, vetResult === undefined ? 0 : DEBOUNCE_MS);
@@ -35,10 +35,10 @@ export function useDiagnostics(text: string): VetResultWithText | undefined {
 }
 
 /** Loads the completion data once, because it does not change while the server runs. */
-export function useVocabulary(): ScriptVocabulary | undefined {
-  const [words, setWords] = useState<ScriptVocabulary>();
+export function useVocabulary(): ScriptWords | undefined {
+  const [words, setWords] = useState<ScriptWords>();
   useEffect(() => {
-    get<ScriptVocabulary>("/scripts/words").then(setWords, () => {});
+    call("GET /scripts/words").then(setWords, () => {});
   }, []);
   return words;
 }

@@ -1,32 +1,28 @@
 /** Detects changes and edit conflicts in a task, and builds the request that saves it. */
 
+import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
+import type { CallOptions } from "#api/client.ts";
+import type { Diagnostic } from "#api/scripts.ts";
+import type { Dbrp, Task, Vars } from "#api/tasks.ts";
 import { diffLines } from "#lib/diff-lines.ts";
-import type { BacktestAlert, BacktestReport, Dbrp, Diagnostic, ScriptVars } from "./responses.ts";
 
-export interface SavedTask {
-  readonly id: string;
-  readonly script: string;
-  readonly vars: ScriptVars;
-  readonly status: "enabled" | "disabled";
-  readonly "template-id": string;
-  readonly dbrps: readonly Dbrp[] | null;
-  readonly modified: string;
-  /** True for a cluster task. Absent for a task that exists only on this member. */
-  readonly cluster?: boolean;
-}
+export type SavedTask = Pick<
+  Task,
+  "id" | "script" | "vars" | "status" | "template-id" | "dbrps" | "modified" | "cluster"
+>;
 
 export interface Written {
   readonly text: string;
-  readonly vars: ScriptVars;
+  readonly vars: Vars;
 }
 
 /** Serializes variables independently of their order. */
-function valuesOf(vars: ScriptVars): string {
+function valuesOf(vars: Vars): string {
   const values = Object.entries(vars).map(([name, { type, value }]) => [name, type, value]);
   return JSON.stringify(values.sort());
 }
 
-const areSame = (a: ScriptVars, b: ScriptVars): boolean => a === b || valuesOf(a) === valuesOf(b);
+const areSame = (a: Vars, b: Vars): boolean => a === b || valuesOf(a) === valuesOf(b);
 
 /** Whether there are unsaved changes. `opened` is the base version, or undefined for a new task. */
 export function hasChanged(opened: SavedTask | undefined, { text, vars }: Written): boolean {
@@ -61,14 +57,16 @@ function isLater(a: string, b: string): boolean {
 export function differences(theirs: SavedTask, { text, vars }: Written): readonly string[] {
   const lines = diffLines(theirs.script, text);
   const names = [...new Set([...Object.keys(theirs.vars), ...Object.keys(vars)])].sort();
-  const said = (of: ScriptVars, name: string): string =>
+  const declaration = (of: Vars, name: string): string =>
     of[name] === undefined ? "" : `var ${name} = ${JSON.stringify(of[name]?.value)}`;
-  const changed = names.filter((name) => said(theirs.vars, name) !== said(vars, name));
+  const changed = names.filter(
+    (name) => declaration(theirs.vars, name) !== declaration(vars, name),
+  );
   return [
     ...lines,
     ...changed.flatMap((name) => [
-      ...(theirs.vars[name] === undefined ? [] : [`- ${said(theirs.vars, name)}`]),
-      ...(vars[name] === undefined ? [] : [`+ ${said(vars, name)}`]),
+      ...(theirs.vars[name] === undefined ? [] : [`- ${declaration(theirs.vars, name)}`]),
+      ...(vars[name] === undefined ? [] : [`+ ${declaration(vars, name)}`]),
     ]),
   ];
 }
@@ -88,11 +86,7 @@ function dbrpOf(text: string): Dbrp {
   return { db: text.slice(0, dot), rp: text.slice(dot + 1) };
 }
 
-export interface SaveRequest {
-  readonly method: "POST" | "PATCH";
-  readonly path: string;
-  readonly body: Readonly<Record<string, unknown>>;
-}
+export type SaveRequest = CallOptions<"PATCH /tasks/:id">;
 
 /**
  * Builds a single conditional request, so that the update is atomic and cannot overwrite someone
@@ -107,18 +101,14 @@ export function saveRequest(
   if (saved === undefined) {
     const dbrps = source === "" ? {} : { dbrps: [dbrpOf(source)] };
     const cluster = isShared ? { cluster: true } : {};
-    return {
-      method: "POST",
-      path: "/tasks",
-      body: { id, script, vars, status, ...dbrps, ...cluster },
-    };
+    return { params: { id }, body: { id, script, vars, status, ...dbrps, ...cluster } };
   }
-  const changed = saved["template-id"] === "" ? { script, vars } : { vars };
+  const changed = saved["template-id"] ? { vars } : { script, vars };
   const cluster = isShared && saved.cluster !== true ? { cluster: true } : {};
-  const query = `restart=true&if-modified=${encodeURIComponent(saved.modified)}`;
+  const query = { restart: true, "if-modified": saved.modified };
   return {
-    method: "PATCH",
-    path: `/tasks/${encodeURIComponent(saved.id)}?${query}`,
+    params: { id: saved.id },
+    query,
     body: { ...changed, status, ...cluster },
   };
 }

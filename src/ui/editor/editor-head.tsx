@@ -1,10 +1,10 @@
 /** The editor's heading and toolbar. */
 
+import type { Diagnostic } from "#api/scripts.ts";
 import { pluralize } from "../components/format.ts";
 import { Time } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
 import type { SavedTask } from "./editing.ts";
-import type { Diagnostic } from "./responses.ts";
 
 interface Props {
   /** Undefined for a new task. */

@@ -2,23 +2,23 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, encodePart, get, post } from "../api/api.ts";
+import type { Diagnostic } from "#api/scripts.ts";
+import type { Task, Vars } from "#api/tasks.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
-import type { NodeStats } from "../tasks/task.ts";
 import { BacktestPanel } from "./backtest/backtest-panel.tsx";
 import { useSavedCount } from "./backtest/context.ts";
 import { type BacktestRequest, fetchTestCase } from "./backtest/use-backtest.ts";
 import { Conflict } from "./conflict.tsx";
 import { useDiagnostics, useVocabulary, type VetResultWithText } from "./diagnostics.ts";
-import { type SavedTask, sourceOf, statusOf } from "./editing.ts";
+import { sourceOf, statusOf } from "./editing.ts";
 import { EditorHead } from "./editor-head.tsx";
 import { PipelineGutter } from "./pipeline-gutter.tsx";
-import type { Diagnostic, ScriptVars } from "./responses.ts";
 import { SaveForm } from "./save-form.tsx";
 import { ScriptEditor, type ScriptText } from "./script/script-editor.tsx";
 import { StarterWizard } from "./starter-wizard.tsx";
@@ -27,18 +27,15 @@ import { type Editing, useEditing } from "./use-editing.ts";
 import { type LiveBacktest, useLiveBacktest } from "./use-live-backtest.ts";
 import { VarsForm } from "./vars-form.tsx";
 
-interface RunningTask extends SavedTask {
-  readonly stats: { readonly "node-stats"?: Readonly<Record<string, NodeStats>> } | null;
-}
-
 const EVERY_MS = 3000;
 
 export function EditorPage({ route }: { route: Route }) {
   usePageStyles();
   const id = route.query.get("id") ?? "";
-  const path = `/tasks/${encodePart(id)}?script-format=raw`;
   const load = (signal: AbortSignal) =>
-    id === "" ? Promise.resolve(null) : get<RunningTask>(path, signal);
+    id === ""
+      ? Promise.resolve(null)
+      : call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" }, signal });
   const { data: task, loadError, refresh } = usePolled(`editor ${id}`, load, EVERY_MS);
   useEffect(() => {
     setTitle(id === "" ? "New task" : escapeHidden(id));
@@ -58,10 +55,10 @@ export function EditorPage({ route }: { route: Route }) {
   return <Editor key={id} task={task ?? undefined} refresh={refresh} />;
 }
 
-const NO_VARS: ScriptVars = {};
+const NO_VARS: Vars = {};
 const NO_DIAGNOSTICS: readonly Diagnostic[] = [];
 
-function Editor({ task, refresh }: { task: RunningTask | undefined; refresh: () => void }) {
+function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void }) {
   const script = useRef<ScriptText>(null);
   const editing = useEditing(task, (text) => script.current?.replace(text));
   const { opened, text, vars, isChanged, theirs } = editing;
@@ -158,7 +155,7 @@ interface WorkProps {
   readonly script: RefObject<ScriptText | null>;
   readonly vetResult: VetResultWithText | undefined;
   /** The statistics of the running task. Null if the script has been edited. */
-  readonly stats: RunningTask["stats"];
+  readonly stats: Task["stats"];
 }
 
 /** The script editor with the pipeline gutter beside it. */
@@ -191,7 +188,7 @@ function Work({ editing, now, script, vetResult, stats }: WorkProps) {
 }
 
 async function formatted(script: string): Promise<string> {
-  return (await post<{ readonly script: string }>("/scripts/format", { script })).script;
+  return (await call("POST /scripts/format", { body: { script } })).script;
 }
 
 function replaceWith(script: ScriptText | null, text: string): void {

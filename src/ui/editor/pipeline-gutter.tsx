@@ -4,9 +4,9 @@
  */
 
 import { useRef } from "preact/hooks";
+import type { ScriptNode } from "#api/scripts.ts";
 import { pluralize } from "../components/format.ts";
 import type { NodeStats } from "../tasks/task.ts";
-import type { ScriptNode } from "./responses.ts";
 
 interface Props {
   readonly nodes: readonly ScriptNode[];

@@ -1,17 +1,11 @@
 /** Lazily loads and caches the metric and label names of Prometheus data sources. */
 
-import { encodePart, get } from "../api/api.ts";
+import { call } from "../api/api.ts";
 
 export interface Metric {
   readonly name: string;
   /** The name of the `[[prometheus]]` section. Empty for the default. */
   readonly database: string;
-}
-
-interface Database {
-  readonly name: string;
-  readonly metrics: readonly string[];
-  readonly error: string;
 }
 
 export interface Metrics {
@@ -25,14 +19,12 @@ const labels = new Map<string, Promise<readonly string[]>>();
 
 /** Rejects with an `ApiError`. */
 export function loadMetrics(): Promise<Metrics> {
-  cached ??= get<{ readonly databases: readonly Database[] }>("/prometheus/metrics").then(
-    ({ databases }) => ({
-      metrics: databases.flatMap(({ name, metrics }, i) =>
-        metrics.map((metric) => ({ name: metric, database: i === 0 ? "" : name })),
-      ),
-      errorText: databases.flatMap(({ error }) => (error === "" ? [] : error)).join("; "),
-    }),
-  );
+  cached ??= call("GET /prometheus/metrics").then(({ databases }) => ({
+    metrics: databases.flatMap(({ name, metrics }, i) =>
+      metrics.map((metric) => ({ name: metric, database: i === 0 ? "" : name })),
+    ),
+    errorText: databases.flatMap(({ error }) => (error === "" ? [] : error)).join("; "),
+  }));
   // Do not cache a failed or partial result.
   const invalidate = (): void => {
     cached = undefined;
@@ -43,14 +35,14 @@ export function loadMetrics(): Promise<Metrics> {
 
 /** Returns an empty list if the request fails. */
 export function loadLabels({ name, database }: Metric): Promise<readonly string[]> {
-  const path = `/prometheus/labels?metric=${encodePart(name)}&database=${encodePart(database)}`;
-  let found = labels.get(path);
+  const key = JSON.stringify([name, database]);
+  let found = labels.get(key);
   if (found === undefined) {
-    found = get<{ readonly labels: readonly string[] }>(path).then(
+    found = call("GET /prometheus/labels", { query: { metric: name, database } }).then(
       (response) => response.labels,
       () => [],
     );
-    labels.set(path, found);
+    labels.set(key, found);
   }
   return found;
 }

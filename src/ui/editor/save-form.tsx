@@ -4,9 +4,8 @@
  */
 
 import { useRef, useState } from "preact/hooks";
-import { type ApiError, get, patch, post } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import type { Cluster } from "../api/responses.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { Changes } from "./changes.tsx";
@@ -48,17 +47,17 @@ export function SaveForm(props: Props) {
   const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
   useRestoreFocus();
-  const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), MEMBERS_MS);
+  const cluster = usePolled("cluster", (signal) => call("GET /cluster", { signal }), MEMBERS_MS);
   const hasOthers = (cluster.data?.members.length ?? 1) > 1;
   // Focus the ID field or the submit button, so that Ctrl+S can be followed by Enter.
   useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field, .primary"));
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     const choices = { id, runs, source: isPlaced ? "" : source, isShared: hasOthers && isShared };
-    const { method, path, body } = saveRequest(saved, written, choices);
+    const request = saveRequest(saved, written, choices);
     try {
-      const send = method === "POST" ? post<SavedTask> : patch<SavedTask>;
-      const { modified, status, dbrps, cluster } = await send(path, body);
+      const key = saved === undefined ? "POST /tasks" : "PATCH /tasks/:id";
+      const { modified, status, dbrps, cluster } = await call(key, request);
       // The response contains the reformatted script, so keep the text as it was typed.
       const known = { modified, status, dbrps, ...(cluster === undefined ? {} : { cluster }) };
       const { text: script, vars } = written;

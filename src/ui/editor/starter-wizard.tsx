@@ -1,43 +1,34 @@
 /** A form that generates a threshold rule as the starting point for a new task. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { Measurement } from "#api/scripts.ts";
 import type { Rule } from "#tasks/threshold-rules/rule.ts";
 import { writePromRule } from "#tasks/threshold-rules/to-prom-script.ts";
 import { writeRule } from "#tasks/threshold-rules/to-script.ts";
-import { get } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { loadLabels, loadMetrics, type Metrics } from "./prom-names.ts";
 
-/** A measurement that the server is currently receiving. */
-interface Source {
-  readonly db: string;
-  readonly rp: string;
-  readonly measurement: string;
-  readonly fields: Readonly<Record<string, string>>;
-  readonly tags: readonly string[];
-  readonly "tag-values": Readonly<Record<string, number>>;
-}
-
-async function sources(): Promise<readonly Source[]> {
-  const path = "/measurements";
-  const { measurements } = await get<{ readonly measurements: readonly Source[] }>(path);
+async function sources(): Promise<readonly Measurement[]> {
+  const { measurements } = await call("GET /measurements");
   return measurements.filter(({ db }) => db !== "_internal" && db !== "_kapacitor");
 }
 
 /** Returns the numeric fields. */
-const numbersOf = ({ fields }: Source): readonly string[] =>
+const numbersOf = ({ fields }: Measurement): readonly string[] =>
   Object.keys(fields).filter((name) => fields[name] !== "string" && fields[name] !== "bool");
 
 /** Returns the default tag to group by: `host`, or else the tag with the most values. */
-export function hostTagOf({ tags, "tag-values": counts }: Pick<Source, "tags" | "tag-values">) {
+export function hostTagOf({
+  tags,
+  "tag-values": counts,
+}: Pick<Measurement, "tags" | "tag-values">) {
   if (tags.includes("host")) return "host";
   return tags.toSorted((a, b) => (counts[b] ?? 0) - (counts[a] ?? 0))[0] ?? "";
 }
 
 async function topicNames(): Promise<readonly string[]> {
-  const { topics } = await get<{ readonly topics: readonly { readonly id: string }[] }>(
-    "/alerts/topics",
-  );
+  const { topics } = await call("GET /alerts/topics");
   // Omit inline topics.
   return topics.map(({ id }) => id).filter((id) => !/^\w+:.*:alert\d+$/.test(id));
 }
@@ -93,7 +84,7 @@ export function StarterWizard({ onWrite }: Props) {
   const [isProm, setProm] = useState(false);
   const { metrics, errorText, labels } = useMetrics(isProm, values.measurement);
   /** Selects a measurement, and fills in its default field and tag. */
-  const choose = (measurement: string, all: readonly Source[]): void => {
+  const choose = (measurement: string, all: readonly Measurement[]): void => {
     const from = all.find((one) => one.measurement === measurement);
     const proposed =
       from === undefined
@@ -228,8 +219,8 @@ export function StarterWizard({ onWrite }: Props) {
 }
 
 /** Loads the measurements and topics once. */
-function useKnown(onFound: (found: readonly Source[]) => void) {
-  const [known, setKnown] = useState<readonly Source[]>([]);
+function useKnown(onFound: (found: readonly Measurement[]) => void) {
+  const [known, setKnown] = useState<readonly Measurement[]>([]);
   const [topics, setTopics] = useState<readonly string[]>([]);
   useEffect(() => {
     sources().then(

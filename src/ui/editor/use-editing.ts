@@ -1,9 +1,9 @@
 /** Tracks the local edits of a task against the server's version. */
 
 import { useEffect, useState } from "preact/hooks";
+import type { Vars } from "#api/tasks.ts";
 import { draftOf, dropDraft, keepDraft } from "./drafts.ts";
 import { hasChanged, type SavedTask, syncActionFor, type Written } from "./editing.ts";
-import type { ScriptVars } from "./responses.ts";
 
 export interface Editing extends Written {
   /** The base version. Undefined for a new task. */
@@ -12,7 +12,7 @@ export interface Editing extends Written {
   /** The conflicting version that someone else saved, until the user chooses one. */
   readonly theirs: SavedTask | undefined;
   readonly setText: (text: string) => void;
-  readonly setVars: (vars: ScriptVars) => void;
+  readonly setVars: (vars: Vars) => void;
   /** Discards the local edits and loads their version. */
   readonly takeTheirs: () => void;
   /** Keeps the local edits, and makes their version the base. */
@@ -27,7 +27,7 @@ export function useEditing(now: SavedTask | undefined, replace: (text: string) =
   const [first] = useState(() => draftOf(key));
   const [opened, setOpened] = useState(first === undefined ? now : first.opened);
   const [text, setText] = useState(first?.text ?? now?.script ?? "");
-  const [vars, setVars] = useState<ScriptVars>(first?.vars ?? now?.vars ?? {});
+  const [vars, setVars] = useState<Vars>(first?.vars ?? now?.vars ?? {});
   const written = { text, vars };
   const isChanged = hasChanged(opened, written);
   useEffect(() => {

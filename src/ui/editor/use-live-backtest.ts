@@ -2,6 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
+import type { BacktestAlert } from "#api/backtests.ts";
 import {
   type BacktestOutcome,
   countNotifications,
@@ -17,7 +18,6 @@ import {
   useBacktest,
 } from "./backtest/use-backtest.ts";
 import type { VetResultWithText } from "./diagnostics.ts";
-import type { BacktestAlert } from "./responses.ts";
 import type { ScriptText } from "./script/script-editor.tsx";
 import type { Editing } from "./use-editing.ts";
 

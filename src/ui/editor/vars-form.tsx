@@ -1,13 +1,13 @@
 /** The form for a task's variables. */
 
+import type { Var, Vars } from "#api/tasks.ts";
 import { Name } from "../components/name.tsx";
-import type { ScriptVar, ScriptVars } from "./responses.ts";
 
 interface Props {
   /** The variables that the script declares. */
-  readonly declared: ScriptVars;
-  readonly given: ScriptVars;
-  readonly onChange: (given: ScriptVars) => void;
+  readonly declared: Vars;
+  readonly given: Vars;
+  readonly onChange: (given: Vars) => void;
 }
 
 const PLACEHOLDERS: Readonly<Record<string, string>> = {
@@ -18,7 +18,7 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
 };
 
 /** Returns the variables that have no default or that the task overrides. */
-export function openVars(declared: ScriptVars, given: ScriptVars): readonly [string, ScriptVar][] {
+export function openVars(declared: Vars, given: Vars): readonly [string, Var][] {
   return Object.entries(declared).filter(
     ([name, { value }]) => value === null || given[name] !== undefined,
   );
@@ -57,7 +57,7 @@ export function VarsForm({ declared, given, onChange }: Props) {
   );
 }
 
-function textOf(one: ScriptVar | undefined): string {
+function textOf(one: Var | undefined): string {
   const value = one?.value ?? "";
   if (!Array.isArray(value)) return durationText(one?.type, value);
   return value

@@ -1,9 +1,9 @@
 /** Describes an alert's acknowledgement and its effect on escalation. */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
+import type { Ack } from "#api/acks.ts";
 import { formatAckTime, formatDue, formatList } from "../acks/ack-format.ts";
 import type { Alert } from "../alerts/alert.ts";
-import type { Acknowledgement } from "../api/responses.ts";
 import { formatDuration, formatTime } from "../components/format.ts";
 import { type Receiver, receiversOf } from "./delivery-explanation.ts";
 import type { AlertContext } from "./timeline.ts";
@@ -63,7 +63,7 @@ export function ackStateOf(
 
 function resolvedState(
   { beganMs }: Alert,
-  ack: Acknowledgement | undefined,
+  ack: Ack | undefined,
   quiet: readonly string[],
 ): AckState | undefined {
   if (ack === undefined || ack.ended === "given back") return undefined;

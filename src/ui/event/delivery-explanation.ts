@@ -1,7 +1,7 @@
 /** Explains the outcome of an alert's notifications, overall and for each handler. */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
-import { SILENCE_PREFIX } from "#alert/trace-reasons.ts";
+import { reasonCode } from "#alert/trace-reasons.ts";
 import { formatList } from "../acks/ack-format.ts";
 import { formatTime } from "../components/format.ts";
 import type { StatusIconName } from "../components/level-icon.tsx";
@@ -159,9 +159,10 @@ export function explainDelivery(
   const silenced = steps.find(({ stage }) => stage === "silence");
   if (silenced !== undefined) {
     return explain({
-      headline: silenced.reason.startsWith(SILENCE_PREFIX)
-        ? "Muted by a silence"
-        : "This member does not send notifications",
+      headline:
+        reasonCode(silenced.reason) === "silenced"
+          ? "Muted by a silence"
+          : "This member does not send notifications",
       detail: formatSilence(silenced.reason, known),
     });
   }

@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import type { LevelName } from "#alert/level.ts";
 import { receiverName } from "#alert/receiver-name.ts";
 import type { Alert } from "../alerts/alert.ts";
 import type { ApiError } from "../api/api.ts";
-import type { LevelName } from "../api/responses.ts";
 import { formatTime } from "../components/format.ts";
 import { LevelIcon, StatusIcon, type StatusIconName, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";

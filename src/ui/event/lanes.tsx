@@ -1,8 +1,8 @@
 /** A chart with one lane for the level and one for each handler, on a shared time axis. */
 
 import { receiverName } from "#alert/receiver-name.ts";
+import type { PendingEscalation } from "#api/topics.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
-import type { PendingEscalation } from "../api/responses.ts";
 import { formatTime } from "../components/format.ts";
 import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
 import { type LevelInterval, LevelTimeline } from "../components/level-timeline.tsx";

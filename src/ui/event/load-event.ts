@@ -1,35 +1,16 @@
 /** Loads the data of the alert details page. */
 
 import { isOfRota } from "#alert/receiver-name.ts";
+import type { Evaluation } from "#api/topics.ts";
 import { type Alert, alertOf } from "../alerts/alert.ts";
-import { encodePart, get } from "../api/api.ts";
-import type {
-  Acknowledgement,
-  EventList,
-  HandlerHealth,
-  LevelName,
-  Silence,
-} from "../api/responses.ts";
-import {
-  type AlertContext,
-  type Evaluation,
-  type HandlerSettings,
-  mergeEvaluations,
-} from "./timeline.ts";
+import { call } from "../api/api.ts";
+import { type AlertContext, mergeEvaluations } from "./timeline.ts";
 
 export interface EventData extends Omit<AlertContext, "members" | "values"> {
   readonly alert: Alert;
   readonly details: string;
   /** All firing alerts, for counting how many a new silence would match. */
   readonly others: readonly Alert[];
-}
-
-interface State {
-  readonly message: string;
-  readonly details: string;
-  readonly time: string;
-  readonly duration: string;
-  readonly level: LevelName;
 }
 
 /** Removes the steps of `oncall` handlers, which only delegate to the handlers of people. */
@@ -44,23 +25,16 @@ export async function loadEvent(
   id: string,
   signal: AbortSignal,
 ): Promise<EventData> {
-  const path = `/alerts/topics/${encodePart(topic)}`;
   const [{ state }, list, trace, silences, health, handlers, { acks }] = await Promise.all([
-    get<{ readonly state: State }>(`${path}/events/${encodePart(id)}`, signal),
-    get<EventList>("/alerts/events?min-level=INFO&recovered=1d", signal),
-    get<{ readonly evaluations: readonly Evaluation[] }>(
-      `${path}/events/${encodePart(id)}/trace`,
-      signal,
-    ),
-    get<{ readonly silences: readonly Silence[] }>("/alerts/silences", signal),
-    get<{ readonly handlers: readonly HandlerHealth[] }>("/alerts/health", signal),
-    get<{ readonly handlers: readonly HandlerSettings[] }>(`${path}/handlers`, signal).catch(
+    call("GET /alerts/topics/:topic/events/:event", { params: { topic, event: id }, signal }),
+    call("GET /alerts/events", { query: { "min-level": "INFO", recovered: "1d" }, signal }),
+    call("GET /alerts/topics/:topic/events/:event/trace", { params: { topic, event: id }, signal }),
+    call("GET /alerts/silences", { signal }),
+    call("GET /alerts/health", { signal }),
+    call("GET /alerts/topics/:topic/handlers", { params: { topic }, signal }).catch(
       () => undefined,
     ),
-    get<{ readonly acks: readonly Acknowledgement[] }>(
-      `/alerts/acks?topic=${encodePart(topic)}&event=${encodePart(id)}`,
-      signal,
-    ),
+    call("GET /alerts/acks", { query: { topic, event: id }, signal }),
   ]);
   const others = list.events.filter(({ level }) => level !== "OK").map(alertOf);
   const listed = list.events.find((event) => event.topic === topic && event.id === id);
@@ -69,6 +43,8 @@ export async function loadEvent(
     id,
     ...state,
     tags: null,
+    task: "",
+    stuck: "",
     silence: "",
     changes: [],
     handlers: [],

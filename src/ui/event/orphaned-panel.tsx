@@ -1,7 +1,7 @@
 /** Explains why an alert is orphaned, and offers to resolve it. */
 
 import type { Alert } from "../alerts/alert.ts";
-import { post } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { escapeHidden } from "../components/name.tsx";
 
@@ -18,7 +18,9 @@ export function OrphanedPanel({ alert, user, refresh }: Props) {
   if (stuck === "") return null;
   const end = (): void => {
     const alerts = [{ topic, event: id }];
-    void runAction("Could not resolve the alert", () => post("/alerts/ends", { alerts, user }));
+    void runAction("Could not resolve the alert", () =>
+      call("POST /alerts/ends", { body: { alerts, user } }),
+    );
   };
   return (
     <section class="answer second" aria-labelledby="stuck-title">

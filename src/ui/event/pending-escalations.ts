@@ -1,9 +1,10 @@
 /** Formats pending escalations, and extends the timeline chart to include them. */
 
+import type { Handler } from "#api/handlers.ts";
+import type { PendingEscalation } from "#api/topics.ts";
 import { formatDue } from "../acks/ack-format.ts";
-import type { PendingEscalation } from "../api/responses.ts";
 import { durationMs, formatDuration } from "../components/format.ts";
-import type { HandlerSettings, TimeRange } from "./timeline.ts";
+import type { TimeRange } from "./timeline.ts";
 
 export interface Step extends PendingEscalation {
   readonly when: string;
@@ -13,7 +14,7 @@ export interface Step extends PendingEscalation {
 
 export function formatEscalations(
   next: readonly PendingEscalation[],
-  defined: readonly HandlerSettings[],
+  defined: readonly Handler[],
   now: number,
 ): readonly Step[] {
   return next.map((one) => {

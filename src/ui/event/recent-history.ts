@@ -1,8 +1,8 @@
 /** Loads the last 30 days of an alert's history, including the field values of its events. */
 
+import type { HistoryEvent } from "#api/history.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { encodePart, get } from "../api/api.ts";
-import type { Cluster, HistoryEvent, HistoryPage } from "../api/responses.ts";
+import { call, listHistory } from "../api/api.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
 import { evaluationKey } from "./timeline.ts";
 
@@ -28,18 +28,16 @@ export interface RecentHistory {
   readonly members: ReadonlyMap<string, string>;
 }
 
-const FIELDS = ["time", "level", "previousLevel", "task", "fields"];
+const FIELDS = ["time", "level", "previousLevel", "task", "fields"] as const;
 
 export async function loadRecentHistory(
   topic: string,
   id: string,
   signal: AbortSignal,
 ): Promise<RecentHistory> {
-  const fields = FIELDS.map((field) => `&fields=${field}`).join("");
-  const of = `topic=${encodePart(topic)}&id=${encodePart(id)}`;
   const [{ events }, cluster] = await Promise.all([
-    get<HistoryPage>(`/alerts/history?${of}&since=${DAYS}d&limit=1000${fields}`, signal),
-    get<Cluster>("/cluster", signal),
+    listHistory(FIELDS, { topic: [topic], id: [id], since: `${DAYS}d`, limit: 1000 }, signal),
+    call("GET /cluster", { signal }),
   ]);
   const to = Date.now();
   const from = to - DAYS * DAY_MS;
@@ -56,6 +54,7 @@ export async function loadRecentHistory(
 }
 
 type Change = Pick<HistoryEvent, "level" | "previousLevel">;
+type Entry = Pick<HistoryEvent, (typeof FIELDS)[number]>;
 
 /**
  * Returns the level before the first known change. If that change is an out-of-order point, its
@@ -67,11 +66,7 @@ export function levelBefore(first: Change, next: Change | undefined): Change["le
 }
 
 /** Converts events, newest first, to level intervals. */
-function runsOf(
-  events: readonly HistoryEvent[],
-  from: number,
-  to: number,
-): readonly LevelInterval[] {
+function runsOf(events: readonly Entry[], from: number, to: number): readonly LevelInterval[] {
   const runs = events.map(({ time, level }, i): LevelInterval => {
     const next = events[i - 1];
     return { level, from: Date.parse(time), to: next === undefined ? to : Date.parse(next.time) };
@@ -86,14 +81,14 @@ const ADDRESS = /^https?:\/\/[^\s]+$/i;
 const isAddress = (value: unknown): value is string =>
   typeof value === "string" && ADDRESS.test(value);
 
-function linksOf({ fields }: HistoryEvent): readonly Link[] {
+function linksOf({ fields }: Entry): readonly Link[] {
   return Object.entries(fields).flatMap(([name, url]) => (isAddress(url) ? [{ name, url }] : []));
 }
 
 /** Further fields are omitted. */
 const VALUES_MAX = 4;
 
-function valuesOf({ fields }: HistoryEvent): string {
+function valuesOf({ fields }: Entry): string {
   const shown = Object.entries(fields)
     .filter(([, value]) => !isAddress(value))
     .slice(0, VALUES_MAX)

@@ -1,7 +1,7 @@
 /** Creates or expires a silence from the alert details page. */
 
 import { useState } from "preact/hooks";
-import { type ApiError, remove } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
@@ -16,7 +16,9 @@ export function Silencing({ data, refresh }: { data: EventData; refresh: () => v
   const silence = silences.find(({ id }) => id === alert.silence);
   const [errorText, setErrorText] = useState("");
   const end = async (id: string): Promise<void> => {
-    await remove(`/alerts/silences/${id}`).catch((error: ApiError) => setErrorText(error.message));
+    await call("DELETE /alerts/silences/:id", { params: { id } }).catch((error: ApiError) =>
+      setErrorText(error.message),
+    );
     refresh();
   };
   if (silence !== undefined) {

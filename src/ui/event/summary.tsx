@@ -3,10 +3,10 @@
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { receiverName } from "#alert/receiver-name.ts";
+import type { PendingEscalation } from "#api/topics.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { formatDue } from "../acks/ack-format.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import type { PendingEscalation } from "../api/responses.ts";
 import { formatDuration, pluralize } from "../components/format.ts";
 import { Command, LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
 import { LevelTimeline } from "../components/level-timeline.tsx";

@@ -1,45 +1,15 @@
 /** Builds the timeline of an alert from its trace. */
 
-import { ANOTHER_OWNER, SENT_ELSEWHERE, SILENCE_PREFIX, SUPERSEDED } from "#alert/trace-reasons.ts";
+import type { LevelName } from "#alert/level.ts";
+import { decodeReason, reasonCode } from "#alert/trace-reasons.ts";
+import type { Ack } from "#api/acks.ts";
+import type { Handler, HandlerHealth } from "#api/handlers.ts";
+import type { Silence } from "#api/silences.ts";
+import type { Evaluation, PendingEscalation, TraceStep } from "#api/topics.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import type {
-  Acknowledgement,
-  HandlerHealth,
-  LevelName,
-  PendingEscalation,
-  Silence,
-} from "../api/responses.ts";
 import { formatTime } from "../components/format.ts";
 import type { StatusIconName } from "../components/level-icon.tsx";
 import { withoutRepeats } from "./repeats.ts";
-
-export interface TraceStep {
-  readonly stage: string;
-  /** Empty if the step applies to all handlers. */
-  readonly handler: string;
-  readonly verdict: "passed" | "stopped" | "sent" | "failed";
-  readonly reason: string;
-  readonly at: string;
-  /** The member that performed the step, if it was another one. */
-  readonly member?: string;
-}
-
-export interface Evaluation {
-  readonly time: string;
-  readonly level: LevelName;
-  readonly previousLevel: LevelName;
-  readonly steps: readonly TraceStep[];
-}
-
-export interface HandlerSettings {
-  readonly id: string;
-  readonly kind: string;
-  readonly match: string;
-  /** The escalation delay. */
-  readonly after?: string;
-  /** The repeat interval. */
-  readonly repeat?: string;
-}
 
 export interface AlertContext {
   /** Oldest first. */
@@ -47,9 +17,9 @@ export interface AlertContext {
   readonly silences: readonly Silence[];
   /** The health of the topic's handlers. */
   readonly health: readonly HandlerHealth[];
-  readonly defined: readonly HandlerSettings[];
+  readonly defined: readonly Handler[];
   /** The current or last acknowledgement of this occurrence of the alert. */
-  readonly ack: Acknowledgement | undefined;
+  readonly ack: Ack | undefined;
   /** Pending escalations. */
   readonly next: readonly PendingEscalation[];
   /** API addresses by member ID. */
@@ -113,7 +83,7 @@ export function entriesOf(known: AlertContext): readonly TimelineEntry[] {
 }
 
 /** Returns the entries for the acknowledgement, its notes, and any reassignment. */
-function ackLines(ack: Acknowledgement | undefined): readonly TimelineEntry[] {
+function ackLines(ack: Ack | undefined): readonly TimelineEntry[] {
   if (ack === undefined) return [];
   const { user, since, until, comment, asked, ended } = ack;
   const at = Date.parse(since);
@@ -160,7 +130,7 @@ function isSettled(step: TraceStep, steps: readonly TraceStep[]): boolean {
 const isSent = ({ verdict }: TraceStep): boolean => verdict === "sent" || verdict === "failed";
 
 const isElsewhere = ({ stage, reason }: TraceStep): boolean =>
-  stage === "own" && reason.startsWith(ANOTHER_OWNER);
+  stage === "own" && ["other-owner", "sent-elsewhere"].includes(reasonCode(reason) ?? "");
 
 /** The trace stage at which a handler waits for its escalation delay. */
 const ESCALATION_STAGE = "answer";
@@ -213,7 +183,7 @@ export function entryOf(step: TraceStep, known: AlertContext): StepLine {
   if (verdict === "failed") {
     const [what, more] = formatFailure(reason);
     // A superseded notification is not a failure.
-    const icon = reason.startsWith(SUPERSEDED) ? "held" : "refused";
+    const icon = reasonCode(reason) === "superseded" ? "held" : "refused";
     return line(icon, what, by === "" ? more : `${more} Attempted by ${by}.`);
   }
   if (verdict === "passed" && handler === "") return line("moved", "Note.", reason);
@@ -223,41 +193,35 @@ export function entryOf(step: TraceStep, known: AlertContext): StepLine {
     return line("held", "did not match.", formatMismatch(handler, reason, known));
   if (stage === "inhibit")
     return line("held", handler === "" ? "Inhibited." : "inhibited.", `${capitalize(reason)}.`);
-  if (isElsewhere(step) && reason === SENT_ELSEWHERE)
+  if (isElsewhere(step) && reasonCode(reason) === "sent-elsewhere")
     return line("told", "notified.", "Sent by another member.");
   return isElsewhere(step)
     ? line("moved", "handled by another member.", `${capitalize(reason)}.`)
     : line("held", handler === "" ? "Not notified." : "not notified.", `${capitalize(reason)}.`);
 }
 
-/** The server's error for a handler whose configuration section is disabled. */
-export const SERVICE_DISABLED = "service is not enabled";
-
-/**
- * Formats the reason of a failed step. `failed: …` carries the receiver's error, and the other
- * prefixes say why the notification left the queue.
- */
+/** Formats the reason of a failed step. */
 export function formatFailure(reason: string): readonly [what: string, more: string] {
-  const [, why = "", words = ""] = /^(\w+)(?:: (.*))?$/s.exec(reason) ?? [];
-  const said = words === "" ? "" : `Last error: “${words}”.`;
-  switch (why) {
+  const { code, detail } = decodeReason(reason);
+  const lastError = detail === "" ? "" : `Last error: “${detail}”.`;
+  switch (code) {
+    case "service-disabled":
+      return [
+        "not notified.",
+        "The service is disabled. The notification will be sent when it is enabled.",
+      ];
     case "failed":
-      if (words === SERVICE_DISABLED)
-        return [
-          "not notified.",
-          "The service is disabled. The notification will be sent when it is enabled.",
-        ];
       return [
         "failed.",
-        words === "" ? "" : `“${words}”. Retrying until the receiver accepts the notification.`,
+        detail === "" ? "" : `“${detail}”. Retrying until the receiver accepts the notification.`,
       ];
     case "expired":
-      return ["expired.", `The notification could not be sent in time. ${said}`.trim()];
+      return ["expired.", `The notification could not be sent in time. ${lastError}`.trim()];
     case "superseded":
       return ["not notified.", "Superseded by a newer event."];
     case "dropped":
-      return ["dropped.", `The handler's queue is full. ${said}`.trim()];
-    case "passedOn":
+      return ["dropped.", `The handler's queue is full. ${lastError}`.trim()];
+    case "passed-on":
       return ["handled by another member.", ""];
     default:
       return ["not notified.", `${capitalize(reason)}.`];
@@ -273,8 +237,8 @@ function waitingFor(handler: string, { health }: AlertContext): string {
 }
 
 export function formatSilence(reason: string, { silences }: AlertContext): string {
-  if (!reason.startsWith(SILENCE_PREFIX)) return `${capitalize(reason)}.`;
-  const id = reason.slice(SILENCE_PREFIX.length);
+  const { code, detail: id } = decodeReason(reason);
+  if (code !== "silenced") return `${capitalize(reason)}.`;
   const silence = silences.find((one) => one.id === id);
   if (silence === undefined) return "A silence matched this alert.";
   const { author, comment, ends } = silence;
@@ -285,7 +249,7 @@ export function formatSilence(reason: string, { silences }: AlertContext): strin
 
 function formatMismatch(handler: string, reason: string, { defined }: AlertContext): string {
   const match = defined.find(({ id }) => id === handler)?.match ?? "";
-  if (reason !== "the match expression is false") return `The match expression failed: ${reason}.`;
+  if (reasonCode(reason) !== "match-false") return `The match expression failed: ${reason}.`;
   return match === ""
     ? "The match expression is false."
     : `The match expression is false: ${match}`;

@@ -1,20 +1,14 @@
 /** Charts the values that an alert's task evaluated, with its thresholds. Loaded on demand. */
 
+import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
 import type { LevelThreshold } from "#tasks/threshold-rules/rule.ts";
 import type { Alert } from "../alerts/alert.ts";
-import { encodePart, get, post } from "../api/api.ts";
-import type { BacktestAlert, BacktestReport, ScriptVars, Series } from "../editor/responses.ts";
+import { call } from "../api/api.ts";
 
 export interface Values {
   readonly field: string;
   readonly levels: readonly LevelThreshold[];
-  readonly series: Pick<Series, "times" | "values">;
-}
-
-interface TaskScript {
-  readonly script: string;
-  readonly vars: ScriptVars;
-  readonly dbrps: readonly { readonly db: string; readonly rp: string }[];
+  readonly series: Pick<BacktestSeries, "times" | "values">;
 }
 
 /** Longer ranges would take too long to query interactively. */
@@ -26,14 +20,16 @@ export async function loadValues(
   alert: Alert,
   { from, to }: { readonly from: number; readonly to: number },
 ): Promise<Values | undefined> {
-  const { script, vars, dbrps } = await get<TaskScript>(`/tasks/${encodePart(task)}`);
-  const report = await post<BacktestReport>("/backtests", {
-    id: task,
-    script,
-    vars,
-    dbrps,
-    start: new Date(Math.max(from, to - LENGTH_MAX_MS)).toISOString(),
-    stop: new Date(to).toISOString(),
+  const { script, vars, dbrps } = await call("GET /tasks/:id", { params: { id: task } });
+  const report = await call("POST /backtests", {
+    body: {
+      id: task,
+      script,
+      vars,
+      dbrps,
+      start: new Date(Math.max(from, to - LENGTH_MAX_MS)).toISOString(),
+      stop: new Date(to).toISOString(),
+    },
   });
   const isOf = ({ topic, events }: BacktestAlert): boolean =>
     topic === alert.topic || events.some(({ id }) => id === alert.id);
@@ -44,10 +40,10 @@ export async function loadValues(
 }
 
 /** Finds the series that raised the alert, falling back to one with matching tags. */
-function seriesOf({ events, series }: BacktestAlert, alert: Alert): Series | undefined {
+function seriesOf({ events, series }: BacktestAlert, alert: Alert): BacktestSeries | undefined {
   const group = events.find(({ id }) => id === alert.id)?.group;
   const tags = alert.tags ?? {};
-  const hasTags = (one: Series): boolean =>
+  const hasTags = (one: BacktestSeries): boolean =>
     Object.entries(one.tags).every(([key, value]) => tags[key] === value);
   return series.find((one) => one.group === group) ?? series.find(hasTags);
 }

@@ -29,13 +29,18 @@ export function definitionOf(
     }
   }
   const { topic, id, match = "", group, keep } = draft;
-  const steps = { after: stepOf(draft.after), repeat: stepOf(draft.repeat) };
-  return { topic, id, kind: draft.kind, match, options, group, keep, ...steps };
-}
-
-function stepOf(typed: string | undefined): string | undefined {
-  const text = typed?.trim() ?? "";
-  return text === "" ? undefined : text;
+  const [after, repeat] = [draft.after?.trim(), draft.repeat?.trim()];
+  return {
+    topic,
+    id,
+    kind: draft.kind,
+    match,
+    options,
+    ...(group && { group }),
+    ...(keep && { keep }),
+    ...(after && { after }),
+    ...(repeat && { repeat }),
+  };
 }
 
 /** Options that identify a handler's destination, in order of preference. */

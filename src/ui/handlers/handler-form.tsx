@@ -1,7 +1,7 @@
 /** The form that creates or edits a handler. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, encodePart, post, put } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { type Definition, handlerCommand } from "../components/commands.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { escapeHidden } from "../components/name.tsx";
@@ -35,10 +35,10 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     if ("errorText" in definition) return setErrorText(definition.errorText);
-    const path = `/alerts/topics/${encodePart(definition.topic)}/handlers`;
+    const params = { topic: definition.topic, id: from.id };
     try {
-      if (isNew) await post(path, definition);
-      else await put(`${path}/${encodePart(from.id)}`, definition);
+      if (isNew) await call("POST /alerts/topics/:topic/handlers", { params, body: definition });
+      else await call("PUT /alerts/topics/:topic/handlers/:id", { params, body: definition });
       onDone(event.submitter?.getAttribute("name") === "test" ? definition : undefined);
     } catch (error) {
       setErrorText((error as ApiError).message);

@@ -1,11 +1,11 @@
 /** The Handlers page: the health and queue of each handler, and test notifications. */
 
 import { useEffect, useState } from "preact/hooks";
+import type { HandlerHealth } from "#api/handlers.ts";
 import { redactValue } from "#lib/http/redact-url.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import { type ApiError, encodePart, get, post, remove } from "../api/api.ts";
+import { type ApiError, call, listHistory } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import type { HandlerHealth } from "../api/responses.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import type { Definition } from "../components/commands.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -47,9 +47,9 @@ interface Loaded {
 
 async function load(signal: AbortSignal): Promise<Loaded> {
   const [{ handlers }, { topics }, known] = await Promise.all([
-    get<{ readonly handlers: readonly HandlerHealth[] }>("/alerts/health", signal),
-    get<{ readonly topics: readonly { readonly id: string }[] }>("/alerts/topics", signal),
-    get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers", signal),
+    call("GET /alerts/health", { signal }),
+    call("GET /alerts/topics", { signal }),
+    call("GET /alerts/handlers", { signal }),
   ]);
   const handled = new Set(handlers.flatMap(({ topic, shownIn = topic }) => [topic, shownIn]));
 
@@ -69,7 +69,8 @@ function useRows(handlers: readonly HandlerHealth[] = []): readonly HandlerHealt
   const unused = handlers.filter(({ health }) => health === "unused");
   const { data: senders = new Set<string>() } = usePolled(
     `past sends ${unused.length > 0}`,
-    (signal) => findPastSenders(unused, (path) => get(path, signal)),
+    (signal) =>
+      findPastSenders(unused, (query) => listHistory(["topic", "handlers"], query, signal)),
     PAST_SENDS_MS,
   );
   const rank = ({ health }: HandlerHealth): number => ORDER.indexOf(health);
@@ -145,7 +146,9 @@ export function HandlersPage({ route: { query } }: { route: Route }) {
             defined={defined.get(handlerKey(one.topic, one.handler))}
             onDelete={() =>
               runAction(`Could not delete ${one.handler}`, () =>
-                remove(pathOf(one.topic, one.handler)),
+                call("DELETE /alerts/topics/:topic/handlers/:id", {
+                  params: { topic: one.topic, id: one.handler },
+                }),
               )
             }
           />
@@ -179,9 +182,6 @@ function proposed(rota: string | null): Pick<Definition, "kind" | "options"> {
   return { kind: "oncall", options: { rota, next: "15m" } };
 }
 
-const pathOf = (topic: string, handler: string): string =>
-  `/alerts/topics/${encodePart(topic)}/handlers/${encodePart(handler)}`;
-
 interface LineProps {
   readonly one: HandlerHealth;
   readonly defined: Definition | undefined;
@@ -203,10 +203,7 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
     setTestResult({ icon: "waiting", text: "Sending test…" });
     try {
       const body = { topic, handler };
-      const { success, message } = await post<{ success: boolean; message: string }>(
-        "/alerts/tests",
-        body,
-      );
+      const { success, message } = await call("POST /alerts/tests", { body });
       setTestResult(
         success
           ? { icon: "told", text: "Test notification sent." }
@@ -283,17 +280,6 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
   );
 }
 
-interface QueueResponse {
-  readonly kind: string;
-  readonly sent: number;
-  readonly failed: number;
-  readonly retried: number;
-  readonly expired: number;
-  readonly dropped: number;
-  readonly stopped: { readonly matchFalse: number; readonly silenced: number };
-  readonly perSecond: number | null;
-}
-
 interface QueueProps {
   readonly topic: string;
   readonly handler: string;
@@ -301,10 +287,13 @@ interface QueueProps {
 }
 
 function Queue({ topic, handler, defined }: QueueProps) {
-  const path = `${pathOf(topic, handler)}/queue`;
   const { data: queue, loadError } = usePolled(
-    path,
-    (signal) => get<QueueResponse>(path, signal),
+    `queue ${handlerKey(topic, handler)}`,
+    (signal) =>
+      call("GET /alerts/topics/:topic/handlers/:handler/queue", {
+        params: { topic, handler },
+        signal,
+      }),
     EVERY_MS,
   );
   if (queue === undefined)

@@ -1,14 +1,10 @@
 /** The kinds of handler and their options. */
 
-import { get } from "../api/api.ts";
+import type { HandlerKind } from "#api/handlers.ts";
+import { call } from "../api/api.ts";
 import { load as loadConfig } from "../config/section.ts";
 
-export interface Option {
-  readonly name: string;
-  /** The type as the API names it, such as `text`, `duration` or `list of texts`. */
-  readonly takes: string;
-  readonly doc: string;
-}
+export type Option = HandlerKind["options"][number];
 
 const TYPE_LABELS: Readonly<Record<string, string>> = {
   text: "string",
@@ -20,17 +16,14 @@ const TYPE_LABELS: Readonly<Record<string, string>> = {
 
 export const typeLabel = (takes: string): string => TYPE_LABELS[takes] ?? takes;
 
-export interface Kind {
-  readonly name: string;
-  readonly doc: string;
-  readonly options: readonly Option[];
+export interface Kind extends HandlerKind {
   /** The service is disabled in the configuration, so notifications are queued. */
   readonly isOff: boolean;
 }
 
 export async function loadKinds(): Promise<readonly Kind[]> {
   const [{ kinds }, sections] = await Promise.all([
-    get<{ readonly kinds: readonly Omit<Kind, "isOff">[] }>("/alerts/kinds"),
+    call("GET /alerts/kinds"),
     // Users can define handlers without having permission to read the configuration.
     loadConfig().catch(() => []),
   ]);

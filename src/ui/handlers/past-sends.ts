@@ -3,7 +3,9 @@
  * counters start at zero, so after a restart it reports every handler as `unused`.
  */
 
-import type { HandlerHealth, HistoryEvent } from "../api/responses.ts";
+import type { RequestQuery } from "#api/endpoints.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
+import type { HistoryEvent } from "#api/history.ts";
 
 /** The maximum number of topics per request, which bounds the length of the URL. */
 const BATCH_SIZE = 50;
@@ -21,7 +23,7 @@ export const handlerKey = (topic: string, handler: string): string =>
 /** Returns the `handlerKey` of each of the handlers that has sent a notification. */
 export async function findPastSenders(
   handlers: readonly HandlerHealth[],
-  load: (path: string) => Promise<SendsPage>,
+  load: (query: RequestQuery<"GET /alerts/history">) => Promise<SendsPage>,
 ): Promise<ReadonlySet<string>> {
   const senders = new Set<string>();
   const byTopic = [...Map.groupBy(handlers, ({ topic }) => topic)];
@@ -29,10 +31,11 @@ export async function findPastSenders(
     let remaining = byTopic.slice(start, start + BATCH_SIZE);
     let after = "";
     for (let page = 0; page < PAGES_MAX && remaining.length > 0; page++) {
-      const topics = remaining.map(([topic]) => `&topic=${encodeURIComponent(topic)}`).join("");
-      const { events, next } = await load(
-        `/alerts/history?limit=1000&fields=topic&fields=handlers&after=${after}${topics}`,
-      );
+      const { events, next } = await load({
+        topic: remaining.map(([topic]) => topic),
+        limit: 1000,
+        after,
+      });
       for (const key of events.flatMap(sendersOf)) senders.add(key);
       if (next === "") break;
       after = next;

@@ -1,7 +1,7 @@
 /** Merges the per-person handlers of a rota into one row, which shows their worst health. */
 
 import { isOfRota, receiverName } from "#alert/receiver-name.ts";
-import type { HandlerHealth } from "../api/responses.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
 
 /** `handlers` must be sorted with the worst health first. */
 export function mergeRotaHandlers(handlers: readonly HandlerHealth[]): readonly HandlerHealth[] {

@@ -1,6 +1,7 @@
 /** Loads, saves and tests the configuration of a notification service. */
 
-import { encodePart, post } from "../api/api.ts";
+import type { ResponseBody } from "#api/endpoints.ts";
+import { call } from "../api/api.ts";
 import { type ConfigElement, load } from "../config/section.ts";
 import { readOption } from "./kinds.ts";
 
@@ -43,10 +44,7 @@ function takesOf(value: unknown): Setting["takes"] {
   return typeof value === "number" ? "number" : "value";
 }
 
-export interface MemberFailure {
-  readonly member: string;
-  readonly error: string;
-}
+export type MemberFailure = NonNullable<ResponseBody<"POST /config/:section">>["failed"][number];
 
 /**
  * Saves and enables the service on all members, and returns the members on which that failed.
@@ -60,18 +58,19 @@ export async function saveService(
     option,
     takes === "text" ? text : (readOption(takes, text) ?? null),
   ]);
-  const { failed } = await post<{ readonly failed: readonly MemberFailure[] }>(
-    `/config/${encodePart(section)}/${encodePart(name)}?everywhere=true`,
-    { set: { ...Object.fromEntries(changed), enabled: true } },
-  );
-  return failed;
+  const response = await call("POST /config/:section/:element", {
+    params: { section, element: name },
+    query: { everywhere: true },
+    body: { set: { ...Object.fromEntries(changed), enabled: true } },
+  });
+  return response?.failed ?? [];
 }
 
 /** Sends a test from this member. Returns the error, or an empty string on success. */
 export async function testService(name: string): Promise<string> {
-  const { success, message } = await post<{ readonly success: boolean; readonly message: string }>(
-    `/service-tests/${encodePart(name)}`,
-    {},
-  );
+  const { success, message } = await call("POST /service-tests/:name", {
+    params: { name },
+    body: {},
+  });
   return success ? "" : message || "no error message";
 }

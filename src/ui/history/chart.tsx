@@ -1,7 +1,7 @@
 /** A bar chart of the alerts that fired over time, by highest level, with the marks. */
 
+import type { HistorySummary, Mark } from "#api/history.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-import type { HistoryMark, HistorySummary } from "../api/responses.ts";
 import { durationMs, formatTime, pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 
@@ -18,7 +18,7 @@ const LAST_ON_PHONE = 0.82;
 
 interface Props {
   readonly summary: HistorySummary;
-  readonly marks: readonly HistoryMark[];
+  readonly marks: readonly Mark[];
 }
 
 export function Chart({ summary, marks }: Props) {

@@ -2,19 +2,19 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { receiverNames } from "#alert/receiver-name.ts";
+import type { HistoryEvent, Mark } from "#api/history.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import { type ApiError, get } from "../api/api.ts";
-import type { HistoryEvent, HistoryMark, HistoryPage } from "../api/responses.ts";
+import { type ApiError, listHistory } from "../api/api.ts";
 import { LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name, truncateName } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
+import type { HistoryQuery } from "./query.ts";
 
 const PAGE = 50;
 
 interface Props {
-  /** The query string that selects the events. */
-  readonly query: string;
-  readonly marks: readonly HistoryMark[];
+  readonly query: HistoryQuery;
+  readonly marks: readonly Mark[];
   /** The list is reloaded whenever this value changes. */
   readonly round: number;
 }
@@ -35,9 +35,11 @@ export function HistoryEvents({ query, marks, round }: Props) {
       let next = "";
       // Reload the earlier pages too, because they may have changed.
       for (let page = 0; page <= more; page++) {
-        const response = await get<HistoryPage>(
-          `/alerts/history?${query}&limit=${PAGE}&after=${next}`,
-        );
+        const response = await listHistory<keyof HistoryEvent>([], {
+          ...query,
+          limit: PAGE,
+          after: next,
+        });
         events.push(...response.events);
         next = response.next;
         if (next === "") break;
@@ -51,7 +53,7 @@ export function HistoryEvents({ query, marks, round }: Props) {
     return () => {
       isOver = true;
     };
-  }, [query, more, round]);
+  }, [JSON.stringify(query), more, round]);
   const first = found.next === "" ? 0 : Date.parse(found.events.at(-1)?.time ?? "");
   const rows = [
     ...found.events.map((event) => ({ at: Date.parse(event.time), event, mark: undefined })),

@@ -1,10 +1,10 @@
 /** The History page: alerts over time, the noisiest alerts and tasks, and marks. */
 
 import { useEffect } from "preact/hooks";
+import type { HistorySummary, Mark, NoiseStats } from "#api/history.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import { get } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import type { HistoryMark, HistorySummary, NoiseStats, Session } from "../api/responses.ts";
 import { durationMs, formatDuration, pluralize } from "../components/format.ts";
 import { Command, LevelIcon } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
@@ -15,6 +15,7 @@ import { Chart } from "./chart.tsx";
 import { HistoryEvents } from "./event-list.tsx";
 import { HistoryFilterBar } from "./filter-bar.tsx";
 import { MarkList } from "./marks.tsx";
+import type { HistoryQuery } from "./query.ts";
 import { buildQuery, type Span, spanOf, stepOf } from "./query.ts";
 
 /** Summaries are expensive to compute and change slowly. */
@@ -25,22 +26,18 @@ const SHOWN = 8;
 
 interface Loaded {
   readonly summary: HistorySummary;
-  readonly marks: readonly HistoryMark[];
+  readonly marks: readonly Mark[];
   readonly isKnown: boolean;
-  /** The query string of the summary. */
-  readonly query: string;
+  readonly query: HistoryQuery;
 }
 
 async function load(span: Span, filter: string, signal: AbortSignal): Promise<Loaded> {
   const now = Date.now();
   const query = buildQuery(span, filter, now);
   const [summary, { marks }, session] = await Promise.all([
-    get<HistorySummary>(`/alerts/history/summary?${query}&step=${stepOf(span, now)}`, signal),
-    get<{ readonly marks: readonly HistoryMark[] }>(
-      `/alerts/marks?${buildQuery(span, "", now)}`,
-      signal,
-    ),
-    get<Session>("/sessions", signal),
+    call("GET /alerts/history/summary", { query: { ...query, step: stepOf(span, now) }, signal }),
+    call("GET /alerts/marks", { query: { since: query.since, until: query.until }, signal }),
+    call("GET /sessions", { signal }),
   ]);
   return { summary, marks, isKnown: session.authentication, query };
 }

@@ -1,9 +1,9 @@
 /** Lists, creates and removes marks. */
 
 import { useRef, useState } from "preact/hooks";
+import type { Mark } from "#api/history.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, post, remove } from "../api/api.ts";
-import type { HistoryMark } from "../api/responses.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { formatTimeField } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
@@ -14,7 +14,7 @@ import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 const AUTHOR_KEY = "kapacitor-author";
 
 interface Props {
-  readonly marks: readonly HistoryMark[];
+  readonly marks: readonly Mark[];
   /** Authentication is enabled, so the server sets the author. */
   readonly isKnown: boolean;
   readonly refresh: () => void;
@@ -23,9 +23,9 @@ interface Props {
 export function MarkList({ marks, isKnown, refresh }: Props) {
   const [isCreating, setCreating] = useState(false);
   const [errorText, setErrorText] = useState("");
-  const end = async ({ id }: HistoryMark): Promise<void> => {
+  const end = async ({ id }: Mark): Promise<void> => {
     try {
-      await remove(`/alerts/marks/${id}`);
+      await call("DELETE /alerts/marks/:id", { params: { id } });
       setErrorText("");
     } catch (error) {
       setErrorText(`Could not remove the mark: ${(error as ApiError).message}`);
@@ -105,7 +105,7 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
     event.preventDefault();
     try {
       const user = author.trim();
-      await post("/alerts/marks", { text, time: new Date(at).toISOString(), user });
+      await call("POST /alerts/marks", { body: { text, time: new Date(at).toISOString(), user } });
       if (!isKnown) localStorage.setItem(AUTHOR_KEY, user);
       onDone();
     } catch (error) {

@@ -1,5 +1,7 @@
 /** Converts the time range and filter of the History page to an API query. */
 
+import type { RequestQuery } from "#api/endpoints.ts";
+import type { Matcher } from "#api/silences.ts";
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import {
@@ -8,8 +10,7 @@ import {
   splitTerms,
   unquote,
 } from "../alerts/filter/matcher.ts";
-import { ApiError, encodePart } from "../api/api.ts";
-import type { Matcher } from "../api/responses.ts";
+import { ApiError } from "../api/api.ts";
 
 export interface Span {
   /** The value of the `days` parameter. */
@@ -78,13 +79,18 @@ const STEPS = [
 /** The maximum number of bars in the chart. */
 const BARS_MAX = 200;
 
-/** Builds the query string that the event list and the summary share. */
-export function buildQuery(span: Span, filter: string, now: number): string {
+export type HistoryQuery = RequestQuery<"GET /alerts/history">;
+
+/** Builds the query that the event list and the summary share. */
+export function buildQuery(span: Span, filter: string, now: number): HistoryQuery {
   const from = span.from(now);
   const to = span.to?.(now);
   const iso = (at: number): string => new Date(at).toISOString();
-  const until = to === undefined ? "" : `&until=${iso(to)}`;
-  return `since=${iso(from)}${until}${filterParams(filter)}`;
+  return {
+    since: iso(from),
+    ...(to === undefined ? {} : { until: iso(to) }),
+    ...filterParams(filter),
+  };
 }
 
 /** Returns the bucket size of the chart. */
@@ -99,28 +105,31 @@ const LEVELS: readonly string[] = ["OK", "INFO", "WARNING", "CRITICAL"];
  * Translates a filter such as `topic=disk host=~db.* critical text` to query parameters. Throws an
  * `ApiError` for a matcher that the history API cannot evaluate.
  */
-function filterParams(filter: string): string {
+function filterParams(filter: string): HistoryQuery {
   const conditions: string[] = [];
-  const params = splitTerms(filter).map((term) => {
+  const params: Record<"topic" | "id" | "level" | "text", string[]> = {
+    topic: [],
+    id: [],
+    level: [],
+    text: [],
+  };
+  for (const term of splitTerms(filter)) {
     const matcher = parseFilterMatcher(term);
-    if (matcher === undefined) return textParam(unquote(term));
-    const { name, value, isRegex, isEqual } = matcher;
+    const value = matcher?.value ?? unquote(term);
     // Ignore an incomplete term.
-    if (value === "") return "";
+    if (value === "") continue;
+    if (matcher === undefined) {
+      params[LEVELS.includes(value.toUpperCase()) ? "level" : "text"].push(value);
+      continue;
+    }
+    const { name, isRegex, isEqual } = matcher;
     const isId = name === "topic" || name === "id";
-    if ((isId || name === "level") && isEqual && !isRegex) return `&${name}=${encodePart(value)}`;
-    if (isId)
+    if ((isId || name === "level") && isEqual && !isRegex) params[name].push(value);
+    else if (isId)
       throw new ApiError(400, `Invalid filter ${term}: the history supports only ${name}=VALUE.`);
-    conditions.push(name === "level" ? levelCondition(matcher) : tagCondition(matcher));
-    return "";
-  });
-  const match = conditions.length === 0 ? "" : `&match=${encodePart(conditions.join(" AND "))}`;
-  return params.join("") + match;
-}
-
-function textParam(text: string): string {
-  if (text === "") return "";
-  return LEVELS.includes(text.toUpperCase()) ? `&level=${text}` : `&text=${encodePart(text)}`;
+    else conditions.push(name === "level" ? levelCondition(matcher) : tagCondition(matcher));
+  }
+  return conditions.length === 0 ? params : { ...params, match: conditions.join(" AND ") };
 }
 
 function levelCondition(matcher: Matcher): string {

@@ -1,6 +1,6 @@
 /** Tracks critical alerts for the document title and for announcements. */
 
-import type { EventList } from "../api/responses.ts";
+import type { EventList } from "#api/topics.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 

@@ -2,9 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
-import { get, remove } from "../api/api.ts";
+import type { Cluster } from "#api/cluster.ts";
+import type { Session } from "#api/users.ts";
+import { call } from "../api/api.ts";
 import { clearResponseCache, useConnectionState, usePolled } from "../api/polled.ts";
-import type { Cluster, Session } from "../api/responses.ts";
 import { formatZone, pluralize } from "../components/format.ts";
 import { linkTo } from "../components/route.ts";
 import { useShortcuts } from "../components/shortcuts.ts";
@@ -114,7 +115,7 @@ export function Layout({ page, user, onSignOut, children }: Props) {
   const help = useRef<HTMLDialogElement>(null);
   const reach = useConnectionState();
   const news = useCriticalAlerts();
-  const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), EVERY_MS);
+  const cluster = usePolled("cluster", (signal) => call("GET /cluster", { signal }), EVERY_MS);
   useShortcuts({ "?": () => help.current?.showModal() });
   const [manual, title] = MANUAL_PAGES[page] ?? ["web-ui.md", "Web UI"];
   const keys = [...(KEYS[page] ?? []), ["?", "Show this help"] as const];
@@ -252,7 +253,7 @@ function Members({ cluster }: { cluster: Cluster }) {
 
 function UserMenu({ user, onSignOut }: { user: Session; onSignOut: () => void }) {
   const leave = async (): Promise<void> => {
-    await remove("/sessions");
+    await call("DELETE /sessions");
     clearResponseCache();
     onSignOut();
   };

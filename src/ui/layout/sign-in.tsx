@@ -1,7 +1,7 @@
 /** The sign-in page. The password is sent once and exchanged for an HttpOnly session cookie. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, post, setConnectionState } from "../api/api.ts";
+import { type ApiError, call, setConnectionState } from "../api/api.ts";
 import { setTitle } from "../components/title.ts";
 
 interface Props {
@@ -22,7 +22,7 @@ export function SignIn({ isExpired, onDone }: Props) {
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      await post("/sessions", { name, password });
+      await call("POST /sessions", { body: { name, password } });
       setConnectionState("there");
       onDone();
     } catch (error) {

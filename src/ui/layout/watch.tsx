@@ -4,9 +4,8 @@
  */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { get, warn, warning } from "../api/api.ts";
+import { call, warn, warning } from "../api/api.ts";
 import { staleMs, usePolled } from "../api/polled.ts";
-import type { EventList } from "../api/responses.ts";
 import { formatDuration } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
@@ -22,7 +21,7 @@ const SHOWN_MAX = 3;
 export function useCriticalAlerts(): string {
   const { data } = usePolled(
     "critical",
-    (signal) => get<EventList>("/alerts/events?min-level=CRITICAL", signal),
+    (signal) => call("GET /alerts/events", { query: { "min-level": "CRITICAL" }, signal }),
     EVERY_MS,
     true,
   );

@@ -4,6 +4,7 @@
  */
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import { pathOf } from "#api/client.ts";
 import { type ApiError, streamLines } from "../api/api.ts";
 import { LINES_MAX, type LogLine, newest, readLine } from "./log-line.ts";
 
@@ -33,7 +34,7 @@ export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
   const count = useRef(0);
   const [shown, setShown] = useState<readonly LogLine[]>([]);
   const [arrived, setArrived] = useState(0);
-  const [loadError, setRefusal] = useState<ApiError>();
+  const [loadError, setLoadError] = useState<ApiError>();
 
   useEffect(() => {
     const session = new AbortController();
@@ -53,17 +54,18 @@ export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
       if (line === undefined || known.has(keyOf(line))) return;
       count.current++;
       fresh.push(line);
-      setRefusal(undefined);
+      setLoadError(undefined);
       // Timers are throttled in a hidden tab, so also flush by size.
       if (fresh.length >= LINES_MAX) flush();
       else timer ??= setTimeout(flush, SHOW_MS);
     };
-    const path = `/logs/live?last=${LINES_MAX}&lvl=${withDebug ? "debug" : "info"}%2B`;
+    const query = { last: String(LINES_MAX), lvl: withDebug ? "debug+" : "info+" };
+    const path = pathOf("GET /logs/live", { query });
     const run = async (): Promise<void> => {
       while (!session.signal.aborted) {
         known = new Set(kept.current.map(keyOf));
         await streamLines(path, session.signal, onLine).catch((error: unknown) => {
-          if (!session.signal.aborted) setRefusal(error as ApiError);
+          if (!session.signal.aborted) setLoadError(error as ApiError);
         });
         await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));
       }

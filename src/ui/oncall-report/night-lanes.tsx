@@ -1,9 +1,9 @@
 /** Charts a night with one lane per person. A block lasts from a page until its acknowledgement. */
 
+import type { NightAlert } from "#api/oncall-report.ts";
 import { formatDuration, formatTime } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import type { Span } from "./ranges.ts";
-import type { NightAlert } from "./responses.ts";
 
 const MARK_MS = 2 * 3_600_000;
 

@@ -1,13 +1,12 @@
 /** Lists the rules that page people at night, each with a suggested change. */
 
-import { encodePart, get } from "../api/api.ts";
+import type { NoisyRule, RuleChange } from "#api/oncall-report.ts";
+import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { formatTime, pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { keepDraft } from "../editor/drafts.ts";
-import type { SavedTask } from "../editor/editing.ts";
-import type { NoisyRule, RuleChange } from "./responses.ts";
 
 /** With more alerts than this, the ticks are scaled down. */
 const TICKS_MAX = 100;
@@ -83,7 +82,10 @@ function Spared({ change: { leaves, of, words }, why }: { change: RuleChange; wh
 
 /** Opens the change as an unsaved draft in the editor, where it is backtested. */
 async function openWith(id: string, edit: RuleChange["edit"]): Promise<void> {
-  const opened = await get<SavedTask>(`/tasks/${encodePart(id)}?script-format=raw`);
+  const opened = await call("GET /tasks/:id", {
+    params: { id },
+    query: { "script-format": "raw" },
+  });
   const { script, vars } = opened;
   if (edit !== null) {
     const text = script.slice(0, edit.from) + edit.text + script.slice(edit.to);

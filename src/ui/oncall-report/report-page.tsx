@@ -1,7 +1,8 @@
 /** The on-call report: who was paged, how quickly they acknowledged, and which rules are noisy. */
 
 import { useEffect, useState } from "preact/hooks";
-import { get } from "../api/api.ts";
+import type { NightAlert, NightReport, NoisyRule } from "#api/oncall-report.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { formatTime } from "../components/format.ts";
 import { LevelIcon } from "../components/level-icon.tsx";
@@ -14,16 +15,14 @@ import { updateRoute } from "../components/use-route.ts";
 import { NightLanes } from "./night-lanes.tsx";
 import { NoisyRules } from "./noisy-rules.tsx";
 import { parseRange, REPORT_RANGES, type Span, spanOf } from "./ranges.ts";
-import type { NightAlert, NightReport, NoisyRule } from "./responses.ts";
 
 const EVERY_MS = 60_000;
 
 export function OnCallReportPage({ route }: { route: Route }) {
   const past = parseRange(route.query.get("past"));
   const rota = route.query.get("rota") ?? "";
-  const load = (signal: AbortSignal) =>
-    get<NightReport>(pathOf(spanOf(past, Date.now()), rota), signal);
-  const polled = usePolled(`morning ${past} ${rota}`, load, EVERY_MS);
+  const load = (signal: AbortSignal) => loadReport(spanOf(past, Date.now()), { rota }, signal);
+  const polled = usePolled(`report ${past} ${rota}`, load, EVERY_MS);
   const { data, at } = polled;
   useEffect(() => {
     setTitle("On-call report");
@@ -77,15 +76,16 @@ export function OnCallReportPage({ route }: { route: Route }) {
   );
 }
 
-function pathOf(
-  { from, until }: Span,
-  rota: string,
-  more: Readonly<Record<string, string>> = {},
-): string {
-  const [first, last] = [from, until].map((at) => new Date(at).toISOString());
-  const query = new URLSearchParams({ from: first ?? "", until: last ?? "", ...more });
-  if (rota !== "") query.set("rota", rota);
-  return `/oncall/report?${query}`;
+function loadReport(
+  span: Span,
+  { rota, tried }: { readonly rota: string; readonly tried?: true },
+  signal: AbortSignal,
+): Promise<NightReport> {
+  const [from, until] = [span.from, span.until].map((at) => new Date(at).toISOString());
+  return call("GET /oncall/report", {
+    query: { from, until, rota: rota || undefined, tried },
+    signal,
+  });
 }
 
 /**
@@ -102,10 +102,7 @@ function useSuggestions(rules: readonly NoisyRule[] = [], rota = ""): readonly N
     if (key === "") return undefined;
     const controller = new AbortController();
     const now = Date.now();
-    get<NightReport>(
-      pathOf({ from: now - 1000, until: now }, rota, { tried: "true" }),
-      controller.signal,
-    ).then(
+    loadReport({ from: now - 1000, until: now }, { rota, tried: true }, controller.signal).then(
       (report) => setTried(report.rules),
       // Keep the rules without suggestions.
       () => {},

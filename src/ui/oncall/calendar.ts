@@ -2,7 +2,7 @@
 
 import { DAY_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
-import type { Rota, Shift } from "./responses.ts";
+import type { Schedule, Shift } from "./schedule.ts";
 import { fromWallTime, toWallTime, weekday } from "./zone.ts";
 
 export const WEEKS = 4;
@@ -66,7 +66,7 @@ export function lanesOf({
   id,
   hours,
   turns,
-}: Pick<Rota, "id" | "hours" | "turns">): readonly (readonly Bar[])[] {
+}: Pick<Schedule, "id" | "hours" | "turns">): readonly (readonly Bar[])[] {
   const shown = turns.filter((shift) => !isLeftOut(id, shift));
   const known = Map.groupBy(shown, ({ rota }) => rota);
   const own = known.get(id) ?? [];

@@ -1,10 +1,11 @@
 /** Computes each person's on-call hours, in total and at nights and weekends. */
 
+import type { Person } from "#api/oncall.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 import type { Calendar } from "./calendar.ts";
 import { beginOf, endOf } from "./calendar.ts";
-import type { Person, Rota } from "./responses.ts";
+import type { Schedule } from "./schedule.ts";
 import { weekday } from "./zone.ts";
 
 export interface Load {
@@ -18,7 +19,7 @@ const NIGHT = 22;
 
 /** Returns the hours by person ID. Overlapping shifts are counted once. */
 export function loadsOf(
-  rotas: readonly Pick<Rota, "turns">[],
+  rotas: readonly Pick<Schedule, "turns">[],
   people: readonly Pick<Person, "id" | "zone">[],
   calendar: Calendar,
 ): ReadonlyMap<string, Load> {

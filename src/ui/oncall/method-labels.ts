@@ -1,6 +1,6 @@
 /** Display names for contact methods. */
 
-import type { ContactMethod } from "./responses.ts";
+import type { ContactMethod } from "#api/oncall.ts";
 
 const LABELS: Readonly<Record<string, string>> = {
   ntfy: "push",

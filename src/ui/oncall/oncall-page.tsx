@@ -1,7 +1,8 @@
 /** The On call page: the shifts of each rota for four weeks, and swaps. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { encodePart, remove } from "../api/api.ts";
+import type { CoverageProblem, Swap } from "#api/oncall.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
 import { ErrorMessage as Fault, useActionRunner } from "../components/action-runner.tsx";
@@ -14,14 +15,9 @@ import { updateRoute } from "../components/use-route.ts";
 import { beginOf, type Calendar, calendarOf, clockChanges, endOf, lanesOf } from "./calendar.ts";
 import { People } from "./people.tsx";
 import { Problems } from "./problems.tsx";
-import {
-  type CoverageProblem,
-  loadOnCall,
-  type OnCall,
-  type Rota,
-  type Swap,
-} from "./responses.ts";
 import { type Opened, RotaRow } from "./rota-row.tsx";
+import type { OnCall, Schedule } from "./schedule.ts";
+import { loadOnCall } from "./schedule.ts";
 import { PersonPicker, type Self, useSelf } from "./self.tsx";
 import { SwapRequests } from "./swap-requests.tsx";
 import { DayHeads } from "./weeks.tsx";
@@ -91,7 +87,9 @@ function Rotas({ data, calendar, route, refresh }: Props) {
   const fill = ({ rota, from }: CoverageProblem): void => open(shiftAt(rotas, rota, from));
   const undo = (id: string): void => {
     setMade(undefined);
-    void runAction("Could not cancel the swap", () => remove(`/oncall/swaps/${encodePart(id)}`));
+    void runAction("Could not cancel the swap", () =>
+      call("DELETE /oncall/swaps/:id", { params: { id } }),
+    );
   };
   return (
     <>
@@ -149,7 +147,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
 }
 
 /** Finds the bar of a rota that contains a time. */
-function shiftAt(rotas: readonly Rota[], id: string, moment: string): Opened | undefined {
+function shiftAt(rotas: readonly Schedule[], id: string, moment: string): Opened | undefined {
   const rota = rotas.find((one) => one.id === id);
   const at = Date.parse(moment);
   const bars = rota === undefined ? [] : lanesOf(rota).flat();
@@ -208,7 +206,7 @@ const formatUntil = (until: number, { zone }: Calendar): string =>
   Number.isFinite(until) ? ` until ${longTime(zone, until)}` : "";
 
 /** Offers the browser's time zone, UTC, and the time zones of the rotas. */
-function Zones(props: { rotas: readonly Rota[]; route: Route; zone: string }) {
+function Zones(props: { rotas: readonly Schedule[]; route: Route; zone: string }) {
   const { rotas, route, zone } = props;
   const zones = [...new Set([browserZone(), ...rotas.map((rota) => rota.zone), "UTC", zone])];
   return (

@@ -1,13 +1,14 @@
 /** The People section of the On call page: on-call hours and contact methods. */
 
 import { useMemo } from "preact/hooks";
+import type { Person } from "#api/oncall.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import type { Calendar } from "./calendar.ts";
 import { loadsOf } from "./hours.ts";
 import { methodLabels } from "./method-labels.ts";
-import type { OnCall, Person } from "./responses.ts";
+import type { OnCall } from "./schedule.ts";
 
 interface Props {
   readonly data: OnCall;

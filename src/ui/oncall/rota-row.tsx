@@ -1,11 +1,13 @@
 /** The row of a rota: who is on call now and next, its shifts, and pending swap requests. */
 
 import { useMemo } from "preact/hooks";
+import type { Person, Swap } from "#api/oncall.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { type Bar, type Calendar, isLeftOut, lanesOf } from "./calendar.ts";
-import { nameOf, type Person, type Rota, type Swap } from "./responses.ts";
+import type { Schedule } from "./schedule.ts";
+import { nameOf } from "./schedule.ts";
 import type { Self } from "./self.tsx";
 import { SwapForm } from "./swap-form.tsx";
 import { Weeks } from "./weeks.tsx";
@@ -19,8 +21,8 @@ export interface Opened {
 }
 
 interface Props {
-  readonly rota: Rota;
-  readonly rotas: readonly Rota[];
+  readonly rota: Schedule;
+  readonly rotas: readonly Schedule[];
   readonly people: readonly Person[];
   readonly calendar: Calendar;
   readonly self: Self;

@@ -1,8 +1,9 @@
 /** Matches the current user to a person in the on-call directory. */
 
+import type { Person } from "#api/oncall.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { findPerson, type Person } from "./responses.ts";
+import { findPerson } from "./schedule.ts";
 
 export interface Self {
   /** The username, or the name saved in this browser. Empty if unknown. */

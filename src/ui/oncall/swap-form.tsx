@@ -1,6 +1,8 @@
 /** The form for a planned or immediate swap: which part of a shift, and who covers it. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { Ack } from "#api/acks.ts";
+import type { Person, Swap } from "#api/oncall.ts";
 import { formatList } from "../acks/ack-format.ts";
 import type { ApiError } from "../api/api.ts";
 import { useRestoreFocus } from "../components/focus.ts";
@@ -8,13 +10,13 @@ import { pluralize } from "../components/format.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import type { Bar, Calendar } from "./calendar.ts";
-import { nameOf, type Person, type Rota, type Swap } from "./responses.ts";
+import type { Schedule } from "./schedule.ts";
+import { nameOf } from "./schedule.ts";
 import type { Self } from "./self.tsx";
 import { PersonPicker } from "./self.tsx";
 import {
   acknowledgeAlerts,
   createSwap,
-  type Held,
   loadAckedAlerts,
   type SwapPeriod,
   swapPeriods,
@@ -29,7 +31,7 @@ const ALERTS_MAX = 2;
 
 interface Props {
   /** The rota that the shift comes from, which may be the off-hours rota. */
-  readonly rota: Pick<Rota, "id" | "people">;
+  readonly rota: Pick<Schedule, "id" | "people">;
   readonly bar: Bar;
   readonly calendar: Calendar;
   readonly people: readonly Person[];
@@ -205,7 +207,7 @@ export function SwapForm(props: Props) {
  * Loads the alerts that the person on call has acknowledged. By default they move with the shift.
  */
 function useAlertsToReassign(onCallPerson: Person | undefined, rota: string) {
-  const [alerts, setAlerts] = useState<readonly Held[]>([]);
+  const [alerts, setAlerts] = useState<readonly Ack[]>([]);
   const [isOn, set] = useState(true);
   const id = onCallPerson?.id;
   useEffect(() => {
@@ -216,7 +218,7 @@ function useAlertsToReassign(onCallPerson: Person | undefined, rota: string) {
   return { alerts, isOn, set };
 }
 
-function formatAlerts(alerts: readonly Held[]): string {
+function formatAlerts(alerts: readonly Ack[]): string {
   const names = alerts.slice(0, ALERTS_MAX).map(({ event }) => escapeHidden(event));
   const more = alerts.length - names.length;
   const all = more === 0 ? names : [...names, pluralize(more, "other alert")];

@@ -1,16 +1,18 @@
 /** Shows the swap requests that the current user can accept or decline. */
 
-import { encodePart, remove } from "../api/api.ts";
+import type { Person, Swap } from "#api/oncall.ts";
+import { call } from "../api/api.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
 import type { Calendar } from "./calendar.ts";
-import { findPerson, nameOf, type Person, type Rota, type Swap } from "./responses.ts";
+import type { Schedule } from "./schedule.ts";
+import { findPerson, nameOf } from "./schedule.ts";
 import type { Self } from "./self.tsx";
 import { accept, acknowledgeAlerts, loadAckedAlerts } from "./swapping.ts";
 import { longTime } from "./zone.ts";
 
 interface Props {
-  readonly rotas: readonly Rota[];
+  readonly rotas: readonly Schedule[];
   readonly people: readonly Person[];
   readonly self: Self;
   readonly calendar: Calendar;
@@ -59,7 +61,7 @@ export function SwapRequests({ rotas, people, self, calendar, runAction }: Props
               class="link"
               onClick={() =>
                 runAction("Could not decline the swap", () =>
-                  remove(`/oncall/swaps/${encodePart(swap.id)}`),
+                  call("DELETE /oncall/swaps/:id", { params: { id: swap.id } }),
                 )
               }
             >

@@ -1,12 +1,12 @@
 /** The periods that the swap form offers, and the API calls for swaps. */
 
+import type { Ack } from "#api/acks.ts";
+import type { Person, Swap } from "#api/oncall.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-import { encodePart, get, post } from "../api/api.ts";
-import type { Acknowledgement } from "../api/responses.ts";
+import { call } from "../api/api.ts";
 import type { Definition } from "../components/commands.ts";
 import type { Bar, Calendar } from "./calendar.ts";
 import { endOf } from "./calendar.ts";
-import type { Person, RotaDefinition, Swap } from "./responses.ts";
 import { clockIn, fromWallTime, shortTime, toWallTime, weekday } from "./zone.ts";
 
 const MORNING = 9 * HOUR_MS;
@@ -70,34 +70,28 @@ export interface SwapRequest {
 export async function createSwap(given: SwapRequest): Promise<Swap> {
   const { rota, who, user, from, until, duration, isNow } = given;
   const end = until === undefined ? {} : { until: new Date(until).toISOString() };
-  const made = await post<Swap>("/oncall/swaps", {
-    rota,
-    who,
-    user,
-    ...(isNow ? {} : { from: new Date(from).toISOString() }),
-    ...(duration === undefined ? end : { duration }),
+  const made = await call("POST /oncall/swaps", {
+    body: {
+      rota,
+      who,
+      user,
+      ...(isNow ? {} : { from: new Date(from).toISOString() }),
+      ...(duration === undefined ? end : { duration }),
+    },
   });
   // The server may not recognize the requester as the person, so accept a request to oneself.
   return made.asked && who === user ? accept(made.id) : made;
 }
 
 export const accept = (id: string): Promise<Swap> =>
-  post<Swap>(`/oncall/swaps/${encodePart(id)}/accept`, {});
-
-interface AckedAlert extends Acknowledgement {
-  readonly topic: string;
-  readonly event: string;
-}
+  call("POST /oncall/swaps/:id/accept", { params: { id } });
 
 /** Returns the alerts that a person has acknowledged in topics that notify the rota. */
-export async function loadAckedAlerts(
-  person: Person,
-  rota: string,
-): Promise<readonly AckedAlert[]> {
+export async function loadAckedAlerts(person: Person, rota: string): Promise<readonly Ack[]> {
   const [{ acks }, { handlers }, { rotas }] = await Promise.all([
-    get<{ readonly acks: readonly AckedAlert[] }>("/alerts/acks"),
-    get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers"),
-    get<{ readonly rotas: readonly RotaDefinition[] }>("/rotas"),
+    call("GET /alerts/acks"),
+    call("GET /alerts/handlers"),
+    call("GET /rotas"),
   ]);
   const names = new Set([person.id, person.name].map((name) => name.toLowerCase()));
   // Include rotas that use this one as their off-hours rota.
@@ -108,13 +102,8 @@ export async function loadAckedAlerts(
   return acks.filter(({ user, topic }) => names.has(user.toLowerCase()) && topics.has(topic));
 }
 
-export async function acknowledgeAlerts(
-  alerts: readonly AckedAlert[],
-  user: string,
-): Promise<void> {
+export async function acknowledgeAlerts(alerts: readonly Ack[], user: string): Promise<void> {
   if (alerts.length === 0) return;
   const named = alerts.map(({ topic, event }) => ({ topic, event }));
-  await post("/alerts/acks", { alerts: named, action: "take", user });
+  await call("POST /alerts/acks", { body: { alerts: named, action: "take", user } });
 }
-
-export type { AckedAlert as Held };

@@ -1,7 +1,7 @@
 /** Time off, written as an inclusive date range such as `2027-04-02/2027-04-09`. */
 
+import type { Person } from "#api/oncall.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import type { Person } from "./responses.ts";
 import { fromWallTime } from "./zone.ts";
 
 export interface Days {

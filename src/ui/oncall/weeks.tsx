@@ -1,9 +1,10 @@
 /** Draws four weeks of a rota, side by side on a wide screen and stacked on a phone. */
 
+import type { Person } from "#api/oncall.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { type Bar, type Calendar, clockChanges, dayOffset, endOf, WEEKS } from "./calendar.ts";
-import { nameOf, type Person } from "./responses.ts";
+import { nameOf } from "./schedule.ts";
 import { dayName, dayNumber, longTime, monthName, shortDate } from "./zone.ts";
 
 /** Bars below these lengths get an abbreviated label or none. */

@@ -1,12 +1,12 @@
 /** The form for the options of a contact method, which depend on its kind. */
 
 import { useState } from "preact/hooks";
+import type { ContactMethod } from "#api/oncall.ts";
 import { useRestoreFocus } from "../components/focus.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { definitionOf, inputsOf, type OptionInputs } from "../handlers/draft.ts";
 import { Options } from "../handlers/handler-form.tsx";
 import type { Kind } from "../handlers/kinds.ts";
-import type { ContactMethod } from "../oncall/responses.ts";
 
 interface Props {
   readonly method: ContactMethod;

@@ -1,6 +1,7 @@
 /** Edits and tests a person's contact methods. */
 
 import { useEffect, useState } from "preact/hooks";
+import type { ContactMethod } from "#api/oncall.ts";
 import { redactValue } from "#lib/http/redact-url.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
@@ -8,7 +9,6 @@ import { linkTo } from "../components/route.ts";
 import { type Kind, loadKinds, optionText } from "../handlers/kinds.ts";
 import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
 import { methodLabel, methodTitle } from "../oncall/method-labels.ts";
-import type { ContactMethod } from "../oncall/responses.ts";
 import { ContactMethodForm } from "./contact-method-form.tsx";
 import { DELAYS, inOrder } from "./draft.ts";
 import type { TestResult } from "./use-tests.ts";

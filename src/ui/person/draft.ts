@@ -1,9 +1,10 @@
 /** Converts between the person form and a person definition. */
 
+import type { ContactMethod, Person } from "#api/oncall.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { durationMs } from "../components/format.ts";
 import { beginOf, type Calendar, endOf } from "../oncall/calendar.ts";
-import type { ContactMethod, Person, Rota, Shift } from "../oncall/responses.ts";
+import type { Schedule, Shift } from "../oncall/schedule.ts";
 import { type Days, daysOf, daysText } from "../oncall/time-off.ts";
 import { browserZone } from "../oncall/zone.ts";
 
@@ -80,7 +81,7 @@ export const LOADED_MS = 100 * DAY_MS;
 
 /** Returns a person's current and upcoming shifts. An end beyond `LOADED_MS` is Infinity. */
 export function shiftsOf(
-  rotas: readonly Rota[],
+  rotas: readonly Schedule[],
   who: string,
   calendar: Calendar,
 ): readonly PersonShift[] {

@@ -1,10 +1,10 @@
 /** Shows when each of a person's contact methods is notified after an alert fires. */
 
+import type { ContactMethod } from "#api/oncall.ts";
 import { formatDuration } from "../components/format.ts";
 import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { methodTitle } from "../oncall/method-labels.ts";
-import type { ContactMethod } from "../oncall/responses.ts";
 import { delayMs } from "./draft.ts";
 import type { TestResult } from "./use-tests.ts";
 

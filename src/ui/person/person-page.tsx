@@ -1,7 +1,8 @@
 /** The page of a person: contact methods, time off and upcoming shifts. */
 
 import { useEffect, useState } from "preact/hooks";
-import { encodePart, remove } from "../api/api.ts";
+import type { Person } from "#api/oncall.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
@@ -15,9 +16,10 @@ import { setTitle } from "../components/title.ts";
 import { beginOf, calendarOf, endOf } from "../oncall/calendar.ts";
 import { EditConflict } from "../oncall/forms/edit-conflict.tsx";
 import { FieldError } from "../oncall/forms/field-error.tsx";
-import { useSaving } from "../oncall/forms/use-saving.ts";
+import { PEOPLE, useSaving } from "../oncall/forms/use-saving.ts";
 import { Problems } from "../oncall/problems.tsx";
-import { loadOnCall, type OnCall, type Person } from "../oncall/responses.ts";
+import type { OnCall } from "../oncall/schedule.ts";
+import { loadOnCall } from "../oncall/schedule.ts";
 import { browserZone, clockIn, formatEnd, zoneCity } from "../oncall/zone.ts";
 import { optionOf, useOnCallHandlers } from "../rota/referring-handlers.tsx";
 import { ZoneField } from "../rota/rota-form.tsx";
@@ -93,7 +95,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     setBase(from);
     setDraft(draftOf(from));
   };
-  const saving = useSaving<Person>("people", (made) => {
+  const saving = useSaving(PEOPLE, (made) => {
     onCreated(made);
     refresh();
     // A new person gets a new URL, which remounts the form.
@@ -108,7 +110,6 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
   };
   const definition = definitionOf(draft);
   const isChanged = JSON.stringify(definition) !== JSON.stringify(base);
-  const path = `/people/${encodePart(definition.id)}`;
   const id = base?.id ?? "";
   const tests = useTests(id);
   const calendar = calendarOf(browserZone(), at);
@@ -139,7 +140,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
                 target={draft.name}
                 onConfirm={() =>
                   runAction(`Could not delete ${draft.name}`, async () => {
-                    await remove(path);
+                    await call("DELETE /people/:id", { params: { id: definition.id } });
                     location.hash = "#oncall";
                   })
                 }

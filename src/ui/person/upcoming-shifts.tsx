@@ -1,8 +1,9 @@
 /** Lists a person's current and upcoming shifts. */
 
+import type { Person } from "#api/oncall.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { nameOf, type Person } from "../oncall/responses.ts";
+import { nameOf } from "../oncall/schedule.ts";
 import { browserZone, formatEnd, longTime } from "../oncall/zone.ts";
 import type { PersonShift } from "./draft.ts";
 

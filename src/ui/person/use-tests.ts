@@ -1,9 +1,9 @@
 /** Sends test notifications to a person's contact methods, and keeps the results. */
 
 import { useState } from "preact/hooks";
-import { type ApiError, post } from "../api/api.ts";
+import type { ContactMethod } from "#api/oncall.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { formatDuration } from "../components/format.ts";
-import type { ContactMethod } from "../oncall/responses.ts";
 
 export interface TestResult {
   readonly icon: "told" | "refused" | "waiting";
@@ -21,10 +21,9 @@ export function useTests(person: string) {
     setResult("waiting", "Sending test…");
     const begun = performance.now();
     try {
-      const { success, message } = await post<{
-        readonly success: boolean;
-        readonly message: string;
-      }>("/alerts/tests", { topic: TOPIC, handler: at === 0 ? person : `${person}:${at + 1}` });
+      const { success, message } = await call("POST /alerts/tests", {
+        body: { topic: TOPIC, handler: at === 0 ? person : `${person}:${at + 1}` },
+      });
       if (success) setResult("told", `Sent in ${formatDuration(performance.now() - begun)}`);
       else setResult("refused", `Failed: ${message}`);
     } catch (error) {

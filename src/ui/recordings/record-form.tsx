@@ -4,7 +4,7 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, post } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { durationMs } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
@@ -24,8 +24,7 @@ interface Props {
 }
 
 interface RecordRequest {
-  readonly path: string;
-  readonly body: () => unknown;
+  readonly send: () => Promise<unknown>;
   readonly command: string;
 }
 
@@ -36,8 +35,7 @@ function buildRequest(
 ): RecordRequest {
   if (task === undefined) {
     return {
-      path: "query",
-      body: () => ({ query, type }),
+      send: () => call("POST /recordings/query", { body: { query, type } }),
       command: `kapacitor record query -query ${shellWord(query)} -type ${type}`,
     };
   }
@@ -45,14 +43,18 @@ function buildRequest(
   const name = shellWord(task.id);
   if (task.type === "stream") {
     return {
-      path: "stream",
-      body: () => ({ task: task.id, stop: after(durationMs(length)) }),
+      send: () =>
+        call("POST /recordings/stream", {
+          body: { task: task.id, stop: after(durationMs(length)) },
+        }),
       command: `kapacitor record stream -task ${name} -duration ${length}`,
     };
   }
   return {
-    path: "batch",
-    body: () => ({ task: task.id, start: after(-durationMs(length)), stop: after(0) }),
+    send: () =>
+      call("POST /recordings/batch", {
+        body: { task: task.id, start: after(-durationMs(length)), stop: after(0) },
+      }),
     command: `kapacitor record batch -task ${name} -past ${length}`,
   };
 }
@@ -67,12 +69,12 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
   const first = useRef<HTMLSelectElement>(null);
   useInitialFocus(() => first.current);
   const task = tasks.find(({ id }) => id === chosen);
-  const { path, body, command } = buildRequest(task, { length, query, type });
+  const { send, command } = buildRequest(task, { length, query, type });
   const isEmpty = task === undefined && query.trim() === "";
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      await post(`/recordings/${path}`, body());
+      await send();
       onDone();
     } catch (error) {
       setErrorText((error as ApiError).message);

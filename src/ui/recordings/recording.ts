@@ -1,36 +1,19 @@
 /** Loads and formats recordings and replays. */
 
-import { get } from "../api/api.ts";
+import type { ListedRecording, ListedReplay } from "#api/recordings.ts";
+import type { Task } from "#api/tasks.ts";
+import { call } from "../api/api.ts";
 import { formatDuration } from "../components/format.ts";
 import type { StatusIconName } from "../components/level-icon.tsx";
 
-interface Job {
-  readonly id: string;
-  readonly status: "running" | "finished" | "failed";
-  readonly error: string;
-  /** The end time, or the start time while the job is running. */
-  readonly date: string;
-  /** Empty if unknown. */
-  readonly started: string;
-}
+const JOB_FIELDS = ["status", "error", "date", "started", "task"] as const;
+const RECORDING_FIELDS = [...JOB_FIELDS, "type", "size"] as const;
+const REPLAY_FIELDS = [...JOB_FIELDS, "recording"] as const;
 
-export interface Recording extends Job {
-  readonly type: "stream" | "batch";
-  readonly size: number;
-  /** Empty for a recorded query, or if unknown. */
-  readonly task: string;
-}
-
-export interface Replay extends Job {
-  readonly task: string;
-  /** Empty if the replay used a live query. */
-  readonly recording: string;
-}
-
-export interface TaskName {
-  readonly id: string;
-  readonly type: "stream" | "batch";
-}
+type Job = Required<Pick<ListedRecording, "id" | (typeof JOB_FIELDS)[number]>>;
+export type Recording = Required<Pick<ListedRecording, "id" | (typeof RECORDING_FIELDS)[number]>>;
+export type Replay = Required<Pick<ListedReplay, "id" | (typeof REPLAY_FIELDS)[number]>>;
+export type TaskName = Pick<Task, "id" | "type">;
 
 export interface Loaded {
   readonly recordings: readonly Recording[];
@@ -38,20 +21,14 @@ export interface Loaded {
   readonly tasks: readonly TaskName[];
 }
 
-const SHARED = ["status", "error", "date", "started"] as const;
-const fields = (names: readonly string[]): string =>
-  `?limit=-1${names.map((name) => `&fields=${name}`).join("")}`;
-
 export async function load(signal?: AbortSignal): Promise<Loaded> {
   const [{ recordings }, { replays }, { tasks }] = await Promise.all([
-    get<Pick<Loaded, "recordings">>(
-      `/recordings${fields([...SHARED, "type", "size", "task"])}`,
-      signal,
-    ),
-    get<Pick<Loaded, "replays">>(`/replays${fields([...SHARED, "task", "recording"])}`, signal),
-    get<Pick<Loaded, "tasks">>(`/tasks${fields(["type"])}`, signal),
+    call("GET /recordings", { query: { limit: -1, fields: RECORDING_FIELDS }, signal }),
+    call("GET /replays", { query: { limit: -1, fields: REPLAY_FIELDS }, signal }),
+    call("GET /tasks", { query: { limit: -1, fields: ["type"] }, signal }),
   ]);
-  return { recordings, replays, tasks };
+  // The requested fields are present.
+  return { recordings, replays, tasks } as Loaded;
 }
 
 export const STATUS_ICONS: Readonly<Record<Job["status"], StatusIconName>> = {

@@ -1,7 +1,7 @@
 /** The Recordings page, which creates, replays and deletes recordings. */
 
 import { useEffect, useState } from "preact/hooks";
-import { encodePart, remove } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -86,7 +86,7 @@ export function RecordingsPage() {
             {...{ one, tasks, refresh, now: at }}
             onDelete={() =>
               runAction(`Could not delete ${one.id}`, () =>
-                remove(`/recordings/${encodePart(one.id)}`),
+                call("DELETE /recordings/:id", { params: { id: one.id } }),
               )
             }
           />
@@ -104,7 +104,7 @@ export function RecordingsPage() {
                 {...{ one, now: at }}
                 onDelete={() =>
                   runAction(`Could not delete ${one.id}`, () =>
-                    remove(`/replays/${encodePart(one.id)}`),
+                    call("DELETE /replays/:id", { params: { id: one.id } }),
                   )
                 }
               />

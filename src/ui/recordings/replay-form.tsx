@@ -2,7 +2,7 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, post } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { escapeHidden } from "../components/name.tsx";
 import type { Recording, TaskName } from "./recording.ts";
@@ -26,7 +26,9 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      await post("/replays", { recording: recording.id, task, "recording-time": isOld });
+      await call("POST /replays", {
+        body: { recording: recording.id, task, "recording-time": isOld },
+      });
       onDone();
     } catch (error) {
       setErrorText((error as ApiError).message);

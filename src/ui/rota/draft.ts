@@ -1,8 +1,9 @@
 /** Converts between the rota form and a rota definition. */
 
+import type { Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { readHandoffRule } from "#oncall/handoff-rule.ts";
-import type { RotaDefinition, Shift } from "../oncall/responses.ts";
+import type { Shift } from "../oncall/schedule.ts";
 import { browserZone } from "../oncall/zone.ts";
 
 export interface Draft {
@@ -22,7 +23,7 @@ export interface Draft {
 
 export const WORK_HOURS = "mon-fri 08:00-18:00";
 
-export function draftOf(known: RotaDefinition | undefined): Draft {
+export function draftOf(known: Rota | undefined): Draft {
   if (known === undefined) {
     const usual = { weeks: 1, weekday: 0, time: "09:00", hours: "", rest: "" };
     return { id: "", zone: browserZone(), people: [], ...usual };
@@ -42,7 +43,7 @@ export function formatHandoff({ weeks, weekday, time }: Draft): string {
 }
 
 /** Builds the definition to save. An unchanged handoff rule keeps its spelling from `known`. */
-export function definitionOf(draft: Draft, known?: RotaDefinition): RotaDefinition {
+export function definitionOf(draft: Draft, known?: Rota): Rota {
   const { id, zone, people, hours, rest } = draft;
   const said = known !== undefined && formatHandoff(draftOf(known)) === formatHandoff(draft);
   return {

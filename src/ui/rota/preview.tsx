@@ -1,17 +1,13 @@
 /** Previews four weeks of a rota, with its gaps and the changes from the saved version. */
 
+import type { Person, Rota } from "#api/oncall.ts";
 import { formatList } from "../acks/ack-format.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { type Calendar, isLeftOut, lanesOf } from "../oncall/calendar.ts";
-import {
-  nameOf,
-  type Person,
-  type Rota,
-  type RotaDefinition,
-  type Shift,
-} from "../oncall/responses.ts";
+import type { Schedule, Shift } from "../oncall/schedule.ts";
+import { nameOf } from "../oncall/schedule.ts";
 import { DayHeads, Weeks } from "../oncall/weeks.tsx";
 import { longTime, shortTime } from "../oncall/zone.ts";
 import { differenceOf } from "./draft.ts";
@@ -21,10 +17,10 @@ import { UNNAMED } from "./use-preview.ts";
 const NAMES_MAX = 5;
 
 interface Props {
-  readonly definition: RotaDefinition;
+  readonly definition: Rota;
   readonly turns: readonly Shift[];
   /** The saved version. Undefined for a new rota. */
-  readonly saved: Rota | undefined;
+  readonly saved: Schedule | undefined;
   readonly people: readonly Person[];
   readonly calendar: Calendar;
   readonly canEdit: boolean;
@@ -78,7 +74,7 @@ export function RotaPreview({ definition, turns, saved, people, calendar, canEdi
 interface GapsProps {
   readonly id: string;
   readonly turns: readonly Shift[];
-  readonly definition: RotaDefinition;
+  readonly definition: Rota;
   readonly calendar: Calendar;
 }
 

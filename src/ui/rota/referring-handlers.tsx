@@ -1,6 +1,6 @@
 /** Lists the handlers that use a rota, with their escalation settings. */
 
-import { get } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import type { Definition } from "../components/commands.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -10,7 +10,7 @@ import { formatEscalation } from "../handlers/draft.ts";
 const EVERY_MS = 10_000;
 
 const load = async (signal: AbortSignal): Promise<readonly Definition[]> =>
-  (await get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers", signal)).handlers;
+  (await call("GET /alerts/handlers", { signal })).handlers;
 
 /** Returns all handlers of kind `oncall`. */
 export function useOnCallHandlers(): readonly Definition[] | undefined {

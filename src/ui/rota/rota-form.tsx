@@ -1,10 +1,11 @@
 /** The fields of the rota form. */
 
 import type { ComponentChildren } from "preact";
+import type { Person, Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
-import { nameOf, type Person, type RotaDefinition } from "../oncall/responses.ts";
+import { nameOf } from "../oncall/schedule.ts";
 import { browserZone } from "../oncall/zone.ts";
 import { type Draft, WORK_HOURS } from "./draft.ts";
 
@@ -12,7 +13,7 @@ interface Props {
   readonly draft: Draft;
   readonly change: (more: Partial<Draft>) => void;
   readonly people: readonly Person[];
-  readonly rotas: readonly RotaDefinition[];
+  readonly rotas: readonly Rota[];
   readonly validationError: ValidationError | undefined;
 }
 

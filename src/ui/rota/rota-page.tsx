@@ -1,7 +1,8 @@
 /** The page of a rota: its form, a preview of its shifts, its handlers and its calendar link. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { encodePart, remove } from "../api/api.ts";
+import type { Rota } from "#api/oncall.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
@@ -15,9 +16,10 @@ import { setTitle } from "../components/title.ts";
 import { beginOf, calendarOf, endOf } from "../oncall/calendar.ts";
 import { EditConflict } from "../oncall/forms/edit-conflict.tsx";
 import { FieldError } from "../oncall/forms/field-error.tsx";
-import { useSaving } from "../oncall/forms/use-saving.ts";
+import { ROTAS, useSaving } from "../oncall/forms/use-saving.ts";
 import { yamlText } from "../oncall/forms/yaml-text.ts";
-import { loadOnCall, type OnCall, type Rota, type RotaDefinition } from "../oncall/responses.ts";
+import type { OnCall, Schedule } from "../oncall/schedule.ts";
+import { loadOnCall } from "../oncall/schedule.ts";
 import { browserZone } from "../oncall/zone.ts";
 import { type Draft, definitionOf, draftOf } from "./draft.ts";
 import { RotaPreview } from "./preview.tsx";
@@ -40,7 +42,7 @@ export function RotaPage({ route }: { route: Route }) {
   );
   const { data, at, refresh } = polled;
   /** Holds a newly created rota until the next poll includes it. */
-  const [made, setMade] = useState<RotaDefinition>();
+  const [made, setMade] = useState<Rota>();
   useEffect(() => {
     setTitle(id === "" ? "New rota" : id);
   }, [id]);
@@ -70,17 +72,17 @@ function spanNow(): { readonly from: number; readonly until: number } {
   return { from: beginOf(calendar), until: endOf(calendar) };
 }
 
-function plain(rota: Rota | undefined): RotaDefinition | undefined {
+function plain(rota: Schedule | undefined): Rota | undefined {
   if (rota === undefined) return undefined;
   const { now: _now, next: _next, turns: _turns, swaps: _swaps, ...definition } = rota;
   return definition;
 }
 
 interface Props {
-  readonly saved: Rota | undefined;
+  readonly saved: Schedule | undefined;
   /** The saved definition. Undefined for a new rota. */
-  readonly known: RotaDefinition | undefined;
-  readonly onCreated: (made: RotaDefinition) => void;
+  readonly known: Rota | undefined;
+  readonly onCreated: (made: Rota) => void;
   readonly data: OnCall;
   readonly at: number;
   readonly refresh: () => void;
@@ -98,11 +100,11 @@ function RotaForm({ saved, known, onCreated, data: { people, rotas }, at, refres
   const preview = usePreview(definition, calendar, canEdit);
   const turns = canEdit ? preview.turns : saved?.turns;
   const { errorText, runAction } = useActionRunner(refresh);
-  const begin = (from: RotaDefinition): void => {
+  const begin = (from: Rota): void => {
     setBase(from);
     setDraft(draftOf(from));
   };
-  const saving = useSaving<RotaDefinition>("rotas", (made) => {
+  const saving = useSaving(ROTAS, (made) => {
     onCreated(made);
     refresh();
     // A new rota gets a new URL, which remounts the form.
@@ -116,7 +118,6 @@ function RotaForm({ saved, known, onCreated, data: { people, rotas }, at, refres
     setDraft({ ...draft, ...more });
   };
   const isChanged = JSON.stringify(definition) !== JSON.stringify(base);
-  const path = `/rotas/${encodePart(definition.id)}`;
   const isIncomplete = definition.id === "" || definition.people.length === 0;
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -168,7 +169,7 @@ function RotaForm({ saved, known, onCreated, data: { people, rotas }, at, refres
                 target={id}
                 onConfirm={() =>
                   runAction(`Could not delete ${id}`, async () => {
-                    await remove(path);
+                    await call("DELETE /rotas/:id", { params: { id: definition.id } });
                     location.hash = "#oncall";
                   })
                 }

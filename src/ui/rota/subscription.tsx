@@ -1,6 +1,6 @@
 /** Creates, replaces and revokes the iCalendar link of a rota. */
 
-import { encodePart, get, post, remove } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -8,18 +8,18 @@ import { Command } from "../components/level-icon.tsx";
 
 const EVERY_MS = 30_000;
 
-interface Calendar {
-  readonly path: string | null;
-  readonly url?: string;
-}
-
 export function Subscription({ rota }: { rota: string }) {
-  const path = `/rotas/${encodePart(rota)}/calendar`;
-  const { data, refresh } = usePolled(path, (signal) => get<Calendar>(path, signal), EVERY_MS);
+  const { data, refresh } = usePolled(
+    `calendar ${rota}`,
+    (signal) => call("GET /rotas/:id/calendar", { params: { id: rota }, signal }),
+    EVERY_MS,
+  );
   const { errorText, runAction } = useActionRunner(refresh);
   if (data === undefined) return null;
   const renew = (): void =>
-    void runAction("Could not create the calendar link", () => post(path, {}));
+    void runAction("Could not create the calendar link", () =>
+      call("POST /rotas/:id/calendar", { params: { id: rota } }),
+    );
   return (
     <>
       <h2 class="part">Calendar subscription</h2>
@@ -48,7 +48,11 @@ export function Subscription({ rota }: { rota: string }) {
               action="Revoke"
               target="calendar link"
               warning="Calendars that use this link will stop updating."
-              onConfirm={() => runAction("Could not revoke the calendar link", () => remove(path))}
+              onConfirm={() =>
+                runAction("Could not revoke the calendar link", () =>
+                  call("DELETE /rotas/:id/calendar", { params: { id: rota } }),
+                )
+              }
             />
           </p>
         </>

@@ -1,7 +1,8 @@
 /** Sends a test notification to every contact method in a rota, and shows the results. */
 
 import { useRef, useState } from "preact/hooks";
-import { type ApiError, encodePart, post } from "../api/api.ts";
+import type { Person, TestNotification } from "#api/oncall.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { pluralize } from "../components/format.ts";
@@ -9,15 +10,7 @@ import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { methodTitle } from "../oncall/method-labels.ts";
-import { nameOf, type Person } from "../oncall/responses.ts";
-
-interface Sent {
-  readonly who: string;
-  /** The 1-based index of the contact method, or 0 if the person has none. */
-  readonly way: number;
-  readonly kind: string;
-  readonly error?: string;
-}
+import { nameOf } from "../oncall/schedule.ts";
 
 interface Props {
   readonly rota: string;
@@ -28,7 +21,7 @@ interface Props {
 }
 
 export function TestNotifications({ rota, personIds, people, close }: Props) {
-  const [sent, setSent] = useState<readonly Sent[]>();
+  const [sent, setSent] = useState<readonly TestNotification[]>();
   const [isBusy, setBusy] = useState(false);
   const [errorText, setErrorText] = useState("");
   const first = useRef<HTMLButtonElement>(null);
@@ -37,10 +30,7 @@ export function TestNotifications({ rota, personIds, people, close }: Props) {
   const send = async (): Promise<void> => {
     setBusy(true);
     try {
-      const response = await post<{ readonly sent: readonly Sent[] }>(
-        `/rotas/${encodePart(rota)}/rehearse`,
-        {},
-      );
+      const response = await call("POST /rotas/:id/rehearse", { params: { id: rota } });
       setSent(response.sent);
       setErrorText("");
     } catch (error) {

@@ -1,10 +1,12 @@
 /** Requests a preview of a rota's shifts while the user edits it. */
 
 import { useEffect, useState } from "preact/hooks";
-import { type ApiError, post } from "../api/api.ts";
+import type { Rota } from "#api/oncall.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { beginOf, type Calendar, endOf } from "../oncall/calendar.ts";
 import { parseValidationError, type ValidationError } from "../oncall/forms/field-error.tsx";
-import { parseShift, type RotaDefinition, type Shift } from "../oncall/responses.ts";
+import type { Shift } from "../oncall/schedule.ts";
+import { parseShift } from "../oncall/schedule.ts";
 
 const DEBOUNCE_MS = 120;
 /** A placeholder ID, so that a new rota can be previewed before it has one. */
@@ -20,11 +22,7 @@ export interface Preview {
 const NOTHING: Preview = { turns: undefined, validationError: undefined };
 
 /** `isWanted` is false for read-only users, who are not allowed to request previews. */
-export function usePreview(
-  definition: RotaDefinition,
-  calendar: Calendar,
-  isWanted: boolean,
-): Preview {
+export function usePreview(definition: Rota, calendar: Calendar, isWanted: boolean): Preview {
   const text = JSON.stringify({ ...definition, id: definition.id || UNNAMED });
   const [from, until] = [beginOf(calendar), endOf(calendar)];
   const [known, setKnown] = useState<Preview>();
@@ -33,12 +31,14 @@ export function usePreview(
     if (isEmpty) return undefined;
     const asking = new AbortController();
     const { signal } = asking;
-    const query = `from=${new Date(from).toISOString()}&until=${new Date(until).toISOString()}`;
+    const query = { from: new Date(from).toISOString(), until: new Date(until).toISOString() };
     const ask = async (): Promise<void> => {
       try {
-        const response = await post<{
-          readonly turns: readonly Parameters<typeof parseShift>[0][];
-        }>(`/rotas/preview?${query}`, JSON.parse(text), signal);
+        const response = await call("POST /rotas/preview", {
+          query,
+          body: JSON.parse(text),
+          signal,
+        });
         const turns = response.turns.map(parseShift);
         setKnown({ turns, validationError: undefined });
       } catch (error) {

@@ -1,9 +1,9 @@
 /** Builds the matchers, duration and CLI command of a new silence. */
 
+import type { Matcher } from "#api/silences.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { type Alert, propertyOf } from "../alerts/alert.ts";
-import type { Matcher } from "../api/responses.ts";
 
 export interface Length {
   readonly name: string;

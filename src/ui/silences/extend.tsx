@@ -4,8 +4,8 @@
  */
 
 import { useRef, useState } from "preact/hooks";
-import { type ApiError, post, remove } from "../api/api.ts";
-import type { Silence } from "../api/responses.ts";
+import type { Silence } from "#api/silences.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { formatFutureTime } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
@@ -34,14 +34,16 @@ export function Extend({ silence, isSending, onSend, onDone, onCancel }: Props) 
     const { id, status, matchers, starts, author, comment } = silence;
     onSend(true);
     try {
-      await post("/alerts/silences", {
-        matchers,
-        author,
-        comment,
-        ends: new Date(end).toISOString(),
-        ...(status === "pending" ? { starts } : {}),
+      await call("POST /alerts/silences", {
+        body: {
+          matchers,
+          author,
+          comment,
+          ends: new Date(end).toISOString(),
+          ...(status === "pending" ? { starts } : {}),
+        },
       });
-      await remove(`/alerts/silences/${id}`);
+      await call("DELETE /alerts/silences/:id", { params: { id } });
       onDone();
     } catch (error) {
       onSend(false);

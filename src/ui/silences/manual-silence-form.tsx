@@ -1,8 +1,8 @@
 /** The form for a silence or maintenance window with typed matchers. */
 
 import { useState } from "preact/hooks";
+import type { RecurringSilence } from "#api/silences.ts";
 import type { Alert } from "../alerts/alert.ts";
-import type { RecurringSilence } from "../api/responses.ts";
 import { pluralize } from "../components/format.ts";
 import { formatMatcher } from "./draft.ts";
 import { matchesAll, parseMatchers } from "./matchers.ts";

@@ -1,6 +1,6 @@
 /** Shows matchers in the syntax in which users type them. */
 
-import type { Matcher } from "../api/responses.ts";
+import type { Matcher } from "#api/silences.ts";
 import { Name } from "../components/name.tsx";
 import { formatMatcher } from "./draft.ts";
 

@@ -2,9 +2,9 @@
  * Parses and evaluates matchers in the CLI's syntax: `topic=disk tag:host=~db.* level!=CRITICAL`.
  */
 
+import type { Matcher } from "#api/silences.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { compileMatcher, parseSilenceMatcher, splitTerms } from "../alerts/filter/matcher.ts";
-import type { Matcher } from "../api/responses.ts";
 import { matcherValue } from "./draft.ts";
 
 export interface ParsedMatchers {

@@ -2,9 +2,9 @@
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
+import type { Matcher, RecurringSilence } from "#api/silences.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, encodePart, put } from "../api/api.ts";
-import type { Matcher, RecurringSilence } from "../api/responses.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { escapeHidden } from "../components/name.tsx";
@@ -41,7 +41,10 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      await put(`/silences/plans/${encodePart(id)}`, { matchers, zone, hours, author, comment });
+      await call("PUT /silences/plans/:id", {
+        params: { id },
+        body: { matchers, zone, hours, author, comment },
+      });
       if (user === "") remember(typed);
       onDone();
     } catch (error) {

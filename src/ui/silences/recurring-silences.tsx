@@ -1,9 +1,9 @@
 /** Lists the maintenance windows. */
 
 import { useState } from "preact/hooks";
+import type { RecurringSilence } from "#api/silences.ts";
 import type { Alert } from "../alerts/alert.ts";
-import { encodePart, remove } from "../api/api.ts";
-import type { RecurringSilence } from "../api/responses.ts";
+import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { Name } from "../components/name.tsx";
@@ -32,7 +32,7 @@ export function RecurringSilences({ plans, firing, refresh }: Props) {
             {...{ plan, firing, refresh }}
             onDelete={() =>
               runAction(`Could not delete ${plan.id}`, () =>
-                remove(`/silences/plans/${encodePart(plan.id)}`),
+                call("DELETE /silences/plans/:id", { params: { id: plan.id } }),
               )
             }
           />

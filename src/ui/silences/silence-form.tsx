@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { type ApiError, post } from "../api/api.ts";
-import type { Matcher } from "../api/responses.ts";
+import type { Matcher } from "#api/silences.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { formatFutureTime, pluralize } from "../components/format.ts";
@@ -49,14 +49,19 @@ export function SilenceForm(props: Props) {
     event.preventDefault();
     setSending(true);
     try {
-      const end = length.duration === undefined ? { ends: isoOf(length.end(begin)) } : length;
+      const end =
+        length.duration === undefined
+          ? { ends: isoOf(length.end(begin)) }
+          : { duration: length.duration };
       for (const matchers of silences) {
-        await post("/alerts/silences", {
-          matchers,
-          ...("ends" in end ? end : { duration: end.duration }),
-          ...(later === undefined ? {} : { starts: isoOf(later) }),
-          author: by,
-          comment,
+        await call("POST /alerts/silences", {
+          body: {
+            matchers,
+            ...end,
+            ...(later === undefined ? {} : { starts: isoOf(later) }),
+            author: by,
+            comment,
+          },
         });
       }
       if (user === "") remember(typed);

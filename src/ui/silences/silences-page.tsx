@@ -1,10 +1,10 @@
 /** The Silences page: maintenance windows, and active, pending and expired silences. */
 
 import { useEffect, useState } from "preact/hooks";
+import type { RecurringSilence, Silence } from "#api/silences.ts";
 import { type Alert, alertOf } from "../alerts/alert.ts";
-import { type ApiError, get, remove } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import type { EventList, RecurringSilence, Silence } from "../api/responses.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { formatDuration, pluralize } from "../components/format.ts";
 import { Command, StatusIcon, Time } from "../components/level-icon.tsx";
@@ -33,9 +33,9 @@ interface Loaded {
 
 async function load(signal: AbortSignal): Promise<Loaded> {
   const [{ silences }, { events }, { plans }] = await Promise.all([
-    get<{ readonly silences: readonly Silence[] }>("/alerts/silences", signal),
-    get<EventList>("/alerts/events?min-level=INFO", signal),
-    get<{ readonly plans: readonly RecurringSilence[] }>("/silences/plans", signal),
+    call("GET /alerts/silences", { signal }),
+    call("GET /alerts/events", { query: { "min-level": "INFO" }, signal }),
+    call("GET /silences/plans", { signal }),
   ]);
   return { silences, plans, firing: events.map(alertOf) };
 }
@@ -52,7 +52,7 @@ export function SilencesPage() {
   const { silences, plans, firing } = data;
   const end = async (id: string): Promise<void> => {
     try {
-      await remove(`/alerts/silences/${id}`);
+      await call("DELETE /alerts/silences/:id", { params: { id } });
       setErrorText("");
     } catch (error) {
       setErrorText(`Could not expire the silence: ${(error as ApiError).message}`);

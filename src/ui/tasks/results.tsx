@@ -1,6 +1,7 @@
 /** Shows the results of a task's `httpOut` endpoints as tables. */
 
-import { encodePart, get } from "../api/api.ts";
+import type { TaskOutput } from "#api/tasks.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -8,12 +9,7 @@ import { escapeHidden, Name } from "../components/name.tsx";
 const EVERY_MS = 5000;
 const ROWS_MAX = 100;
 
-interface Series {
-  readonly name: string;
-  readonly tags?: Readonly<Record<string, string>>;
-  readonly columns: readonly string[];
-  readonly values: readonly (readonly unknown[])[] | null;
-}
+type Series = NonNullable<TaskOutput["series"]>[number];
 
 /** Finds the endpoint names that are string literals. Names in variables are not found. */
 export function endpointsOf(script: string): readonly string[] {
@@ -22,10 +18,9 @@ export function endpointsOf(script: string): readonly string[] {
 }
 
 export function Results({ task, endpoint }: { task: string; endpoint: string }) {
-  const path = `/tasks/${encodePart(task)}/${endpoint.split("/").map(encodePart).join("/")}`;
   const load = (signal: AbortSignal) =>
-    get<{ readonly series?: readonly Series[] | null }>(path, signal);
-  const { data, loadError } = usePolled(path, load, EVERY_MS);
+    call("GET /tasks/:id/:endpoint", { params: { id: task, endpoint }, signal });
+  const { data, loadError } = usePolled(`output ${task}/${endpoint}`, load, EVERY_MS);
   const series = data?.series ?? [];
   return (
     <section>
@@ -44,11 +39,11 @@ export function Results({ task, endpoint }: { task: string; endpoint: string }) 
 /** Shows all groups in one table, with their tags as the first columns. */
 function Table({ series }: { series: readonly Series[] }) {
   const tags = [...new Set(series.flatMap((one) => Object.keys(one.tags ?? {})))];
-  const columns = [...new Set(series.flatMap((one) => one.columns))];
+  const columns = [...new Set(series.flatMap((one) => one.columns ?? []))];
   const rows = series.flatMap((one) =>
     (one.values ?? []).map((values) => [
       ...tags.map((tag) => one.tags?.[tag] ?? ""),
-      ...columns.map((column) => values[one.columns.indexOf(column)] ?? ""),
+      ...columns.map((column) => values[one.columns?.indexOf(column) ?? -1] ?? ""),
     ]),
   );
   return (

@@ -1,29 +1,7 @@
 /** Aggregates the state and counters of tasks across members. */
 
-import { encodePart, get } from "../api/api.ts";
-
-/** The state of a task on one member. Counters start when the task starts on that member. */
-export interface Run {
-  readonly id: string;
-  /** False for a task that exists only on that member. */
-  readonly cluster: boolean;
-  readonly status: "enabled" | "disabled";
-  readonly executing: boolean;
-  readonly error: string;
-  readonly points: number;
-  readonly alerts: number;
-  readonly errors: number;
-  /** Each member receives different points, as with Kafka. */
-  readonly partitioned?: boolean;
-}
-
-/** One member's response. In a list, the member that served the request comes first. */
-export interface MemberRuns {
-  readonly id: string;
-  readonly "api-address": string;
-  readonly answered: boolean;
-  readonly tasks: readonly Run[];
-}
+import type { MemberTasks, TaskRun } from "#api/cluster.ts";
+import { call } from "../api/api.ts";
 
 export interface ClusterSummary {
   /** False until the responses have loaded. */
@@ -41,7 +19,7 @@ export interface ClusterSummary {
   readonly unresponsive: readonly string[];
 }
 
-export function summarizeRuns(id: string, members: readonly MemberRuns[]): ClusterSummary {
+export function summarizeRuns(id: string, members: readonly MemberTasks[]): ClusterSummary {
   const runs = members.flatMap(({ "api-address": member, tasks }) =>
     tasks.filter((run) => run.id === id).map((run) => ({ ...run, member })),
   );
@@ -70,8 +48,8 @@ export function summarizeRuns(id: string, members: readonly MemberRuns[]): Clust
 
 /** Returns the tasks that exist only on members other than the one that served the request. */
 export function tasksOnOtherMembers(
-  members: readonly MemberRuns[],
-): readonly { readonly id: string; readonly members: readonly string[]; readonly run: Run }[] {
+  members: readonly MemberTasks[],
+): readonly { readonly id: string; readonly members: readonly string[]; readonly run: TaskRun }[] {
   const [asked, ...others] = members;
   const here = new Set(asked?.tasks.map(({ id }) => id));
   const found = others.flatMap(({ "api-address": member, tasks }) =>
@@ -95,8 +73,7 @@ export const TASKS_PER_REQUEST_MAX = 200;
 export async function loadRuns(
   ids: readonly string[],
   signal: AbortSignal,
-): Promise<readonly MemberRuns[]> {
-  const query = ids.slice(0, TASKS_PER_REQUEST_MAX).map((id) => `task=${encodePart(id)}`);
-  const path = `/cluster/tasks?${query.join("&")}`;
-  return (await get<{ readonly members: readonly MemberRuns[] }>(path, signal)).members;
+): Promise<readonly MemberTasks[]> {
+  const query = { task: ids.slice(0, TASKS_PER_REQUEST_MAX) };
+  return (await call("GET /cluster/tasks", { query, signal })).members;
 }

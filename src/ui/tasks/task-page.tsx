@@ -1,8 +1,10 @@
 /** The task details page: status, script, pipeline and `httpOut` results. */
 
 import { useEffect } from "preact/hooks";
+import type { MemberTasks } from "#api/cluster.ts";
+import type { Task } from "#api/tasks.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, encodePart, get, patch } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -14,27 +16,20 @@ import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
 import { PipelineGraph } from "./pipeline-graph.tsx";
 import { endpointsOf, Results } from "./results.tsx";
-import { type ClusterSummary, loadRuns, type MemberRuns, summarizeRuns } from "./runs.ts";
-import { clusterStateOf, type Task } from "./task.ts";
+import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
+import { clusterStateOf } from "./task.ts";
 import { Where } from "./task-line.tsx";
 
 const EVERY_MS = 2000;
 
-interface WholeTask extends Task {
-  readonly script: string;
-  readonly dot: string;
-  readonly vars: Readonly<Record<string, { readonly value: unknown }>>;
-  readonly modified: string;
-}
-
 interface Loaded {
-  readonly task: WholeTask;
-  readonly members: readonly MemberRuns[];
+  readonly task: Task;
+  readonly members: readonly MemberTasks[];
 }
 
 async function load(id: string, signal: AbortSignal): Promise<Loaded> {
   const [task, members] = await Promise.all([
-    get<WholeTask>(`/tasks/${encodePart(id)}`, signal),
+    call("GET /tasks/:id", { params: { id }, signal }),
     loadRuns([id], signal),
   ]);
   return { task, members };
@@ -100,7 +95,7 @@ function Missing({ loadError }: { loadError: ApiError | undefined }) {
 }
 
 interface HeadProps {
-  readonly task: WholeTask;
+  readonly task: Task;
   readonly all: ClusterSummary;
   readonly refresh: () => void;
 }
@@ -112,7 +107,7 @@ function Head({ task, all, refresh }: HeadProps) {
   const toggle = (): void => {
     const status = isEnabled ? "disabled" : "enabled";
     void runAction(`Could not ${isEnabled ? "disable" : "enable"} ${task.id}`, () =>
-      patch(`/tasks/${encodePart(task.id)}`, { status }),
+      call("PATCH /tasks/:id", { params: { id: task.id }, body: { status } }),
     );
   };
   return (
@@ -157,7 +152,7 @@ function Head({ task, all, refresh }: HeadProps) {
 }
 
 /** Shows the counters of each member, to help locate a problem. */
-function OnMembers({ id, members }: { id: string; members: readonly MemberRuns[] }) {
+function OnMembers({ id, members }: { id: string; members: readonly MemberTasks[] }) {
   const found = members.flatMap(({ "api-address": member, answered, tasks }) => {
     const run = tasks.find((one) => one.id === id);
     return run === undefined && answered ? [] : [{ member, run }];
@@ -188,7 +183,7 @@ function OnMembers({ id, members }: { id: string; members: readonly MemberRuns[]
   );
 }
 
-function Vars({ vars }: Pick<WholeTask, "vars">) {
+function Vars({ vars }: Pick<Task, "vars">) {
   const all = Object.entries(vars);
   if (all.length === 0) return null;
   return (
@@ -210,7 +205,7 @@ function Vars({ vars }: Pick<WholeTask, "vars">) {
   );
 }
 
-function CliHint({ task }: { task: WholeTask }) {
+function CliHint({ task }: { task: Task }) {
   const results = ["", ...endpointsOf(task.script).map((name) => `-result ${shellWord(name)} `)];
   return (
     <p class="aside in-shell">
@@ -225,17 +220,10 @@ function CliHint({ task }: { task: WholeTask }) {
   );
 }
 
-interface NodeErrors {
-  readonly node: string;
-  readonly errors: number;
-  readonly message: string;
-}
-
 /** Explains why a task receives no data, for example because of a misspelt measurement. */
 function NoDataHint({ id }: { id: string }) {
-  const path = `/task-errors/${encodePart(id)}`;
-  const ask = (signal: AbortSignal) => get<{ readonly empty?: string }>(path, signal);
-  const { data } = usePolled(path, ask, EVERY_MS);
+  const ask = (signal: AbortSignal) => call("GET /task-errors/:id", { params: { id }, signal });
+  const { data } = usePolled(`task errors ${id}`, ask, EVERY_MS);
   return (
     <ErrorMessage
       text={data?.empty === undefined ? "" : `This task receives no data: ${data.empty}`}
@@ -244,9 +232,8 @@ function NoDataHint({ id }: { id: string }) {
 }
 
 function LastErrors({ id, count }: { id: string; count: number }) {
-  const path = `/task-errors/${encodePart(id)}`;
-  const ask = (signal: AbortSignal) => get<{ readonly nodes: readonly NodeErrors[] }>(path, signal);
-  const { data } = usePolled(path, ask, EVERY_MS);
+  const ask = (signal: AbortSignal) => call("GET /task-errors/:id", { params: { id }, signal });
+  const { data } = usePolled(`task errors ${id}`, ask, EVERY_MS);
   return (
     <>
       <p class="fault">

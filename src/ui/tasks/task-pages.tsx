@@ -2,19 +2,19 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { get } from "../api/api.ts";
+import type { RequestQuery } from "#api/endpoints.ts";
 import { usePolled } from "../api/polled.ts";
 import { useLazyRender } from "../components/lazy-render.ts";
 import { StaleWarning } from "../components/loading.tsx";
 import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
-import { TASK_QUERY, type Task } from "./task.ts";
+import { listTasks, type Task } from "./task.ts";
 
 const PAGE_TASKS = 100;
 const EVERY_MS = 5000;
 
 interface Props {
   /** The query parameters that select the tasks. */
-  readonly query: string;
+  readonly query: RequestQuery<"GET /tasks">;
   /** Renders the row of a task. */
   readonly children: (task: Task, everywhere: ClusterSummary) => ComponentChildren;
   /** Shown if the list is empty. */
@@ -61,8 +61,12 @@ interface RowsProps extends PageProps {
 }
 
 function Rows({ query, page, children, nothing, onFull, onThere }: RowsProps) {
-  const path = `/tasks?limit=${PAGE_TASKS}&offset=${page * PAGE_TASKS}${query}${TASK_QUERY}`;
-  const polled = usePolled(path, (signal) => loadTasks(path, signal), EVERY_MS);
+  const paged = { ...query, limit: PAGE_TASKS, offset: page * PAGE_TASKS };
+  const polled = usePolled(
+    `tasks ${JSON.stringify(paged)}`,
+    async (signal) => (await listTasks(paged, signal)).tasks,
+    EVERY_MS,
+  );
   const { data: tasks } = polled;
   // Polled separately, so that the list does not wait for slow members.
   const ids = (tasks ?? []).map(({ id }) => id);
@@ -90,6 +94,3 @@ function Rows({ query, page, children, nothing, onFull, onThere }: RowsProps) {
     </>
   );
 }
-
-const loadTasks = async (path: string, signal: AbortSignal): Promise<readonly Task[]> =>
-  (await get<{ readonly tasks: readonly Task[] }>(path, signal)).tasks;

@@ -1,44 +1,27 @@
 /** The UI's model of a task, with its status and counters. */
 
+import type { RequestQuery, ResponseBody } from "#api/endpoints.ts";
+import type { Task as ApiTask } from "#api/tasks.ts";
+import { call } from "../api/api.ts";
 import type { StatusIconName } from "../components/level-icon.tsx";
 import type { ClusterSummary } from "./runs.ts";
 
 export type NodeStats = Readonly<Record<string, number>>;
 
-export interface Task {
-  readonly id: string;
-  readonly type: string;
-  readonly status: "enabled" | "disabled";
-  readonly executing: boolean;
-  readonly error: string;
-  readonly dbrps: readonly { readonly db: string; readonly rp: string }[] | null;
-  readonly "template-id"?: string;
-  readonly stats: {
-    readonly "node-stats"?: Readonly<Record<string, NodeStats>>;
-    readonly "task-stats"?: Readonly<Record<string, number>>;
-  } | null;
-  readonly members?: readonly { readonly id: string; readonly "api-address": string }[];
-}
+const FIELDS = ["type", "status", "executing", "error", "dbrps", "template-id", "stats"] as const;
 
-export const TASK_FIELDS = [
-  "id",
-  "type",
-  "status",
-  "executing",
-  "error",
-  "dbrps",
-  "template-id",
-  "stats",
-] as const satisfies readonly (keyof Task)[];
+/** Lists of tasks always include `id` and `members`. */
+export type Task = Pick<ApiTask, "id" | "members" | (typeof FIELDS)[number]>;
 
-/** The query string suffix that requests `TASK_FIELDS`. */
-export const TASK_QUERY = TASK_FIELDS.map((field) => `&fields=${field}`).join("");
+export type TaskCounts = NonNullable<ResponseBody<"GET /tasks">["counts"]>;
 
-export interface TaskCounts {
-  readonly tasks: number;
-  readonly enabled: number;
-  /** The number of enabled tasks that have an error. */
-  readonly failed: number;
+/** `counts` is zero unless the query asks for it. */
+export async function listTasks(query: RequestQuery<"GET /tasks">, signal?: AbortSignal) {
+  const { tasks, counts = { tasks: 0, enabled: 0, failed: 0 } } = await call("GET /tasks", {
+    query: { ...query, fields: FIELDS },
+    signal,
+  });
+  return { tasks: tasks as readonly Task[], counts };
 }
 
 export interface State {
@@ -46,12 +29,12 @@ export interface State {
   readonly word: string;
 }
 
-const NOT_RUNNING = "not running";
+const NOT_RUNNING: State = { icon: "refused", word: "not running" };
 
 export function stateOf({ status, executing, error }: Task): State {
   if (error !== "") return { icon: "refused", word: "failed" };
   if (status === "disabled") return { icon: "held", word: "disabled" };
-  return executing ? { icon: "told", word: "running" } : { icon: "refused", word: NOT_RUNNING };
+  return executing ? { icon: "told", word: "running" } : NOT_RUNNING;
 }
 
 /** Returns the status across the cluster. A task can run on one member and fail on another. */
@@ -60,7 +43,7 @@ export function clusterStateOf(
   { on, failed, isKnown, points, unresponsive: silent }: ClusterSummary,
 ): State {
   const state = stateOf({ ...task, executing: task.executing || on.length > 0 });
-  if (state.word === NOT_RUNNING && !isKnown) return { icon: "waiting", word: "loading" };
+  if (state === NOT_RUNNING && !isKnown) return { icon: "waiting", word: "loading" };
   // A task without input would otherwise look healthy.
   const isEmpty = on.length > 0 && points === 0 && silent.length === 0;
   if (state.icon === "told" && failed.length === 0 && isEmpty)

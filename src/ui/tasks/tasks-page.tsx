@@ -2,7 +2,6 @@
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { get } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { pluralize } from "../components/format.ts";
 import { Command, StatusIcon } from "../components/level-icon.tsx";
@@ -13,15 +12,14 @@ import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
 import { loadRuns, tasksOnOtherMembers } from "./runs.ts";
 import type { TaskCounts } from "./task.ts";
+import { listTasks } from "./task.ts";
 import { TaskLine } from "./task-line.tsx";
 import { TaskPages } from "./task-pages.tsx";
 
 const EVERY_MS = 5000;
 
-async function load(signal: AbortSignal): Promise<TaskCounts> {
-  const path = "/tasks?limit=0&counts=true";
-  return (await get<{ readonly counts: TaskCounts }>(path, signal)).counts;
-}
+const load = async (signal: AbortSignal): Promise<TaskCounts> =>
+  (await listTasks({ limit: 0, counts: true }, signal)).counts;
 
 /** Builds a glob pattern for a case-insensitive substring search. */
 function patternOf(text: string): string {
@@ -44,7 +42,7 @@ export function TasksPage({ route }: { route: Route }) {
     return <Loading what="tasks" loadError={polled.loadError} />;
   }
   const running = counts === undefined ? 0 : counts.enabled - counts.failed;
-  const query = `&pattern=${encodeURIComponent(patternOf(filter))}`;
+  const pattern = patternOf(filter);
   return (
     <section class="now">
       <StaleWarning polled={polled} />
@@ -85,12 +83,12 @@ export function TasksPage({ route }: { route: Route }) {
               onInput={({ currentTarget }) => updateRoute(route, { q: currentTarget.value })}
             />
           </label>
-          <TaskPages key={`failed ${query}`} query={`&failed=true${query}`}>
+          <TaskPages key={`failed ${pattern}`} query={{ pattern, failed: true }}>
             {(task, all) => <TaskLine key={task.id} {...{ task, all }} />}
           </TaskPages>
           <TaskPages
-            key={query}
-            query={query}
+            key={pattern}
+            query={{ pattern }}
             nothing={counts && <p class="none">No tasks match your search.</p>}
           >
             {(task, all) => task.error === "" && <TaskLine key={task.id} {...{ task, all }} />}

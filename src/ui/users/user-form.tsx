@@ -1,15 +1,16 @@
 /** The form that creates a user, or edits their permissions and password. */
 
 import { useRef, useState } from "preact/hooks";
+import type { User } from "#api/users.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, encodePart, patch, post } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { type ApiUser, type Draft, draftOf, PARTS, permissionsOf } from "./user.ts";
+import { type Draft, draftOf, PARTS, permissionsOf } from "./user.ts";
 
 interface Props {
   /** Undefined for a new user. */
-  readonly user?: ApiUser;
+  readonly user?: User;
   readonly onDone: () => void;
   readonly onCancel: () => void;
 }
@@ -27,10 +28,10 @@ export function UserForm({ user, onDone, onCancel }: Props) {
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     // An empty field keeps the current password.
-    const body = { type, permissions, ...(password === "" ? {} : { password }) };
+    const body = { type, permissions, ...(password === "" ? {} : { password }) } as const;
     try {
-      if (user === undefined) await post("/users", { name, ...body });
-      else await patch(`/users/${encodePart(user.name)}`, body);
+      if (user === undefined) await call("POST /users", { body: { name, ...body } });
+      else await call("PATCH /users/:name", { params: { name: user.name }, body });
       onDone();
     } catch (error) {
       setErrorText((error as ApiError).message);

@@ -1,10 +1,6 @@
 /** Converts between the user form and API permissions. */
 
-export interface ApiUser {
-  readonly name: string;
-  readonly type: "admin" | "normal";
-  readonly permissions: readonly string[];
-}
+import type { User } from "#api/users.ts";
 
 /** The general permissions and their labels. */
 export const PARTS = [
@@ -26,7 +22,7 @@ export interface Draft {
   readonly databases: string;
 }
 
-export function draftOf(user: ApiUser | undefined): Draft {
+export function draftOf(user: User | undefined): Draft {
   const given = user?.permissions ?? ["read"];
   const all = PARTS.map(([permission]) => permission);
   return {
@@ -51,7 +47,7 @@ export function permissionsOf({ parts, databases }: Draft): readonly string[] {
 }
 
 /** Describes a user's permissions. */
-export function formatPermissions({ type, permissions }: ApiUser): string {
+export function formatPermissions({ type, permissions }: User): string {
   if (type === "admin") return "Administrator";
   const words = permissions.map((permission) => {
     if (permission === "all") return "do everything except manage users";

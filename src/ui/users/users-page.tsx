@@ -1,7 +1,8 @@
 /** The Users page, for administrators. */
 
 import { useEffect, useState } from "preact/hooks";
-import { encodePart, get, remove } from "../api/api.ts";
+import type { User } from "#api/users.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -10,13 +11,13 @@ import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { setTitle } from "../components/title.ts";
 import { Windowed } from "../components/windowed.tsx";
-import { type ApiUser, formatPermissions } from "./user.ts";
+import { formatPermissions } from "./user.ts";
 import { UserForm } from "./user-form.tsx";
 
 const EVERY_MS = 10_000;
 
-const load = async (signal: AbortSignal): Promise<readonly ApiUser[]> =>
-  (await get<{ readonly users: readonly ApiUser[] }>("/users?limit=-1", signal)).users;
+const load = async (signal: AbortSignal): Promise<readonly User[]> =>
+  (await call("GET /users", { query: { limit: -1 }, signal })).users as readonly User[];
 
 /** `self` is the signed-in username. */
 export function UsersPage({ self }: { self: string }) {
@@ -58,7 +59,7 @@ export function UsersPage({ self }: { self: string }) {
             {...{ user, refresh, isSelf: user.name === self }}
             onRemove={() =>
               runAction(`Could not remove ${user.name}`, () =>
-                remove(`/users/${encodePart(user.name)}`),
+                call("DELETE /users/:name", { params: { name: user.name } }),
               )
             }
           />
@@ -72,7 +73,7 @@ export function UsersPage({ self }: { self: string }) {
 }
 
 interface LineProps {
-  readonly user: ApiUser;
+  readonly user: User;
   readonly isSelf: boolean;
   readonly refresh: () => void;
   readonly onRemove: () => void;

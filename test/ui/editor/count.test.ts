@@ -4,6 +4,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { BacktestReport } from "#api/backtests.ts";
 import { backtestOffline } from "#daemon/offline/offline-backtest.ts";
 import { writeRule } from "#tasks/threshold-rules/to-script.ts";
 import fc from "#test/support/fc.ts";
@@ -13,7 +14,6 @@ import {
   evaluateLocally,
   outcomeFromEvents,
 } from "../../../src/ui/editor/backtest/count.ts";
-import type { BacktestReport } from "../../../src/ui/editor/responses.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "count-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

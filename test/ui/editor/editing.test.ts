@@ -1,6 +1,7 @@
 /** Tests conflict detection and save requests in the task editor. */
 
 import { describe, expect, test } from "bun:test";
+import type { Vars } from "#api/tasks.ts";
 import {
   differences,
   hasChanged,
@@ -8,7 +9,6 @@ import {
   saveRequest,
   syncActionFor,
 } from "../../../src/ui/editor/editing.ts";
-import type { ScriptVars } from "../../../src/ui/editor/responses.ts";
 
 const float = (value: number) => ({ type: "float", value, description: "" });
 
@@ -26,7 +26,7 @@ function task(script: string, second: string, more: Partial<SavedTask> = {}): Sa
 }
 
 const opened = task("a", "10.5");
-const written = (text: string, vars: ScriptVars = {}) => ({ text, vars });
+const written = (text: string, vars: Vars = {}) => ({ text, vars });
 
 describe("when someone else has saved the task", () => {
   test.each([
@@ -67,8 +67,7 @@ describe("the save request", () => {
   const choices = { id: "cpu", runs: true, source: "my.db.autogen", isShared: true };
 
   test("creates a cluster task unless the user chooses this member only", () => {
-    const { method, path, body } = saveRequest(undefined, written("s"), choices);
-    expect([method, path]).toEqual(["POST", "/tasks"]);
+    const { body } = saveRequest(undefined, written("s"), choices);
     expect(body).toMatchObject({ cluster: true, status: "enabled" });
     expect(body["dbrps"]).toEqual([{ db: "my.db", rp: "autogen" }]);
     const alone = saveRequest(undefined, written("s"), { ...choices, isShared: false, source: "" });
@@ -76,10 +75,10 @@ describe("the save request", () => {
   });
 
   test("is conditional on the base version", () => {
-    const { method, path, body } = saveRequest(opened, written("s"), { ...choices, runs: false });
-    expect([method, path]).toEqual([
-      "PATCH",
-      "/tasks/cpu?restart=true&if-modified=2026-12-22T03%3A00%3A10.5Z",
+    const { params, query, body } = saveRequest(opened, written("s"), { ...choices, runs: false });
+    expect([params, query]).toEqual([
+      { id: "cpu" },
+      { restart: true, "if-modified": "2026-12-22T03:00:10.5Z" },
     ]);
     expect(body).toEqual({ script: "s", vars: {}, status: "disabled", cluster: true });
   });

@@ -1,6 +1,6 @@
 /** The matcher syntax that silences and the alert filters share, such as `tag:host=~web.*`. */
 
-import type { Matcher } from "../../api/responses.ts";
+import type { Matcher } from "#api/silences.ts";
 
 const MATCHER = /^([^=!~]+)(=~|!~|!=|=)(.*)$/s;
 const SILENCE_NAME = /^(?:topic|id|level|tag:.+)$/s;

@@ -1,10 +1,10 @@
 /** The toolbar of bulk actions, which replaces the filter while alerts are selected. */
 
 import { useState } from "preact/hooks";
+import type { HandlerHealth } from "#api/handlers.ts";
 import { isUnacknowledged } from "../../acks/ack-format.ts";
 import { ReassignButton } from "../../acks/reassign-button.tsx";
 import type { AckActions } from "../../acks/use-ack-actions.tsx";
-import type { HandlerHealth } from "../../api/responses.ts";
 import { pluralize } from "../../components/format.ts";
 import { silencesOf } from "../../silences/draft.ts";
 import { SilenceForm } from "../../silences/silence-form.tsx";

@@ -1,8 +1,8 @@
 /** The backtest chart: the series, the draggable thresholds, and the resulting alerts. */
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
 import { escapeHidden } from "../../components/name.tsx";
-import type { BacktestAlert, BacktestReport } from "../responses.ts";
 import { type BacktestOutcome, evaluateLocally } from "./count.ts";
 import { Curves, nameOf } from "./curves.tsx";
 import { type Geometry, geometryOf, isAtNight, nightsIn } from "./geometry.ts";

@@ -1,7 +1,7 @@
 /** The backtest panel below the script editor. */
 
+import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
 import { escapeHidden } from "../../components/name.tsx";
-import type { BacktestAlert, BacktestReport } from "../responses.ts";
 import { BacktestChart } from "./backtest-chart.tsx";
 import { useMarks, useTopicHandlers } from "./context.ts";
 import type { BacktestOutcome } from "./count.ts";
@@ -29,7 +29,7 @@ interface Props {
 
 export function BacktestPanel(props: Props) {
   const { backtest, alert, outcome, task, onNode, onWrite } = props;
-  const { report, backtestRequest, errorText } = backtest;
+  const { report, backtestRequest, error } = backtest;
   const marks = useMarks(report?.start, report?.stop);
   const topicHandlers = useTopicHandlers(alert?.topic ?? "");
   const hasInput = report !== undefined && report.start !== "";
@@ -71,11 +71,11 @@ export function BacktestPanel(props: Props) {
         )}
       </div>
       <div>
-        {errorText !== "" && <BacktestError errorText={errorText} id={task} />}
-        {report === undefined && errorText === "" && <p class="none">Running backtest…</p>}
+        {error !== undefined && <BacktestError error={error} id={task} />}
+        {report === undefined && error === undefined && <p class="none">Running backtest…</p>}
         {report !== undefined && <Errors report={report} />}
         {report !== undefined && !hasInput && <NoInput report={report} />}
-        {isShown && errorText === "" && (
+        {isShown && error === undefined && (
           <BacktestChart
             report={report}
             alert={alert}

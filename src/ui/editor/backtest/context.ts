@@ -1,10 +1,10 @@
 /** Loads the context of a backtest result: marks, the saved version's count, and the handlers. */
 
 import { useEffect, useState } from "preact/hooks";
-import { get } from "../../api/api.ts";
-import type { HandlerHealth } from "../../api/responses.ts";
+import type { BacktestReport } from "#api/backtests.ts";
+import type { HandlerHealth } from "#api/handlers.ts";
+import { call } from "../../api/api.ts";
 import type { SavedTask } from "../editing.ts";
-import type { BacktestReport } from "../responses.ts";
 import { countNotifications } from "./count.ts";
 import { type Mark, marksBetween } from "./mark-coverage.ts";
 import { type BacktestState, type DataChoice, runBacktest } from "./use-backtest.ts";
@@ -66,7 +66,7 @@ export function useTopicHandlers(topic: string): readonly string[] {
   const [handlers, setHandlers] = useState<readonly HandlerHealth[]>([]);
   useEffect(() => {
     if (topic === "") return;
-    get<{ readonly handlers: readonly HandlerHealth[] }>("/alerts/health").then(
+    call("GET /alerts/health").then(
       (response) => setHandlers(response.handlers),
       () => {},
     );

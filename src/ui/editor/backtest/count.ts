@@ -4,8 +4,8 @@
  */
 
 import { type LevelName, levelName, OK } from "#alert/level.ts";
+import type { BacktestAlert, BacktestReport, BacktestSeries } from "#api/backtests.ts";
 import { RuleEvaluator } from "#tasks/threshold-rules/rule.ts";
-import type { BacktestAlert, BacktestReport, Series } from "../responses.ts";
 
 /** An interval in which a group was firing. */
 export interface Span {
@@ -34,7 +34,12 @@ export function evaluateLocally(alert: BacktestAlert): BacktestOutcome {
   return { firings, spans };
 }
 
-function judge(alert: BacktestAlert, series: Series, firings: Firing[], spans: Span[]): void {
+function judge(
+  alert: BacktestAlert,
+  series: BacktestSeries,
+  firings: Firing[],
+  spans: Span[],
+): void {
   const { group, times, values } = series;
   const judge = new RuleEvaluator(alert);
   let level = OK;

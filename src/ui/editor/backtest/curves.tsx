@@ -2,9 +2,9 @@
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import UPlot from "uplot";
-import type { LevelName } from "../../api/responses.ts";
+import type { LevelName } from "#alert/level.ts";
+import type { BacktestSeries } from "#api/backtests.ts";
 import { escapeHidden } from "../../components/name.tsx";
-import type { Series } from "../responses.ts";
 import type { Span } from "./count.ts";
 import { downsample, type Geometry, HOURS, TOP } from "./geometry.ts";
 
@@ -14,7 +14,7 @@ const NEAR = 24;
 const CURVES_FULL = 12;
 
 interface Props {
-  readonly series: readonly Series[];
+  readonly series: readonly BacktestSeries[];
   readonly spans: readonly Span[];
   readonly geometry: Geometry;
 }
@@ -93,7 +93,7 @@ export function Curves({ series, spans, geometry }: Props) {
 }
 
 /** Labels a series with its tag values, or with its name if it has no tags. */
-export function nameOf({ name, tags }: Series): string {
+export function nameOf({ name, tags }: BacktestSeries): string {
   const values = Object.values(tags);
   return values.length === 0 ? name : values.join(" ");
 }

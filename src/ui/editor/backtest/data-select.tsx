@@ -1,22 +1,15 @@
 /** Selects the backtest data: a recording, or a recent time range from the database. */
 
 import { useEffect, useState } from "preact/hooks";
-import { NO_SUCH_RECORDING } from "#lib/api-error-texts.ts";
+import type { ListedRecording } from "#api/recordings.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
-import { get } from "../../api/api.ts";
+import { type ApiError, call } from "../../api/api.ts";
 import { formatTime } from "../../components/format.ts";
 import { Command } from "../../components/level-icon.tsx";
 import { escapeHidden } from "../../components/name.tsx";
 import { updateRoute, useRoute } from "../../components/use-route.ts";
 import type { DataChoice } from "./use-backtest.ts";
-
-interface Recording {
-  readonly id: string;
-  readonly type: string;
-  readonly status: string;
-  readonly date: string;
-}
 
 const HOURS = [
   [6, "Last 6 hours"],
@@ -37,7 +30,7 @@ function lastHours(hours: number): DataChoice {
   };
 }
 
-const recorded = ({ id }: Recording): DataChoice => ({
+const recorded = ({ id }: ListedRecording): DataChoice => ({
   data: { recording: id },
   words: `In the recording ${escapeHidden(id)}`,
 });
@@ -48,7 +41,7 @@ interface Props {
 }
 
 export function BacktestDataSelect({ type, onChoose }: Props) {
-  const [recordings, setRecordings] = useState<readonly Recording[]>([]);
+  const [recordings, setRecordings] = useState<readonly ListedRecording[]>([]);
   const route = useRoute();
   const asked = route.query.get("past") ?? "";
   const [chosen, setChosen] = useState("24");
@@ -58,8 +51,7 @@ export function BacktestDataSelect({ type, onChoose }: Props) {
     onChoose(recording === undefined ? lastHours(Number(value)) : recorded(recording));
   };
   useEffect(() => {
-    const path = `/recordings?limit=${RECORDINGS_MAX}`;
-    get<{ readonly recordings: readonly Recording[] }>(path).then(
+    call("GET /recordings", { query: { limit: RECORDINGS_MAX } }).then(
       (response) => {
         const all = response.recordings.filter(
           (one) => one.type === type && one.status === "finished",
@@ -84,7 +76,7 @@ export function BacktestDataSelect({ type, onChoose }: Props) {
       >
         {recordings.length > 0 && (
           <optgroup label="Recordings">
-            {recordings.map(({ id, date }) => (
+            {recordings.map(({ id, date = "" }) => (
               <option key={id} value={`r ${id}`}>
                 {escapeHidden(id)}, {formatTime(Date.parse(date))}
               </option>
@@ -104,15 +96,15 @@ export function BacktestDataSelect({ type, onChoose }: Props) {
 }
 
 /** Shows a backtest error, and explains how to record data if there is none. */
-export function BacktestError({ errorText, id }: { errorText: string; id: string }) {
+export function BacktestError({ error, id }: { error: ApiError; id: string }) {
   return (
     <div class="no-data">
       <p class="fault" role="status">
         <span>
-          <strong>Backtest failed:</strong> {escapeHidden(errorText)}
+          <strong>Backtest failed:</strong> {escapeHidden(error.message)}
         </span>
       </p>
-      {(errorText.includes("InfluxDB") || errorText.includes(NO_SUCH_RECORDING)) && (
+      {error.code === "no-backtest-data" && (
         <>
           <p class="aside">
             Save the task, <a href="#recordings">record</a> its input for a while, and backtest

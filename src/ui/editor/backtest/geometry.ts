@@ -1,6 +1,6 @@
 /** Maps times and values to chart coordinates. All layers of the chart share this mapping. */
 
-import type { BacktestAlert, BacktestReport, Series } from "../responses.ts";
+import type { BacktestAlert, BacktestReport, BacktestSeries } from "#api/backtests.ts";
 
 /** The padding above the plot, in pixels. */
 export const TOP = 10;
@@ -88,7 +88,7 @@ export function rounded(value: number, step: number): number {
  * not depend on the number of points.
  */
 export function downsample(
-  series: readonly Series[],
+  series: readonly BacktestSeries[],
   { left, right, from, to }: Geometry,
 ): readonly [number[], ...(number | null)[][]] {
   const columns = Math.max(1, Math.round(right - left));

@@ -1,6 +1,6 @@
 /** Checks whether a rule would have detected the marks in the history. */
 
-import { get } from "../../api/api.ts";
+import { call } from "../../api/api.ts";
 import type { BacktestOutcome } from "./count.ts";
 
 export interface Mark {
@@ -9,15 +9,8 @@ export interface Mark {
   readonly text: string;
 }
 
-interface ListedMark {
-  readonly id: string;
-  readonly time: string;
-  readonly text: string;
-}
-
 export async function marksBetween(start: string, stop: string): Promise<readonly Mark[]> {
-  const range = `since=${encodeURIComponent(start)}&until=${encodeURIComponent(stop)}`;
-  const { marks } = await get<{ readonly marks: readonly ListedMark[] }>(`/alerts/marks?${range}`);
+  const { marks } = await call("GET /alerts/marks", { query: { since: start, until: stop } });
   return marks.map(({ id, time, text }) => ({ id, text, at: Date.parse(time) }));
 }
 

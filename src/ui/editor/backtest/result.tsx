@@ -2,10 +2,10 @@
  * Summarizes a backtest: how often the rule fired, how often at night, and which marks it detected.
  */
 
+import type { BacktestAlert } from "#api/backtests.ts";
 import { formatDuration, pluralize } from "../../components/format.ts";
 import { StatusIcon, Time } from "../../components/level-icon.tsx";
 import { escapeHidden, Name } from "../../components/name.tsx";
-import type { BacktestAlert } from "../responses.ts";
 import type { BacktestOutcome } from "./count.ts";
 import { isAtNight } from "./geometry.ts";
 import { detectionDelay, type Mark } from "./mark-coverage.ts";

@@ -1,12 +1,12 @@
 /** Gives each threshold of a rule a key that the script text, the chart and the controls share. */
 
+import type { BacktestAlert } from "#api/backtests.ts";
 import {
   type LevelThreshold,
   type NumberPosition,
   OPERATOR_WORDS,
   type Threshold,
 } from "#tasks/threshold-rules/rule.ts";
-import type { BacktestAlert } from "../responses.ts";
 import type { LiveNumbers } from "../script/live-numbers.ts";
 import { formatUnit } from "./format-unit.ts";
 

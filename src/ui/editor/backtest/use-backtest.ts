@@ -1,8 +1,9 @@
 /** Runs a debounced backtest whenever the script changes, and keeps the last result. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, get, post } from "../../api/api.ts";
-import type { BacktestReport, ScriptVars } from "../responses.ts";
+import type { BacktestReport } from "#api/backtests.ts";
+import type { Vars } from "#api/tasks.ts";
+import { type ApiError, call } from "../../api/api.ts";
 
 /** The input of a backtest. */
 export type BacktestData =
@@ -17,7 +18,7 @@ export interface DataChoice {
 
 export interface BacktestRequest {
   readonly script: string;
-  readonly vars: ScriptVars;
+  readonly vars: Vars;
   readonly dbrps: readonly { readonly db: string; readonly rp: string }[];
   readonly id: string;
   readonly choice: DataChoice;
@@ -27,8 +28,8 @@ export interface BacktestState {
   /** The last successful report. */
   readonly report: BacktestReport | undefined;
   readonly backtestRequest: BacktestRequest | undefined;
-  /** The error of the last backtest, or an empty string. */
-  readonly errorText: string;
+  /** The error of the last backtest, if it failed. */
+  readonly error: ApiError | undefined;
   readonly isRunning: boolean;
   /** The report is an estimate, computed from the minimum and maximum of each interval. */
   readonly isEstimate: boolean;
@@ -46,7 +47,7 @@ export interface BacktestControls {
 const NOTHING: BacktestState = {
   report: undefined,
   backtestRequest: undefined,
-  errorText: "",
+  error: undefined,
   isRunning: false,
   isEstimate: false,
   progress: undefined,
@@ -75,7 +76,7 @@ export function runBacktest(
   signal?: AbortSignal,
   how: BacktestOptions = {},
 ): Promise<BacktestReport> {
-  return post<BacktestReport>("/backtests", { ...backtestRequest, ...choice.data, ...how }, signal);
+  return call("POST /backtests", { body: { ...backtestRequest, ...choice.data, ...how }, signal });
 }
 
 /** Returns the contents of a `.case` file for `kapacitor test`. */
@@ -83,9 +84,11 @@ export async function fetchTestCase({
   choice,
   ...backtestRequest
 }: BacktestRequest): Promise<string> {
-  const response = await post<{ readonly case: string }>("/backtests/case", {
-    ...backtestRequest,
-    ...choice.data,
+  const response = await call("POST /backtests/case", {
+    body: {
+      ...backtestRequest,
+      ...choice.data,
+    },
   });
   return response.case;
 }
@@ -126,14 +129,14 @@ export function useBacktest(
           () => undefined,
         );
         if (report !== undefined)
-          change(() => ({ report, backtestRequest, errorText: "", isEstimate: true }));
+          change(() => ({ report, backtestRequest, error: undefined, isEstimate: true }));
         if (isStopped && report !== undefined) return change(() => ({ isRunning: false }));
         if (report !== undefined) await new Promise((done) => setTimeout(done, ESTIMATE_PAUSE_MS));
         if (signal.aborted) return;
       }
       const name = crypto.getRandomValues(new Uint32Array(2)).join("-");
       const timer = setInterval(() => {
-        get<{ readonly read: number }>(`/backtests/${name}`, signal).then(
+        call("GET /backtests/:name", { params: { name }, signal }).then(
           ({ read }) => change(() => ({ progress: read })),
           () => {},
         );
@@ -144,17 +147,17 @@ export function useBacktest(
         change(() => ({
           report,
           backtestRequest,
-          errorText: "",
+          error: undefined,
           isRunning: false,
           isEstimate: false,
         }));
-      } catch (error) {
-        const errorText = (error as ApiError).message;
+      } catch (thrown) {
+        const error = thrown as ApiError;
         // Keep the previous result only if it is for the same data.
         change(({ backtestRequest: last }) =>
           last?.choice === choice
-            ? { backtestRequest: last, errorText, isRunning: false }
-            : { ...NOTHING, errorText },
+            ? { backtestRequest: last, error, isRunning: false }
+            : { ...NOTHING, error },
         );
       } finally {
         clearInterval(timer);

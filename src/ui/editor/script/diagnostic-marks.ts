@@ -2,8 +2,8 @@
 
 import { type EditorState, type Range, StateEffect, StateField } from "@codemirror/state";
 import { Decoration, type DecorationSet, EditorView, WidgetType } from "@codemirror/view";
+import type { Diagnostic } from "#api/scripts.ts";
 import { escapeHidden } from "../../components/name.tsx";
-import type { Diagnostic } from "../responses.ts";
 
 const show = StateEffect.define<readonly Diagnostic[]>();
 
@@ -16,8 +16,8 @@ export const diagnosticMarks = StateField.define<DecorationSet>({
   provide: (field) => EditorView.decorations.from(field),
 });
 
-export function showDiagnostics(view: EditorView, faults: readonly Diagnostic[]): void {
-  view.dispatch({ effects: show.of(faults) });
+export function showDiagnostics(view: EditorView, diagnostics: readonly Diagnostic[]): void {
+  view.dispatch({ effects: show.of(diagnostics) });
 }
 
 /** Returns the range to underline: the word at the error, or the last character of its line. */
@@ -38,30 +38,10 @@ export function rangeOf(
     : { from, to: from + word.length };
 }
 
-/** Extracts the replacement from a hint such as "did you mean message?". */
-export function suggestedWord({ hint }: Diagnostic): string | undefined {
-  return /^did you mean (\w+)\?$/.exec(hint)?.[1];
-}
-
-const PARSER = /^parser: (unexpected .*?) line \d+ char \d+ in .*\. expected: (.*)$/s;
-/** A longer list of expected tokens is not helpful, so it is omitted. */
-const EXPECTED_MAX = 3;
-
-/** Shortens an error message for inline display. */
-export function shortMessage({ message }: Diagnostic): string {
-  const [, found, expected = ""] = PARSER.exec(message) ?? [];
-  if (found !== undefined) {
-    const signs = expected.split(",").map((sign) => sign.replaceAll('"', ""));
-    return signs.length > EXPECTED_MAX ? found : `${found}, expected ${signs.join(" or ")}`;
-  }
-  const unknown = /^no (?:method or )?(?:property|method) "?(\w+)"? on /.exec(message)?.[1];
-  return unknown === undefined ? message : `unknown method or property: ${unknown}`;
-}
-
-function decorated(state: EditorState, faults: readonly Diagnostic[]): DecorationSet {
+function decorated(state: EditorState, diagnostics: readonly Diagnostic[]): DecorationSet {
   const ranges: Range<Decoration>[] = [];
   const lines = new Set<number>();
-  for (const diagnostic of faults) {
+  for (const diagnostic of diagnostics) {
     const { from, to } = rangeOf(state, diagnostic);
     if (from < to) ranges.push(Decoration.mark({ class: "wrong" }).range(from, to));
     const { number, to: end } = state.doc.lineAt(from);
@@ -88,12 +68,12 @@ class Hint extends WidgetType {
   override toDOM(view: EditorView): HTMLElement {
     const hint = document.createElement("span");
     hint.className = "hint";
-    hint.append(escapeHidden(shortMessage(this.#diagnostic)));
-    const better = suggestedWord(this.#diagnostic);
-    if (better === undefined) return hint;
+    hint.append(escapeHidden(this.#diagnostic.summary ?? this.#diagnostic.message));
+    const replacement = this.#diagnostic.replacement;
+    if (replacement === undefined) return hint;
     const button = document.createElement("button");
     button.type = "button";
-    button.textContent = `Change to ${better}`;
+    button.textContent = `Change to ${replacement}`;
     button.addEventListener("click", () => applyFix(view, this.#diagnostic));
     hint.append(" ", button);
     return hint;
@@ -106,7 +86,7 @@ class Hint extends WidgetType {
 
 /** Applies the suggested fix. Returns false if there is none. */
 export function applyFix(view: EditorView, diagnostic: Diagnostic): boolean {
-  const insert = suggestedWord(diagnostic);
+  const insert = diagnostic.replacement;
   if (insert === undefined) return false;
   const range = rangeOf(view.state, diagnostic);
   view.dispatch({

@@ -8,10 +8,10 @@ import {
 } from "@codemirror/autocomplete";
 import type { Extension } from "@codemirror/state";
 import { type EditorView, hoverTooltip } from "@codemirror/view";
-import type { Completable, ScriptVocabulary } from "../responses.ts";
+import type { ScriptWords, Word } from "#api/scripts.ts";
 import { completePromql } from "./promql.ts";
 
-const STARTS: readonly Completable[] = [
+const STARTS: readonly Word[] = [
   { name: "stream", takes: "", doc: "Processes each point as it arrives." },
   { name: "batch", takes: "", doc: "Queries a database on a schedule." },
   { name: "var", takes: "", doc: "Declares a variable." },
@@ -29,11 +29,7 @@ const QUOTED = /'''[\s\S]*?'''|'(?:[^'\\\n]|\\.)*'|\/\/.*/g;
 const blank = (text: string): string => text.replace(QUOTED, (quoted) => " ".repeat(quoted.length));
 
 /** Returns the completions that are valid after `text` followed by the operator `sign`. */
-export function completionsAt(
-  text: string,
-  sign: string,
-  words: ScriptVocabulary,
-): readonly Completable[] {
+export function completionsAt(text: string, sign: string, words: ScriptWords): readonly Word[] {
   const before = blank(text);
   switch (sign) {
     case "|":
@@ -50,7 +46,7 @@ export function completionsAt(
 }
 
 /** Returns the properties of the current node, starting with those of its last inline handler. */
-function propertiesAt(before: string, { nodes }: ScriptVocabulary): readonly Completable[] {
+function propertiesAt(before: string, { nodes }: ScriptWords): readonly Word[] {
   const chain = before.slice(before.lastIndexOf("|") + 1);
   const node = nodes.find(({ name }) => name === /^\s*(\w+)/.exec(chain)?.[1]);
   if (node === undefined) return [];
@@ -61,7 +57,7 @@ function propertiesAt(before: string, { nodes }: ScriptVocabulary): readonly Com
   return [...(opened?.opens ?? []), ...node.properties];
 }
 
-function complete(words: () => ScriptVocabulary | undefined) {
+function complete(words: () => ScriptWords | undefined) {
   return (context: CompletionContext): CompletionResult | null => {
     const known = words();
     const line = context.state.doc.lineAt(context.pos);
@@ -81,7 +77,7 @@ function complete(words: () => ScriptVocabulary | undefined) {
 
 const isQuoted = (line: string): boolean => /'|\/\//.test(blank(line));
 
-function completionOf({ name, takes, doc }: Completable, sign: string, index: number): Completion {
+function completionOf({ name, takes, doc }: Word, sign: string, index: number): Completion {
   const isCall = sign !== "" || takes !== "";
   return {
     label: name,
@@ -101,11 +97,7 @@ function completionOf({ name, takes, doc }: Completable, sign: string, index: nu
 }
 
 /** Returns the documentation of the identifier at an offset. */
-export function documentationAt(
-  text: string,
-  at: number,
-  words: ScriptVocabulary,
-): Completable | undefined {
+export function documentationAt(text: string, at: number, words: ScriptWords): Word | undefined {
   const name = text.slice(at).match(/^[\p{L}_][\p{L}\p{N}_]*/u)?.[0];
   if (name === undefined || blank(text).slice(at, at + 1) === " ") return undefined;
   const sign = /([|.@])\s*$/.exec(text.slice(0, at))?.[1] ?? "";
@@ -113,7 +105,7 @@ export function documentationAt(
   return found.find((word) => word.name === name) ?? words.functions.find((f) => f.name === name);
 }
 
-function explain(words: () => ScriptVocabulary | undefined) {
+function explain(words: () => ScriptWords | undefined) {
   return hoverTooltip((view, pos) => {
     const known = words();
     const word = view.state.wordAt(pos);
@@ -135,7 +127,7 @@ function explain(words: () => ScriptVocabulary | undefined) {
   });
 }
 
-export function scriptHelp(words: () => ScriptVocabulary | undefined): Extension {
+export function scriptHelp(words: () => ScriptWords | undefined): Extension {
   const sources = [complete(words), completePromql];
   const completion = autocompletion({ override: sources, icons: false });
   return [completion, explain(words)];

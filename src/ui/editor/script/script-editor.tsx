@@ -16,7 +16,7 @@ import { indentUnit } from "@codemirror/language";
 import { EditorState } from "@codemirror/state";
 import { drawSelection, EditorView, keymap, lineNumbers, placeholder } from "@codemirror/view";
 import { useEffect, useRef } from "preact/hooks";
-import type { Diagnostic, ScriptVocabulary } from "../responses.ts";
+import type { Diagnostic, ScriptWords } from "#api/scripts.ts";
 import { codeTheme } from "./code-theme.ts";
 import { applyFix, diagnosticMarks, rangeOf, showDiagnostics } from "./diagnostic-marks.ts";
 import { scriptHelp } from "./help.ts";
@@ -47,7 +47,7 @@ interface Props {
   /** The initial text. */
   readonly text: string;
   readonly isFixed: boolean;
-  readonly words: ScriptVocabulary | undefined;
+  readonly words: ScriptWords | undefined;
   readonly faults: readonly Diagnostic[];
   readonly onChange: (written: Written) => void;
   readonly onReady: (text: ScriptText) => void;

@@ -1,14 +1,25 @@
 /** Saves a person or rota, and detects edit conflicts. */
 
 import { useState } from "preact/hooks";
-import { type ApiError, encodePart, get, put } from "../../api/api.ts";
+import type { Person, Rota } from "#api/oncall.ts";
+import { type ApiError, call } from "../../api/api.ts";
 import { parseValidationError, type ValidationError } from "./field-error.tsx";
 
-type ListName = "people" | "rotas";
-
-interface Named {
-  readonly id: string;
+interface Store<T> {
+  /** Fetches the whole list, because fetching a new ID would log a 404 in the console. */
+  list(): Promise<readonly T[]>;
+  save(body: T): Promise<T>;
 }
+
+export const PEOPLE: Store<Person> = {
+  list: async () => (await call("GET /people")).people,
+  save: (body) => call("PUT /people/:id", { params: { id: body.id }, body }),
+};
+
+export const ROTAS: Store<Rota> = {
+  list: async () => (await call("GET /rotas")).rotas,
+  save: (body) => call("PUT /rotas/:id", { params: { id: body.id }, body }),
+};
 
 export interface Saving<T> {
   readonly isBusy: boolean;
@@ -24,7 +35,10 @@ export interface Saving<T> {
   readonly dismissConflict: () => void;
 }
 
-export function useSaving<T extends Named>(list: ListName, onSaved: (saved: T) => void): Saving<T> {
+export function useSaving<T extends Person | Rota>(
+  store: Store<T>,
+  onSaved: (saved: T) => void,
+): Saving<T> {
   const [isBusy, setBusy] = useState(false);
   const [validationError, setValidationError] = useState<ValidationError>();
   const [theirs, setTheirs] = useState<T>();
@@ -32,20 +46,16 @@ export function useSaving<T extends Named>(list: ListName, onSaved: (saved: T) =
     setBusy(true);
     setValidationError(undefined);
     try {
-      const known = overwrites ? undefined : await loadSaved<T>(list, wanted.id);
+      const known = overwrites
+        ? undefined
+        : (await store.list()).find(({ id }) => id === wanted.id);
       const isChanged = known !== undefined && JSON.stringify(known) !== JSON.stringify(base);
       setTheirs(isChanged ? known : undefined);
-      if (!isChanged) onSaved(await put<T>(`/${list}/${encodePart(wanted.id)}`, wanted));
+      if (!isChanged) onSaved(await store.save(wanted));
     } catch (error) {
       setValidationError(parseValidationError((error as ApiError).message));
     }
     setBusy(false);
   };
   return { isBusy, validationError, theirs, save, dismissConflict: () => setTheirs(undefined) };
-}
-
-/** Fetches the whole list, because fetching a new ID would log a 404 in the console. */
-async function loadSaved<T extends Named>(list: ListName, id: string): Promise<T | undefined> {
-  const response = await get<Readonly<Record<ListName, readonly T[]>>>(`/${list}`);
-  return response[list].find((one) => one.id === id);
 }
