@@ -67,7 +67,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   api: ["lib"],
   http: [...CORE, ...BASE, ...FEATURES, "api", "lazy:manual", ...UI_ASSETS],
   ui: ["lib", ...API_CLIENT, ...SHARED_WITH_PAGES],
-  daemon: [...CORE, ...BASE, ...FEATURES, "migration", "http"],
+  daemon: [...CORE, ...BASE, ...FEATURES, "migration", "http", "type:api"],
   cli: [
     ...LOWER,
     "config",

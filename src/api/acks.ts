@@ -1,22 +1,9 @@
 /** Acknowledgements, and the manual resolution of orphaned alerts. */
 
 import type { Static } from "@sinclair/typebox";
-import {
-  boolean,
-  duration,
-  type Endpoints,
-  Level,
-  list,
-  maybe,
-  named,
-  nullable,
-  object,
-  oneOf,
-  optional,
-  query,
-  string,
-  time,
-} from "./schema.ts";
+import { type Endpoints, query } from "./endpoint.ts";
+import { boolean, duration, oneOf, string, time } from "./scalars.ts";
+import { Level, list, maybe, named, nullable, object, optional } from "./schema.ts";
 
 export const Ack = named("Ack", {
   topic: string(),

@@ -1,23 +1,9 @@
 /** Backtests: runs of a script against past data. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import {
-  boolean,
-  type Endpoints,
-  integer,
-  Level,
-  LevelCounts,
-  list,
-  map,
-  maybe,
-  named,
-  nullable,
-  number,
-  object,
-  oneOf,
-  string,
-  time,
-} from "./schema.ts";
+import type { Endpoints } from "./endpoint.ts";
+import { boolean, integer, number, oneOf, string, time } from "./scalars.ts";
+import { Level, LevelCounts, list, map, maybe, named, nullable, object } from "./schema.ts";
 import { Dbrp, GivenVars, TaskType } from "./tasks.ts";
 
 export const BacktestBody = named("BacktestBody", {

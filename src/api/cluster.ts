@@ -1,21 +1,9 @@
 /** Cluster membership and diagnostics. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import {
-  boolean,
-  duration,
-  type Endpoints,
-  integer,
-  list,
-  named,
-  nullable,
-  number,
-  object,
-  oneOf,
-  optional,
-  query,
-  string,
-} from "./schema.ts";
+import { type Endpoints, query } from "./endpoint.ts";
+import { boolean, duration, integer, number, oneOf, string } from "./scalars.ts";
+import { list, named, nullable, object, optional } from "./schema.ts";
 import { TaskStatus } from "./tasks.ts";
 
 const member = { id: string(), "api-address": string() };

@@ -1,10 +1,9 @@
 /** Configuration overrides, and connection tests of the configured services. */
 
 import type { Static } from "@sinclair/typebox";
+import { type Endpoints, flag, pattern, query } from "./endpoint.ts";
+import { boolean, string } from "./scalars.ts";
 import {
-  boolean,
-  type Endpoints,
-  flag,
   Link,
   list,
   map,
@@ -13,9 +12,6 @@ import {
   object,
   optional,
   options,
-  pattern,
-  query,
-  string,
   unchecked,
 } from "./schema.ts";
 

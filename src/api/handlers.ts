@@ -1,26 +1,17 @@
 /** Topic handlers, their kinds, queues and health. */
 
 import { type Static, Type } from "@sinclair/typebox";
+import { type Endpoints, flag, pattern, query } from "./endpoint.ts";
+import { boolean, duration, integer, number, oneOf, string, time } from "./scalars.ts";
 import {
-  boolean,
-  duration,
-  type Endpoints,
-  flag,
-  integer,
   Link,
   list,
   maybe,
   named,
   nullable,
-  number,
   object,
-  oneOf,
   optional,
   options,
-  pattern,
-  query,
-  string,
-  time,
   unchecked,
 } from "./schema.ts";
 

@@ -1,24 +1,9 @@
 /** The alert history, and its marks (annotations). */
 
 import { type Static, Type } from "@sinclair/typebox";
-import {
-  boolean,
-  duration,
-  type Endpoints,
-  integer,
-  Level,
-  list,
-  map,
-  maybe,
-  named,
-  number,
-  object,
-  PAGING,
-  query,
-  string,
-  TIME_RANGE,
-  time,
-} from "./schema.ts";
+import { type Endpoints, PAGING, query, TIME_RANGE } from "./endpoint.ts";
+import { boolean, duration, integer, number, string, time } from "./scalars.ts";
+import { Level, list, map, maybe, named, object } from "./schema.ts";
 import { HandlerOutcome } from "./topics.ts";
 
 export const HistoryEvent = named("HistoryEvent", {

@@ -1,19 +1,9 @@
 /** The on-call report. */
 
 import type { Static } from "@sinclair/typebox";
-import {
-  type Endpoints,
-  flag,
-  integer,
-  Level,
-  list,
-  named,
-  nullable,
-  object,
-  query,
-  string,
-  time,
-} from "./schema.ts";
+import { type Endpoints, flag, query } from "./endpoint.ts";
+import { integer, string, time } from "./scalars.ts";
+import { Level, list, named, nullable, object } from "./schema.ts";
 
 export const NightAlert = named("NightAlert", {
   topic: string(),

@@ -1,22 +1,17 @@
 /** People, rotas, shifts and swaps. */
 
-import { type Static, Type } from "@sinclair/typebox";
+import type { Static } from "@sinclair/typebox";
+import { type Endpoints, query } from "./endpoint.ts";
+import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import {
-  boolean,
-  duration,
-  type Endpoints,
-  integer,
   list,
   maybe,
   named,
   nullable,
   object,
-  oneOf,
   optional,
+  optionals,
   options,
-  query,
-  string,
-  time,
   unchecked,
 } from "./schema.ts";
 
@@ -38,7 +33,7 @@ const person = {
 export const Person = named("Person", { ...person, zone });
 export type Person = Static<typeof Person>;
 
-export const PersonBody = named("PersonBody", { ...Type.Partial(object(person)).properties, zone });
+export const PersonBody = named("PersonBody", { ...optionals(person), zone });
 export type PersonBody = Static<typeof PersonBody>;
 
 export const Rota = named("Rota", {

@@ -3,6 +3,7 @@
 import type { TSchema } from "@sinclair/typebox";
 import { type EndpointKey, SECTIONS } from "./endpoints.ts";
 import { type Operation, operationOf } from "./operations.ts";
+import { string } from "./scalars.ts";
 import { ErrorBody } from "./schema.ts";
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
@@ -50,24 +51,19 @@ function documentedPath({ path, previewOnly }: Operation): string {
 }
 
 function describe(operation: Operation, tag: string, components: Components) {
-  const {
-    id,
-    summary,
-    query,
-    body,
-    consumes,
-    response,
-    produces,
-    examples,
-    error = ErrorBody,
-  } = operation;
+  const { id, summary, query, body, consumes, examples } = operation;
+  const { response, produces, error = ErrorBody, textErrors } = operation;
   const content = (schema: TSchema, type = "application/json", example?: unknown): Content => ({
     [type]: { schema: convert(schema, components), ...(example !== undefined && { example }) },
   });
+  const text = content(string(), "text/plain");
+  const anyError = { ...content(error), ...(textErrors && text) };
   const contentOf = (status: number): Content | undefined => {
-    if (status >= 400) return content(error, error["type"] === "string" ? "text/plain" : undefined);
+    // Authentication errors are JSON on every endpoint.
+    if (textErrors?.includes(status)) return status === 401 ? anyError : text;
+    if (status >= 400) return content(error);
     if (status === 204 || status === 304) return undefined;
-    if (response !== undefined) return content(response, undefined, examples?.response);
+    if (response !== undefined) return content(response);
     return produces && Object.fromEntries(produces.map((type) => [type, { schema: {} }]));
   };
   const inPath = [...documentedPath(operation).matchAll(/\{(\w+)\}/g)].map(([, name = ""]) => ({
@@ -89,13 +85,14 @@ function describe(operation: Operation, tag: string, components: Components) {
     ([status, description]) =>
       [status, { description, content: contentOf(Number(status)) }] as const,
   );
+  const otherError = { description: "Another error.", content: anyError };
   return {
     operationId: id,
     tags: [tag],
     summary,
     parameters: [...inPath, ...inQuery],
     requestBody: body && { required: true, content: content(body, consumes, examples?.body) },
-    responses: Object.fromEntries(responses),
+    responses: Object.fromEntries([...responses, ["default", otherError] as const]),
   };
 }
 

@@ -1,7 +1,7 @@
 /** Endpoints with their defaults filled in, for the router and the OpenAPI document. */
 
+import type { Endpoint } from "./endpoint.ts";
 import { type EndpointKey, endpoints } from "./endpoints.ts";
-import type { Endpoint } from "./schema.ts";
 
 export interface Operation extends Endpoint {
   readonly method: string;

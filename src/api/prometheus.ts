@@ -1,22 +1,9 @@
 /** Rules and alerts in the format of the Prometheus API, and the names in Prometheus servers. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import {
-  type Endpoints,
-  ErrorBody,
-  flag,
-  integer,
-  list,
-  map,
-  named,
-  number,
-  object,
-  oneOf,
-  optional,
-  query,
-  string,
-  time,
-} from "./schema.ts";
+import { type Endpoints, flag, query } from "./endpoint.ts";
+import { integer, number, oneOf, string, time } from "./scalars.ts";
+import { ErrorBody, list, map, named, object, optional } from "./schema.ts";
 
 const labelled = { labels: map(string()), annotations: map(string()) };
 const evaluated = { evaluationTime: number(), lastEvaluation: time() };

@@ -1,22 +1,9 @@
 /** Recordings and replays. */
 
-import { type Static, Type } from "@sinclair/typebox";
-import {
-  boolean,
-  type Endpoints,
-  integer,
-  Link,
-  list,
-  maybe,
-  named,
-  number,
-  object,
-  oneOf,
-  PAGING,
-  query,
-  string,
-  time,
-} from "./schema.ts";
+import type { Static } from "@sinclair/typebox";
+import { type Endpoints, PAGING, query } from "./endpoint.ts";
+import { boolean, integer, number, oneOf, string, time } from "./scalars.ts";
+import { Link, list, maybe, named, object, optionals } from "./schema.ts";
 import { TaskStats, TaskType } from "./tasks.ts";
 
 const identity = { link: Link, id: string() };
@@ -41,7 +28,7 @@ export type Recording = Static<typeof Recording>;
 
 export const ListedRecording = named("ListedRecording", {
   ...identity,
-  ...Type.Partial(object({ ...recording, started: onRequest, task: onRequest })).properties,
+  ...optionals({ ...recording, started: onRequest, task: onRequest }),
 });
 export type ListedRecording = Static<typeof ListedRecording>;
 
@@ -50,7 +37,7 @@ export type Replay = Static<typeof Replay>;
 
 export const ListedReplay = named("ListedReplay", {
   ...identity,
-  ...Type.Partial(object({ ...replay, started: onRequest })).properties,
+  ...optionals({ ...replay, started: onRequest }),
 });
 export type ListedReplay = Static<typeof ListedReplay>;
 
@@ -63,6 +50,7 @@ const pace = {
   clock: maybe(string("fast (default) or real.")),
 };
 const type = maybe(string("stream or batch."));
+const started = <T>(response: T) => ({ response, status: 201, errors: [400, 404, 500] });
 
 export const endpoints = {
   "GET /recordings": {
@@ -76,17 +64,13 @@ export const endpoints = {
     id: "recordStream",
     summary: "Records the points of a stream task until a point after `stop` arrives.",
     body: object({ id, task, stop: range.stop }),
-    response: Recording,
-    status: 201,
-    errors: [400, 404, 500],
+    ...started(Recording),
   },
   "POST /recordings/batch": {
     id: "recordBatch",
     summary: "Records the query results of a batch task for a past time range.",
     body: object({ id, task, ...range }),
-    response: Recording,
-    status: 201,
-    errors: [400, 404, 500],
+    ...started(Recording),
   },
   "POST /recordings/query": {
     id: "recordQuery",
@@ -122,25 +106,19 @@ export const endpoints = {
     id: "replayRecording",
     summary: "Replays a recording to a task.",
     body: object({ id, task, recording: maybe(string()), ...pace }),
-    response: Replay,
-    status: 201,
-    errors: [400, 404, 500],
+    ...started(Replay),
   },
   "POST /replays/batch": {
     id: "replayBatch",
     summary: "Runs a batch task's queries for a past time range and replays the results.",
     body: object({ id, task, ...range, ...pace }),
-    response: Replay,
-    status: 201,
-    errors: [400, 404, 500],
+    ...started(Replay),
   },
   "POST /replays/query": {
     id: "replayQuery",
     summary: "Replays the result of a query to a task.",
     body: object({ id, task, ...source, ...pace }),
-    response: Replay,
-    status: 201,
-    errors: [400, 404, 500],
+    ...started(Replay),
   },
   "GET /replays/:id": {
     id: "getReplay",

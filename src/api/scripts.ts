@@ -1,23 +1,11 @@
 /** Support for TICKscript editors, and the validation of definitions. Nothing here is stored. */
 
 import type { Static } from "@sinclair/typebox";
+import { type Endpoints, flag, query } from "./endpoint.ts";
 import { HandlerBody } from "./handlers.ts";
 import { PersonBody, RotaBody } from "./oncall.ts";
-import {
-  boolean,
-  type Endpoints,
-  flag,
-  integer,
-  list,
-  map,
-  named,
-  object,
-  oneOf,
-  optional,
-  query,
-  string,
-  unchecked,
-} from "./schema.ts";
+import { boolean, integer, oneOf, string } from "./scalars.ts";
+import { list, map, named, object, optional, unchecked } from "./schema.ts";
 import { RecurringSilenceBody, SilenceBody } from "./silences.ts";
 import { Dbrp, TaskBody, TaskType, TemplateBody, Vars } from "./tasks.ts";
 

@@ -1,21 +1,9 @@
 /** The server itself: liveness, logs, statistics, profiles, storage and this API's description. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import {
-  boolean,
-  type Endpoints,
-  integer,
-  Link,
-  list,
-  map,
-  named,
-  number,
-  object,
-  oneOf,
-  options,
-  query,
-  string,
-} from "./schema.ts";
+import { type Endpoints, query } from "./endpoint.ts";
+import { boolean, integer, number, oneOf, string } from "./scalars.ts";
+import { Link, list, map, named, object, options } from "./schema.ts";
 
 export const Statistic = named("Statistic", {
   name: string(),

@@ -1,22 +1,9 @@
 /** Silences, and recurring silences (weekly maintenance windows). */
 
 import type { Static } from "@sinclair/typebox";
-import {
-  boolean,
-  duration,
-  type Endpoints,
-  Link,
-  list,
-  maybe,
-  named,
-  object,
-  oneOf,
-  optional,
-  query,
-  string,
-  time,
-  unchecked,
-} from "./schema.ts";
+import { type Endpoints, query } from "./endpoint.ts";
+import { boolean, duration, oneOf, string, time } from "./scalars.ts";
+import { Link, list, maybe, named, object, optional, unchecked } from "./schema.ts";
 
 const condition = {
   name: string("topic, id, level or tag:<key>."),
@@ -31,7 +18,7 @@ const matchers = list(
 );
 const note = { author: string(), comment: string() };
 const givenNote = {
-  author: maybe(string("Default: the authenticated user.")),
+  author: maybe(string("Default: the authenticated user. A silence must have one.")),
   comment: maybe(string()),
 };
 
@@ -89,7 +76,9 @@ export const endpoints = {
     body: SilenceBody,
     response: Silence,
     errors: [400, 503],
-    examples: { body: { matchers: [{ name: "tag:host", value: "web1" }], duration: "2h" } },
+    examples: {
+      body: { matchers: [{ name: "tag:host", value: "web1" }], duration: "2h", author: "eva" },
+    },
   },
   "GET /alerts/silences/:id": {
     id: "getSilence",

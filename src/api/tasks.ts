@@ -1,25 +1,18 @@
 /** Tasks and templates. */
 
 import { type Static, Type } from "@sinclair/typebox";
+import { type Endpoints, flag, PAGING, query } from "./endpoint.ts";
+import { boolean, integer, number, oneOf, string, time } from "./scalars.ts";
 import {
-  boolean,
-  type Endpoints,
-  flag,
-  integer,
   Link,
   list,
   map,
   maybe,
   named,
   nullable,
-  number,
   object,
-  oneOf,
   optional,
-  PAGING,
-  query,
-  string,
-  time,
+  optionals,
   unchecked,
 } from "./schema.ts";
 
@@ -62,19 +55,13 @@ const task = {
 export const Task = named("Task", { ...identity, ...task });
 export type Task = Static<typeof Task>;
 
-export const ListedTask = named("ListedTask", {
-  ...identity,
-  ...Type.Partial(object(task)).properties,
-});
+export const ListedTask = named("ListedTask", { ...identity, ...optionals(task) });
 export type ListedTask = Static<typeof ListedTask>;
 
 export const Template = named("Template", { ...identity, ...template });
 export type Template = Static<typeof Template>;
 
-export const ListedTemplate = named("ListedTemplate", {
-  ...identity,
-  ...Type.Partial(object(template)).properties,
-});
+export const ListedTemplate = named("ListedTemplate", { ...identity, ...optionals(template) });
 export type ListedTemplate = Static<typeof ListedTemplate>;
 
 const givenType = maybe(oneOf(["stream", "batch", ""]));

@@ -2,10 +2,9 @@
 
 import type { Static } from "@sinclair/typebox";
 import { Ack } from "./acks.ts";
+import { type Endpoints, pattern, query } from "./endpoint.ts";
+import { duration, integer, oneOf, string, time } from "./scalars.ts";
 import {
-  duration,
-  type Endpoints,
-  integer,
   Level,
   LevelCounts,
   Link,
@@ -14,12 +13,7 @@ import {
   named,
   nullable,
   object,
-  oneOf,
   optional,
-  pattern,
-  query,
-  string,
-  time,
 } from "./schema.ts";
 
 export const Topic = named("Topic", {

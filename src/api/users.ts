@@ -1,19 +1,9 @@
 /** Users, and the sessions of the web UI. */
 
-import { type Static, Type } from "@sinclair/typebox";
-import {
-  boolean,
-  type Endpoints,
-  Link,
-  list,
-  maybe,
-  named,
-  object,
-  oneOf,
-  PAGING,
-  query,
-  string,
-} from "./schema.ts";
+import type { Static } from "@sinclair/typebox";
+import { type Endpoints, PAGING, query } from "./endpoint.ts";
+import { boolean, oneOf, string } from "./scalars.ts";
+import { Link, list, maybe, named, object, optionals } from "./schema.ts";
 
 const rights = { type: oneOf(["admin", "normal"]), permissions: list(string()) };
 const identity = { link: Link, name: string() };
@@ -21,10 +11,7 @@ const identity = { link: Link, name: string() };
 export const User = named("User", { ...identity, ...rights });
 export type User = Static<typeof User>;
 
-export const ListedUser = named("ListedUser", {
-  ...identity,
-  ...Type.Partial(object(rights)).properties,
-});
+export const ListedUser = named("ListedUser", { ...identity, ...optionals(rights) });
 export type ListedUser = Static<typeof ListedUser>;
 
 export const UserBody = named("UserBody", {

@@ -1,7 +1,9 @@
 /** The endpoints that receive points and alerts. They also exist at the server's root. */
 
 import type { Static } from "@sinclair/typebox";
-import { type Endpoints, list, map, maybe, named, query, string, time } from "./schema.ts";
+import { type Endpoints, query } from "./endpoint.ts";
+import { string, time } from "./scalars.ts";
+import { list, map, maybe, named } from "./schema.ts";
 
 export const PostedAlert = named("PostedAlert", {
   labels: map(string()),
@@ -17,7 +19,7 @@ const rp = string("Retention policy. Default: the configured default.");
 const lines = {
   body: string("Line protocol, optionally gzipped. One invalid line rejects the whole body."),
   consumes: "text/plain",
-  errors: [400, 401, 413, 503],
+  errors: [400, 401, 413, 500, 503],
   examples: { body: "cpu,host=web1 usage=95.3" },
 };
 const remoteWrite = {
@@ -26,7 +28,7 @@ const remoteWrite = {
   body: string("A Snappy-compressed message. Its valid samples are written even after an error."),
   consumes: "application/x-protobuf",
   errors: [400, 401, 413, 415, 503],
-  error: string(),
+  textErrors: [400, 401, 413, 415, 500, 503],
 };
 
 export const endpoints = {
@@ -40,7 +42,7 @@ export const endpoints = {
       consistency: ignored,
     }),
     ...lines,
-    error: string(),
+    textErrors: lines.errors,
   },
   "POST /api/v2/write": {
     id: "writeV2",
@@ -62,6 +64,7 @@ export const endpoints = {
     body: list(PostedAlert),
     status: 200,
     errors: [401, 503],
+    textErrors: [503],
     statuses: { 400: "Some alerts are invalid. The others were accepted." },
   },
 } satisfies Endpoints;

@@ -1,9 +1,9 @@
 /**
  * The HTTP API as a function from request to response, independent of the socket.
  *
- * Elysia does the routing. This file adds the behaviour that upstream's clients rely on: a wrong
- * method gives 404, OPTIONS always gives 200, HEAD works only for ping, unclean paths redirect, and
- * responses carry the version and a request ID and are gzipped if the client accepts that.
+ * Writes and pings are handled directly, and other API requests by `router.ts`. This file adds what
+ * upstream's clients rely on: OPTIONS always gives 200, HEAD works only for ping, unclean paths
+ * redirect, and responses carry the version and a request ID and are gzipped on request.
  */
 
 import { ACK_PATH } from "#lib/http/ack-path.ts";

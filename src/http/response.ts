@@ -26,6 +26,16 @@ export function longBodyOf(response: Response): Body | undefined {
 /** A response whose body is the JSON of a `T`. The property exists only for the type checker. */
 export type JsonResponse<T> = Response & { readonly "~json": T };
 
+/**
+ * A response type whose optional properties may be `undefined`, which JSON omits. Write them as
+ * plain properties, because the type checker does not notice a misspelled key in a spread.
+ */
+export type Sent<T> = {
+  [K in keyof T]:
+    | (unknown extends T[K] ? T[K] : Sent<T[K]>)
+    | (undefined extends T[K] ? undefined : never);
+};
+
 /** Declares the type of a body that is already encoded. */
 export const asJson = <T>(response: Response) => response as JsonResponse<T>;
 

@@ -12,7 +12,7 @@ import type {
 } from "#api/endpoints.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { BodyRules } from "./middleware/validate.ts";
-import { API_ROOT, type JsonResponse, PREVIEW_ROOT } from "./response.ts";
+import { API_ROOT, type JsonResponse, PREVIEW_ROOT, type Sent } from "./response.ts";
 import type { HttpServices } from "./services.ts";
 
 /** A request with its authenticated user. */
@@ -32,16 +32,21 @@ export interface RouteRequest {
   keepOpen(): void;
 }
 
+export interface WithParams<Name extends string> {
+  readonly params: Readonly<Record<Name, string>>;
+}
+
 /** A request that has passed the schemas of its endpoint. */
-export interface Call<K extends EndpointKey> extends RouteRequest {
-  readonly params: Readonly<Record<ParamName<K>, string>>;
+export interface Call<K extends EndpointKey> extends RouteRequest, WithParams<ParamName<K>> {
   readonly query: RequestQuery<K>;
   readonly body: RequestBody<K>;
 }
 
+type Nothing = ReturnType<() => void>;
 /** A value is sent as indented JSON. A `Response` can have other headers or another encoding. */
-// biome-ignore lint/suspicious/noConfusingVoidType: a handler without a response body returns nothing
-type Reply<Body> = [Body] extends [undefined] ? void | Response : Body | JsonResponse<Body>;
+type Reply<Body> = [Body] extends [undefined]
+  ? Nothing | Response
+  : Sent<Body> | JsonResponse<Sent<Body>>;
 
 export type RouteHandler<K extends EndpointKey, Body = ResponseBody<K>> = (
   call: Call<K>,

@@ -1,6 +1,7 @@
 /** The pages of the manual by their path below `docs/`. Written by `./scripts/tidy`. */
 
 import apiPage from "../../docs/api.md" with { type: "text" };
+import apiReferencePage from "../../docs/api-reference.md" with { type: "text" };
 import authenticationPage from "../../docs/authentication.md" with { type: "text" };
 import clusterPage from "../../docs/cluster.md" with { type: "text" };
 import commandsPage from "../../docs/commands.md" with { type: "text" };
@@ -72,6 +73,7 @@ import webUiPage from "../../docs/web-ui.md" with { type: "text" };
 
 export const PAGES: ReadonlyMap<string, string> = new Map([
   ["api.md", apiPage],
+  ["api-reference.md", apiReferencePage],
   ["authentication.md", authenticationPage],
   ["cluster.md", clusterPage],
   ["commands.md", commandsPage],

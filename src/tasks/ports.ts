@@ -6,6 +6,7 @@
  */
 
 import type { Topics } from "#alert/ports.ts";
+import type { ScriptWords, VetResult } from "#api/scripts.ts";
 import type { EngineHost, StartOutcome, TaskDefinition } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
@@ -15,7 +16,6 @@ import type { ScriptResult, TaskType, Var } from "#tick/environment.ts";
 import type { SharedTasks } from "./cluster/shared-tasks.ts";
 import type { DeletedRules } from "./orphans/deleted-rules.ts";
 import type { DeletedTasks } from "./orphans/deleted-tasks.ts";
-import type { ScriptVocabulary, VettedScript } from "./vetted-script.ts";
 
 /** Vars as the API shows them: `{"type","value","description"}` by name. */
 export type VarsJson = Readonly<Record<string, unknown>>;
@@ -41,8 +41,8 @@ export interface Language {
   /**
    * Returns the script's diagnostics and pipeline, for editors. Never throws for an invalid script.
    */
-  vet(script: string): VettedScript;
-  words(): ScriptVocabulary;
+  vet(script: string): VetResult;
+  words(): ScriptWords;
 }
 
 /**

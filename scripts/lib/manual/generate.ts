@@ -5,6 +5,7 @@
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { apiReference } from "./api.ts";
 import { commandPages } from "./commands.ts";
 import { configurationTables } from "./configuration.ts";
 import { functionTable, influxqlTable } from "./functions.ts";
@@ -19,6 +20,7 @@ const MARKED = /(<!-- drawn: (\S+) ?(.*?) -->\n)[\s\S]*?(<!-- \/drawn -->)/g;
 
 /** The generator for each kind of marker. It returns `undefined` for an unknown name. */
 const GENERATORS: Readonly<Record<string, (name: string) => string | undefined>> = {
+  api: apiReference,
   calls: callTable,
   case: caseText,
   commands: commandPages,

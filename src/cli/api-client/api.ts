@@ -15,8 +15,8 @@ import {
   pathOf,
   type ApiClient as TypedClient,
 } from "#api/client.ts";
+import type { Endpoint } from "#api/endpoint.ts";
 import type { EndpointKey, RequestQuery, ResponseBody } from "#api/endpoints.ts";
-import type { Endpoint } from "#api/schema.ts";
 import type { Task, TaskBody } from "#api/tasks.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";

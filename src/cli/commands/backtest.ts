@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { BacktestReport } from "#api/backtests.ts";
 import type { Vars } from "#api/tasks.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import type { BacktestReport as OfflineReport } from "#tasks/backtest/backtest.ts";
+
 import { RANGE_ARGS, readRange } from "../api-client/poll-job.ts";
 import { parseDbrp } from "../arguments/dbrp-flag.ts";
 import type { Parsed } from "../arguments/definitions.ts";
@@ -96,7 +96,7 @@ export function readVars(
 
 const HEADERS = ["Level", "Time", "Event", "Message"] as const;
 
-function linesOf(found: BacktestReport | OfflineReport): readonly string[] {
+function linesOf(found: BacktestReport): readonly string[] {
   const lines: string[] = [];
   for (const alert of found.alerts) {
     const { counts } = alert;

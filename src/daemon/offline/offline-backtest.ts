@@ -3,8 +3,9 @@
  * on recordings.
  */
 
+import type { BacktestReport } from "#api/backtests.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import { type BacktestReport, backtest } from "#tasks/backtest/backtest.ts";
+import { backtest } from "#tasks/backtest/backtest.ts";
 import { backtestCase } from "#tasks/backtest/backtest-case.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { varsFromJson } from "#tick/vars.ts";

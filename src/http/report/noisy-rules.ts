@@ -4,6 +4,7 @@
  */
 
 import { type Level, levelName } from "#alert/level.ts";
+import type { BacktestReport } from "#api/backtests.ts";
 import type { Vars } from "#api/tasks.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -12,7 +13,6 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { firstOf, type Interruption } from "#oncall/report/interruptions.ts";
 import { OFFICE_HOURS, officeHoursFor } from "#oncall/report/office-hours.ts";
 import { suggestDelay } from "#oncall/report/suggested-delay.ts";
-import type { BacktestReport } from "#tasks/backtest/backtest.ts";
 import { higherThreshold } from "#tasks/backtest/higher-threshold.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import {

@@ -9,6 +9,7 @@ import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import type { Sent } from "../response.ts";
 import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
@@ -86,7 +87,7 @@ function edited(edit: AckEdit): AckEdit & { readonly kind: "done" } {
   }
 }
 
-export function ackJson(ack: Acknowledgement): Ack {
+export function ackJson(ack: Acknowledgement): Sent<Ack> {
   const { topic, id, who: user, isVerified, at, until, comment, level, asked, ended } = ack;
   const shown = (time: Time): string => formatTime(time.ms, time.ns);
   return {
@@ -99,6 +100,6 @@ export function ackJson(ack: Acknowledgement): Ack {
     until: until === undefined ? null : shown(until),
     comment,
     asked: asked === undefined ? null : { handler: asked.handler, since: shown(asked.at) },
-    ...(ended === undefined ? {} : { ended }),
+    ended,
   };
 }

@@ -3,21 +3,22 @@
  * cluster API is not public.
  */
 
-import type { Encryption, Member } from "#api/cluster.ts";
+import type { Cluster, Encryption, Member } from "#api/cluster.ts";
 import type { MemberStatus, MemberView, ShownStatus } from "#cluster/ports.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { failure, required } from "../errors.ts";
+import type { Sent } from "../response.ts";
 import { route } from "../route.ts";
 
 export const cluster = [
-  route("GET /cluster", (_call, services) => {
+  route("GET /cluster", (_call, services): Sent<Cluster> => {
     const view = services.membership.view();
     return {
       id: view.clusterId,
       state: view.initialized ? "initialized" : "uninitialized",
       "local-member-id": view.localId,
-      ...(services.suspension.isSuspended ? { "sends-alerts": false } : {}),
+      "sends-alerts": services.suspension.isSuspended ? false : undefined,
       members: view.members.filter((member) => member.status !== "removed").map(memberJson),
       encryption: keysJson(services.keyReport()),
     };
@@ -67,14 +68,14 @@ function keysJson({ acceptPlain, keys, plainSeenLastMinute }: KeyReport): Encryp
   };
 }
 
-function memberJson(member: MemberView): Member {
+function memberJson(member: MemberView): Sent<Member> {
   return {
     id: member.id,
     "gossip-address": member.gossipAddress,
     "rpc-address": member.rpcAddress,
     "api-address": member.apiAddress,
     roles: member.roles,
-    ...(member.zone ? { zone: member.zone } : {}),
+    zone: member.zone || undefined,
     status: API_STATUS[member.status],
   };
 }

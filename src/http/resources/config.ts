@@ -11,7 +11,7 @@ import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementChange, ElementView } from "#config/overrides/redact.ts";
 import { withSchemaNames } from "#lib/case-insensitive.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
-import { jsonLineResponse, link, pathPart } from "../response.ts";
+import { jsonLineResponse, link, pathPart, type Sent } from "../response.ts";
 import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
@@ -89,7 +89,7 @@ function sectionJson(
   section: string,
   elements: readonly ElementView[],
   changes?: ReadonlyMap<string, ElementChange>,
-): ConfigSection {
+): Sent<ConfigSection> {
   return {
     link: link(`/config/${section}`),
     elements: elements.map((element) =>
@@ -102,11 +102,12 @@ function elementJson(
   section: string,
   { element, options, redacted }: ElementView,
   change?: ElementChange,
-): ConfigElement {
+): Sent<ConfigElement> {
   return {
     link: link(`/config/${section}/${pathPart(element)}`),
     options,
     redacted,
-    ...(change === undefined ? {} : change.isAdded ? { added: true } : { file: change.file }),
+    added: change?.isAdded || undefined,
+    file: change?.isAdded ? undefined : change?.file,
   };
 }

@@ -5,7 +5,7 @@
  * this member.
  */
 
-import type { HandlerReport, OpenGroup } from "#alert/handler-report.ts";
+import type { HandlerReport } from "#alert/handler-report.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
 import { levelName } from "#alert/level.ts";
@@ -17,6 +17,7 @@ import type { Evaluation, TraceStep as StepJson } from "#api/topics.ts";
 import { formatTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { unknown } from "../errors.ts";
+import type { Sent } from "../response.ts";
 import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
@@ -41,22 +42,29 @@ export const deliveries = [
       evaluations: evaluations.toReversed().map(evaluationJson),
     };
   }),
-  route("GET /alerts/topics/:topic/handlers/:handler/queue", (call, services) => {
-    const { topic, handler: id } = call.params;
-    const report = services.delivery.handlerReports(topic).find((one) => one.id === id);
-    if (report === undefined) throw unknown(`unknown handler: "${id}"`);
-    const { groups } = report;
-    return {
-      link: { rel: "self", href: call.uri },
-      ...queueJson(report),
-      waits: services.delivery.waits(topic, id).map(({ reason, events, nextMs }) => ({
-        reason: WAIT_REASONS[reason],
-        events,
-        ...(nextMs === undefined ? {} : { next: timeIn(nextMs, services) }),
-      })),
-      ...(groups === undefined ? {} : { groups: groups.map((one) => groupJson(one, services)) }),
-    };
-  }),
+  route(
+    "GET /alerts/topics/:topic/handlers/:handler/queue",
+    (call, services): Sent<HandlerQueue> => {
+      const { topic, handler: id } = call.params;
+      const report = services.delivery.handlerReports(topic).find((one) => one.id === id);
+      if (report === undefined) throw unknown(`unknown handler: "${id}"`);
+      const { groups } = report;
+      return {
+        link: { rel: "self", href: call.uri },
+        ...queueJson(report),
+        waits: services.delivery.waits(topic, id).map(({ reason, events, nextMs }) => ({
+          reason: WAIT_REASONS[reason],
+          events,
+          next: nextMs === undefined ? undefined : timeIn(nextMs, services),
+        })),
+        groups: groups?.map(({ name, count, dueMs }) => ({
+          name,
+          count,
+          due: timeIn(dueMs, services),
+        })),
+      };
+    },
+  ),
   route(
     "POST /alerts/tests",
     async (call, services) => {
@@ -95,7 +103,7 @@ async function storedOf(
   return page.events.toReversed();
 }
 
-function evaluationJson({ time, level, previousLevel, steps }: TraceEvaluation): Evaluation {
+function evaluationJson({ time, level, previousLevel, steps }: TraceEvaluation): Sent<Evaluation> {
   return {
     time: formatTime(time.ms, time.ns),
     level: levelName(level),
@@ -104,13 +112,8 @@ function evaluationJson({ time, level, previousLevel, steps }: TraceEvaluation):
   };
 }
 
-function stepJson({ stage, handler, verdict, reason, at, by }: TraceStep): StepJson {
-  const step = { stage, handler, verdict, reason, at: formatTime(at.ms, at.ns) };
-  return by === undefined ? step : { ...step, member: by };
-}
-
-function groupJson({ name, count, dueMs }: OpenGroup, services: HttpServices) {
-  return { name, count, due: timeIn(dueMs, services) };
+function stepJson({ stage, handler, verdict, reason, at, by }: TraceStep): Sent<StepJson> {
+  return { stage, handler, verdict, reason, at: formatTime(at.ms, at.ns), member: by };
 }
 
 function timeIn(waitMs: number, { clock }: HttpServices): string {

@@ -30,25 +30,23 @@ function page(version: string): Response {
 
 function entry(method: string, path: string, operation: OpenApiOperation): string {
   const { summary, parameters, requestBody, responses } = operation;
-  const query = parameters.filter((parameter) => parameter.in === "query");
+  const query = parameters
+    .filter((one) => one.in === "query")
+    .map((one) => [one.name, one] as const);
   const success = Object.values(responses)[0]?.content;
   return `<details><summary><b>${method.toUpperCase()}</b> <code>${html(path)}</code> ${html(summary)}</summary>
-${rows(
-  "Query",
-  query.map(({ name, description = "" }) => [name, description]),
-)}${json(requestBody?.content)}
-${rows(
-  "Responses",
-  Object.entries(responses).map(([status, { description }]) => [status, description]),
-)}${json(success)}</details>`;
+${rows("Query", query)}${json(requestBody?.content)}${rows("Responses", Object.entries(responses))}${json(success)}</details>`;
 }
 
 const json = (value: unknown): string =>
   value === undefined ? "" : `<pre>${html(JSON.stringify(value, undefined, 2))}</pre>`;
 
-function rows(title: string, entries: readonly (readonly [string, string])[]): string {
+type Row = readonly [name: string, { readonly description?: string | undefined }];
+
+function rows(title: string, entries: readonly Row[]): string {
   const lines = entries.map(
-    ([key, doc]) => `<tr><td><code>${html(key)}</code></td><td>${html(doc)}</td></tr>`,
+    ([key, { description = "" }]) =>
+      `<tr><td><code>${html(key)}</code></td><td>${html(description)}</td></tr>`,
   );
   return lines.length === 0 ? "" : `<table><caption>${title}</caption>${lines.join("")}</table>`;
 }

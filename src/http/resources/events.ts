@@ -16,7 +16,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import { badRequest } from "../errors.ts";
 import { EVENTS_LISTED_MAX } from "../limits.ts";
-import { compactJsonResponse } from "../response.ts";
+import { compactJsonResponse, type Sent } from "../response.ts";
 import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { ackJson } from "./acks.ts";
@@ -31,7 +31,6 @@ export const events = [
       (state.level === OK && dataTimeOf(state).ms >= sinceMs && Number(state.duration) > 0);
     const found = await find(call.query.pattern ?? "", isWanted, services);
     found.sort((a, b) => b.state.level - a.state.level || b.beganMs - a.beganMs);
-
     const levels: Record<string, number> = {};
     for (const { state } of found) {
       const name = levelName(state.level);
@@ -121,7 +120,7 @@ function recoveredMs(text: string): number {
 function presenter(
   { acks, delivery, silences, orphans, clock }: HttpServices,
   timelines: ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>,
-): (found: ListedAlert) => ListedEvent {
+): (found: ListedAlert) => Sent<ListedEvent> {
   const now = clock.now();
   const activeSilences = silences
     .list()

@@ -11,16 +11,15 @@ import { matchHint } from "#alert/match.ts";
 import type { HandlerEdit } from "#alert/ports.ts";
 import { type Handler, HandlerBody } from "#api/handlers.ts";
 import type { Principal } from "#auth/permissions.ts";
-import { errorMessage } from "#lib/errors.ts";
 import { schemaError } from "#lib/formats/schema-error.ts";
-import { compileGlob } from "#lib/glob.ts";
 import { isAllowedId } from "#tasks/ids.ts";
 import { badRequest, failure, required, unknown } from "../errors.ts";
 import { applyPatch } from "../middleware/json-patch.ts";
+import { readGlob } from "../middleware/list-params.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { stableUriWithQuery } from "../middleware/request-path.ts";
 import { type JsonResponse, jsonResponse, link, pathPart, sortedDeep } from "../response.ts";
-import { type RouteRequest, route } from "../route.ts";
+import { type Call, type RouteRequest, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { misspeltTopicHint } from "../topic-hint.ts";
 import { withWarnings } from "../warnings.ts";
@@ -30,13 +29,11 @@ const INVALID = "invalid handler json: ";
 export const handlers = [
   route("GET /alerts/handlers", ({ user }, { handlers }) => {
     const all = handlers.topics().flatMap((topic) => handlers.list(topic));
-    return {
-      handlers: all.map((spec) => ({ ...handlerJson(user, spec), topic: spec.topic })),
-    };
+    return { handlers: all.map((spec) => ({ ...handlerJson(user, spec), topic: spec.topic })) };
   }),
   route("GET /alerts/topics/:topic/handlers", (call, services) => {
     const topic = call.params.topic;
-    const glob = readGlob(call.query.pattern ?? "");
+    const glob = readGlob(call.query.pattern, "invalid pattern");
     const found = services.handlers.list(topic).filter((spec) => glob(spec.id));
     return {
       link: { rel: "self", href: stableUriWithQuery(call.request.url) },
@@ -58,34 +55,19 @@ export const handlers = [
   ),
   route(
     "PUT /alerts/topics/:topic/handlers/:id",
-    async (call, services) => {
-      const old = existingHandler(call, services);
-      const spec = checkedSpec(call.body, old.topic, old);
-      check(
-        "update",
-        await services.handlers.replace(old.topic, old.id, spec, call.query.force === true),
-      );
-      return savedResponse(call, spec, services);
-    },
+    (call, services) => replace(call, call.body, services),
     { invalid: INVALID, before: existingHandler },
   ),
   route(
     "PATCH /alerts/topics/:topic/handlers/:id",
-    async (call, services) => {
-      const old = existingHandler(call, services);
-
-      const patched = applyPatch(documentOf(old), call.body);
+    (call, services) => {
+      const patched = applyPatch(documentOf(existingHandler(call, services)), call.body);
       if (patched.kind === "malformed") throw badRequest(`invalid patch json: ${patched.error}`);
       if (patched.kind === "failed") throw badRequest(`failed to apply patch: ${patched.error}`);
       const { document } = patched;
       if (!Value.Check(HandlerBody, document))
         throw badRequest(INVALID + schemaError(HandlerBody, document));
-      const spec = checkedSpec(document, old.topic, old);
-      check(
-        "update",
-        await services.handlers.replace(old.topic, old.id, spec, call.query.force === true),
-      );
-      return savedResponse(call, spec, services);
+      return replace(call, document, services);
     },
     { invalid: "invalid patch json: ", before: existingHandler },
   ),
@@ -96,12 +78,16 @@ export const handlers = [
   }),
 ];
 
-function readGlob(pattern: string) {
-  try {
-    return compileGlob(pattern);
-  } catch (error) {
-    throw badRequest(`invalid pattern: ${errorMessage(error)}`);
-  }
+async function replace(
+  call: Call<`${"PUT" | "PATCH"} /alerts/topics/:topic/handlers/:id`>,
+  body: HandlerBody,
+  services: HttpServices,
+): Promise<JsonResponse<Handler>> {
+  const old = existingHandler(call, services);
+  const spec = checkedSpec(body, old.topic, old);
+  const { force = false } = call.query;
+  check("update", await services.handlers.replace(old.topic, old.id, spec, force));
+  return savedResponse(call, spec, services);
 }
 
 function savedResponse(
@@ -117,11 +103,9 @@ function savedResponse(
   return withWarnings(jsonResponse(handlerJson(user, spec)), services, { spec }, more);
 }
 
-function existingHandler(
-  { params: { topic, id } }: { readonly params: Record<"topic" | "id", string> },
-  { handlers }: HttpServices,
-): HandlerSpec {
-  const spec = handlers.get(topic, id);
+function existingHandler(call: WithParams<"topic" | "id">, services: HttpServices): HandlerSpec {
+  const { topic, id } = call.params;
+  const spec = services.handlers.get(topic, id);
   if (spec === undefined) throw unknown(`unknown handler: "${id}"`);
   return spec;
 }

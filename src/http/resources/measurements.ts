@@ -10,15 +10,9 @@ export const measurements = [
   route("GET /measurements", (_call, { engine }) => {
     const rows = engine
       .measurements()
-      .map(({ db, rp, measurement, points, fields, tags, ...more }) => ({
-        db,
-        rp,
-        measurement,
-        points,
-        fields,
-        tags,
-        "tag-values": more["tag-values"],
-      }));
+      .map(({ db, rp, measurement, points, fields, tags, "tag-values": values }) => {
+        return { db, rp, measurement, points, fields, tags, "tag-values": values };
+      });
     const ordered = rows.toSorted(
       (a, b) =>
         compareBytes(a.db, b.db) ||

@@ -41,7 +41,6 @@ export const oncallReport = [
       throw unknown(`there is no rota ${wanted}`, "unknown-rota");
     const people: People = new Map(services.oncall.people().map((one) => [one.id, one]));
     const zone = rotas[0]?.zone ?? "UTC";
-
     // Rules are evaluated over at least a month, even if the report covers less.
     const sinceMs = Math.min(fromMs, untilMs - MONTH_MS);
     const ids = new Set(rotas.map(({ id }) => id));

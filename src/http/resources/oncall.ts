@@ -19,6 +19,7 @@ import { nowAndNext, type Shift, shiftsBetween, withYields } from "#oncall/shift
 import { badRequest, unknown } from "../errors.ts";
 import { ONCALL_DAYS_MAX } from "../limits.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import type { Sent } from "../response.ts";
 import { route } from "../route.ts";
 import { unwrapEdit } from "./people.ts";
 
@@ -32,7 +33,7 @@ export const oncall = [
     if (wanted !== undefined && selected.length === 0)
       throw unknown(`there is no rota ${wanted}`, "unknown-rota");
     const finder = service.gapFinder(await services.topicReads.health());
-    const [shown, problems]: [RotaSchedule[], CoverageGap[]] = [[], []];
+    const [shown, problems]: [Sent<RotaSchedule>[], CoverageGap[]] = [[], []];
     for await (const rota of withYields(withOffHoursRotas(service, selected), clock)) {
       const turns = shiftsBetween(service.directory, rota.id, span);
       problems.push(...finder.find(rota, turns, nowMs));
@@ -80,7 +81,7 @@ function rotaJson(
   rota: Rota,
   turns: readonly Shift[],
   nowMs: number,
-): RotaSchedule {
+): Sent<RotaSchedule> {
   const { now, next } = nowAndNext(directory, rota.id, nowMs);
   return {
     ...rota,
@@ -135,22 +136,22 @@ export function shiftJson({
   swap,
   missing,
   gap,
-}: Shift): ShiftJson {
+}: Shift): Sent<ShiftJson> {
   return {
     from: timeText(from),
     until: until === Number.POSITIVE_INFINITY ? null : timeText(until),
     who: who ?? null,
     rota,
-    ...(turnOf === undefined || turnOf === who ? {} : { instead: turnOf }),
-    ...(swap === undefined ? {} : { swap }),
-    ...(missing === undefined ? {} : { missing }),
-    ...(gap === undefined ? {} : { gap }),
+    instead: turnOf === who ? undefined : turnOf,
+    swap,
+    missing,
+    gap,
   };
 }
 
-function problemJson({ rota, kind, from, until, who, says }: CoverageGap): CoverageProblem {
+function problemJson({ rota, kind, from, until, who, says }: CoverageGap): Sent<CoverageProblem> {
   const times = { from: timeText(from), until: timeText(until) };
-  return { rota, kind, ...times, ...(who === undefined ? {} : { who }), says };
+  return { rota, kind, ...times, who, says };
 }
 
 function swapJson({ id, rota, who, from, until, by, isAsked }: Swap): SwapJson {

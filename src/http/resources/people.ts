@@ -1,6 +1,6 @@
 /** `/people`: the people who can be on call, and their contact methods. An extension. */
 
-import type { Person } from "#api/oncall.ts";
+import type { ContactMethod, Person } from "#api/oncall.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -9,8 +9,8 @@ import type { PersonDefinition } from "#oncall/person.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { sortedDeep } from "../response.ts";
-import { route } from "../route.ts";
+import { type Sent, sortedDeep } from "../response.ts";
+import { route, type WithParams } from "../route.ts";
 
 export const people = [
   route("GET /people", ({ user }, { oncall }) => ({
@@ -23,10 +23,8 @@ export const people = [
   }),
   route(
     "PUT /people/:id",
-    async (call, { oncall }) => {
-      const person = unwrapEdit(await oncall.savePerson(definitionOf(call)));
-      return personJson(call.user, person);
-    },
+    async (call, { oncall }) =>
+      personJson(call.user, unwrapEdit(await oncall.savePerson(definitionOf(call)))),
     bodyOf("person"),
   ),
   route("DELETE /people/:id", async ({ params }, { oncall }) => {
@@ -35,13 +33,7 @@ export const people = [
 ];
 
 /** The body with the ID from the path. */
-export function definitionOf({
-  body,
-  params,
-}: {
-  readonly body: unknown;
-  readonly params: { readonly id: string };
-}): unknown {
+export function definitionOf({ body, params }: WithParams<"id"> & { body: unknown }): unknown {
   if (!isRecord(body)) return body;
   const { id = params.id } = body;
   if (id === params.id) return { ...body, id };
@@ -62,11 +54,14 @@ export function unwrapEdit<T>(edit: EditResult<T>): T {
   }
 }
 
-function personJson(user: Principal, { id, name, zone, ways, away }: PersonDefinition): Person {
-  const shown = ways.map(({ kind, after, options }) => ({
-    kind,
-    ...(after === undefined ? {} : { after }),
-    ...(options === undefined ? {} : { options: sortedDeep(optionsFor(user, kind, options)) }),
-  }));
+function personJson(user: Principal, person: PersonDefinition): Sent<Person> {
+  const { id, name, zone, ways, away } = person;
+  const shown = ways.map(
+    ({ kind, after, options }): Sent<ContactMethod> => ({
+      kind,
+      after,
+      options: options && sortedDeep(optionsFor(user, kind, options)),
+    }),
+  );
   return { id, name, zone, ways: shown, away };
 }

@@ -15,7 +15,7 @@ import { formatTime, ZERO_TIME } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { ruleReportOf, usesPromql } from "#tasks/orphans/rule-reports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
-import { asJson, compactJsonResponse, jsonResponse } from "../response.ts";
+import { asJson, compactJsonResponse, jsonResponse, type Sent } from "../response.ts";
 import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
@@ -64,7 +64,7 @@ interface Rule extends ScriptRule {
 
 const success = <T>(data: T) => compactJsonResponse({ status: "success" as const, data });
 
-function groupOf(rules: readonly Rule[], hasAlerts: boolean): RuleGroup {
+function groupOf(rules: readonly Rule[], hasAlerts: boolean): Sent<RuleGroup> {
   const [first] = rules;
   const evaluations = rules.flatMap(({ evaluation }) => evaluation ?? []);
   const latest = evaluations.toSorted((a, b) => a.time.ms - b.time.ms).at(-1);
@@ -79,7 +79,7 @@ function groupOf(rules: readonly Rule[], hasAlerts: boolean): RuleGroup {
   };
 }
 
-function ruleOf(rule: Rule, hasAlerts: boolean): PrometheusRule {
+function ruleOf(rule: Rule, hasAlerts: boolean): Sent<PrometheusRule> {
   const { name, query, labels, annotations, alerts, evaluation } = rule;
   const isFiring = alerts.some(({ state }) => state === "firing");
   const error = evaluation?.error ?? "";
@@ -91,9 +91,9 @@ function ruleOf(rule: Rule, hasAlerts: boolean): PrometheusRule {
     keepFiringFor: Number(rule.keepFiringFor) / SECOND,
     labels: Object.fromEntries(labels),
     annotations: Object.fromEntries(annotations),
-    ...(hasAlerts ? { alerts } : {}),
+    alerts: hasAlerts ? alerts : undefined,
     health: evaluation === undefined ? "unknown" : error === "" ? "ok" : "err",
-    ...(error === "" ? {} : { lastError: error }),
+    lastError: error || undefined,
     evaluationTime: evaluation?.seconds ?? 0,
     lastEvaluation: timeOf(evaluation),
     type: "alerting",

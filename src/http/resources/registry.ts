@@ -1,4 +1,4 @@
-/** The routes of every REST resource, which becomes an Elysia plugin. The last ones describe the others. */
+/** The routes of each resource become an Elysia plugin. The last resources describe the others. */
 
 import type { Route } from "../route.ts";
 import { acks } from "./acks.ts";

@@ -1,6 +1,5 @@
 /** `/scripts`: diagnostics, formatting and completions for TICKscript editors. An extension. */
 
-import type { Vars } from "#api/tasks.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { badRequest } from "../errors.ts";
 import { compactJsonResponse } from "../response.ts";
@@ -12,7 +11,7 @@ export const scripts = [
     const faults = query.fixes
       ? vetted.faults
       : vetted.faults.map(({ line, char, message, hint }) => ({ line, char, message, hint }));
-    return compactJsonResponse({ ...vetted, faults, vars: vetted.vars as Vars });
+    return compactJsonResponse({ ...vetted, faults });
   }),
   route("POST /scripts/format", (call, { language }) => {
     try {

@@ -2,11 +2,10 @@
 
 import type { ServiceTest as TestJson } from "#api/config.ts";
 import { withKnownNames } from "#lib/case-insensitive.ts";
-import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { compileGlob, type Glob } from "#lib/glob.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { badRequest, unknown } from "../errors.ts";
+import { readGlob } from "../middleware/list-params.ts";
 import { jsonLineResponse, link } from "../response.ts";
 import { route } from "../route.ts";
 import type { HttpServices, ServiceTest } from "../services.ts";
@@ -14,7 +13,7 @@ import type { HttpServices, ServiceTest } from "../services.ts";
 export const serviceTests = [
   route("GET /service-tests", (call, services) => {
     const tests = testsOf(services);
-    const glob = readGlob(call.query.pattern ?? "");
+    const glob = readGlob(call.query.pattern, "bad pattern");
     return jsonLineResponse({
       link: { rel: "self", href: call.uri },
       services: tests.filter(({ name }) => glob(name)).map(testJson),
@@ -39,14 +38,6 @@ export const serviceTests = [
 
 function testsOf(services: HttpServices): readonly ServiceTest[] {
   return services.serviceTests.toSorted((a, b) => compareBytes(a.name, b.name));
-}
-
-function readGlob(pattern: string): Glob {
-  try {
-    return compileGlob(pattern);
-  } catch (error) {
-    throw badRequest(`bad pattern: ${errorMessage(error)}`);
-  }
 }
 
 /** Merges the given options over the defaults. Null values and unknown properties are ignored. */

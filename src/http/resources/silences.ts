@@ -8,7 +8,7 @@ import { parseInfluxDuration } from "#lib/duration.ts";
 import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { link } from "../response.ts";
+import { link, type Sent } from "../response.ts";
 import { route } from "../route.ts";
 
 export const silences = [
@@ -106,9 +106,9 @@ function quoted(text: string): string {
   return JSON.stringify(text);
 }
 
-function silenceJson(silence: Silence, now: Time): SilenceJson {
+function silenceJson(silence: Silence, now: Time): Sent<SilenceJson> {
   const { id, matchers, starts, ends, author, comment } = silence;
-  const plan = recurringSilenceOf(id);
+
   return {
     link: link(`/alerts/silences/${id}`),
     id,
@@ -123,6 +123,6 @@ function silenceJson(silence: Silence, now: Time): SilenceJson {
     ends: formatTime(ends.ms, ends.ns),
     author,
     comment,
-    ...(plan === undefined ? {} : { plan }),
+    plan: recurringSilenceOf(id),
   };
 }

@@ -3,19 +3,21 @@
  * extension.
  */
 
+import type { TaskErrors } from "#api/tasks.ts";
 import type { NodeErrors } from "#engine/ports.ts";
 import { required, unknown } from "../errors.ts";
+import type { Sent } from "../response.ts";
 import { route } from "../route.ts";
 
 export const taskErrors = [
-  route("GET /task-errors/:id", async (call, services) => {
+  route("GET /task-errors/:id", async (call, services): Promise<Sent<TaskErrors>> => {
     const { tasks, clusterTasks, engine } = services;
     const id = required(call.params.id, "task id");
     if (tasks.get(id) === undefined) throw unknown("no task exists");
     const members = await clusterTasks.runsEverywhere([id]);
     const all = members.flatMap(({ runs = [] }) => runs.flatMap(({ nodes }) => nodes));
     const empty = engine.noDataReason(id);
-    return { id, nodes: joined(all), ...(empty === "" ? {} : { empty }) };
+    return { id, nodes: joined(all), empty: empty || undefined };
   }),
 ];
 

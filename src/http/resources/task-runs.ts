@@ -5,7 +5,7 @@ import type { MemberRuns, TaskRun } from "#tasks/cluster/task-runs.ts";
 import { badRequest } from "../errors.ts";
 import { TASK_RUNS_MAX } from "../limits.ts";
 import { scriptFor } from "../middleware/redact.ts";
-import { compactJsonResponse } from "../response.ts";
+import { compactJsonResponse, type Sent } from "../response.ts";
 import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
@@ -27,7 +27,7 @@ function memberJson(
   { member, runs }: MemberRuns,
   call: RouteRequest,
   clusterTasks: HttpServices["clusterTasks"],
-): MemberTasks {
+): Sent<MemberTasks> {
   return {
     id: member.id,
     "api-address": member.address,
@@ -36,7 +36,7 @@ function memberJson(
   };
 }
 
-function runJson(run: TaskRun, { user }: RouteRequest, isPartitioned: boolean): RunJson {
+function runJson(run: TaskRun, { user }: RouteRequest, isPartitioned: boolean): Sent<RunJson> {
   const { id, isShared, status, isExecuting, error, points, alerts, errors } = run;
   return {
     id,
@@ -47,6 +47,6 @@ function runJson(run: TaskRun, { user }: RouteRequest, isPartitioned: boolean): 
     points,
     alerts,
     errors,
-    ...(isPartitioned ? { partitioned: true } : {}),
+    partitioned: isPartitioned || undefined,
   };
 }

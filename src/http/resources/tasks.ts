@@ -30,9 +30,11 @@ import {
   statsJson,
   textResponse,
 } from "../response.ts";
-import { type Call, type RouteRequest, route } from "../route.ts";
+import { type Call, type RouteRequest, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { withWarnings } from "../warnings.ts";
+
+const taskId = ({ params }: WithParams<"id">): string => required(params.id, "task id");
 
 export const tasks = [
   route("GET /tasks", (call, services) => {
@@ -92,16 +94,12 @@ export const tasks = [
         ...taskChangeOf(call.body, services.language),
         ...(ifModified === undefined ? {} : { ifModified }),
       };
-      if (!call.query.restart)
-        return savedResponse(
-          call,
-          await services.tasks.update(id, change, checkOf(call)),
-          services,
-        );
-      const task = await services.tasks.updateAndRestart(id, change, checkOf(call));
+      const { restart } = call.query;
+      const update = restart ? "updateAndRestart" : "update";
+      const task = await services.tasks[update](id, change, checkOf(call));
       const response = await savedResponse(call, task, services);
       // Without this header, clients assume an older server and restart the task themselves.
-      response.headers.set("X-Kapacitor-Restarted", "true");
+      if (restart) response.headers.set("X-Kapacitor-Restarted", "true");
       return response;
     },
     { before: taskId },
@@ -148,10 +146,6 @@ async function endpointElsewhere(
 ): Promise<string | undefined> {
   if (tasks.get(id)?.cluster === undefined || tasks.isExecuting(id)) return undefined;
   return clusterTasks.endpointOf(id, endpoint);
-}
-
-function taskId({ params }: { readonly params: { readonly id: string } }): string {
-  return required(params.id, "task id");
 }
 
 async function clusterAwareResponse(

@@ -10,8 +10,10 @@ import { required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { scriptFor, varsFor } from "../middleware/redact.ts";
 import { link, pathPart } from "../response.ts";
-import { type Call, route } from "../route.ts";
+import { type Call, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
+
+const templateId = ({ params }: WithParams<"id">): string => required(params.id, "template id");
 
 export const templates = [
   route("GET /templates", (call, services) => {
@@ -60,10 +62,6 @@ interface View {
 
 function readView({ query, user }: Call<"GET /templates">): View {
   return { user, format: query["script-format"] ?? "formatted" };
-}
-
-function templateId({ params }: { readonly params: { readonly id: string } }): string {
-  return required(params.id, "template id");
 }
 
 function templateJson(

@@ -7,8 +7,10 @@ import { compileGlob, type Glob } from "#lib/glob.ts";
 import { ApiError, badRequest, failure, required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { link, pathPart } from "../response.ts";
-import { type RouteRequest, route } from "../route.ts";
+import { type RouteRequest, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
+
+const nameOf = ({ params }: WithParams<"name">): string => required(params.name, "username");
 
 export const users = [
   route("GET /users", (call, services) => {
@@ -19,9 +21,7 @@ export const users = [
       .list()
       .filter((user) => glob(user.name))
       .slice(start, params.limit < 0 ? undefined : start + params.limit);
-    return {
-      users: rows.map(projection(params, FIELDS, ["link", "name"])),
-    };
+    return { users: rows.map(projection(params, FIELDS, ["link", "name"])) };
   }),
   route("POST /users", async (call, services) => {
     const { body } = call;
@@ -118,10 +118,6 @@ function toApiError(error: unknown, missingPrefix: string): unknown {
     case "busy":
       return new ApiError(503, error.message);
   }
-}
-
-function nameOf({ params }: { readonly params: { readonly name: string } }): string {
-  return required(params.name, "username");
 }
 
 function changeOf(body: UserBody): UserChange {

@@ -6,6 +6,7 @@
  */
 
 import { type Level, levelName, OK } from "#alert/level.ts";
+import type { BacktestAlert, BacktestEvent, BacktestReport } from "#api/backtests.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
@@ -18,7 +19,6 @@ import {
 } from "../test-runner/offline-engine.ts";
 import { queriesOf } from "../test-runner/offline-script.ts";
 import { openRecording } from "../test-runner/recording-feed.ts";
-import type { Rule } from "../threshold-rules/rule.ts";
 import { ThresholdPositions } from "../threshold-rules/threshold-positions.ts";
 import { downsample } from "./downsample.ts";
 import {
@@ -51,59 +51,6 @@ export interface BacktestRun {
   readonly files: readonly string[];
   /** The task ID to use in alert templates. */
   readonly task: string;
-}
-
-/** The report in the API's format. */
-export interface BacktestReport {
-  readonly type: TaskType;
-  /**
-   * The times of the first and last point or PromQL result that an alert evaluated. Empty if there
-   * was none.
-   */
-  readonly start: string;
-  readonly stop: string;
-  readonly alerts: readonly BacktestedAlert[];
-  /** All measurements in a stream task's data, including those that the script does not read. */
-  readonly measurements: readonly string[];
-  readonly errors: readonly { readonly node: string; readonly error: string }[];
-}
-
-/** One alert node's results, with as much of its threshold rule as could be extracted. */
-export interface BacktestedAlert extends Rule {
-  readonly node: string;
-  /** The line in the script, or 0 for a generated node. */
-  readonly line: number;
-  readonly topic: string;
-  readonly handlers: readonly string[];
-  /**
-   * True if the rule fully describes the node, so that events can be counted without the engine.
-   */
-  readonly simple: boolean;
-  /** The number of events that the alert would have raised, by level. */
-  readonly counts: Readonly<Record<string, number>>;
-  readonly events: readonly BacktestedEvent[];
-  readonly series: readonly BacktestedSeries[];
-  /** Number of series omitted from `series`. Their events are still included. */
-  readonly "series-left-out": number;
-  /** True if the series were downsampled. Minima and maxima are preserved. */
-  readonly thinned: boolean;
-}
-
-export interface BacktestedEvent {
-  readonly id: string;
-  readonly time: string;
-  readonly level: string;
-  readonly message: string;
-  readonly group: string;
-}
-
-export interface BacktestedSeries {
-  readonly group: string;
-  readonly name: string;
-  readonly tags: Readonly<Record<string, string>>;
-  /** ms since 1970. */
-  readonly times: readonly number[];
-  readonly values: readonly number[];
 }
 
 /** Number of points between two calls that discard the script's unused output. */
@@ -176,7 +123,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
 }
 
 interface TopicEvents {
-  readonly events: BacktestedEvent[];
+  readonly events: BacktestEvent[];
   readonly counts: Record<string, number>;
 }
 
@@ -252,7 +199,7 @@ function shown(
   groups: ReadonlyMap<string, EvaluatedGroup>,
   collector: EventCollector,
   alerts: number,
-): BacktestedAlert {
+): BacktestAlert {
   const { node, read, topic } = alert;
   const { events, counts } = collector.of(topic);
   const alarming = new Map<string, number>();

@@ -6,10 +6,10 @@
  */
 
 import type { LevelName } from "#alert/level.ts";
+import type { BacktestAlert } from "#api/backtests.ts";
 import type { ScriptEdit } from "../threshold-rules/add-for-clause.ts";
 import { type LevelThreshold, OPERATOR_WORDS } from "../threshold-rules/rule.ts";
 import { numberText } from "../threshold-rules/to-script.ts";
-import type { BacktestedAlert } from "./backtest.ts";
 
 /** An alert that fired in the past. */
 export interface PastAlert {
@@ -34,7 +34,7 @@ export interface HigherThreshold {
 /** `script` is the script that was backtested. Returns `undefined` if no threshold fits. */
 export function higherThreshold(
   script: string,
-  alert: BacktestedAlert,
+  alert: BacktestAlert,
   past: readonly PastAlert[],
 ): HigherThreshold | undefined {
   const [level] = past.map((one) => one.level).sort();
@@ -57,7 +57,7 @@ export function higherThreshold(
  */
 function peakOf(
   { id, from, to }: PastAlert,
-  { events, series }: BacktestedAlert,
+  { events, series }: BacktestAlert,
   side: 1 | -1,
 ): readonly number[] {
   const group = events.find((event) => event.id === id)?.group;

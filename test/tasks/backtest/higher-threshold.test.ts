@@ -1,7 +1,7 @@
 /** Another threshold, found on the values that the engine evaluated. */
 
 import { expect, test } from "bun:test";
-import type { BacktestedAlert } from "#tasks/backtest/backtest.ts";
+import type { BacktestAlert } from "#api/backtests.ts";
 import { higherThreshold } from "#tasks/backtest/higher-threshold.ts";
 import type { Operator } from "#tasks/threshold-rules/rule.ts";
 
@@ -12,7 +12,7 @@ const place = { from: SCRIPT.indexOf("95.0"), to: SCRIPT.indexOf("95.0") + 4 };
 function tried(peaks: readonly number[], operator: Operator = ">", value = 95, waits = false) {
   const threshold = { operator, value, place };
   const waiting = { operator: ">=", value: 5, place: null } as const;
-  const alert: BacktestedAlert = {
+  const alert: BacktestAlert = {
     node: "alert2",
     line: 1,
     topic: "disk",

@@ -1,0 +1,57 @@
+/** The OpenAPI document that the server provides, and the manual's reference that is made from it. */
+
+import { expect, test } from "bun:test";
+import { join } from "node:path";
+import { Validator } from "@seriousme/openapi-schema-validator";
+import { Value } from "@sinclair/typebox/value";
+import { apiReference } from "../../scripts/lib/manual/api.ts";
+import { createApp } from "./support/checked-app.ts";
+import { fakeServices } from "./support/fake-services.ts";
+import { operations } from "./support/operations.ts";
+
+const request = new Request("http://localhost/kapacitor/v1/openapi.json");
+const text = await (await createApp(fakeServices()).handle(request)).text();
+const document = JSON.parse(text);
+const described = Object.values(document.paths).flatMap((methods) =>
+  Object.values(Object(methods)).map(Object),
+);
+
+test("an independent validator accepts the document as OpenAPI 3.1", async () => {
+  const validator = new Validator();
+  expect(await validator.validate(JSON.parse(text))).toEqual({ valid: true });
+  expect(validator.version).toBe("3.1");
+  expect(() => validator.resolveRefs()).not.toThrow();
+});
+
+test("every operation is described under an ID of its own", () => {
+  const ids = described.map(({ operationId }) => operationId);
+  expect(ids.toSorted()).toEqual(operations.map(({ id }) => id).toSorted());
+  expect(new Set(ids).size).toBe(ids.length);
+});
+
+test("no two different schemas have the same name", () => {
+  const byName = new Map<string, string>();
+  JSON.stringify(operations, (_, schema) => {
+    if (typeof schema?.title !== "string") return schema;
+    expect(JSON.stringify(schema)).toBe(byName.get(schema.title) ?? JSON.stringify(schema));
+    byName.set(schema.title, JSON.stringify(schema));
+    return schema;
+  });
+  expect(byName.size).toBeGreaterThan(50);
+});
+
+test("every example matches its schema", () => {
+  const bodies = operations.flatMap(({ id, body, examples }) =>
+    body && examples?.body ? [{ id, schema: body["shape"] ?? body, example: examples.body }] : [],
+  );
+  expect(bodies.length).toBeGreaterThan(5);
+  expect(
+    bodies.filter(({ schema, example }) => !Value.Check(schema, example)).map(({ id }) => id),
+  ).toEqual([]);
+});
+
+test("the manual's reference is up to date and covers every operation", async () => {
+  const page = await Bun.file(join(import.meta.dir, "../../docs/api-reference.md")).text();
+  expect(page.includes(apiReference()), "run ./scripts/tidy").toBe(true);
+  expect(operations.filter(({ id }) => !page.includes(`Operation ID: \`${id}\``))).toEqual([]);
+});
