@@ -104,6 +104,13 @@ export interface Rpc {
   onConnectionChange(listener: (member: MemberId, state: "up" | "lost" | "refused") => void): void;
 }
 
+/** Whether all RPC traffic of this member is authenticated and encrypted. */
+export interface EncryptionStatus {
+  isEncrypted(): boolean;
+  /** Called whenever `isEncrypted` becomes true. */
+  onEncrypted(listener: () => void): void;
+}
+
 /** Invalid data from another member. Local state is unchanged. */
 export class WireError extends Error {
   override name = "WireError";

@@ -31,6 +31,12 @@ export interface SharedRecord<T extends object> {
   readonly countMax: number;
   /** Maximum length of one record as JSON. */
   readonly lengthMax: number;
+  /**
+   * Secret records are stored and usable locally like any others, but members exchange them only
+   * while cluster traffic is authenticated and encrypted. It selects the table, so it must never
+   * change.
+   */
+  readonly isSecret: boolean;
 }
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -45,6 +51,7 @@ export function sharedRecord<T extends object>(spec: Spec<T>): SharedRecord<T> {
     encode: (value) => value,
     countMax: SHARED_RECORDS_MAX,
     lengthMax: SHARED_RECORD_LENGTH_MAX,
+    isSecret: false,
     ...spec,
     decode: decoder(spec.schema),
   };

@@ -15,6 +15,13 @@ export const sharedRecords: TableCodec<Definition<Fields>> = definitionKind(
   SharedSchema,
 );
 
+/** Like `sharedRecords`, for the kinds that are declared with `isSecret`. */
+export const secretRecords: TableCodec<Definition<Fields>> = definitionKind(
+  "secret_records",
+  encodeDefinition,
+  SharedSchema,
+);
+
 export function definitionKind<V>(
   name: string,
   encode: (definition: Definition<V>) => unknown,
@@ -45,6 +52,7 @@ export type ReplicationState = Static<typeof ReplicationState>;
 export const REPLICATION_STATE = "state";
 
 export const sharedState = stateKind("shared_replication");
+export const secretState = stateKind("secret_replication");
 
 export function stateKind(name: string): TableCodec<ReplicationState> {
   return jsonCodec(name, ReplicationState);

@@ -114,6 +114,10 @@ export class Connections {
     }
   }
 
+  get acceptsPlain(): boolean {
+    return this.#ring.acceptsPlain;
+  }
+
   /** Reports the encryption keys that other members use for calls. */
   keyReport(): KeyReport {
     return this.#ring.report(this.#deps.clock.monoMs());

@@ -17,7 +17,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { ClockReading } from "../clock-difference.ts";
-import type { ClusterView, MemberId, MemberView, Rpc } from "../ports.ts";
+import type { ClusterView, EncryptionStatus, MemberId, MemberView, Rpc } from "../ports.ts";
 import type { KeyReport } from "../swim/packets/key-ring.ts";
 import type { Hello } from "../transport/hello.ts";
 import { encodePayload } from "./codec.ts";
@@ -63,7 +63,7 @@ type ConnectionListener = (member: MemberId, state: "up" | "lost" | "refused") =
 type ClockListener = (member: MemberId, reading: ClockReading) => void;
 type CallHandler = (from: MemberId, payload: unknown) => unknown | Promise<unknown>;
 
-export class PeerPool implements Rpc {
+export class PeerPool implements Rpc, EncryptionStatus {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #options: PeerPoolOptions;
@@ -72,6 +72,7 @@ export class PeerPool implements Rpc {
   readonly #handlers = new Map<string, CallHandler>();
   readonly #listeners: ConnectionListener[] = [];
   readonly #clockListeners: ClockListener[] = [];
+  readonly #encryptedListeners: (() => void)[] = [];
   readonly #peers = new Map<MemberId, Peer>();
   readonly #connections: Connections;
   readonly #peerDeps: PeerDeps;
@@ -205,7 +206,18 @@ export class PeerPool implements Rpc {
 
   /** Replaces the keys, and closes connections whose negotiated encryption is no longer allowed. */
   setKeys(keys: readonly Uint8Array[], acceptPlain: boolean): void {
+    const wasEncrypted = this.isEncrypted();
     this.#connections.setKeys(keys, acceptPlain);
+    if (wasEncrypted || !this.isEncrypted()) return;
+    for (const listener of this.#encryptedListeners) listener();
+  }
+
+  isEncrypted(): boolean {
+    return this.#options.tls !== undefined || !this.#connections.acceptsPlain;
+  }
+
+  onEncrypted(listener: () => void): void {
+    this.#encryptedListeners.push(listener);
   }
 
   /** Reports the encryption keys that other members use for calls. */

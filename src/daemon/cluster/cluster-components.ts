@@ -19,7 +19,7 @@ import { type AckLinks, ackKeys } from "#auth/ack-links.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import type { TopicOwners } from "#cluster/placement/ranking.ts";
-import type { ClusterView } from "#cluster/ports.ts";
+import type { ClusterView, EncryptionStatus } from "#cluster/ports.ts";
 import { LastRunTimes } from "#cluster/replication/last-run-times.ts";
 import { RecordReplication, type RecordTable } from "#cluster/replication/record-replication.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
@@ -61,6 +61,7 @@ export interface ClusterDeps {
   readonly log: Log;
   readonly store: Store;
   readonly rpc: PeerPool;
+  readonly encryption: EncryptionStatus;
   readonly membership: Cluster;
   readonly alerts: AlertService;
   readonly ackLinks: AckLinks;
@@ -123,7 +124,7 @@ export function createComponents(
     { goneMs: settings.delayPerMemberMs, returnMs: RETURN_DELAYS * settings.delayPerMemberMs },
   );
   closers.push(() => runners.close());
-  const shared = new SharedRecords(parts, { fullSyncMs });
+  const shared = new SharedRecords(parts, { fullSyncMs, encryption: services.encryption });
   closers.push(() => shared.close());
   services.ackLinks.share(shared.of(ackKeys));
   const acks = new AckService({

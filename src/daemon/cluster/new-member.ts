@@ -5,13 +5,13 @@
  * that, so the restored tasks are kept.
  */
 
-import { REPLICATION_STATE, sharedState } from "#cluster/replication/tables.ts";
+import { REPLICATION_STATE, secretState, sharedState } from "#cluster/replication/tables.ts";
 import { handlerState } from "#delivery/replication/tables.ts";
 import { remove, type Store } from "#storage/store.ts";
 import { taskState } from "#tasks/cluster/tables.ts";
 
 export async function forgetCluster(store: Store): Promise<void> {
-  const kinds = [handlerState, taskState, sharedState].filter((kind) =>
+  const kinds = [handlerState, taskState, sharedState, secretState].filter((kind) =>
     store.table(kind).has(REPLICATION_STATE),
   );
   if (kinds.length > 0) await store.commit(kinds.map((kind) => remove(kind, REPLICATION_STATE)));

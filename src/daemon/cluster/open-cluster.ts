@@ -161,6 +161,11 @@ export interface OpenCluster {
    */
   recover(): void;
   statistics(): readonly Statistic[];
+  /**
+   * True while all RPC traffic of this member is authenticated and encrypted. Members exchange
+   * secret records only then.
+   */
+  isEncrypted(): boolean;
   /** The encryption keys, and whether other members were seen to use them. */
   keyReport(): KeyReport;
   /** Advertises new addresses for InfluxDB subscriptions to the other members. */
@@ -190,6 +195,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
       log,
       store,
       rpc,
+      encryption: rpc,
       membership,
       alerts,
       ackLinks,
@@ -428,6 +434,7 @@ function facadeOf(
     recover: () => ownership.recover(),
     advertiseDataAddresses: (addresses) => membership.advertiseDataAddresses(addresses),
     statistics: () => clusterStatistics(parts, keyReport()),
+    isEncrypted: () => rpc.isEncrypted(),
     keyReport,
   };
 }

@@ -1,6 +1,11 @@
 /** The storage tables of all replicated definitions. */
 
-import { sharedRecords, sharedState } from "#cluster/replication/tables.ts";
+import {
+  secretRecords,
+  secretState,
+  sharedRecords,
+  sharedState,
+} from "#cluster/replication/tables.ts";
 import { handlerDefinitions, handlerState } from "#delivery/replication/tables.ts";
 import { taskDefinitions, taskState } from "#tasks/cluster/tables.ts";
 
@@ -11,4 +16,6 @@ export const REPLICATION_KINDS = [
   taskState,
   sharedRecords,
   sharedState,
+  secretRecords,
+  secretState,
 ] as const;

@@ -10,9 +10,11 @@ import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
 import { syncSilences } from "#alert/replication/calls/sync-silences.ts";
 import { changeSettings } from "#cluster/calls/change-settings.ts";
 import { joinOffer } from "#cluster/calls/join-offer.ts";
+import { pushSecrets } from "#cluster/calls/push-secrets.ts";
 import { pushShared } from "#cluster/calls/push-shared.ts";
 import { removeMember } from "#cluster/calls/remove-member.ts";
 import { shareTimes } from "#cluster/calls/share-times.ts";
+import { syncSecrets } from "#cluster/calls/sync-secrets.ts";
 import { syncShared } from "#cluster/calls/sync-shared.ts";
 import type { Call } from "#cluster/rpc/define-call.ts";
 import { announceInline } from "#delivery/ownership/calls/announce-inline.ts";
@@ -60,4 +62,6 @@ export const CALLS: readonly Call[] = [
   pushShared, // 25
   syncShared, // 26
   changeSettings, // 27
+  pushSecrets, // 28
+  syncSecrets, // 29
 ];

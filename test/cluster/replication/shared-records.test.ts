@@ -45,6 +45,8 @@ class Site {
   readonly shared: SharedRecords;
   readonly log: LogEntry[] = [];
   readonly changes: SharedChange<Boat>[] = [];
+  #isEncrypted = false;
+  #onEncrypted = () => {};
 
   constructor(
     member: FakeMember,
@@ -56,8 +58,19 @@ class Site {
     this.store = store;
     const log = logTo((entry) => this.log.push(entry));
     const base = { clock, random: new SeededRandom(1), log, store, rpc: member };
-    this.shared = new SharedRecords({ ...base, membership: member }, { fullSyncMs });
+    const encryption = {
+      isEncrypted: () => this.#isEncrypted,
+      onEncrypted: (listener: () => void) => {
+        this.#onEncrypted = listener;
+      },
+    };
+    this.shared = new SharedRecords({ ...base, membership: member }, { fullSyncMs, encryption });
     this.shared.open();
+  }
+
+  encrypt() {
+    this.#isEncrypted = true;
+    this.#onEncrypted();
   }
 
   boats() {
@@ -102,6 +115,42 @@ function membersWith(...aheadMs: readonly number[]) {
 }
 
 const ark: Boat = { id: "ark", crew: 8 };
+
+describe("a secret record", () => {
+  const secretBoats = sharedRecord<Boat>({ ...boats, isSecret: true });
+
+  test("stays on its member until both sides are encrypted, and is synced then", async () => {
+    const { site, link, advance, restart } = membersWith(0, 0, 0);
+    const [a, b, c] = [1, 2, 3].map((n) => site(n).shared.of(secretBoats));
+    await link();
+    await a.put(ark);
+    await advance(120_000);
+    expect([a.list(), b.list(), c.list()]).toEqual([[ark], [], []]);
+    expect(await site(1).shared.untilEqual(memberId(2), 1000)).toBe(true);
+    site(1).encrypt();
+    expect(await (await a.put({ ...ark, crew: 9 })).everywhere()).toHaveLength(2);
+    await advance(1);
+    expect(b.list()).toEqual([]);
+    site(2).encrypt();
+    await advance(1);
+    expect([b.list(), c.list()]).toEqual([[{ ...ark, crew: 9 }], []]);
+    await c.put({ id: "raft", crew: 1 });
+    await advance(120_000);
+    expect(a.get("raft")).toBeUndefined();
+    expect(restart(2).shared.of(secretBoats).size).toBe(1);
+  });
+
+  test("is not logged when it loses a conflict", async () => {
+    const { site, link } = membersWith(0, 0);
+    await site(1).shared.of(secretBoats).put({ id: "ark", crew: 4711 });
+    await site(2).shared.of(secretBoats).put({ id: "ark", crew: 4712 });
+    for (const n of [1, 2]) site(n).encrypt();
+    await link();
+    const logged = JSON.stringify([site(1).log, site(2).log]);
+    expect(logged).toContain("concurrent edit of a secret lost");
+    expect(logged).not.toMatch(/4711|4712|"ark"/);
+  });
+});
 
 describe("an edit", () => {
   test("is on all members, which are notified of it, and on disk", async () => {

@@ -61,6 +61,8 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   "sync-tasks answer": page(encodeDefinition),
   "push-shared request": definitions(encodeDefinition),
   "sync-shared answer": page(encodeDefinition),
+  "push-secrets request": definitions(encodeDefinition),
+  "sync-secrets answer": page(encodeDefinition),
   "ask-tasks answer": encodeTaskResponse,
   "push-silences request": ({ records, now }: Push<SilenceChange>) => ({
     ...silenceRecords.encode(records),

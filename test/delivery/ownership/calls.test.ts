@@ -57,6 +57,8 @@ test("numbers and names of calls are unique, and never change", () => {
     "25 push-shared",
     "26 sync-shared",
     "27 change-settings",
+    "28 push-secrets",
+    "29 sync-secrets",
   ]);
 });
 

@@ -101,6 +101,7 @@ export class Server implements Program {
       store,
       alerts,
       rpc: this.membership.rpc,
+      encryption: { isEncrypted: () => false, onEncrypted() {} },
       membership: this.membership as unknown as Cluster,
       ackLinks: new AckLinks({ ...common, publicUrl: "" }),
       silences: this.silences,

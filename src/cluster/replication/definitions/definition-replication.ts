@@ -286,7 +286,7 @@ export class DefinitionReplication<V> {
     const wasOffered = before.version.counter === 0;
     const isConcurrent = before.version.counter === after.version.counter;
     if (!wasOffered && !isConcurrent) return;
-    const { noun, logFields } = this.#kind;
+    const { noun, logFields, isSecret } = this.#kind;
     const message = wasOffered
       ? `${noun} replaced by the cluster's`
       : `concurrent edit of a ${noun} lost`;
@@ -294,7 +294,7 @@ export class DefinitionReplication<V> {
       ...logFields(before.key),
       member: before.version.member,
       winner: after.version.member,
-      replaced: JSON.stringify(before.value, (_key, value) =>
+      replaced: JSON.stringify(isSecret ? "redacted" : before.value, (_key, value) =>
         typeof value === "bigint" ? String(value) : value,
       ),
     });

@@ -1,34 +1,21 @@
 /**
- * Replicates shared records of all kinds in one table. `lib/shared-records.ts` explains how to
- * declare a kind.
+ * Replicates shared records. `lib/shared-records.ts` explains how to declare a kind.
  *
- * Records are opaque to replication. A new kind therefore needs no RPC call or table of its own,
- * and older releases store and forward kinds that they do not know. Versions are hybrid clock
- * timestamps, so the later edit wins, and an edit always wins over those that its author had seen.
+ * Secret kinds have a table and RPC calls of their own. Older releases forward every record that
+ * they receive, over any connection, so they must never receive a secret one.
  */
 
-import { HybridClock } from "#lib/hybrid-clock.ts";
-import {
-  type Fields,
-  type Saved,
-  type SharedRecord,
-  SharedRecordError,
-  type SharedTable,
-} from "#lib/shared-records.ts";
+import type { Fields, SharedRecord, SharedTable } from "#lib/shared-records.ts";
 import { encodeDefinition } from "../../calls/payloads/definition-payloads.ts";
+import { pushSecrets } from "../../calls/push-secrets.ts";
 import { pushShared } from "../../calls/push-shared.ts";
+import { syncSecrets } from "../../calls/sync-secrets.ts";
 import { syncShared } from "../../calls/sync-shared.ts";
-import type { MemberId } from "../../ports.ts";
-import {
-  DefinitionReplication,
-  type ReplicationOptions,
-} from "../definitions/definition-replication.ts";
-import type { VersionClock } from "../definitions/definition-table.ts";
-import { pushToLiveMembers } from "../definitions/push.ts";
+import type { EncryptionStatus, MemberId } from "../../ports.ts";
+import { encryptedOnly } from "../../rpc/encrypted-only.ts";
 import type { ReplicatedKind, ReplicationDeps } from "../definitions/replicated-kind.ts";
-import { SHARED_ROWS_MAX } from "../limits.ts";
-import { sharedRecords, sharedState } from "../tables.ts";
-import { type SharedDeps, SharedKind } from "./shared-kind.ts";
+import { secretRecords, secretState, sharedRecords, sharedState } from "../tables.ts";
+import { RecordSet } from "./record-set.ts";
 
 const SHARED: ReplicatedKind<Fields> = {
   noun: "record",
@@ -41,20 +28,38 @@ const SHARED: ReplicatedKind<Fields> = {
   staysWhenRemoved: true,
 };
 
+const SECRET: ReplicatedKind<Fields> = {
+  ...SHARED,
+  noun: "secret",
+  definitions: secretRecords,
+  state: secretState,
+  push: pushSecrets,
+  sync: syncSecrets,
+  logFields: (key) => ({ kind: key.slice(0, key.indexOf("/")) }),
+  isSecret: true,
+};
+
+const NEVER_ENCRYPTED: EncryptionStatus = { isEncrypted: () => false, onEncrypted() {} };
+
+export interface SharedRecordsOptions {
+  /** `[alert] full-sync-interval`, ms. */
+  readonly fullSyncMs: number;
+  /** Without it, secret records stay on this member. */
+  readonly encryption?: EncryptionStatus;
+}
+
 export class SharedRecords {
-  readonly #base: ReplicationDeps;
-  readonly #replication: DefinitionReplication<Fields>;
-  readonly #kinds = new Map<string, Pick<SharedKind<never>, "reload">>();
-  #edits: Promise<unknown> = Promise.resolve();
+  readonly #ordinary: RecordSet;
+  readonly #secret: RecordSet;
 
   /** Reads the records from disk. Throws `StorageError`. */
-  constructor(base: ReplicationDeps, { fullSyncMs }: Pick<ReplicationOptions, "fullSyncMs">) {
-    this.#base = base;
-    const options = { fullSyncMs, versions: versionsOf(base) };
-    this.#replication = new DefinitionReplication(base, SHARED, options, {
-      merged: (changes) => this.#reload(changes.map(({ now }) => now.key)),
-      dropped: (definitions) => void this.#reload(definitions.map(({ key }) => key)),
-    });
+  constructor(
+    base: ReplicationDeps,
+    { fullSyncMs, encryption = NEVER_ENCRYPTED }: SharedRecordsOptions,
+  ) {
+    this.#ordinary = new RecordSet(base, SHARED, fullSyncMs);
+    const rpc = encryptedOnly(base.rpc, encryption);
+    this.#secret = new RecordSet({ ...base, rpc }, SECRET, fullSyncMs);
   }
 
   /**
@@ -62,94 +67,34 @@ export class SharedRecords {
    * connections.
    */
   open(): void {
-    this.#replication.open();
+    this.#ordinary.open();
+    this.#secret.open();
   }
 
   async close(): Promise<void> {
-    this.#replication.close();
-    await this.#edits;
+    await Promise.all([this.#ordinary.close(), this.#secret.close()]);
   }
 
   /** Opens the table for a kind. Each kind can be opened only once. */
   of<T extends object>(kind: SharedRecord<T>): SharedTable<T> {
-    const { name } = kind;
-    if (this.#kinds.has(name)) throw new Error(`the shared records ${name} are open already`);
-    const prefix = `${name}/`;
-    const keys = [...this.#replication.all()].map(({ key }) => key);
-    const ids = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
-    const host: SharedDeps = {
-      log: this.#base.log,
-      fields: (id) => this.#replication.get(prefix + id)?.value ?? undefined,
-      save: (id, decide) => this.#save(prefix + id, decide),
-    };
-    const table = new SharedKind(kind, host, ids);
-    this.#kinds.set(name, table);
-    return table;
+    return (kind.isSecret ? this.#secret : this.#ordinary).of(kind);
   }
 
   /**
-   * Syncs until the member's records equal ours. Returns false if that takes longer than `boundMs`.
+   * Syncs until the member has all records that it may have. Returns false if that takes longer
+   * than `boundMs`.
    */
-  untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
-    return this.#replication.untilEqual(member, boundMs);
+  async untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
+    const sets = [this.#ordinary, this.#secret];
+    return (await Promise.all(sets.map((set) => set.untilEqual(member, boundMs)))).every(Boolean);
   }
 
-  /** Checksum of the records, for comparison with other members. */
+  /** Checksum of the records that are not secret, for comparison with other members. */
   get digest(): string {
-    return this.#replication.digest;
+    return this.#ordinary.digest;
   }
 
   counters(): Readonly<Record<string, number>> {
-    return this.#replication.counters();
+    return { ...this.#ordinary.counters(), ...this.#secret.counters() };
   }
-
-  /**
-   * Validates and stores edits sequentially. The push to other members happens outside that
-   * sequence, to avoid a distributed deadlock.
-   */
-  async #save(key: string, decide: () => Fields | null): Promise<Saved> {
-    const saving = this.#edits.then(() => {
-      const value = decide();
-      const known = this.#replication.get(key);
-      if (value === null && known?.value == null) return [];
-      if (known === undefined && this.#replication.size >= SHARED_ROWS_MAX) {
-        throw new SharedRecordError(`members share ${SHARED_ROWS_MAX} records already`);
-      }
-      return this.#replication.save([{ key, value }]);
-    });
-    this.#edits = saving.catch(() => {});
-    const saved = await saving;
-    const pushed =
-      saved.length === 0 ? undefined : pushToLiveMembers(this.#base, this.#replication, saved);
-    await this.#reload([key]);
-    return {
-      async everywhere() {
-        const { missing = [] } = (await pushed) ?? {};
-        return missing.map(({ apiAddress }) => apiAddress);
-      },
-    };
-  }
-
-  /** Never rejects. */
-  async #reload(keys: readonly string[]): Promise<void> {
-    const ids = Map.groupBy(keys, (key) => key.slice(0, key.indexOf("/")));
-    await Promise.all(
-      [...ids].map(([kind, ofKind]) =>
-        this.#kinds.get(kind)?.reload(ofKind.map((key) => key.slice(kind.length + 1))),
-      ),
-    );
-  }
-}
-
-/**
- * Returns a hybrid clock that clamps remote timestamps, so that one wrong clock cannot advance all
- * others.
- */
-function versionsOf({ clock }: ReplicationDeps): VersionClock {
-  const stamps = new HybridClock();
-  const wallMs = (): number => Math.max(0, clock.now().ms);
-  return {
-    next: () => stamps.tick(wallMs()),
-    observe: (counter) => void stamps.hear(counter, wallMs()),
-  };
 }

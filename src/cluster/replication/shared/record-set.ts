@@ -1,0 +1,136 @@
+/**
+ * Replicates shared records of many kinds in one table.
+ *
+ * Records are opaque to replication. A new kind therefore needs no RPC call or table of its own,
+ * and older releases store and forward kinds that they do not know. Versions are hybrid clock
+ * timestamps, so the later edit wins, and an edit always wins over those that its author had seen.
+ */
+
+import { HybridClock } from "#lib/hybrid-clock.ts";
+import {
+  type Fields,
+  type Saved,
+  type SharedRecord,
+  SharedRecordError,
+  type SharedTable,
+} from "#lib/shared-records.ts";
+import type { MemberId } from "../../ports.ts";
+import { DefinitionReplication } from "../definitions/definition-replication.ts";
+import type { VersionClock } from "../definitions/definition-table.ts";
+import { pushToLiveMembers } from "../definitions/push.ts";
+import type { ReplicatedKind, ReplicationDeps } from "../definitions/replicated-kind.ts";
+import { SHARED_ROWS_MAX } from "../limits.ts";
+import { type SharedDeps, SharedKind } from "./shared-kind.ts";
+
+export class RecordSet {
+  readonly #base: ReplicationDeps;
+  readonly #replication: DefinitionReplication<Fields>;
+  readonly #kinds = new Map<string, Pick<SharedKind<never>, "reload">>();
+  #edits: Promise<unknown> = Promise.resolve();
+
+  /** Reads the records from disk. Throws `StorageError`. */
+  constructor(base: ReplicationDeps, table: ReplicatedKind<Fields>, fullSyncMs: number) {
+    this.#base = base;
+    const options = { fullSyncMs, versions: versionsOf(base) };
+    this.#replication = new DefinitionReplication(base, table, options, {
+      merged: (changes) => this.#reload(changes.map(({ now }) => now.key)),
+      dropped: (definitions) => void this.#reload(definitions.map(({ key }) => key)),
+    });
+  }
+
+  /**
+   * Registers the RPC handlers and starts the periodic sync. Call it before RPC accepts
+   * connections.
+   */
+  open(): void {
+    this.#replication.open();
+  }
+
+  async close(): Promise<void> {
+    this.#replication.close();
+    await this.#edits;
+  }
+
+  /** Opens the table for a kind. Each kind can be opened only once. */
+  of<T extends object>(kind: SharedRecord<T>): SharedTable<T> {
+    const { name } = kind;
+    if (this.#kinds.has(name)) throw new Error(`the shared records ${name} are open already`);
+    const prefix = `${name}/`;
+    const keys = [...this.#replication.all()].map(({ key }) => key);
+    const ids = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
+    const host: SharedDeps = {
+      log: this.#base.log,
+      fields: (id) => this.#replication.get(prefix + id)?.value ?? undefined,
+      save: (id, decide) => this.#save(prefix + id, decide),
+    };
+    const table = new SharedKind(kind, host, ids);
+    this.#kinds.set(name, table);
+    return table;
+  }
+
+  /**
+   * Syncs until the member's records equal ours. Returns false if that takes longer than `boundMs`.
+   */
+  untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
+    return this.#replication.untilEqual(member, boundMs);
+  }
+
+  /** Checksum of the records, for comparison with other members. */
+  get digest(): string {
+    return this.#replication.digest;
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return this.#replication.counters();
+  }
+
+  /**
+   * Validates and stores edits sequentially. The push to other members happens outside that
+   * sequence, to avoid a distributed deadlock.
+   */
+  async #save(key: string, decide: () => Fields | null): Promise<Saved> {
+    const saving = this.#edits.then(() => {
+      const value = decide();
+      const known = this.#replication.get(key);
+      if (value === null && known?.value == null) return [];
+      if (known === undefined && this.#replication.size >= SHARED_ROWS_MAX) {
+        throw new SharedRecordError(`members share ${SHARED_ROWS_MAX} records already`);
+      }
+      return this.#replication.save([{ key, value }]);
+    });
+    this.#edits = saving.catch(() => {});
+    const saved = await saving;
+    const pushed =
+      saved.length === 0 ? undefined : pushToLiveMembers(this.#base, this.#replication, saved);
+    await this.#reload([key]);
+    return {
+      async everywhere() {
+        const { missing = [] } = (await pushed) ?? {};
+        return missing.map(({ apiAddress }) => apiAddress);
+      },
+    };
+  }
+
+  /** Never rejects. */
+  async #reload(keys: readonly string[]): Promise<void> {
+    const ids = Map.groupBy(keys, (key) => key.slice(0, key.indexOf("/")));
+    await Promise.all(
+      [...ids].map(([kind, ofKind]) =>
+        this.#kinds.get(kind)?.reload(ofKind.map((key) => key.slice(kind.length + 1))),
+      ),
+    );
+  }
+}
+
+/**
+ * Returns a hybrid clock that clamps remote timestamps, so that one wrong clock cannot advance all
+ * others.
+ */
+function versionsOf({ clock }: ReplicationDeps): VersionClock {
+  const stamps = new HybridClock();
+  const wallMs = (): number => Math.max(0, clock.now().ms);
+  return {
+    next: () => stamps.tick(wallMs()),
+    observe: (counter) => void stamps.hear(counter, wallMs()),
+  };
+}
