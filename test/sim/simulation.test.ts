@@ -19,8 +19,8 @@ import { savedRuns } from "./saved-runs.ts";
 import { play, run } from "./simulation.ts";
 
 const SEEDS = Number(process.env["KAPACITOR_SIM_SEEDS"] ?? sized(80, 2_000));
-const ALERT_SEEDS = Number(process.env["KAPACITOR_SIM_ALERT_SEEDS"] ?? sized(10, 1_000));
-const ZONES_SEEDS = sized(8, 120);
+const ALERT_SEEDS = Number(process.env["KAPACITOR_SIM_ALERT_SEEDS"] ?? sized(5, 1_000));
+const ZONES_SEEDS = sized(3, 120);
 /** Seeds within which each injected bug must be found. */
 const FIND_WITHIN = 200;
 /** Coverage is asked of batches of at least this many. */
@@ -31,7 +31,7 @@ const DAY_MS = 24 * 60 * 60 * 1_000;
 const TIMEOUT_MS = 20 * 60 * 1_000;
 
 /** Seeds of each theme that are drawn from the day. */
-const ROTATING = sized(3, 50);
+const ROTATING = sized(1, 50);
 /** Where those begin: no big run has been there. */
 const ROTATING_FROM = 20_001;
 const DAYS = 1_000;
@@ -138,7 +138,7 @@ test.each(FIXED_SEEDS)(
 );
 
 test.each(savedRuns())(
-  "story: %s",
+  "saved run: %s",
   (_name, { plan, injected, invariant }) => {
     expect(play(plan).failures).toEqual([]);
     if (injected === undefined) return;

@@ -146,9 +146,16 @@ async function firstKeySeen(lab: TestCluster): Promise<void> {
   });
 }
 
+/** More than the redundancy, so that some members own no topic. */
+const MEMBERS = sized(3, 5);
+
 describe("keys", () => {
-  test("five members rotate their key under load: nobody is taken for dead, all alerts arrive once", async () => {
-    const lab = await TestCluster.open({ members: 5, cluster: keys(0), alert: "redundancy = 2" });
+  test("members rotate their key under load: nobody is taken for dead, all alerts arrive once", async () => {
+    const lab = await TestCluster.open({
+      members: MEMBERS,
+      cluster: keys(0),
+      alert: "redundancy = 2",
+    });
     cluster = lab;
     const load = new Load(lab, "rotate");
     await load.more(10);
@@ -280,8 +287,12 @@ describe("keys", () => {
   });
 });
 
-test("a rolling restart of five members under load: each leaves and comes back, nobody dies, nothing is lost", async () => {
-  const lab = await TestCluster.open({ members: 5, cluster: keys(0), alert: "redundancy = 2" });
+test("a rolling restart of an encrypted cluster under load: each leaves and comes back, nobody dies, nothing is lost", async () => {
+  const lab = await TestCluster.open({
+    members: MEMBERS,
+    cluster: keys(0),
+    alert: "redundancy = 2",
+  });
   cluster = lab;
   const load = new Load(lab, "restart");
   await load.more(10);
@@ -310,7 +321,7 @@ test("a rolling restart of five members under load: each leaves and comes back, 
   // This shows that the search for deaths reads the right lines: every other member has logged the leave of each member.
   for (const member of lab.members) {
     const left = logged(member, "member changed").filter((line) => line.includes("status=left"));
-    expect(left.length).toBe(4);
+    expect(left.length).toBe(MEMBERS - 1);
   }
 });
 

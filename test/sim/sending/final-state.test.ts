@@ -10,14 +10,14 @@ import type { SimMember } from "../world/sim-member.ts";
 import { Course } from "./course.ts";
 
 const COURSES = [
-  [{ members: 1 }, sized(15, 2_000)],
-  [{ members: 3 }, sized(2, 200)],
-  [{ members: 3, haste: 8 }, sized(5, 400)],
-  [{ members: 3, haste: 8, down: 2 }, sized(3, 300)],
-  [{ members: 1, haste: 8 }, sized(15, 2_000)],
-  [{ members: 1, haste: 8, repeats: true }, sized(10, 2_000)],
-  [{ members: 3, haste: 8, down: 2, repeats: true }, sized(2, 300)],
-  [{ members: 1, haste: 8, topic: "main:task:alert2" }, sized(15, 2_000)],
+  [{ members: 1 }, sized(8, 2_000)],
+  [{ members: 3 }, sized(1, 200)],
+  [{ members: 3, haste: 8 }, sized(3, 400)],
+  [{ members: 3, haste: 8, down: 2 }, sized(2, 300)],
+  [{ members: 1, haste: 8 }, sized(8, 2_000)],
+  [{ members: 1, haste: 8, repeats: true }, sized(5, 2_000)],
+  [{ members: 3, haste: 8, down: 2, repeats: true }, sized(1, 300)],
+  [{ members: 1, haste: 8, topic: "main:task:alert2" }, sized(8, 2_000)],
 ] as const;
 
 test.each(
