@@ -28,7 +28,7 @@ test("nothing is proposed where somebody was needed at night, or alerts come by 
   const taken = (hour: number) =>
     alone(0, 24).map((wake) => ({
       ...wake,
-      holder: { who: "anna", comment: "", atMs: NIGHT + hour * HOUR },
+      assignee: { who: "anna", comment: "", atMs: NIGHT + hour * HOUR },
     }));
   expect(proposed(taken(0))).toBeUndefined();
   // Somebody was woken, and left it for the morning.

@@ -99,7 +99,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
         { who: "anna", way: 0, atMs: NIGHT + 2 * MINUTE },
         { who: "anna", way: 1, atMs: NIGHT + 5 * MINUTE },
       ],
-      holder: { who: "anna", comment: "old backups", atMs: NIGHT + 11 * MINUTE },
+      assignee: { who: "anna", comment: "old backups", atMs: NIGHT + 11 * MINUTE },
     },
   ]);
   expect(others).toEqual([NIGHT + 40 * MINUTE]);

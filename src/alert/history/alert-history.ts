@@ -170,9 +170,9 @@ class Found {
       hasAny = true;
       const entry = entryIn(line);
       if (entry?.kind === "event") this.#takeEvent(entry.event);
-      else if (entry?.kind === "holder") {
-        const { who, comment, atMs } = entry.holder;
-        const key = historyKey(entry.holder);
+      else if (entry?.kind === "assignee") {
+        const { who, comment, atMs } = entry.assignee;
+        const key = historyKey(entry.assignee);
         this.#assignees.set(key, [...(this.#assignees.get(key) ?? []), { who, comment, atMs }]);
       } else if (entry !== undefined) {
         const { end } = entry;

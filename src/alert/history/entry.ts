@@ -77,12 +77,12 @@ export interface AssigneeOf extends HistoryAssignee, OfEvent {}
 export type HistoryEntry =
   | { readonly kind: "event"; readonly event: HistoryEvent }
   | { readonly kind: "end"; readonly end: EndOf }
-  | { readonly kind: "holder"; readonly holder: AssigneeOf };
+  | { readonly kind: "assignee"; readonly assignee: AssigneeOf };
 
 /** The event that an entry is about. */
 export function eventOf(entry: HistoryEntry): OfEvent {
   if (entry.kind === "event") return entry.event;
-  return entry.kind === "end" ? entry.end : entry.holder;
+  return entry.kind === "end" ? entry.end : entry.assignee;
 }
 
 const EVENT = "e";
@@ -92,7 +92,7 @@ const ASSIGNEE = "h";
 /** Encodes an entry as a line without a newline. Long texts are truncated. */
 export function encodeEntry(entry: HistoryEntry): string {
   if (entry.kind === "end") return encodeEnd(entry.end);
-  if (entry.kind === "holder") return encodeAssignee(entry.holder);
+  if (entry.kind === "assignee") return encodeAssignee(entry.assignee);
   const { event } = entry;
   const { topic, id, time, dataTime, atMs, level, previousLevel, duration, name, taskName } = event;
   const tags = JSON.stringify(event.tags).length > HISTORY_TAGS_MAX ? {} : event.tags;
@@ -122,8 +122,8 @@ function encodeEnd(end: EndOf): string {
   return JSON.stringify([END, ...headOf(end), stage, handler, verdict, cut(reason), by, ...inline]);
 }
 
-function encodeAssignee(holder: AssigneeOf): string {
-  return JSON.stringify([ASSIGNEE, ...headOf(holder), holder.who, cut(holder.comment)]);
+function encodeAssignee(assignee: AssigneeOf): string {
+  return JSON.stringify([ASSIGNEE, ...headOf(assignee), assignee.who, cut(assignee.comment)]);
 }
 
 /** Returns the common leading elements of outcome and acknowledgement lines. */
@@ -193,7 +193,7 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
     return { kind: "end", end: { ...of, stage, verdict, ...said, ...inline } };
   }
   if (kind === ASSIGNEE) {
-    return { kind: "holder", holder: { ...of, who: textIn(row, 7), comment: textIn(row, 8) } };
+    return { kind: "assignee", assignee: { ...of, who: textIn(row, 7), comment: textIn(row, 8) } };
   }
   const length = textIn(row, 8);
   return {

@@ -163,7 +163,10 @@ export class HistoryRecorder {
     if (change === undefined || change.level === OK) return;
     const { level, time, dataTime } = change;
     const of = { topic, id, level, time, dataTime };
-    this.#deps.add({ kind: "holder", holder: { ...of, who, comment, atMs: Math.round(at.ms) } });
+    this.#deps.add({
+      kind: "assignee",
+      assignee: { ...of, who, comment, atMs: Math.round(at.ms) },
+    });
   }
 
   forgetTopic(topic: string): void {

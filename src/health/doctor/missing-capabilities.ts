@@ -9,7 +9,7 @@ import type { Problem } from "./report.ts";
 
 /** A handler, cluster task or template, and the capabilities that it needs. */
 export interface Defined {
-  /** `handler TOPIC/ID`, `task ID`. */
+  /** The display name, such as `handler TOPIC/ID` or `task ID`. */
   readonly name: string;
   readonly words: readonly string[];
 }

@@ -82,7 +82,7 @@ function alertJson(
   { people, zone }: Report,
   definitions: readonly PersonDefinition[],
 ): NightAlert {
-  const { holder, id, level, message, notices, overMs, taskName, topic } = wake;
+  const { assignee, id, level, message, notices, overMs, taskName, topic } = wake;
   const kindOf = ({ who, way }: PersonNotification): string =>
     definitions.find((one) => one.id === who)?.ways[way]?.kind ?? "";
   const [had, over] = formatOutcome(wake, people);
@@ -100,11 +100,11 @@ function alertJson(
       kind: kindOf(notice),
       time: timeText(notice.atMs),
     })),
-    holder: holder === undefined ? null : { who: holder.who, time: timeText(holder.atMs) },
+    holder: assignee === undefined ? null : { who: assignee.who, time: timeText(assignee.atMs) },
     ended: overMs === undefined ? null : timeText(overMs),
     had,
     over,
-    comment: holder?.comment ?? "",
+    comment: assignee?.comment ?? "",
   };
 }
 

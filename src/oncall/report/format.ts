@@ -53,7 +53,7 @@ export function summaryOf(report: Report): Summary {
 
 function formatAcks(wakes: readonly Interruption[]): string {
   const held = wakes.flatMap((interruption) =>
-    interruption.holder === undefined ? [] : [timeToAck(interruption)],
+    interruption.assignee === undefined ? [] : [timeToAck(interruption)],
   );
   const within = `within ${lengthText(Math.max(...held))}`;
   if (held.length === 0)
@@ -65,21 +65,21 @@ function formatAcks(wakes: readonly Interruption[]): string {
 
 /** The time from the first notification to the acknowledgement, in ms. */
 export const timeToAck = (interruption: Interruption): number =>
-  (interruption.holder?.atMs ?? 0) - firstOf(interruption);
+  (interruption.assignee?.atMs ?? 0) - firstOf(interruption);
 
 /** Describes who acknowledged an alert and when it resolved. */
 export function formatOutcome(
   interruption: Interruption,
   people: People,
 ): readonly [had: string, over: string] {
-  const { beganMs, holder, overMs } = interruption;
+  const { beganMs, assignee, overMs } = interruption;
   const had =
-    holder === undefined
+    assignee === undefined
       ? "not acknowledged"
-      : `acknowledged by ${nameOf(holder.who, people)} after ${lengthText(timeToAck(interruption))}`;
+      : `acknowledged by ${nameOf(assignee.who, people)} after ${lengthText(timeToAck(interruption))}`;
   if (overMs === undefined) return [had, "still firing"];
   const over = `resolved after ${lengthText(overMs - beganMs)}`;
-  return [had, holder === undefined ? `${over}, by itself` : over];
+  return [had, assignee === undefined ? `${over}, by itself` : over];
 }
 
 /** A rule that woke people, with a suggestion to make it less noisy. */
@@ -95,9 +95,9 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
   const { people, wakes, zone } = report;
   const { title, lead } = summaryOf(report);
   const happened = wakes.toReversed().flatMap((interruption) => {
-    const { holder, id, level, message, notices } = interruption;
+    const { assignee, id, level, message, notices } = interruption;
     const who = [...new Set(notices.map((notice) => nameOf(notice.who, people)))];
-    const { comment = "" } = holder ?? {};
+    const { comment = "" } = assignee ?? {};
     return [
       `${formatLocalTime(zone, firstOf(interruption))}  ${levelName(level)}  ${oneLine(message || id)}`,
       `  notified ${listed(who)}; ${formatOutcome(interruption, people).join("; ")}`,

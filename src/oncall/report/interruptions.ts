@@ -36,7 +36,7 @@ export interface Interruption {
   /** Sorted oldest first. */
   readonly notices: readonly PersonNotification[];
   /** The first acknowledgement after the first notification. */
-  readonly holder?: { readonly who: string; readonly comment: string; readonly atMs: number };
+  readonly assignee?: { readonly who: string; readonly comment: string; readonly atMs: number };
 }
 
 /**
@@ -134,11 +134,11 @@ export class InterruptionReader {
       if (wasSent) this.#others.push(track.beganMs);
       return;
     }
-    const holder = mergeAssignees(assignees).find(({ atMs }) => atMs >= first.atMs);
+    const assignee = mergeAssignees(assignees).find(({ atMs }) => atMs >= first.atMs);
     this.#interruptions.push({
       ...known,
       notices: sorted,
-      ...(holder === undefined ? {} : { holder }),
+      ...(assignee === undefined ? {} : { assignee }),
     });
   }
 }

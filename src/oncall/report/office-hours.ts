@@ -21,7 +21,7 @@ export interface OfficeHours {
   readonly idle: number;
 }
 
-type Known = Pick<Interruption, "beganMs" | "overMs" | "holder">;
+type Known = Pick<Interruption, "beganMs" | "overMs" | "assignee">;
 
 /** `zone` is the team's time zone. Returns `undefined` if office hours would not help. */
 export function officeHoursFor(
@@ -33,8 +33,8 @@ export function officeHoursFor(
     return minute >= OFFICE_HOURS.from * 60 && minute < OFFICE_HOURS.until * 60;
   };
   // True if nobody acted on the alert at night.
-  const canWait = ({ holder, overMs }: Known): boolean =>
-    holder === undefined ? overMs !== undefined : isOpen(holder.atMs);
+  const canWait = ({ assignee, overMs }: Known): boolean =>
+    assignee === undefined ? overMs !== undefined : isOpen(assignee.atMs);
   const idle = interruptions.filter(canWait).length;
   if (interruptions.length < INTERRUPTIONS_MIN || idle <= interruptions.length / 2)
     return undefined;

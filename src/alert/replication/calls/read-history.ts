@@ -102,7 +102,7 @@ function eventLines(event: HistoryEvent): readonly string[] {
     encodeEntry({ kind: "event", event }),
     ...event.ends.map((end) => encodeEntry({ kind: "end", end: { ...of, ...end } })),
     ...(event.assignees ?? []).map((one) =>
-      encodeEntry({ kind: "holder", holder: { ...of, ...one } }),
+      encodeEntry({ kind: "assignee", assignee: { ...of, ...one } }),
     ),
   ];
 }
@@ -110,7 +110,7 @@ function eventLines(event: HistoryEvent): readonly string[] {
 function joinEntries([first, ...others]: readonly (HistoryEntry | undefined)[]): HistoryEvent {
   if (first?.kind !== "event") throw new Error("expected an event in the first line");
   const ends = others.flatMap((entry) => (entry?.kind === "end" ? [entry.end] : []));
-  const assignees = others.flatMap((entry) => (entry?.kind === "holder" ? [entry.holder] : []));
+  const assignees = others.flatMap((entry) => (entry?.kind === "assignee" ? [entry.assignee] : []));
   return { ...first.event, ends, ...(assignees.length === 0 ? {} : { assignees }) };
 }
 

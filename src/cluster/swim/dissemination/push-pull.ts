@@ -49,7 +49,7 @@ const ALIVE_AT_ONCE = 2;
 interface Exchange {
   readonly entry: Entry | undefined;
   readonly join: boolean;
-  /** Entries that the peer sent and that equal ours. */
+  /** The entries that the peer sent and that are equal to ours. */
   readonly same: Set<Entry>;
   /** True once our first message has been sent. */
   replied: boolean;

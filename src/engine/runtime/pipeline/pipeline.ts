@@ -48,7 +48,7 @@ export interface PipelineDeps {
    */
   readonly takesBatches: boolean;
   readonly limits: TaskLimits;
-  /** After this long without a message a group is forgotten; 0 = never. */
+  /** A group is deleted after this long without a message. 0 means never. */
   readonly groupIdleMs: number;
   /** True if `IdleGroups` sweeps the task, so that each message must mark its group as active. */
   readonly tracksIdleGroups: boolean;
@@ -66,7 +66,7 @@ export interface PipelineOwner {
   failed(error: NodeError): void;
 }
 
-/** A callback that runs, or a filter that is released, when a task stops. */
+/** A callback to run, or a filter to release, when a task stops. */
 export type Stopper = PointFilter | (() => void | Promise<void>);
 
 /** Shared by all tasks that do not track idle groups. */
