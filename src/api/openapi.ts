@@ -66,20 +66,14 @@ function describe(operation: Operation, tag: string, components: Components) {
     if (response !== undefined) return content(response);
     return produces && Object.fromEntries(produces.map((type) => [type, { schema: {} }]));
   };
-  const inPath = [...documentedPath(operation).matchAll(/\{(\w+)\}/g)].map(([, name = ""]) => ({
-    name,
-    in: "path",
-    required: true,
-    description: undefined,
-    schema: { type: "string" },
-  }));
-  const inQuery = Object.entries(query?.properties ?? {}).map(
-    ([name, { description, ...schema }]) => ({
-      name,
-      in: "query",
-      description,
-      schema: convert(schema, components),
-    }),
+  const parameter = (name: string, place: string, { description, ...schema }: TSchema) => {
+    const required = place === "path";
+    return { name, in: place, required, description, schema: convert(schema, components) };
+  };
+  const names = [...documentedPath(operation).matchAll(/\{(\w+)\}/g)];
+  const inPath = names.map(([, name = ""]) => parameter(name, "path", string()));
+  const inQuery = Object.entries(query?.properties ?? {}).map(([name, schema]) =>
+    parameter(name, "query", schema),
   );
   const responses = Object.entries(operation.statuses).map(
     ([status, description]) =>
@@ -96,7 +90,7 @@ function describe(operation: Operation, tag: string, components: Components) {
   };
 }
 
-/** Converts a schema to the keywords that generators support, and moves named ones to `components`. */
+/** Rewrites a schema in keywords that generators support. Named ones move to `components`. */
 function convert(given: JsonSchema, components: Components): JsonSchema {
   const source = given as Partial<TSchema>;
   if (source["shape"] !== undefined) return convert(source["shape"], components);

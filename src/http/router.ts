@@ -104,7 +104,7 @@ function addRoute(plugin: Elysia, route: Route, shared: Shared): void {
       route.before?.(callOf(request), shared.services);
       return await readJson(request);
     };
-    // Elysia's query parser keeps the last of repeated values, and splits lists at commas.
+    // The validator gets the query as sent, because Elysia's parser does not follow Go's rules.
     const transform = (context: { readonly request: Request; query: unknown }): void => {
       const call = callOf(context.request);
       if (!validators.body) route.before?.(call, shared.services);

@@ -4,7 +4,8 @@
  */
 
 import type { Cluster, Encryption, Member } from "#api/cluster.ts";
-import type { MemberStatus, MemberView, ShownStatus } from "#cluster/ports.ts";
+import type { MemberView } from "#cluster/ports.ts";
+import { shownStatus } from "#cluster/shown-status.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { failure, required } from "../errors.ts";
@@ -76,16 +77,7 @@ function memberJson(member: MemberView): Sent<Member> {
     "api-address": member.apiAddress,
     roles: member.roles,
     zone: member.zone || undefined,
-    status: API_STATUS[member.status],
+    // Removed members are never listed.
+    status: shownStatus(member.status) as Member["status"],
   };
 }
-
-/** Maps internal statuses to those of the API. `removed` members are never listed. */
-const API_STATUS: Readonly<Record<MemberStatus, ShownStatus>> = {
-  alive: "alive",
-  leaving: "leaving",
-  suspect: "suspect",
-  dead: "failed",
-  left: "left",
-  removed: "left",
-};

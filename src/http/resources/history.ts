@@ -205,18 +205,10 @@ function summaryJson(
     alerts,
     recoveries,
     meanTimeToRecovery: meanRecoveryMs === undefined ? "" : duration(meanRecoveryMs),
-    counts: steps.flatMap(([, info = 0, warning = 0, critical = 0], i) =>
-      info === 0 && warning === 0 && critical === 0
-        ? []
-        : [
-            {
-              time: formatTime(fromMs + i * stepMs, 0),
-              INFO: info,
-              WARNING: warning,
-              CRITICAL: critical,
-            },
-          ],
-    ),
+    counts: steps
+      .map(([, INFO = 0, WARNING = 0, CRITICAL = 0], i) => ({ i, INFO, WARNING, CRITICAL }))
+      .filter(({ INFO, WARNING, CRITICAL }) => INFO + WARNING + CRITICAL > 0)
+      .map(({ i, ...counts }) => ({ time: formatTime(fromMs + i * stepMs, 0), ...counts })),
     events: events.map((one) => ({
       topic: one.topic,
       id: one.id,

@@ -89,7 +89,7 @@ function endOf(body: SilenceBody, starts: Time): Time {
   const length = parseInfluxDuration(duration);
   if (length === undefined)
     throw badRequest(
-      `invalid silence: invalid duration ${quoted(duration)}; expected a value such as 4h`,
+      `invalid silence: invalid duration ${JSON.stringify(duration)}; expected a value such as 4h`,
     );
   return addDuration(starts.ms, starts.ns, length);
 }
@@ -98,12 +98,8 @@ function timeOf(key: string, given: string | null | undefined): Time | undefined
   if (given === undefined || given === null || given === "") return undefined;
   const time = parseTime(given);
   if (time === undefined)
-    throw badRequest(`invalid silence: ${key} ${quoted(given)} is not a valid time`);
+    throw badRequest(`invalid silence: ${key} ${JSON.stringify(given)} is not a valid time`);
   return time;
-}
-
-function quoted(text: string): string {
-  return JSON.stringify(text);
 }
 
 function silenceJson(silence: Silence, now: Time): Sent<SilenceJson> {
