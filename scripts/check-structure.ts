@@ -36,9 +36,13 @@ const SHARED_WITH_PAGES = [
 const API_CLIENT = ["type:api", "api/client.ts"];
 
 /** Styles of the web UI, and the script of the server-rendered acknowledgement page. */
-const UI_ASSETS = ["theme.css", "base.css", "parts.css", "ack/ack.css", "ack/answer-page.ts"].map(
-  (file) => `ui/${file}`,
-);
+const UI_ASSETS = [
+  "theme.css",
+  "base.css",
+  "components.css",
+  "ack/ack.css",
+  "ack/ack-script.ts",
+].map((file) => `ui/${file}`);
 
 /**
  * The modules and single files that each module may import. A `type:` entry allows only `import

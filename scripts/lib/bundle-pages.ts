@@ -21,7 +21,7 @@ const MODULE = /^kapacitor:pages$/;
 const HASH_LENGTH = 12;
 
 /** Shared styles in cascade order. The styles of individual pages follow them. */
-const SHARED_STYLES = ["theme.css", "base.css", "parts.css", "components/pages.css"];
+const SHARED_STYLES = ["theme.css", "base.css", "components.css", "components/pages.css"];
 /** These styles are loaded with their page's script. */
 const STYLES_APART = ["editor/editor.css", "ack/ack.css"];
 

@@ -23,7 +23,7 @@ const ALIASES: Readonly<Record<string, string>> = {
 };
 
 /** The command line to suggest for an unknown command. */
-export function suggestCommand(word: string): string | undefined {
-  const folded = word.toLowerCase();
+export function suggestCommand(name: string): string | undefined {
+  const folded = name.toLowerCase();
   return Object.hasOwn(ALIASES, folded) ? ALIASES[folded] : undefined;
 }

@@ -8,9 +8,9 @@ import type { CliEnvironment } from "./environment.ts";
 const COLUMNS_MAX = 100;
 
 /** Returns false if the manual has no such topic. */
-export async function showManual(word: string, environment: CliEnvironment): Promise<boolean> {
+export async function showManual(term: string, environment: CliEnvironment): Promise<boolean> {
   const { findTopics } = await import("#manual/find-topic.ts");
-  const topics = findTopics(word);
+  const topics = findTopics(term);
   if (topics.length === 0) return false;
   const text = topics.map((topic) => topic.text.trimEnd()).join("\n\n");
   if (!environment.outIsTerminal) {
@@ -31,13 +31,13 @@ const MENTIONS_MAX = 6;
 const SAME_NAME_MAX = 2;
 
 /** Full-text search, for terms that are not the name of a section. */
-export async function mentionsOf(word: string): Promise<readonly string[]> {
+export async function mentionsOf(term: string): Promise<readonly string[]> {
   const [{ findTopics }, { searchManual }] = await Promise.all([
     import("#manual/find-topic.ts"),
     import("#manual/search.ts"),
   ]);
   const results = new Map<string, string>();
-  for (const { place, page, heading, line } of searchManual(word, 2 * MENTIONS_MAX)) {
+  for (const { place, page, heading, line } of searchManual(term, 2 * MENTIONS_MAX)) {
     const name = heading.toLowerCase().replace(/[^\p{L}\p{N}\s-]/gu, "");
     const named = findTopics(name);
     const isReachableByName =

@@ -40,7 +40,7 @@ const loadPerson = async () => (await import("./person/person-page.tsx")).Person
 
 function Pages() {
   const route = useRoute();
-  const reach = useConnectionState();
+  const connectionState = useConnectionState();
   const session = usePolled("session", (signal) => call("GET /sessions", { signal }), USER_MS);
   const { data: user, refresh } = session;
   /** Distinguishes an expired session from signing out. */
@@ -55,7 +55,7 @@ function Pages() {
     if (isLetIn === true) localStorage.setItem(LET_IN, "yes");
     if (isLetIn === false) localStorage.removeItem(LET_IN);
   }, [isLetIn]);
-  const isOver = reach === "locked";
+  const needsSignIn = connectionState === "unauthenticated";
   const left = (): void => {
     isIn.current = false;
     refresh();
@@ -64,7 +64,8 @@ function Pages() {
     clearResponseCache();
     refresh();
   };
-  if (isUnknown || isOver) return <SignIn isExpired={isOver || isIn.current} onDone={signedIn} />;
+  if (isUnknown || needsSignIn)
+    return <SignIn isExpired={needsSignIn || isIn.current} onDone={signedIn} />;
   if (
     user === undefined &&
     session.loadError === undefined &&

@@ -59,11 +59,11 @@ describe("the Notifications column shows", () => {
 
   test("failures, the next escalation and the recipients of an unacknowledged alert", () => {
     expect(linesOf(alert("a", { handlers, next }))).toEqual([
-      "refused: phone failed",
+      "failure: phone failed",
       "waiting: ben in 6 min",
-      "told: ops, anna",
+      "success: ops, anna",
     ]);
-    expect(linesOf(alert("a"))).toEqual(["refused:  no handler"]);
+    expect(linesOf(alert("a"))).toEqual(["failure:  no handler"]);
   });
 
   test("only the assignee and any reassignment of an acknowledged alert", () => {
@@ -71,13 +71,13 @@ describe("the Notifications column shows", () => {
     const [first, second] = linesOf(
       alert("a", { handlers, acknowledged: ackOf("Emil", { asked }) }),
     );
-    expect(first).toMatch(/^has: Emil since \d\d:\d\d$/);
+    expect(first).toMatch(/^acked: Emil since \d\d:\d\d$/);
     expect(second).toBe("waiting: ben notified");
   });
 
   test("how many alerts of a folded row are acknowledged", () => {
     const both = [alert("a", { acknowledged: ackOf("Emil") }), alert("b", { next })];
-    expect(linesOf(...both)).toEqual(["has: Emil acknowledged 1 of 2", "waiting: ben in 6 min"]);
+    expect(linesOf(...both)).toEqual(["acked: Emil acknowledged 1 of 2", "waiting: ben in 6 min"]);
   });
 });
 

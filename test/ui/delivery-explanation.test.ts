@@ -34,7 +34,7 @@ const known = (more: Partial<AlertContext>): AlertContext => ({
 });
 
 const answer = (more: Partial<AlertContext>) =>
-  explainDelivery("disk", known(more), (word) => word);
+  explainDelivery("disk", known(more), (statusText) => statusText);
 
 test("repeated identical failures are collapsed into one entry", () => {
   const again = [0, 1, 2].map((minute) => ({
@@ -121,7 +121,7 @@ test("a handler that sent only the recovery does not count as notified", () => {
     evaluation(5, [step("phone", "sent")], ["OK", "CRITICAL"]),
   ];
   expect(receiversOf(known({ evaluations }))).toMatchObject([
-    { handler: "phone", icon: "refused", word: "not notified" },
+    { handler: "phone", icon: "failure", statusText: "not notified" },
   ]);
 });
 

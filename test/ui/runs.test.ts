@@ -80,13 +80,13 @@ test("a task that fails on one member is not shown as running", () => {
     member("b", [run("cpu", { executing: false, error: "no such file" })]),
   ];
   const all = summarizeRuns("cpu", members);
-  expect(clusterStateOf(task, all)).toEqual({ icon: "refused", word: "failing on 1" });
+  expect(clusterStateOf(task, all)).toEqual({ icon: "failure", statusText: "failing on 1" });
   const alone = (points: number) => summarizeRuns("cpu", [member("a", [run("cpu", { points })])]);
-  expect(clusterStateOf(task, alone(1)).word).toBe("running");
-  expect(clusterStateOf(task, alone(0)).word).toBe("no data yet");
+  expect(clusterStateOf(task, alone(1)).statusText).toBe("running");
+  expect(clusterStateOf(task, alone(0)).statusText).toBe("no data yet");
   expect(
     clusterStateOf({ ...task, executing: false }, summarizeRuns("cpu", [member("a", [])])).icon,
-  ).toBe("refused");
+  ).toBe("failure");
 });
 
 test("tasks on other members are listed once each, sorted by ID", () => {

@@ -17,7 +17,7 @@ export function oncallOf(kind: "person" | "rota", given: JsonRecord): Definition
     ...nonDefault,
     id,
     ...("hours" in nonDefault ? { hours: storedHours(nonDefault["hours"]) } : {}),
-    ...(Array.isArray(nonDefault["ways"]) ? { ways: contactMethodsOf(nonDefault["ways"]) } : {}),
+    ...(Array.isArray(nonDefault["ways"]) ? { methods: contactMethodsOf(nonDefault["ways"]) } : {}),
   };
   const order = (key: string): number =>
     KEY_ORDER.indexOf(key) + (KEY_ORDER.includes(key) ? 0 : KEY_ORDER.length + 1);
@@ -34,10 +34,10 @@ function isDefault(key: string, value: unknown, id: string): boolean {
   return (key === "name" && value === id) || (isEmpty && (key === "ways" || key === "away"));
 }
 
-function contactMethodsOf(ways: readonly unknown[]): readonly unknown[] {
-  return ways.map((way) => {
-    if (typeof way !== "object" || way === null) return way;
-    const { options, ...plain } = record(way);
+function contactMethodsOf(methods: readonly unknown[]): readonly unknown[] {
+  return methods.map((method) => {
+    if (typeof method !== "object" || method === null) return method;
+    const { options, ...plain } = record(method);
     return { ...plain, ...(options == null ? {} : { options: sortedDeep(options) }) };
   });
 }

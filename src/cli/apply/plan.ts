@@ -141,8 +141,8 @@ export function formatPlan(plan: readonly Change[]): FormattedPlan {
   };
   for (const change of plan) {
     for (const [path, before, after] of changedFiles(change)) {
-      const word = before === undefined ? "new" : after === undefined ? "removed" : "changed";
-      add(`${path} (${word})`, "cyan");
+      const label = before === undefined ? "new" : after === undefined ? "removed" : "changed";
+      add(`${path} (${label})`, "cyan");
       for (const line of diffLines(before ?? "", after ?? ""))
         add(line, line.startsWith("+") ? "green" : line.startsWith("-") ? "red" : undefined);
     }

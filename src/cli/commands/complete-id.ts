@@ -35,8 +35,8 @@ export const completeId: Command = command({
 });
 
 async function printIds({ rest }: Parsed, { api, environment }: CommandContext) {
-  const [word, prefix = "", before = ""] = rest;
-  const kind = ID_KINDS.find((known) => known === word);
+  const [given, prefix = "", before = ""] = rest;
+  const kind = ID_KINDS.find((known) => known === given);
   if (kind === undefined) throw new UsageError(`Must provide one of ${ID_KINDS.join(", ")}.`);
   const ids = await idsOf(kind, { api, prefix, before });
   const offered = ids.filter((id) => id.startsWith(prefix) && isPrintable(id)).slice(0, IDS_MAX);

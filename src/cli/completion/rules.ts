@@ -70,11 +70,11 @@ function wordsOf(args: Args): CompletionRule["words"] {
  * Encodes a positional as an action for the scripts: `file`, `directory`, `ids KIND` or `words A
  * B`.
  */
-export function actionOf(word: Completion): readonly string[] {
-  if (typeof word !== "string") return ["words", ...word];
-  const kind = ID_KINDS.find((known) => known === word);
+export function actionOf(completion: Completion): readonly string[] {
+  if (typeof completion !== "string") return ["words", ...completion];
+  const kind = ID_KINDS.find((known) => known === completion);
   if (kind !== undefined) return ["ids", kind];
-  return word === "text" ? [] : [word];
+  return completion === "text" ? [] : [completion];
 }
 
 /** The paths that are followed by a command or verb. */

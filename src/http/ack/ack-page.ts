@@ -131,11 +131,11 @@ function notified({ notified: ends, next, ack }: FiringAlertView, now: Time): st
 const OUTCOME_LABELS: Partial<
   Record<HandlerEnd["outcome"], readonly [sign: SignName, more: string]>
 > = {
-  told: ["told", ""],
+  told: ["success", ""],
   waiting: ["waiting", "is being notified"],
   elsewhere: ["waiting", "is being notified"],
-  failed: ["refused", "could not be reached"],
-  silenced: ["held", "silenced"],
+  failed: ["failure", "could not be reached"],
+  silenced: ["muted", "silenced"],
 };
 
 /** Shows the person's name instead of the handler ID. */
@@ -195,7 +195,7 @@ function answer(alert: FiringAlertView, context: AckPageContext): string {
     parts.push(button("take", "Cancel reassignment"), `<p class="foot">${link}</p>`);
   } else if (isYours) {
     parts.push(
-      statusBlock("has", `You acknowledged this at ${at(ack.at)}.`, stoppedEscalationText(alert)),
+      statusBlock("acked", `You acknowledged this at ${at(ack.at)}.`, stoppedEscalationText(alert)),
       secondaryActions(alert, context.now),
     );
     parts.push(`<p class="foot ways">${link}${button("give back", "Unacknowledge", "link")}</p>`);
@@ -203,7 +203,7 @@ function answer(alert: FiringAlertView, context: AckPageContext): string {
     const assignee = nameOf(ack);
     parts.push(
       statusBlock(
-        "has",
+        "acked",
         `Acknowledged by ${assignee} at ${at(ack.at)}.`,
         stoppedEscalationText(alert),
       ),

@@ -91,8 +91,8 @@ function answer(alerts: readonly GroupAlert[], context: GroupPageContext): strin
         ]
       : [
           yours.length === 0
-            ? statusBlock("has", "Acknowledged by others.", "Nobody else will be notified.")
-            : statusBlock("has", has, "Nobody else will be notified."),
+            ? statusBlock("acked", "Acknowledged by others.", "Nobody else will be notified.")
+            : statusBlock("acked", has, "Nobody else will be notified."),
         ];
   if (yours.length > 0) parts.push(button("give back", "Unacknowledge mine"));
   const hidden = `<input type="hidden" name="browser" value="${browser}">`;

@@ -5,14 +5,14 @@ import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import ack from "../../ui/ack/ack.css" with { type: "text" };
-import { answerPage } from "../../ui/ack/answer-page.ts";
+import { ackScript } from "../../ui/ack/ack-script.ts";
 import base from "../../ui/base.css" with { type: "text" };
-import parts from "../../ui/parts.css" with { type: "text" };
+import parts from "../../ui/components.css" with { type: "text" };
 import theme from "../../ui/theme.css" with { type: "text" };
 import { ANONYMOUS_USER } from "./changes.ts";
 
 export const STYLE = [theme, base, parts, ack].join("\n");
-export const SCRIPT = `(${answerPage.toString()})()`;
+export const SCRIPT = `(${ackScript.toString()})()`;
 
 export const text = (given: string): string => Bun.escapeHTML(given);
 
@@ -46,11 +46,11 @@ export const levelIcon = (level: string): string =>
   `<span class="mark ${level}" aria-hidden="true"></span>`;
 
 export const SIGNS = {
-  told: "M1.5 6.5 4.5 9.5 10.5 2.5",
-  refused: "M2 2 10 10M10 2 2 10",
-  held: "M2 6H10",
+  success: "M1.5 6.5 4.5 9.5 10.5 2.5",
+  failure: "M2 2 10 10M10 2 2 10",
+  muted: "M2 6H10",
   waiting: "M2.5 6H2.6M6 6H6.1M9.4 6H9.5",
-  has: "M6 1.5a2 2 0 1 0 .01 0M2 11a4 4 0 0 1 8 0",
+  acked: "M6 1.5a2 2 0 1 0 .01 0M2 11a4 4 0 0 1 8 0",
 } as const;
 export type SignName = keyof typeof SIGNS;
 

@@ -27,17 +27,17 @@ export function useNamePrompt(): NamePrompt {
     name,
     run: (next) => (name === "" ? setWork({ run: next }) : next(name)),
     prompt: work !== undefined && (
-      <NameDialog onAnswer={submitName} onCancel={() => setWork(undefined)} />
+      <NameDialog onConfirm={submitName} onCancel={() => setWork(undefined)} />
     ),
   };
 }
 
 interface Props {
-  readonly onAnswer: (name: string) => void;
+  readonly onConfirm: (name: string) => void;
   readonly onCancel: () => void;
 }
 
-function NameDialog({ onAnswer, onCancel }: Props) {
+function NameDialog({ onConfirm, onCancel }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
   useEffect(() => {
@@ -50,7 +50,7 @@ function NameDialog({ onAnswer, onCancel }: Props) {
   }, []);
   const submit = (event: Event): void => {
     event.preventDefault();
-    onAnswer(typed);
+    onConfirm(typed);
   };
   return (
     <dialog ref={dialog} aria-labelledby="name-title" onClose={onCancel}>

@@ -21,15 +21,15 @@ export interface StatusLine {
 const SHOWN: Readonly<
   Record<HandlerOutcome["outcome"], readonly [icon: StatusIconName, word: string]>
 > = {
-  told: ["told", ""],
+  told: ["success", ""],
   elsewhere: ["moved", "sent by another member"],
   waiting: ["waiting", "queued"],
-  failing: ["refused", "failed, retrying"],
-  failed: ["refused", "failed"],
-  silenced: ["held", "silenced"],
-  inhibited: ["held", "inhibited"],
-  unwanted: ["held", "not matched"],
-  overtaken: ["held", "superseded"],
+  failing: ["failure", "failed, retrying"],
+  failed: ["failure", "failed"],
+  silenced: ["muted", "silenced"],
+  inhibited: ["muted", "inhibited"],
+  unwanted: ["muted", "not matched"],
+  overtaken: ["muted", "superseded"],
 };
 const ORDER = Object.keys(SHOWN);
 
@@ -44,7 +44,7 @@ export function statusLines(alerts: readonly Alert[], now: number): readonly Sta
     return [held, ...reassignmentLines(alerts)];
   const next = nextEscalation(alerts);
   const ends = outcomeLines(alerts);
-  const bad = ends.filter(({ icon }) => icon === "refused");
+  const bad = ends.filter(({ icon }) => icon === "failure");
   const lines = [
     ...(held === undefined ? [] : [held]),
     ...bad,
@@ -58,12 +58,12 @@ export function statusLines(alerts: readonly Alert[], now: number): readonly Sta
             "Unless the alert is acknowledged",
           ),
         ]),
-    ...ends.filter(({ icon }) => icon !== "refused"),
+    ...ends.filter(({ icon }) => icon !== "failure"),
   ];
   if (lines.length === 0) return [noRecipientLine(alerts)];
   const more = lines.length - LINES_MAX;
   if (more <= 0) return lines;
-  return [...lines.slice(0, LINES_MAX), line("held", "", `and ${more} more`)];
+  return [...lines.slice(0, LINES_MAX), line("muted", "", `and ${more} more`)];
 }
 
 const line = (icon: StatusIconName, name: string, word: string, tooltip = ""): StatusLine => ({
@@ -85,7 +85,7 @@ function assigneeLine(alerts: readonly Alert[]): StatusLine | undefined {
     : names.length === 1
       ? formatAckTime(first)
       : "";
-  return line("has", short(names), word, alerts.length === 1 ? first.comment : "");
+  return line("acked", short(names), word, alerts.length === 1 ? first.comment : "");
 }
 
 function reassignmentLines(alerts: readonly Alert[]): readonly StatusLine[] {
@@ -96,19 +96,18 @@ function reassignmentLines(alerts: readonly Alert[]): readonly StatusLine[] {
 /** Successful handlers share one line. Every other outcome gets its own line. */
 function outcomeLines(alerts: readonly Alert[]): readonly StatusLine[] {
   const worst = new Map<string, HandlerOutcome>();
-  for (const told of alerts.flatMap(({ handlers }) => handlers)) {
-    const known = worst.get(told.handler);
-    if (known === undefined || (isFailure(told) && !isFailure(known)))
-      worst.set(told.handler, told);
+  for (const one of alerts.flatMap(({ handlers }) => handlers)) {
+    const known = worst.get(one.handler);
+    if (known === undefined || (isFailure(one) && !isFailure(known))) worst.set(one.handler, one);
   }
   // Handlers that did not match are shown only in the alert's timeline.
   const all = [...worst.values()]
     .filter(({ outcome }) => outcome !== "unwanted")
     .sort((a, b) => ORDER.indexOf(a.outcome) - ORDER.indexOf(b.outcome));
-  const told = all.filter(({ outcome }) => outcome === "told").map(({ handler }) => handler);
+  const notified = all.filter(({ outcome }) => outcome === "told").map(({ handler }) => handler);
   const others = all.filter(({ outcome }) => outcome !== "told");
   return [
-    ...(told.length === 0 ? [] : [line("told", short(receiverNames(told)), "")]),
+    ...(notified.length === 0 ? [] : [line("success", short(receiverNames(notified)), "")]),
     ...others.map(({ handler, outcome, reason }) => {
       const [icon, word] = SHOWN[outcome];
       return line(icon, handler === "" ? "all" : receiverName(handler), word, reason);
@@ -122,12 +121,12 @@ function short(names: readonly string[]): string {
   return names.length > NAMES_MAX ? `${all} and ${names.length - NAMES_MAX} more` : all;
 }
 
-const isFailure = ({ outcome }: HandlerOutcome): boolean => SHOWN[outcome][0] === "refused";
+const isFailure = ({ outcome }: HandlerOutcome): boolean => SHOWN[outcome][0] === "failure";
 
 function noRecipientLine(alerts: readonly Alert[]): StatusLine {
   if (alerts.some(({ handlers }) => handlers.length > 0))
-    return line("refused", "", "no matching handler");
+    return line("failure", "", "no matching handler");
   return alerts.some(({ hadNoHandler }) => hadNoHandler)
-    ? line("refused", "", "no handler")
-    : line("held", "", "unknown");
+    ? line("failure", "", "no handler")
+    : line("muted", "", "unknown");
 }

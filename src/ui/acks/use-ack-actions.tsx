@@ -83,7 +83,7 @@ function Unreached({ addresses }: { addresses: readonly string[] }) {
   if (addresses.length === 0) return null;
   const isOne = addresses.length === 1;
   return (
-    <p class="fault" role="status">
+    <p class="error-message" role="status">
       <StatusIcon name="waiting" />
       <span>
         <strong>{formatList(addresses)} may still send notifications.</strong>{" "}

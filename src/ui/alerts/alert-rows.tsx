@@ -112,8 +112,8 @@ export function SilencedRow({ alert, silence, covered, end, ...parts }: Silenced
       {...{ fold: singleRow(alert), marks: "", ...parts }}
       statusCell={
         <ul class="outcomes">
-          <li class="held" title={silence?.comment}>
-            <StatusIcon name="held" />
+          <li class="muted" title={silence?.comment}>
+            <StatusIcon name="muted" />
             <Name>{silence === undefined ? until : `${until}, ${silence.author}`}</Name>
           </li>
         </ul>

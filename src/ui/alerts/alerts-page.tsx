@@ -115,7 +115,7 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
         {ackActions.feedback}
       </div>
       {!isQuiet && (
-        <div class={`above ${isSelecting ? "marking" : ""}`}>
+        <div class={`above ${isSelecting ? "selecting" : ""}`}>
           <FilterBar {...{ filter, by, firing, all, found, field, change }} />
           {isSelecting && (
             <BulkActions {...{ selection, ackActions, now }} health={alerts.health} onDone={done} />
@@ -126,7 +126,7 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
         {formatAnnouncement(firing, fresh)}
       </p>
       <section
-        class={`events ${isSelecting ? "marking" : ""}`}
+        class={`events ${isSelecting ? "selecting" : ""}`}
         aria-label="Alerts, most severe and newest first"
         ref={list}
       >
@@ -205,7 +205,7 @@ interface SummaryProps {
 function Summary({ alerts, now, take }: SummaryProps) {
   return (
     <section class="now">
-      <h1 class="tally">
+      <h1 class="level-counts">
         <LevelCounts alerts={alerts.firing} />
       </h1>
       <UnackedBanner {...{ firing: alerts.firing, now, take }} />
@@ -226,7 +226,7 @@ function GroupHead({ group, by, hours }: { group: Group; by: string; hours: Time
   const { name = "", alerts } = group;
   return (
     <div class="row group">
-      <h2 class="tally">
+      <h2 class="level-counts">
         <Name>{groupName(name, by)}</Name>
         {alerts.length > 1 && <LevelCounts alerts={alerts} />}
       </h2>

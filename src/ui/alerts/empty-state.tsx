@@ -44,7 +44,7 @@ export function AllClear({ alerts, now }: { alerts: Alerts; now: number }) {
   if (tasks === undefined || !isHealthKnown) {
     return (
       <section class="now well">
-        <h1 class="tally">No firing alerts</h1>
+        <h1 class="level-counts">No firing alerts</h1>
         <p class="lead">{last + quiet}</p>
         <p class="none">Checking data, tasks and handlers…</p>
       </section>
@@ -61,12 +61,12 @@ export function AllClear({ alerts, now }: { alerts: Alerts; now: number }) {
     points > 0;
   return (
     <section class="now well">
-      <h1 class="tally">
+      <h1 class="level-counts">
         {isWell && <LevelIcon level="OK" isNamed />}
         {isWell ? "All clear" : "No firing alerts"}
       </h1>
       <p class="lead">{last + quiet}</p>
-      <dl class="proofs">
+      <dl class="status-summary">
         <StatusCheck isGood={points > 0} name={points > 0 ? "Receiving data" : "No data received"}>
           {points > 0
             ? `${tasks.hasMore ? "More than " : ""}${pluralize(points, "point")} since the tasks started`
@@ -125,8 +125,8 @@ function StatusCheck({
 }) {
   return (
     <div>
-      <dt class={isGood ? "" : "refused"}>
-        <StatusIcon name={isGood ? "told" : "refused"} />
+      <dt class={isGood ? "" : "failure"}>
+        <StatusIcon name={isGood ? "success" : "failure"} />
         {name}
       </dt>
       <dd>{children}</dd>

@@ -35,8 +35,8 @@ export function HandlerWarnings({
         const [first] =
           missed.length > 0 ? missed : firing.filter((alert) => hasFailedAt(alert, one));
         return (
-          <p class="fault" key={`${one.handler} ${one.health}`}>
-            <StatusIcon name="refused" />
+          <p class="error-message" key={`${one.handler} ${one.health}`}>
+            <StatusIcon name="failure" />
             <span>
               <strong>
                 <Name>{truncateName(receiverName(one.handler))}</Name>
@@ -62,16 +62,16 @@ export function HandlerWarnings({
         );
       })}
       {bad.length > FAILURES_SHOWN && (
-        <p class="fault">
-          <StatusIcon name="refused" />
+        <p class="error-message">
+          <StatusIcon name="failure" />
           <strong>
             {pluralize(bad.length - FAILURES_SHOWN, "more handler")} cannot send notifications.
           </strong>
         </p>
       )}
       {alone[0] !== undefined && (
-        <p class="fault">
-          <StatusIcon name="refused" />
+        <p class="error-message">
+          <StatusIcon name="failure" />
           <span>
             <strong>
               {alone.length === 1 ? "A critical alert has" : `${alone.length} critical alerts have`}{" "}
@@ -85,8 +85,8 @@ export function HandlerWarnings({
         </p>
       )}
       {early[0] !== undefined && (
-        <p class="fault">
-          <StatusIcon name="refused" />
+        <p class="error-message">
+          <StatusIcon name="failure" />
           <span>
             <strong>Nobody was notified of {pluralize(early.length, "critical alert")}</strong> that
             fired before {early.length === 1 ? "its" : "their"} handler was added. The handler will

@@ -22,7 +22,7 @@ export function UnackedBanner({ firing, now, take }: Props) {
   const next = nextEscalation(unacknowledged);
   const isOne = unacknowledged.length === 1;
   return (
-    <p class="fault nobody">
+    <p class="error-message unacked-banner">
       <StatusIcon name="waiting" />
       <span>
         <b>

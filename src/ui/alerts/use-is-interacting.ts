@@ -13,15 +13,15 @@ export function useIsInteracting(box: RefObject<HTMLElement | null>): boolean {
   useEffect(() => {
     const { current } = box;
     if (current === null) return undefined;
-    let isOver = false;
+    let isHovered = false;
     let timer: ReturnType<typeof setTimeout> | undefined;
     // Use :focus-visible, because a clicked button keeps the focus after the pointer has left.
     const update = (): void => {
       const hasFocus = current.querySelector(":focus-visible") !== null;
-      setInteracting(isOver || hasFocus || timer !== undefined);
+      setInteracting(isHovered || hasFocus || timer !== undefined);
     };
     const point = ({ type, pointerType }: PointerEvent): void => {
-      if (pointerType !== "touch") isOver = type !== "pointerleave";
+      if (pointerType !== "touch") isHovered = type !== "pointerleave";
       else if (type !== "pointerleave") {
         clearTimeout(timer);
         timer = setTimeout(() => {

@@ -41,19 +41,18 @@ export async function listHistory<Field extends keyof HistoryEvent>(
   return { events: events as readonly Pick<HistoryEvent, Field>[], next };
 }
 
-/** `there`: the server responds. `away`: it does not. `locked`: it requires authentication. */
-export type ConnectionState = "there" | "away" | "locked";
+export type ConnectionState = "connected" | "disconnected" | "unauthenticated";
 
 /** The connection state. Listeners are called when it changes. */
 export const connection = {
-  reach: "there" as ConnectionState,
-  listeners: new Set<(reach: ConnectionState) => void>(),
+  state: "connected" as ConnectionState,
+  listeners: new Set<(connectionState: ConnectionState) => void>(),
 };
 
-export function setConnectionState(reach: ConnectionState): void {
-  if (connection.reach === reach) return;
-  connection.reach = reach;
-  for (const listener of connection.listeners) listener(reach);
+export function setConnectionState(connectionState: ConnectionState): void {
+  if (connection.state === connectionState) return;
+  connection.state = connectionState;
+  for (const listener of connection.listeners) listener(connectionState);
 }
 
 /** Only changes to these paths update the warning, so that tests and backtests do not clear it. */
@@ -81,7 +80,7 @@ function parseResponse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    setConnectionState("away");
+    setConnectionState("disconnected");
     throw new ApiError(0, "Kapacitor is not responding");
   }
 }
@@ -112,17 +111,18 @@ async function send({ method, path, body, signal }: ApiRequest): Promise<unknown
     text = await response.text();
   } catch {
     if (signal?.aborted === true) throw new ApiError(0, "request canceled");
-    setConnectionState("away");
+    setConnectionState("disconnected");
     throw new ApiError(0, "Kapacitor is not responding");
   }
   if (!isRead) changedAt = performance.now();
   if (GATEWAY.has(response.status)) {
-    setConnectionState("away");
+    setConnectionState("disconnected");
     throw new ApiError(0, "Kapacitor is not responding");
   }
   const isLocked = response.status === 401;
   // A failed sign-in does not change the connection state.
-  if (path !== "/sessions" || method === "GET") setConnectionState(isLocked ? "locked" : "there");
+  if (path !== "/sessions" || method === "GET")
+    setConnectionState(isLocked ? "unauthenticated" : "connected");
   if (response.status === 304 && known !== undefined) return known.value;
   if (!response.ok) {
     const code = response.headers.get(ERROR_CODE_HEADER) as ApiErrorCode | null;
@@ -148,7 +148,7 @@ export async function streamLines(
   try {
     const headers = { ...CSRF_HEADER, Accept: "application/json" };
     const response = await fetch(`${ROOT}${path}`, { cache: "no-store", headers, signal });
-    if (response.status === 401) setConnectionState("locked");
+    if (response.status === 401) setConnectionState("unauthenticated");
     if (!response.ok || response.body === null) {
       const reason = errorIn(await response.text());
       throw new ApiError(response.status, reason ?? response.statusText);

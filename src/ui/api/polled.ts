@@ -81,22 +81,23 @@ export function usePolled<T>(
         return () => clearTimeout(timer);
       },
       isHidden: () => document.hidden,
-      isDisconnected: () => connection.reach === "away",
+      isDisconnected: () => connection.state === "disconnected",
     });
-    const look = (): void => poller.handleVisibilityChange();
-    const follow = (reach: ConnectionState): void => {
-      if (reach !== "locked") poller.handleConnectionChange(reach === "there");
+    const update = (): void => poller.handleVisibilityChange();
+    const follow = (connectionState: ConnectionState): void => {
+      if (connectionState !== "unauthenticated")
+        poller.handleConnectionChange(connectionState === "connected");
     };
     pollers.add(poller as Poller<unknown>);
     connection.listeners.add(follow);
     ask.current = () => poller.poll();
-    document.addEventListener("visibilitychange", look);
+    document.addEventListener("visibilitychange", update);
     poller.poll();
     return () => {
       poller.close();
       pollers.delete(poller as Poller<unknown>);
       connection.listeners.delete(follow);
-      document.removeEventListener("visibilitychange", look);
+      document.removeEventListener("visibilitychange", update);
     };
   }, [key, everyMs, inBackground]);
 
@@ -106,15 +107,15 @@ export function usePolled<T>(
 }
 
 export function useConnectionState(): ConnectionState {
-  const [reach, setReach] = useState(connection.reach);
+  const [connectionState, setCurrentState] = useState(connection.state);
   useEffect(() => {
-    connection.listeners.add(setReach);
-    setReach(connection.reach);
+    connection.listeners.add(setCurrentState);
+    setCurrentState(connection.state);
     return () => {
-      connection.listeners.delete(setReach);
+      connection.listeners.delete(setCurrentState);
     };
   }, []);
-  return reach;
+  return connectionState;
 }
 
 function toApiError(error: unknown): ApiError {

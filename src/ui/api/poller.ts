@@ -69,9 +69,9 @@ export class Poller<T> {
   }
 
   /** Call when any request finds that the server went down or came back. */
-  handleConnectionChange(isThere: boolean): void {
+  handleConnectionChange(isConnected: boolean): void {
     if (this.#request !== undefined || (this.#deps.isHidden() && !this.#deps.inBackground)) return;
-    if (isThere) this.poll();
+    if (isConnected) this.poll();
     else this.#schedule(RETRY_MS);
   }
 

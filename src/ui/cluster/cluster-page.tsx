@@ -59,14 +59,14 @@ export function ClusterPage() {
       <div role="status">
         {statusText !== "" && <p class="aside">{escapeHidden(statusText)}</p>}
         {statusText === "" && report?.ok === true && (
-          <p class="state-word">
-            <StatusIcon name="told" /> No problems found in{" "}
+          <p class="status-label">
+            <StatusIcon name="success" /> No problems found in{" "}
             {pluralize(report.checks.length, "check")}.
           </p>
         )}
         {report?.problems.map((one) => (
-          <p class="fault" key={`${one.from} ${one.to} ${one.check} ${one.problem}`}>
-            <StatusIcon name="refused" />
+          <p class="error-message" key={`${one.from} ${one.to} ${one.check} ${one.problem}`}>
+            <StatusIcon name="failure" />
             <span>
               <strong>{problemText(one)}</strong> {adviceText(one)}
               {reportedBy(one) !== "" && <span class="faint"> Reported by {reportedBy(one)}.</span>}
@@ -77,8 +77,8 @@ export function ClusterPage() {
       <ol class="lines members-list">
         {members.map(({ id, status, ...member }) => (
           <li key={id}>
-            <span class={`state-word ${status === "alive" ? "told" : "refused"}`}>
-              <StatusIcon name={status === "alive" ? "told" : "refused"} />
+            <span class={`status-label ${status === "alive" ? "success" : "failure"}`}>
+              <StatusIcon name={status === "alive" ? "success" : "failure"} />
               {status}
             </span>
             <div>

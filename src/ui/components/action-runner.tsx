@@ -29,8 +29,8 @@ export function useActionRunner(refresh: () => void): ActionRunner {
 export function ErrorMessage({ text }: { text: string }) {
   if (text === "") return null;
   return (
-    <p class="fault" role="alert">
-      <StatusIcon name="refused" />
+    <p class="error-message" role="alert">
+      <StatusIcon name="failure" />
       {escapeHidden(text)}
     </p>
   );

@@ -19,9 +19,9 @@ interface Props {
 export function ConfirmButton({
   action: does,
   target: what,
-  warning: asks = "",
+  warning = "",
   skipsConfirmation: isSmall = false,
-  onConfirm: onSure,
+  onConfirm,
 }: Props) {
   const [isConfirming, setConfirming] = useState(false);
   useFocusFallback();
@@ -40,7 +40,7 @@ export function ConfirmButton({
         type="button"
         class="act"
         ref={first}
-        onClick={() => (isSmall ? onSure() : setConfirming(true))}
+        onClick={() => (isSmall ? onConfirm() : setConfirming(true))}
       >
         {does}
         <span class="unseen"> {escapeHidden(what)}</span>
@@ -49,17 +49,17 @@ export function ConfirmButton({
   }
   const response = (isConfirmed: boolean) => (): void => {
     setConfirming(false);
-    if (isConfirmed) onSure();
+    if (isConfirmed) onConfirm();
   };
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset cannot stand in a line of buttons
     <span
-      class="sure"
+      class="confirmation"
       role="group"
       aria-label={`${does} ${escapeHidden(what)}?`}
       onKeyDown={({ key }) => key === "Escape" && setConfirming(false)}
     >
-      {asks !== "" && <span>{escapeHidden(asks)}</span>}
+      {warning !== "" && <span>{escapeHidden(warning)}</span>}
       <button type="button" class="act danger" onClick={response(true)}>
         Yes, {does.toLowerCase()}
       </button>

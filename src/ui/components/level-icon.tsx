@@ -15,13 +15,12 @@ export function LevelIcon({ level, isNamed = false }: { level: LevelName; isName
 }
 
 const ICON_PATHS = {
-  told: "M1.5 6.5 4.5 9.5 10.5 2.5",
-  refused: "M2 2 10 10M10 2 2 10",
-  held: "M2 6H10",
+  success: "M1.5 6.5 4.5 9.5 10.5 2.5",
+  failure: "M2 2 10 10M10 2 2 10",
+  muted: "M2 6H10",
   moved: "M1 6H10M7 2.5 10.5 6 7 9.5",
   waiting: "M2.5 6H2.6M6 6H6.1M9.4 6H9.5",
-  // Acknowledged.
-  has: "M6 5.7a2.2 2.2 0 1 0 0-4.4 2.2 2.2 0 0 0 0 4.4M1.8 11c.3-2 1.9-3 4.2-3s3.9 1 4.2 3",
+  acked: "M6 5.7a2.2 2.2 0 1 0 0-4.4 2.2 2.2 0 0 0 0 4.4M1.8 11c.3-2 1.9-3 4.2-3s3.9 1 4.2 3",
   note: "M2 3H10M2 6H10M2 9H6.5",
 } as const;
 

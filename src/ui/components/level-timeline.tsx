@@ -70,7 +70,7 @@ export function LevelTimeline({ runs: all, from, to }: LevelTimelineProps) {
       .join("");
   return (
     <svg
-      class="strip"
+      class="level-timeline"
       viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
       preserveAspectRatio="none"
       aria-hidden="true"
@@ -114,7 +114,7 @@ export function FiringCountChart({
     `M0 ${top}${counts.map((at, i) => `V${top - sum(at, rank)}H${i + 1}`).join("")}V${top}Z`;
   return (
     <svg
-      class="strip"
+      class="level-timeline"
       viewBox={`0 0 ${STEPS} ${top}`}
       preserveAspectRatio="none"
       aria-hidden="true"

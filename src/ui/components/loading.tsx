@@ -18,8 +18,8 @@ export function Loading({ what, loadError, permission: right = "read" }: Loading
   return (
     <div class="page none" role="alert">
       <h1 class="unseen">{what}</h1>
-      <p class="fault">
-        <StatusIcon name="refused" />
+      <p class="error-message">
+        <StatusIcon name="failure" />
         <strong>
           {loadError.status === 403
             ? `You do not have permission to view ${what}.`
@@ -42,8 +42,8 @@ export function StaleWarning({ polled }: { polled: Pick<Polled<unknown>, "loadEr
   const { loadError, at } = polled;
   if (loadError === undefined || loadError.status === 0) return null;
   return (
-    <p class="fault page" role="alert">
-      <StatusIcon name="refused" />
+    <p class="error-message page" role="alert">
+      <StatusIcon name="failure" />
       <span>
         <strong>
           Last updated at <Time at={at} />.

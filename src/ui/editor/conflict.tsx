@@ -5,17 +5,17 @@ import { Changes } from "./changes.tsx";
 import { differences, type SavedTask } from "./editing.ts";
 import type { Editing } from "./use-editing.ts";
 
-export function Conflict({ theirs, editing }: { theirs: SavedTask; editing: Editing }) {
+export function Conflict({ conflicting, editing }: { conflicting: SavedTask; editing: Editing }) {
   return (
     <section class="conflict" role="status" aria-label="Edit conflict">
       <p>
         <strong>Someone else saved this task</strong> at{" "}
-        <Time at={Date.parse(theirs.modified)} seconds /> while you were editing. Your version
+        <Time at={Date.parse(conflicting.modified)} seconds /> while you were editing. Your version
         differs from theirs as follows:
       </p>
-      <Changes lines={differences(theirs, editing)} />
+      <Changes lines={differences(conflicting, editing)} />
       <p class="go">
-        <button type="button" class="act" onClick={editing.takeTheirs}>
+        <button type="button" class="act" onClick={editing.adoptSavedVersion}>
           Discard my changes
         </button>
         <button type="button" class="act" onClick={editing.keepMine}>

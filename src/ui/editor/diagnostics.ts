@@ -17,7 +17,7 @@ export function useDiagnostics(text: string): VetResultWithText | undefined {
   useEffect(() => {
     if (text.trim() === "") return undefined;
     const controller = new AbortController();
-    const look = async (): Promise<void> => {
+    const update = async (): Promise<void> => {
       const found = await call("POST /scripts/vet", {
         query: { fixes: true },
         body: { script: text },
@@ -25,7 +25,7 @@ export function useDiagnostics(text: string): VetResultWithText | undefined {
       }).catch(() => undefined);
       if (found !== undefined && !controller.signal.aborted) setVetResult({ ...found, text });
     };
-    const timer = setTimeout(look, vetResult === undefined ? 0 : DEBOUNCE_MS);
+    const timer = setTimeout(update, vetResult === undefined ? 0 : DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
       controller.abort();

@@ -54,18 +54,18 @@ function isLater(a: string, b: string): boolean {
 }
 
 /** Returns the diff from their version to the local one. Lines start with `+`, `-` or a space. */
-export function differences(theirs: SavedTask, { text, vars }: Written): readonly string[] {
-  const lines = diffLines(theirs.script, text);
-  const names = [...new Set([...Object.keys(theirs.vars), ...Object.keys(vars)])].sort();
+export function differences(conflicting: SavedTask, { text, vars }: Written): readonly string[] {
+  const lines = diffLines(conflicting.script, text);
+  const names = [...new Set([...Object.keys(conflicting.vars), ...Object.keys(vars)])].sort();
   const declaration = (of: Vars, name: string): string =>
     of[name] === undefined ? "" : `var ${name} = ${JSON.stringify(of[name]?.value)}`;
   const changed = names.filter(
-    (name) => declaration(theirs.vars, name) !== declaration(vars, name),
+    (name) => declaration(conflicting.vars, name) !== declaration(vars, name),
   );
   return [
     ...lines,
     ...changed.flatMap((name) => [
-      ...(theirs.vars[name] === undefined ? [] : [`- ${declaration(theirs.vars, name)}`]),
+      ...(conflicting.vars[name] === undefined ? [] : [`- ${declaration(conflicting.vars, name)}`]),
       ...(vars[name] === undefined ? [] : [`+ ${declaration(vars, name)}`]),
     ]),
   ];

@@ -9,7 +9,7 @@ import type { SavedTask } from "./editing.ts";
 interface Props {
   /** Undefined for a new task. */
   readonly opened: SavedTask | undefined;
-  readonly faults: readonly Diagnostic[];
+  readonly diagnostics: readonly Diagnostic[];
   readonly hasChanged: boolean;
   readonly isEmpty: boolean;
   readonly isSaving: boolean;
@@ -21,7 +21,7 @@ interface Props {
 }
 
 export function EditorHead(props: Props) {
-  const { opened, faults, hasChanged, isEmpty, isSaving, save, onFormat, onCase } = props;
+  const { opened, diagnostics, hasChanged, isEmpty, isSaving, save, onFormat, onCase } = props;
   const template = opened?.["template-id"] ?? "";
   return (
     <>
@@ -47,11 +47,11 @@ export function EditorHead(props: Props) {
           )}
           <button
             type="button"
-            class={faults.length === 0 ? "primary" : "act refused"}
+            class={diagnostics.length === 0 ? "primary" : "act failure"}
             disabled={isEmpty || isSaving}
             onClick={save}
           >
-            {faults.length === 0 ? "Save" : pluralize(faults.length, "error")}
+            {diagnostics.length === 0 ? "Save" : pluralize(diagnostics.length, "error")}
           </button>
         </p>
       </div>

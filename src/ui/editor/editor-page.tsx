@@ -61,12 +61,12 @@ const NO_DIAGNOSTICS: readonly Diagnostic[] = [];
 function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void }) {
   const script = useRef<ScriptText>(null);
   const editing = useEditing(task, (text) => script.current?.replace(text));
-  const { opened, text, vars, isChanged, theirs } = editing;
+  const { opened, text, vars, isChanged, conflicting } = editing;
   const [proposed, setProposed] = useState("");
   const [isSaving, setSaving] = useState(false);
   const [errorText, setErrorText] = useState("");
   const vetResult = useDiagnostics(text);
-  const faults = vetResult?.faults ?? NO_DIAGNOSTICS;
+  const diagnostics = vetResult?.faults ?? NO_DIAGNOSTICS;
   const now = useLiveBacktest(editing, vetResult, script, proposed);
   const { backtest, choice, exact, node } = now;
   const hasChanged = opened !== undefined && isChanged;
@@ -77,7 +77,7 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
       () => setErrorText(""),
       (error: ApiError) => setErrorText(error.message),
     );
-  const [diagnostic] = faults;
+  const [diagnostic] = diagnostics;
   const save = (): void => {
     if (diagnostic === undefined) setSaving(true);
     else script.current?.goTo(diagnostic);
@@ -86,7 +86,7 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
   return (
     <section class="editor">
       <EditorHead
-        {...{ opened, faults, isSaving, save }}
+        {...{ opened, diagnostics, isSaving, save }}
         hasChanged={hasChanged}
         isEmpty={text.trim() === ""}
         onFormat={() => runAction(async () => replaceWith(script.current, await formatted(text)))}
@@ -97,7 +97,7 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
         }
       />
       <ErrorMessage text={errorText} />
-      {theirs !== undefined && <Conflict theirs={theirs} editing={editing} />}
+      {conflicting !== undefined && <Conflict conflicting={conflicting} editing={editing} />}
       {isSaving && (
         <SaveForm
           written={{ text, vars }}
@@ -167,7 +167,7 @@ function Work({ editing, now, script, vetResult, stats }: WorkProps) {
     <section class="work" aria-label="Script and pipeline" tabIndex={0}>
       <ScriptEditor
         {...{ text, words }}
-        faults={vetResult?.faults ?? NO_DIAGNOSTICS}
+        diagnostics={vetResult?.faults ?? NO_DIAGNOSTICS}
         isFixed={(opened?.["template-id"] ?? "") !== ""}
         onReady={(ready) => {
           script.current = ready;
@@ -181,7 +181,7 @@ function Work({ editing, now, script, vetResult, stats }: WorkProps) {
         nodes={vetResult?.nodes ?? []}
         lines={text.split("\n").length}
         stats={stats?.["node-stats"]}
-        faulty={new Set(now.backtest.report?.errors.map((one) => one.node))}
+        failedNodes={new Set(now.backtest.report?.errors.map((one) => one.node))}
       />
     </section>
   );

@@ -13,7 +13,7 @@ interface Props {
   readonly lines: number;
   /** The statistics of the running task, if any. */
   readonly stats: Readonly<Record<string, NodeStats>> | undefined;
-  readonly faulty: ReadonlySet<string>;
+  readonly failedNodes: ReadonlySet<string>;
 }
 
 /** The line height of the script, in pixels. */
@@ -28,7 +28,7 @@ interface Placed extends ScriptNode {
   readonly y: number;
 }
 
-export function PipelineGutter({ nodes, lines, stats, faulty }: Props) {
+export function PipelineGutter({ nodes, lines, stats, failedNodes }: Props) {
   const rates = useRates(stats);
   const placed = placeNodes(nodes);
   if (placed.length === 0) return null;
@@ -38,7 +38,7 @@ export function PipelineGutter({ nodes, lines, stats, faulty }: Props) {
   const came = (name: string): number => countOf(stats?.[name]);
   return (
     <figure
-      class="flow rail-of"
+      class="flow pipeline-gutter"
       aria-label={`Pipeline: ${placed.map(({ name }) => name).join(", ")}`}
     >
       <svg width="100%" height={lines * ROW} aria-hidden="true">
@@ -53,7 +53,7 @@ export function PipelineGutter({ nodes, lines, stats, faulty }: Props) {
             return (
               <path
                 key={`${name} ${node.name}`}
-                class="rail"
+                class="pipeline-edge"
                 stroke-width={thick}
                 d={`M${x0} ${y0}${bend}V${node.y}`}
               />
@@ -61,7 +61,7 @@ export function PipelineGutter({ nodes, lines, stats, faulty }: Props) {
           }),
         )}
         {placed.map((node) => (
-          <g key={node.name} class={faulty.has(node.name) ? "faulty" : ""}>
+          <g key={node.name} class={failedNodes.has(node.name) ? "has-errors" : ""}>
             <circle cx={x(node)} cy={node.y} r={4.5} />
             <text class="name" x={names} y={node.y + 4}>
               {node.name.replace(/\d+$/, "")}

@@ -58,11 +58,11 @@ function ruleOf({ field, direction, limit, minutes }: RuleFields): Rule {
     place: null,
   } as const;
   const lasting = { operator: ">=", value: Number(minutes), place: null } as const;
-  const isHeld = lasting.value > 0;
+  const hasDuration = lasting.value > 0;
   return {
     field,
-    levels: [{ level: "CRITICAL", ...(isHeld ? lasting : bad) }],
-    held: isHeld ? { ...bad, counts: "time", "unit-ms": 60_000 } : null,
+    levels: [{ level: "CRITICAL", ...(hasDuration ? lasting : bad) }],
+    held: hasDuration ? { ...bad, counts: "time", "unit-ms": 60_000 } : null,
     "changes-only": true,
     "repeats-ms": null,
   };
@@ -137,7 +137,7 @@ export function StarterWizard({ onWrite }: Props) {
   };
   const number = { type: "number", step: "any", required: true };
   return (
-    <form class="first-words" onSubmit={write}>
+    <form class="starter-wizard" onSubmit={write}>
       <h2>Create a threshold rule</h2>
       <p class="aside">Fill in this form to generate a script, or write your own below.</p>
       <fieldset class="choice">
@@ -161,7 +161,7 @@ export function StarterWizard({ onWrite }: Props) {
         ))}
       </fieldset>
       {errorText !== "" && (
-        <p class="fault" role="status">
+        <p class="error-message" role="status">
           <span>{escapeHidden(errorText)}</span>
         </p>
       )}

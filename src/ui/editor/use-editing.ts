@@ -10,11 +10,11 @@ export interface Editing extends Written {
   readonly opened: SavedTask | undefined;
   readonly isChanged: boolean;
   /** The conflicting version that someone else saved, until the user chooses one. */
-  readonly theirs: SavedTask | undefined;
+  readonly conflicting: SavedTask | undefined;
   readonly setText: (text: string) => void;
   readonly setVars: (vars: Vars) => void;
   /** Discards the local edits and loads their version. */
-  readonly takeTheirs: () => void;
+  readonly adoptSavedVersion: () => void;
   /** Keeps the local edits, and makes their version the base. */
   readonly keepMine: () => void;
   /** Makes the task that was just saved the base. */
@@ -36,7 +36,7 @@ export function useEditing(now: SavedTask | undefined, replace: (text: string) =
   }, [isChanged, text, vars, opened]);
 
   const news = syncActionFor(opened, now, written);
-  const takeTheirs = (): void => {
+  const adoptSavedVersion = (): void => {
     if (now === undefined) return;
     setOpened(now);
     setVars(now.vars);
@@ -45,7 +45,7 @@ export function useEditing(now: SavedTask | undefined, replace: (text: string) =
   useEffect(() => {
     if (news !== "follow") return;
     if (isChanged) setOpened(now);
-    else takeTheirs();
+    else adoptSavedVersion();
   }, [news, now]);
   return {
     opened,
@@ -54,8 +54,8 @@ export function useEditing(now: SavedTask | undefined, replace: (text: string) =
     vars,
     setText,
     setVars,
-    takeTheirs,
-    theirs: news === "ask" ? now : undefined,
+    adoptSavedVersion,
+    conflicting: news === "ask" ? now : undefined,
     keepMine: () => setOpened(now),
     saved(task) {
       setOpened(task);

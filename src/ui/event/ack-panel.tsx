@@ -28,7 +28,7 @@ export function AckPanel({ ackState, data, now, ackActions, children }: Props) {
   const acknowledge = (): void => ackActions.acknowledge([alert]);
   const isMine = alert.acknowledged?.user === ackActions.name;
   return (
-    <section class="answer" aria-labelledby="who-title">
+    <section class="explanation" aria-labelledby="who-title">
       <h2 id="who-title">{title}</h2>
       <p ref={statusRef} tabIndex={-1}>
         <strong>{escapeHidden(headline)}</strong>

@@ -36,7 +36,7 @@ export function ackStateOf(
       state: "waiting",
       title,
       headline: `Unacknowledged.${coming}`,
-      detail: notified(receiversOf(known)),
+      detail: formatNotified(receiversOf(known)),
     };
   }
   const isMine = name !== "" && ack.user === name;
@@ -81,19 +81,19 @@ function resolvedState(
 
 /** Returns the escalation handlers that have not sent this alert. */
 function skippedHandlers(known: AlertContext): readonly string[] {
-  const told = new Set(
+  const notified = new Set(
     receiversOf(known)
-      .filter(({ icon }) => icon === "told")
+      .filter(({ icon }) => icon === "success")
       .map(({ handler }) => handler),
   );
   return known.defined
-    .filter(({ id, after }) => after !== undefined && !told.has(id))
+    .filter(({ id, after }) => after !== undefined && !notified.has(id))
     .map(({ id }) => id);
 }
 
-function notified(receivers: readonly Receiver[]): string {
-  const told = receivers.filter(({ icon }) => icon === "told").map(({ handler }) => handler);
-  if (told.length === 0) return "";
-  const names = receiverNames(told);
+function formatNotified(receivers: readonly Receiver[]): string {
+  const notified = receivers.filter(({ icon }) => icon === "success").map(({ handler }) => handler);
+  if (notified.length === 0) return "";
+  const names = receiverNames(notified);
   return `${formatList(names)} ${names.length === 1 ? "was" : "were"} notified.`;
 }

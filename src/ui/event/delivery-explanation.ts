@@ -22,7 +22,7 @@ export interface Receiver {
   readonly handler: string;
   readonly icon: StatusIconName;
   /** The status, such as "notified at 02:30" or "not notified". */
-  readonly word: string;
+  readonly statusText: string;
   readonly more: string;
 }
 
@@ -37,17 +37,23 @@ export function receiversOf(known: AlertContext): readonly Receiver[] {
   const heard = names.filter((name) => name !== "" && !later.has(name));
   return heard.map((handler) => {
     const own = steps.filter((step) => step.handler === handler);
-    const told = own.find(({ verdict }) => verdict === "sent");
+    const notified = own.find(({ verdict }) => verdict === "sent");
     const last = own.at(-1);
-    if (told !== undefined || last === undefined) {
-      const word = told === undefined ? "" : `notified at ${formatTime(Date.parse(told.at))}`;
+    if (notified !== undefined || last === undefined) {
+      const statusText =
+        notified === undefined ? "" : `notified at ${formatTime(Date.parse(notified.at))}`;
       const isWorse = last !== undefined && last.verdict === "failed";
       const more = isWorse ? `A later notification: ${formatFailure(last.reason).join(" ")}` : "";
-      return { handler, icon: "told", word, more };
+      return { handler, icon: "success", statusText, more };
     }
     const { icon, what, more } = entryOf(last, known);
-    const isRefused = icon === "refused";
-    return { handler, icon, word: isRefused ? "not notified" : what.replace(/\.$/, ""), more };
+    const hasFailed = icon === "failure";
+    return {
+      handler,
+      icon,
+      statusText: hasFailed ? "not notified" : what.replace(/\.$/, ""),
+      more,
+    };
   });
 }
 
@@ -64,21 +70,21 @@ export interface Explanation {
   readonly fix?: { readonly label: string; readonly link: string };
 }
 
-const ORDER: readonly StatusIconName[] = ["refused", "held", "waiting", "moved", "told"];
+const ORDER: readonly StatusIconName[] = ["failure", "muted", "waiting", "moved", "success"];
 
 /** Returns the single most important fact about the alert's notifications. */
 export function explainDelivery(
   topic: string,
   known: AlertContext,
-  quote: (word: string) => string,
+  quote: (statusText: string) => string,
 ): Explanation {
   const why = "Notification problem";
   const receivers = receiversOf(known);
   const of = (icon: StatusIconName): readonly Receiver[] =>
     receivers.filter((one) => one.icon === icon);
-  const [refused] = of("refused");
-  const told = of("told");
-  const names = receiverNames(told.map(({ handler }) => handler));
+  const [firstFailure] = of("failure");
+  const notified = of("success");
+  const names = receiverNames(notified.map(({ handler }) => handler));
   const notifiedText =
     names.length === 0
       ? "Nobody else was notified."
@@ -103,22 +109,26 @@ export function explainDelivery(
       command: `kapacitorctl topic owners ${quote(topic)}`,
     });
   }
-  if (refused !== undefined) {
-    const refusing = receiverName(refused.handler);
-    const words = /“(.*)”/s.exec(refused.more)?.[1] ?? "";
+  if (firstFailure !== undefined) {
+    const failedName = receiverName(firstFailure.handler);
+    const words = /“(.*)”/s.exec(firstFailure.more)?.[1] ?? "";
     return explain({
       headline:
-        words === "" ? `${refusing} was not notified` : `Notification to ${refusing} failed:`,
+        words === "" ? `${failedName} was not notified` : `Notification to ${failedName} failed:`,
       quote: words,
-      detail: words === "" ? `${refused.more} ${notifiedText}` : notifiedText,
-      fix: { label: `Edit ${truncateName(refusing)}`, link: editLink(topic, refused.handler) },
+      detail: words === "" ? `${firstFailure.more} ${notifiedText}` : notifiedText,
+      fix: {
+        label: `Edit ${truncateName(failedName)}`,
+        link: editLink(topic, firstFailure.handler),
+      },
     });
   }
   const steps = known.evaluations.at(-1)?.steps ?? [];
   // A handler's notification may have been sent since it was inhibited.
   const isInhibited = (handler: string): boolean =>
     handler === "" ||
-    (told.length === 0 && steps.findLast((one) => one.handler === handler)?.stage === "inhibit");
+    (notified.length === 0 &&
+      steps.findLast((one) => one.handler === handler)?.stage === "inhibit");
   const inhibited = steps.find(({ stage, handler }) => stage === "inhibit" && isInhibited(handler));
   if (inhibited !== undefined)
     return explain({
@@ -146,12 +156,12 @@ export function explainDelivery(
     });
   }
   const next = [...receivers].sort((a, b) => ORDER.indexOf(a.icon) - ORDER.indexOf(b.icon))[0];
-  if (told.length > 0 || next === undefined) {
+  if (notified.length > 0 || next === undefined) {
     return explain({
       title: "Notifications",
       headline: `Sent to ${formatList(names)}`,
-      detail: told
-        .map(({ word }) => capitalize(word))
+      detail: notified
+        .map(({ statusText }) => capitalize(statusText))
         .join(", ")
         .concat("."),
     });
@@ -166,7 +176,7 @@ export function explainDelivery(
       detail: formatSilence(silenced.reason, known),
     });
   }
-  if (next.icon === "held")
+  if (next.icon === "muted")
     return explain({ headline: "No handler matched this alert", detail: next.more });
   if (next.icon === "waiting")
     return explain({ headline: `Queued for ${receiverName(next.handler)}`, detail: next.more });

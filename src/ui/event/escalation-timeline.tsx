@@ -16,7 +16,7 @@ import { loadValues, type Values } from "./values.tsx";
 
 interface Props {
   readonly alert: Alert;
-  readonly told: Timeline;
+  readonly timeline: Timeline;
   readonly now: number;
   /** Pending escalations, earliest first. */
   readonly next: readonly ToCome[];
@@ -27,8 +27,8 @@ interface Props {
   readonly children: ComponentChildren;
 }
 
-export function EscalationTimeline({ alert, told, now, next, task, showAll, children }: Props) {
-  const { lines, hours, hasMore, isTruncated } = told;
+export function EscalationTimeline({ alert, timeline, now, next, task, showAll, children }: Props) {
+  const { lines, hours, hasMore, isTruncated } = timeline;
   const [values, setValues] = useState<Values>();
   return (
     <div>
@@ -56,7 +56,7 @@ export function EscalationTimeline({ alert, told, now, next, task, showAll, chil
         {isTruncated && (
           <li>
             <span />
-            <StatusIcon name="held" />
+            <StatusIcon name="muted" />
             <p class="faint">Earlier events are no longer in the history.</p>
           </li>
         )}
@@ -108,7 +108,7 @@ function ShowChartButton({ ask, onFound }: ShowChartProps) {
     setLoading(false);
   };
   return (
-    <p class="ask-values">
+    <p class="load-values">
       {isLoading ? (
         "Querying InfluxDB…"
       ) : (
@@ -132,7 +132,7 @@ function Step({ line, before }: { line: TimelineEntry; before: TimelineEntry | u
       ) : (
         <StatusIcon name={line.icon} />
       )}
-      <p class={line.icon === "refused" ? "refused" : ""}>
+      <p class={line.icon === "failure" ? "failure" : ""}>
         {line.what !== "" && (
           <b>
             {line.handler !== "" && <Name>{receiverName(line.handler)}</Name>}{" "}

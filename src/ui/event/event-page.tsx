@@ -85,7 +85,7 @@ function AlertDetails({ data, past, polled }: AlertDetailsProps) {
   const ackState = ackStateOf(alert, known, { name: ackActions.name, now });
   const explanation = explainDelivery(alert.topic, known, shellWord);
   return (
-    <div class="story">
+    <div class="event-body">
       <div>
         <BackLink page="alerts">Alerts</BackLink>
         <State {...{ alert, now }} />
@@ -109,7 +109,7 @@ function AlertDetails({ data, past, polled }: AlertDetailsProps) {
         <Facts {...{ alert, details, past }} />
       </div>
       <EscalationTimeline
-        {...{ alert, told: timeline, now, task: past?.task ?? "", showAll: () => setWhole(true) }}
+        {...{ alert, timeline, now, task: past?.task ?? "", showAll: () => setWhole(true) }}
         next={formatEscalations(alert.next, data.defined, now)}
       >
         {alert.acknowledged !== null && <Note add={(text) => ackActions.addNote(alert, text)} />}

@@ -66,7 +66,7 @@ export function Lanes({ runs, lines, from, to, now, next, values }: Props) {
           </span>
         ))}
         {planned.length > 0 && (
-          <b class="now-word" style={{ left: left(now) }}>
+          <b class="now-label" style={{ left: left(now) }}>
             now
           </b>
         )}

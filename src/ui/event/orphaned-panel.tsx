@@ -23,7 +23,7 @@ export function OrphanedPanel({ alert, user, refresh }: Props) {
     );
   };
   return (
-    <section class="answer second" aria-labelledby="stuck-title">
+    <section class="explanation second" aria-labelledby="stuck-title">
       <h2 id="stuck-title">Orphaned alert</h2>
       <p>
         <strong>No task will resolve this alert: {escapeHidden(stuck)}.</strong> If you resolve it,

@@ -25,7 +25,7 @@ export function Silencing({ data, refresh }: { data: EventData; refresh: () => v
     const covered = others.filter((one) => one.silence === silence.id).length;
     return (
       <p class="go aside silenced">
-        <StatusIcon name="held" />
+        <StatusIcon name="muted" />
         <span>
           Silenced by <Name>{silence.author}</Name> until <Time at={Date.parse(silence.ends)} />
         </span>
@@ -37,7 +37,7 @@ export function Silencing({ data, refresh }: { data: EventData; refresh: () => v
           onConfirm={() => end(silence.id)}
         />
         {errorText !== "" && (
-          <span class="refused">Could not expire the silence: {escapeHidden(errorText)}</span>
+          <span class="failure">Could not expire the silence: {escapeHidden(errorText)}</span>
         )}
       </p>
     );

@@ -68,7 +68,7 @@ export function DeliveryExplanation({
   isSecond: boolean;
 }) {
   return (
-    <section class={`answer ${isSecond ? "second" : ""}`} aria-labelledby="why-title">
+    <section class={`explanation ${isSecond ? "second" : ""}`} aria-labelledby="why-title">
       <h2 id="why-title">{explanation.title}</h2>
       <p>
         <strong>
@@ -98,13 +98,13 @@ export function Receivers({ receivers, next, now }: ReceiversProps) {
   if (receivers.length + next.length === 0) return null;
   return (
     <ul class="receivers" aria-label="Recipients">
-      {receivers.map(({ handler, icon, word, more }) => (
+      {receivers.map(({ handler, icon, statusText, more }) => (
         <li key={handler}>
           <StatusIcon name={icon} />
           <b>
             <Name>{receiverName(handler)}</Name>
           </b>
-          <span class={icon}>{word}</span>
+          <span class={icon}>{statusText}</span>
           {more !== "" && <p>{escapeHidden(more)}</p>}
         </li>
       ))}

@@ -73,11 +73,11 @@ export function entriesOf(known: AlertContext): readonly TimelineEntry[] {
     const first = steps[0];
     // Prefer the processing time, because the data timestamp may be much older.
     const at = first === undefined ? dataAt : Math.min(...steps.map((step) => Date.parse(step.at)));
-    const told = steps
+    const outcomes = steps
       .filter((step) => !isSettled(step, steps))
       .map((step) => entryOf(step, known));
     const values = known.values.get(evaluationKey(evaluation)) ?? "";
-    return [raisedLine(evaluation, { at, dataAt, values }), ...withoutRepeats(told)];
+    return [raisedLine(evaluation, { at, dataAt, values }), ...withoutRepeats(outcomes)];
   });
   return [...lines, ...ackLines(known.ack)].sort((a, b) => a.at - b.at);
 }
@@ -97,7 +97,7 @@ function ackLines(ack: Ack | undefined): readonly TimelineEntry[] {
           : `Until ${formatTime(Date.parse(until))}.`;
   const notes = comment.split("\n").filter((one) => one !== "");
   return [
-    { at, icon: "has", handler: "", what: `Acknowledged by ${user}.`, more },
+    { at, icon: "acked", handler: "", what: `Acknowledged by ${user}.`, more },
     ...notes.map(
       (note): TimelineEntry => ({ at, icon: "note", handler: "", what: "", more: note }),
     ),
@@ -179,25 +179,25 @@ export function entryOf(step: TraceStep, known: AlertContext): StepLine {
     more,
   });
   const by = step.member === undefined ? "" : (known.members.get(step.member) ?? "another member");
-  if (verdict === "sent") return line("told", "notified.", by === "" ? "" : `Sent by ${by}.`);
+  if (verdict === "sent") return line("success", "notified.", by === "" ? "" : `Sent by ${by}.`);
   if (verdict === "failed") {
     const [what, more] = formatFailure(reason);
     // A superseded notification is not a failure.
-    const icon = reasonCode(reason) === "superseded" ? "held" : "refused";
+    const icon = reasonCode(reason) === "superseded" ? "muted" : "failure";
     return line(icon, what, by === "" ? more : `${more} Attempted by ${by}.`);
   }
   if (verdict === "passed" && handler === "") return line("moved", "Note.", reason);
   if (verdict === "passed") return line("waiting", "queued.", waitingFor(handler, known));
-  if (stage === "silence") return line("held", "not notified.", formatSilence(reason, known));
+  if (stage === "silence") return line("muted", "not notified.", formatSilence(reason, known));
   if (stage === "match")
-    return line("held", "did not match.", formatMismatch(handler, reason, known));
+    return line("muted", "did not match.", formatMismatch(handler, reason, known));
   if (stage === "inhibit")
-    return line("held", handler === "" ? "Inhibited." : "inhibited.", `${capitalize(reason)}.`);
+    return line("muted", handler === "" ? "Inhibited." : "inhibited.", `${capitalize(reason)}.`);
   if (isElsewhere(step) && reasonCode(reason) === "sent-elsewhere")
-    return line("told", "notified.", "Sent by another member.");
+    return line("success", "notified.", "Sent by another member.");
   return isElsewhere(step)
     ? line("moved", "handled by another member.", `${capitalize(reason)}.`)
-    : line("held", handler === "" ? "Not notified." : "not notified.", `${capitalize(reason)}.`);
+    : line("muted", handler === "" ? "Not notified." : "not notified.", `${capitalize(reason)}.`);
 }
 
 /** Formats the reason of a failed step. */

@@ -65,7 +65,7 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
         />
       )}
       {errorText !== "" && (
-        <p class="covers refused" role="alert">
+        <p class="covers failure" role="alert">
           Could not save the handler: {escapeHidden(errorText)}
         </p>
       )}

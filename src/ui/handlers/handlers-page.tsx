@@ -27,11 +27,11 @@ const EVERY_MS = 5000;
 const SHOWN: Readonly<
   Record<HandlerHealth["health"], readonly [icon: StatusIconName, word: string]>
 > = {
-  failing: ["refused", "failing"],
-  broken: ["refused", "misconfigured"],
+  failing: ["failure", "failing"],
+  broken: ["failure", "misconfigured"],
   slow: ["waiting", "rate limited"],
-  ok: ["told", "healthy"],
-  unused: ["held", "idle"],
+  ok: ["success", "healthy"],
+  unused: ["muted", "idle"],
 };
 
 const ORDER = Object.keys(SHOWN);
@@ -206,12 +206,12 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
       const { success, message } = await call("POST /alerts/tests", { body });
       setTestResult(
         success
-          ? { icon: "told", text: "Test notification sent." }
-          : { icon: "refused", text: `Test failed: ${message}` },
+          ? { icon: "success", text: "Test notification sent." }
+          : { icon: "failure", text: `Test failed: ${message}` },
       );
     } catch (error) {
       setTestResult({
-        icon: "refused",
+        icon: "failure",
         text: `Could not send the test: ${(error as ApiError).message}`,
       });
     }
@@ -221,7 +221,7 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
   }, [isTested]);
   return (
     <li>
-      <span class={`state-word ${icon}`}>
+      <span class={`status-label ${icon}`}>
         <StatusIcon name={icon} />
         {word}
       </span>
@@ -239,7 +239,7 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
           )}
           {steps !== "" && `, ${steps}`}
         </span>
-        {reason !== "" && <small class="refused">{escapeHidden(reason)}</small>}
+        {reason !== "" && <small class="failure">{escapeHidden(reason)}</small>}
         {testResult !== undefined && (
           <small class={testResult.icon} role="status">
             {escapeHidden(testResult.text)}

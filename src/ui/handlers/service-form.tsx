@@ -86,7 +86,7 @@ export function ServiceForm({ name, onClose }: Props) {
         </details>
       )}
       {errorText !== "" && (
-        <p class="covers refused" role="alert">
+        <p class="covers failure" role="alert">
           Could not save the settings: {escapeHidden(errorText)}
         </p>
       )}
@@ -114,13 +114,13 @@ function Outcome({ name, failed, test }: Saved & { readonly name: string }) {
   return (
     <div class="covers" role="status">
       {failed.length === 0 && (
-        <p class="state-word told">
-          <StatusIcon name="told" /> Saved on all members.
+        <p class="status-label success">
+          <StatusIcon name="success" /> Saved on all members.
         </p>
       )}
       {failed.map(({ member, error }) => (
-        <p key={member} class="fault">
-          <StatusIcon name="refused" />
+        <p key={member} class="error-message">
+          <StatusIcon name="failure" />
           <span>
             <strong>Not saved on {escapeHidden(member)}:</strong> {escapeHidden(error)}
           </span>
@@ -128,16 +128,16 @@ function Outcome({ name, failed, test }: Saved & { readonly name: string }) {
       ))}
       {test === undefined && <p class="aside">Sending test…</p>}
       {test === "" && (
-        <p class="state-word told">
-          <StatusIcon name="told" /> Test notification sent.{" "}
+        <p class="status-label success">
+          <StatusIcon name="success" /> Test notification sent.{" "}
           <a class="link" href={linkTo("handlers", { topic: "" })}>
             Add handler
           </a>
         </p>
       )}
       {test !== undefined && test !== "" && (
-        <p class="fault">
-          <StatusIcon name="refused" />
+        <p class="error-message">
+          <StatusIcon name="failure" />
           <span>
             <strong>Test of {escapeHidden(name)} failed:</strong> {escapeHidden(test)}
           </span>

@@ -78,7 +78,7 @@ export function Chart({ summary, marks }: Props) {
           return (
             <span
               key={id}
-              class={`moment ${at > 70 ? "late" : ""}`}
+              class={`history-mark ${at > 70 ? "late" : ""}`}
               style={{ left: `${at}%` }}
               title={formatTime(Date.parse(time))}
             >

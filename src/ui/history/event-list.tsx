@@ -29,7 +29,7 @@ export function HistoryEvents({ query, marks, round }: Props) {
   const [more, setMore] = useState(0);
   const [errorText, setErrorText] = useState("");
   useEffect(() => {
-    let isOver = false;
+    let isCancelled = false;
     const load = async (): Promise<void> => {
       const events: HistoryEvent[] = [];
       let next = "";
@@ -44,14 +44,14 @@ export function HistoryEvents({ query, marks, round }: Props) {
         next = response.next;
         if (next === "") break;
       }
-      if (!isOver) setFound({ events, next });
+      if (!isCancelled) setFound({ events, next });
     };
     load().then(
       () => setErrorText(""),
       (error: ApiError) => setErrorText(error.message),
     );
     return () => {
-      isOver = true;
+      isCancelled = true;
     };
   }, [JSON.stringify(query), more, round]);
   const first = found.next === "" ? 0 : Date.parse(found.events.at(-1)?.time ?? "");
@@ -65,12 +65,12 @@ export function HistoryEvents({ query, marks, round }: Props) {
     <section>
       <h2 class="part">Events</h2>
       {errorText !== "" && (
-        <p class="fault" role="alert">
-          <StatusIcon name="refused" />
+        <p class="error-message" role="alert">
+          <StatusIcon name="failure" />
           {escapeHidden(errorText)}
         </p>
       )}
-      <ol class="lines happened">
+      <ol class="lines history-events">
         {rows.map(({ at, event, mark }) => (
           <li key={event === undefined ? mark?.id : JSON.stringify([event.topic, event.id, at])}>
             <Time at={at} seconds />
@@ -103,7 +103,7 @@ function Line({ event }: { event: HistoryEvent }) {
     receiverNames(last.filter((one) => one.outcome === outcome).map((one) => one.handler))
       .map(truncateName)
       .join(", ");
-  const [told, failed] = [names("told"), names("failed")];
+  const [notified, failed] = [names("told"), names("failed")];
   return (
     <>
       <div class="what-changed">
@@ -116,8 +116,8 @@ function Line({ event }: { event: HistoryEvent }) {
         </small>
       </div>
       <span class="counts">
-        {told !== "" && <Name>{told}</Name>}
-        {failed !== "" && <small class="refused">{escapeHidden(failed)} failed</small>}
+        {notified !== "" && <Name>{notified}</Name>}
+        {failed !== "" && <small class="failure">{escapeHidden(failed)} failed</small>}
       </span>
     </>
   );

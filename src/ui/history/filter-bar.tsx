@@ -77,7 +77,7 @@ export function HistoryFilterBar({ route, span, now }: Props) {
         ))}
       </fieldset>
       {isOther && (
-        <div class="go moments-asked">
+        <div class="go history-range">
           {moment("from", span.from(now))}
           {moment("to", span.to?.(now) ?? now)}
         </div>

@@ -43,8 +43,8 @@ export function MarkList({ marks, isKnown, refresh }: Props) {
         )}
       </div>
       {errorText !== "" && (
-        <p class="fault" role="alert">
-          <StatusIcon name="refused" />
+        <p class="error-message" role="alert">
+          <StatusIcon name="failure" />
           {errorText}
         </p>
       )}
@@ -64,7 +64,7 @@ export function MarkList({ marks, isKnown, refresh }: Props) {
           whether a rule would have detected them.
         </p>
       )}
-      <ol class="lines moments">
+      <ol class="lines history-marks">
         {marks.map((mark) => (
           <li key={mark.id}>
             <Time at={Date.parse(mark.time)} />
@@ -154,7 +154,7 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
         </label>
       )}
       {errorText !== "" && (
-        <p class="covers refused" role="alert">
+        <p class="covers failure" role="alert">
           Could not create the mark: {errorText}
         </p>
       )}

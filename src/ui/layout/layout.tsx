@@ -113,7 +113,7 @@ export function LoadingLayout({ page }: { page: string }) {
 export function Layout({ page, user, onSignOut, children }: Props) {
   const main = useRef<HTMLElement>(null);
   const help = useRef<HTMLDialogElement>(null);
-  const reach = useConnectionState();
+  const connectionState = useConnectionState();
   const news = useCriticalAlerts();
   const cluster = usePolled("cluster", (signal) => call("GET /cluster", { signal }), EVERY_MS);
   useShortcuts({ "?": () => help.current?.showModal() });
@@ -138,8 +138,8 @@ export function Layout({ page, user, onSignOut, children }: Props) {
           ?
         </button>
       </header>
-      {reach === "away" ? (
-        <p class="away" role="alert">
+      {connectionState === "disconnected" ? (
+        <p class="disconnected" role="alert">
           <strong>Kapacitor is not responding.</strong> This page may be out of date. Retrying
           automatically.
         </p>

@@ -23,7 +23,7 @@ export function SignIn({ isExpired, onDone }: Props) {
     event.preventDefault();
     try {
       await call("POST /sessions", { body: { name, password } });
-      setConnectionState("there");
+      setConnectionState("connected");
       onDone();
     } catch (error) {
       setPassword("");
@@ -31,7 +31,7 @@ export function SignIn({ isExpired, onDone }: Props) {
     }
   };
   return (
-    <main class="door">
+    <main class="sign-in">
       <h1>Sign in to Kapacitor</h1>
       {isExpired && (
         <p role="status">
@@ -63,7 +63,7 @@ export function SignIn({ isExpired, onDone }: Props) {
           />
         </label>
         {errorText !== "" && (
-          <p class="refused" role="alert">
+          <p class="failure" role="alert">
             {errorText}
           </p>
         )}

@@ -91,7 +91,7 @@ export function StaleBanner() {
   }, []);
   if (late === 0) return null;
   return (
-    <p class="away" role="status">
+    <p class="disconnected" role="status">
       <strong>This data is {formatDuration(late)} old.</strong> Kapacitor is responding slowly.
       Retrying automatically.
     </p>
@@ -109,7 +109,7 @@ export function WarningBanner() {
   }, []);
   if (text === "") return null;
   return (
-    <p class="away" role="status">
+    <p class="disconnected" role="status">
       <strong>Saved with a warning:</strong> {escapeHidden(text)}{" "}
       <button type="button" class="link" onClick={() => warn("")}>
         Close

@@ -59,8 +59,8 @@ export function LogPage({ route }: { route: Route }) {
       </div>
       <FilterBar {...{ route, field, wanted }} />
       {loadError !== undefined && loadError.status !== 0 && (
-        <p class="fault" role="alert">
-          <StatusIcon name="refused" />
+        <p class="error-message" role="alert">
+          <StatusIcon name="failure" />
           <span>
             <strong>Could not stream the log:</strong> {escapeHidden(loadError.message)}
           </span>
@@ -146,11 +146,11 @@ function Line({ line }: { line: LogLine }) {
     <li class={level}>
       <Time at={at} seconds />
       <span class="level">
-        {level === "error" && <StatusIcon name="refused" />}
+        {level === "error" && <StatusIcon name="failure" />}
         {level}
       </span>
       <p>
-        <Name class="said">{message}</Name>
+        <Name class="log-message">{message}</Name>
         {fields.map(([key, value]) => (
           <span key={key}>
             {" "}

@@ -37,7 +37,7 @@ export function OnCallReportPage({ route }: { route: Route }) {
       <section class="now">
         <BackLink page="oncall">On call</BackLink>
         <div class="heading">
-          <h1 class={isQuiet ? "tally" : ""}>
+          <h1 class={isQuiet ? "level-counts" : ""}>
             {isQuiet ? (
               <span>
                 <LevelIcon level="OK" isNamed />
@@ -93,7 +93,7 @@ function loadReport(
  * separate request, because it runs backtests that take several seconds.
  */
 function useSuggestions(rules: readonly NoisyRule[] = [], rota = ""): readonly NoisyRule[] {
-  const [tried, setTried] = useState<readonly NoisyRule[]>([]);
+  const [tried, setBacktested] = useState<readonly NoisyRule[]>([]);
   const key = rules
     .filter(({ change }) => change === null)
     .map(({ task }) => task)
@@ -103,7 +103,7 @@ function useSuggestions(rules: readonly NoisyRule[] = [], rota = ""): readonly N
     const controller = new AbortController();
     const now = Date.now();
     loadReport({ from: now - 1000, until: now }, { rota, tried: true }, controller.signal).then(
-      (report) => setTried(report.rules),
+      (report) => setBacktested(report.rules),
       // Keep the rules without suggestions.
       () => {},
     );

@@ -5,7 +5,7 @@ import type { CoverageProblem, Swap } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
-import { ErrorMessage as Fault, useActionRunner } from "../components/action-runner.tsx";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { Command } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden } from "../components/name.tsx";
@@ -109,7 +109,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
             )}
           </div>
         </div>
-        <Fault text={errorText} />
+        <ErrorMessage text={errorText} />
         <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
         <Problems {...{ problems }} zone={calendar.zone} fill={canEdit ? fill : undefined} />
       </section>

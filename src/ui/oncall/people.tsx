@@ -62,15 +62,15 @@ export function People({ data: { rotas, people, problems }, calendar, canEdit }:
 function ContactSummary({ person, problem }: { person: Person; problem: string | undefined }) {
   if (problem === undefined && person.ways.length > 0) {
     return (
-      <span class="state-word told">
-        <StatusIcon name="told" />
+      <span class="status-label success">
+        <StatusIcon name="success" />
         <span class="cut">{escapeHidden(methodLabels(person.ways))}</span>
       </span>
     );
   }
   return (
-    <span class="state-word refused" title={problem}>
-      <StatusIcon name="refused" />
+    <span class="status-label failure" title={problem}>
+      <StatusIcon name="failure" />
       cannot be notified
     </span>
   );

@@ -25,8 +25,8 @@ export function Problems({ problems: all, zone, fill }: Props) {
   );
   if (problems.length === 0) return null;
   const line = (problem: CoverageProblem) => (
-    <p class="fault" key={`${problem.rota} ${problem.kind} ${problem.from} ${problem.who}`}>
-      <StatusIcon name={problem.kind === "gap" ? "refused" : "waiting"} />
+    <p class="error-message" key={`${problem.rota} ${problem.kind} ${problem.from} ${problem.who}`}>
+      <StatusIcon name={problem.kind === "gap" ? "failure" : "waiting"} />
       <span>
         <strong class={problem.kind === "absence" ? "mild" : ""}>
           {escapeHidden(problem.says)}

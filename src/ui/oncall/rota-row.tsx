@@ -101,7 +101,7 @@ export function RotaRow(props: Props) {
       )}
       {made !== undefined && !made.asked && (
         <p class="done" role="status">
-          <StatusIcon name="told" />
+          <StatusIcon name="success" />
           <span>
             <b>
               {made.who === self.person?.id

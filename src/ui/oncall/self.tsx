@@ -30,7 +30,7 @@ export function PersonPicker({ self, people }: { self: Self; people: readonly Pe
     setName(isClear ? (chosen?.name ?? id) : id);
   };
   return (
-    <label class="who-am-i">
+    <label class="own-name">
       Your name{" "}
       <select class="field" value="" onChange={({ currentTarget }) => choose(currentTarget.value)}>
         <option value="">Select…</option>

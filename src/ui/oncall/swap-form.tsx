@@ -164,7 +164,7 @@ export function SwapForm(props: Props) {
         </label>
       )}
       {errorText !== "" && (
-        <p class="covers refused" role="alert">
+        <p class="covers failure" role="alert">
           Could not create the swap: {escapeHidden(errorText)}
         </p>
       )}

@@ -35,7 +35,7 @@ export function SwapRequests({ rotas, people, self, calendar, runAction }: Props
   return (
     <>
       {asked.map(({ swap, now }) => (
-        <div key={swap.id} class="fault asked" role="status">
+        <div key={swap.id} class="error-message asked" role="status">
           <StatusIcon name="waiting" />
           <span>
             <strong>

@@ -47,7 +47,7 @@ export function Weeks(props: Props) {
           data-date={shortDate(calendar.zone, calendar.days[begin] ?? 0)}
         >
           {lanes.map((bars, lane) => (
-            <div key={lane} class="turns">
+            <div key={lane} class="shifts">
               {bars.map((bar) => (
                 <Part key={`${bar.from} ${bar.who}`} bar={bar} begin={begin} {...props} />
               ))}
@@ -77,7 +77,7 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   const length = (right - left) * 24 * HOUR_MS;
   const now = dayOffset(calendar, calendar.now);
   const kind = [
-    "turn",
+    "shift",
     isGap && "gap",
     !isGap && bar.who === self && "mine",
     isPast && "over",
@@ -90,10 +90,10 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   ].filter(Boolean);
   const isBehind = left < now && (right - now) * 24 * HOUR_MS > ROOM_MS;
   const shown = isGap ? "nobody" : escapeHidden(nameOf(people, bar.who));
-  const words = `${shown}${formatSuffix(bar)}, ${name}, ${formatSpan(bar, calendar)}`;
-  const look = {
+  const description = `${shown}${formatSuffix(bar)}, ${name}, ${formatSpan(bar, calendar)}`;
+  const appearance = {
     class: kind.join(" "),
-    title: words,
+    title: description,
     style: {
       left: percent(left - begin),
       width: percent(right - left),
@@ -108,14 +108,14 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   );
   if (!isMain) {
     return (
-      <div {...look} aria-hidden="true" onClick={() => !isPast && pressing?.press(bar)}>
+      <div {...appearance} aria-hidden="true" onClick={() => !isPast && pressing?.press(bar)}>
         {text}
       </div>
     );
   }
   if (isPast || pressing === undefined) {
     return (
-      <div {...look} role="img" aria-label={words}>
+      <div {...appearance} role="img" aria-label={description}>
         {text}
       </div>
     );
@@ -123,8 +123,8 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   return (
     <button
       type="button"
-      {...look}
-      aria-label={words}
+      {...appearance}
+      aria-label={description}
       aria-expanded={pressing.isOpen(bar)}
       onClick={() => pressing.press(bar)}
     >

@@ -32,10 +32,10 @@ export function ContactMethodForm({ method, kind, change, close }: Props) {
     change(Object.keys(options).length === 0 ? plain : { ...plain, options });
   };
   return (
-    <div class="silence handler way-form">
+    <div class="silence handler contact-method-form">
       <Options kind={kind} typed={typed} onType={type} />
       {errorText !== "" && (
-        <p class="covers refused" role="alert">
+        <p class="covers failure" role="alert">
           {escapeHidden(errorText)}
         </p>
       )}

@@ -45,7 +45,7 @@ export function ContactMethods(props: Props) {
   };
   return (
     <>
-      <ul class="lines way-list">
+      <ul class="lines contact-methods">
         {inOrder(ways).map(([at, method]) => (
           <ContactMethodRow
             key={at}
@@ -122,7 +122,7 @@ function ContactMethodRow(props: LineProps) {
           )}
         </small>
       </span>
-      <span class={`state-word ${tested?.icon ?? ""}`} role="status">
+      <span class={`status-label ${tested?.icon ?? ""}`} role="status">
         {tested !== undefined && (
           <>
             <StatusIcon name={tested.icon} />

@@ -30,8 +30,8 @@ export function definitionOf({ id, name, zone, ways, away }: Draft): Person {
 /** Removes empty options. */
 function withoutEmpty(method: ContactMethod): ContactMethod {
   const { options, ...plain } = method;
-  const said = Object.entries(options ?? {}).filter(([, value]) => value !== "");
-  return said.length === 0 ? plain : { ...plain, options: Object.fromEntries(said) };
+  const given = Object.entries(options ?? {}).filter(([, value]) => value !== "");
+  return given.length === 0 ? plain : { ...plain, options: Object.fromEntries(given) };
 }
 
 /** Derives an ID that is also valid as a file name. */

@@ -31,11 +31,11 @@ export function NotificationTimeline({ ways, tests, nextMs }: Props) {
   const steps: readonly Step[] = [...seen]
     .map(([at, all]): Step => {
       const icons = all.map((method) => tests.get(method)?.icon ?? "waiting");
-      const icon = icons.find((one) => one !== "told") ?? "told";
+      const icon = icons.find((one) => one !== "success") ?? "success";
       return {
         at,
         word: all.map(methodTitle).join(", "),
-        icon: icons.includes("refused") ? "refused" : icon,
+        icon: icons.includes("failure") ? "failure" : icon,
       };
     })
     .concat(
@@ -44,14 +44,14 @@ export function NotificationTimeline({ ways, tests, nextMs }: Props) {
     .toSorted((a, b) => a.at - b.at);
   if (steps.length === 0) return null;
   return (
-    <ol class="ladder" aria-label="Notification order">
+    <ol class="notification-timeline" aria-label="Notification order">
       {steps.map(({ at, word, icon }, i) => {
         const minutes = ((steps[i + 1]?.at ?? at) - at) / 60_000;
         return (
           <li key={`${at} ${word}`} style={{ flexGrow: Math.max(LEAST, minutes) }}>
             <time>{at === 0 ? "immediately" : formatDuration(at)}</time>
             <StatusIcon name={icon} />
-            <span class={icon === "refused" ? "refused" : icon === "moved" ? "faint" : ""}>
+            <span class={icon === "failure" ? "failure" : icon === "moved" ? "faint" : ""}>
               {escapeHidden(word)}
             </span>
           </li>

@@ -158,12 +158,12 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
       </div>
       <ErrorMessage text={errorText} />
       <FieldError validationError={validationError} of={["", "id"]} />
-      {saving.theirs !== undefined && (
+      {saving.conflicting !== undefined && (
         <EditConflict
-          theirs={saving.theirs}
+          conflicting={saving.conflicting}
           isNew={base === undefined}
           take={() => {
-            if (saving.theirs !== undefined) begin(saving.theirs);
+            if (saving.conflicting !== undefined) begin(saving.conflicting);
             saving.dismissConflict();
           }}
           keep={() => saving.save(definition, base, true)}
@@ -172,7 +172,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
       <Problems problems={problems} zone={browserZone()} />
       <NotificationTimeline ways={draft.ways} tests={tests.of} nextMs={useNextMs(data, id)} />
       <fieldset class="whole narrow" disabled={!canEdit}>
-        <p class="person-words">
+        <p class="person-summary">
           <label>
             Name{" "}
             <input

@@ -22,7 +22,7 @@ export function UpcomingShifts({ turns, people, now, canEdit }: Props) {
     <div class="narrow">
       <h2 class="part">Upcoming shifts</h2>
       {turns.length === 0 && <p class="aside lonely">No shifts in these four weeks.</p>}
-      <ul class="lines own-turns">
+      <ul class="lines upcoming-shifts">
         {turns.slice(0, SHOWN_MAX).map((shift) => (
           <li key={`${shift.in} ${shift.from}`}>
             <Name>{shift.in}</Name>

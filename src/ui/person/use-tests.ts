@@ -6,7 +6,7 @@ import { type ApiError, call } from "../api/api.ts";
 import { formatDuration } from "../components/format.ts";
 
 export interface TestResult {
-  readonly icon: "told" | "refused" | "waiting";
+  readonly icon: "success" | "failure" | "waiting";
   readonly text: string;
 }
 
@@ -24,10 +24,10 @@ export function useTests(person: string) {
       const { success, message } = await call("POST /alerts/tests", {
         body: { topic: TOPIC, handler: at === 0 ? person : `${person}:${at + 1}` },
       });
-      if (success) setResult("told", `Sent in ${formatDuration(performance.now() - begun)}`);
-      else setResult("refused", `Failed: ${message}`);
+      if (success) setResult("success", `Sent in ${formatDuration(performance.now() - begun)}`);
+      else setResult("failure", `Failed: ${message}`);
     } catch (error) {
-      setResult("refused", `Could not send the test: ${(error as ApiError).message}`);
+      setResult("failure", `Could not send the test: ${(error as ApiError).message}`);
     }
   };
   return { of, send };

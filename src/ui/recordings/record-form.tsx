@@ -130,7 +130,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
         <p class="covers">The recording stops at the first point after this duration.</p>
       )}
       {errorText !== "" && (
-        <p class="covers refused" role="alert">
+        <p class="covers failure" role="alert">
           Could not start the recording: {escapeHidden(errorText)}
         </p>
       )}

@@ -33,8 +33,8 @@ export async function load(signal?: AbortSignal): Promise<Loaded> {
 
 export const STATUS_ICONS: Readonly<Record<Job["status"], StatusIconName>> = {
   running: "waiting",
-  finished: "told",
-  failed: "refused",
+  finished: "success",
+  failed: "failure",
 };
 
 /** Returns "took 1 min" or "for 20 s", or an empty string if the start time is unknown. */

@@ -123,7 +123,7 @@ export function RecordingsPage() {
 
 function State({ status }: Pick<Recording, "status">) {
   return (
-    <span class={`state-word ${STATUS_ICONS[status]}`}>
+    <span class={`status-label ${STATUS_ICONS[status]}`}>
       <StatusIcon name={STATUS_ICONS[status]} />
       {status}
     </span>
@@ -156,7 +156,7 @@ function RecordingLine({ one, tasks, now, refresh, onDelete }: RecordingProps) {
         <small>
           <Name>{one.id}</Name>
         </small>
-        {one.error !== "" && <small class="refused">{escapeHidden(one.error)}</small>}
+        {one.error !== "" && <small class="failure">{escapeHidden(one.error)}</small>}
       </div>
       <span class="counts">
         {one.status === "running" ? "" : bytes(one.size)}
@@ -203,7 +203,7 @@ function ReplayLine({ one, now, onDelete }: ReplayProps) {
           {one.recording === "" ? "Query result" : "Recording "}
           <Name>{one.recording}</Name>
         </small>
-        {one.error !== "" && <small class="refused">{escapeHidden(one.error)}</small>}
+        {one.error !== "" && <small class="failure">{escapeHidden(one.error)}</small>}
       </div>
       <span class="counts">
         <small>{lengthOf(one, now)}</small>

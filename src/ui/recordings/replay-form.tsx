@@ -60,7 +60,7 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
         />{" "}
         Use the recorded timestamps
       </label>
-      <p class={errorText === "" ? "covers" : "covers refused"} role="status">
+      <p class={errorText === "" ? "covers" : "covers failure"} role="status">
         {errorText !== "" ? (
           `Could not start the replay: ${escapeHidden(errorText)}`
         ) : fitting.length === 0 ? (

@@ -45,12 +45,12 @@ export function formatHandoff({ weeks, weekday, time }: Draft): string {
 /** Builds the definition to save. An unchanged handoff rule keeps its spelling from `known`. */
 export function definitionOf(draft: Draft, known?: Rota): Rota {
   const { id, zone, people, hours, rest } = draft;
-  const said = known !== undefined && formatHandoff(draftOf(known)) === formatHandoff(draft);
+  const isUnchanged = known !== undefined && formatHandoff(draftOf(known)) === formatHandoff(draft);
   return {
     id,
     zone,
     people,
-    turn: said ? known.turn : formatHandoff(draft),
+    turn: isUnchanged ? known.turn : formatHandoff(draft),
     ...(hours === "" ? {} : { hours }),
     ...(hours === "" || rest === "" ? {} : { rest }),
   };

@@ -36,7 +36,7 @@ export function RotaPreview({ definition, turns, saved, people, calendar, canEdi
   const next = turns.find(({ from, who }) => from > now && who !== current?.who);
   const name = (who: string): string => (who === "" ? "nobody" : nameOf(people, who));
   return (
-    <section class={isOld ? "meaning stale" : "meaning"} aria-label="Schedule preview">
+    <section class={isOld ? "rota-preview stale" : "rota-preview"} aria-label="Schedule preview">
       <div class="rotas">
         <div class="day-heads" aria-hidden="true">
           <span />
@@ -85,8 +85,8 @@ function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
   return (
     <>
       {definition.hours !== undefined && definition.rest === undefined && (
-        <p class="fault" role="status">
-          <StatusIcon name="held" />
+        <p class="error-message" role="status">
+          <StatusIcon name="muted" />
           <span>
             <strong>Nobody is on call outside these hours.</strong> Choose an off-hours rota, or
             give the handler a fallback such as <code>otherwise: ops</code>.
@@ -94,10 +94,10 @@ function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
         </p>
       )}
       {first !== undefined && (
-        <p class="fault" role="status">
-          <StatusIcon name="refused" />
+        <p class="error-message" role="status">
+          <StatusIcon name="failure" />
           <span>
-            <strong class="refused">
+            <strong class="failure">
               Nobody is on call from {longTime(zone, Math.max(first.from, now))} to{" "}
               {longTime(zone, first.until)}
               {gaps.length > 1 && `, and ${pluralize(gaps.length - 1, "more gap")}`}:

@@ -41,7 +41,7 @@ export function ReferringHandlers({ rota, canEdit }: { rota: string; canEdit: bo
           )}
         </p>
       )}
-      <ul class="lines callers">
+      <ul class="lines referring-handlers">
         {own.map((one) => (
           <li key={`${one.topic} ${one.id}`}>
             <b>

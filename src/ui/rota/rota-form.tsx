@@ -21,7 +21,7 @@ export function RotaFields(props: Props) {
   const { draft, change, rotas, validationError } = props;
   const others = rotas.filter(({ id }) => id !== draft.id);
   return (
-    <div class="rota-sentence">
+    <div class="rota-fields">
       <Order {...props} />
       <ShiftFields {...props} />
       <div>

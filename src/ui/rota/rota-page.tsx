@@ -195,12 +195,12 @@ function RotaForm({ saved, known, onCreated, data: { people, rotas }, at, refres
         />
       )}
       <FieldError validationError={validationError} of={["", "id"]} />
-      {saving.theirs !== undefined && (
+      {saving.conflicting !== undefined && (
         <EditConflict
-          theirs={saving.theirs}
+          conflicting={saving.conflicting}
           isNew={base === undefined}
           take={() => {
-            if (saving.theirs !== undefined) begin(saving.theirs);
+            if (saving.conflicting !== undefined) begin(saving.conflicting);
             saving.dismissConflict();
           }}
           keep={() => saving.save(definition, base, true)}

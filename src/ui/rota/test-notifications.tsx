@@ -41,7 +41,7 @@ export function TestNotifications({ rota, personIds, people, close }: Props) {
   const failed = sent?.filter(({ error }) => error !== undefined) ?? [];
   return (
     <section
-      class="rehearsal"
+      class="test-notifications"
       aria-label="Test notifications"
       onKeyDown={({ key }) => key === "Escape" && close()}
     >
@@ -56,12 +56,12 @@ export function TestNotifications({ rota, personIds, people, close }: Props) {
         ) : failed.length === 0 ? (
           <b>All test notifications were sent.</b>
         ) : (
-          <b class="refused">{pluralize(failed.length, "test")} failed.</b>
+          <b class="failure">{pluralize(failed.length, "test")} failed.</b>
         )}
       </p>
       <ErrorMessage text={errorText} />
       {sent !== undefined && (
-        <ul class="lines rehearsed">
+        <ul class="lines test-results">
           {sent.map(({ who, way, kind, error }) => {
             const known = people.find(({ id }) => id === who)?.ways[way - 1];
             return (
@@ -72,8 +72,8 @@ export function TestNotifications({ rota, personIds, people, close }: Props) {
                 <span>
                   {way === 0 ? "No contact method" : escapeHidden(methodTitle(known ?? { kind }))}
                 </span>
-                <span class={`state-word ${error === undefined ? "told" : "refused"}`}>
-                  <StatusIcon name={error === undefined ? "told" : "refused"} />
+                <span class={`status-label ${error === undefined ? "success" : "failure"}`}>
+                  <StatusIcon name={error === undefined ? "success" : "failure"} />
                   <span>{escapeHidden(error ?? "sent")}</span>
                 </span>
               </li>

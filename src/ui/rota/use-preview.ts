@@ -29,8 +29,8 @@ export function usePreview(definition: Rota, calendar: Calendar, isWanted: boole
   const isEmpty = definition.people.length === 0 || !isWanted;
   useEffect(() => {
     if (isEmpty) return undefined;
-    const asking = new AbortController();
-    const { signal } = asking;
+    const controller = new AbortController();
+    const { signal } = controller;
     const query = { from: new Date(from).toISOString(), until: new Date(until).toISOString() };
     const ask = async (): Promise<void> => {
       try {
@@ -50,7 +50,7 @@ export function usePreview(definition: Rota, calendar: Calendar, isWanted: boole
     const timer = setTimeout(() => void ask(), DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
-      asking.abort();
+      controller.abort();
     };
   }, [text, from, until, isEmpty]);
   return known === undefined || isEmpty ? NOTHING : known;

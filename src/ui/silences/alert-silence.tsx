@@ -42,7 +42,7 @@ export function AlertSilence({ alert, chosen, covered, choose, ...rest }: Props)
             <label key={name}>
               <input type="checkbox" checked={chosen.has(name)} onChange={() => toggle(name)} />
               <span>
-                <StatusIcon name="told" />
+                <StatusIcon name="success" />
                 <Name class="cut">{`${name.replace(/^tag:/, "")}=${shown}`}</Name>
               </span>
             </label>

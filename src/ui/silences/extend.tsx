@@ -59,7 +59,7 @@ export function Extend({ silence, isSending, onSend, onDone, onCancel }: Props) 
     >
       <Lengths legend="Extend by" begin={ends} chosen={length} choose={setLength} />
       {errorText !== "" && (
-        <p class="covers refused" role="alert">
+        <p class="covers failure" role="alert">
           Could not extend the silence: {escapeHidden(errorText)}
         </p>
       )}

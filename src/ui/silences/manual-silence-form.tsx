@@ -48,7 +48,7 @@ export function ManualSilenceForm({ firing, plan, close, refresh }: Props) {
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
       </label>
-      <p id="matchers-problem" class="refused covers" hidden={errorText === ""}>
+      <p id="matchers-problem" class="failure covers" hidden={errorText === ""}>
         {errorText}
       </p>
       {plan === undefined && (

@@ -88,7 +88,7 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
           missingInput ||
           "Each silence is created a day in advance. You can expire or extend it like any other silence."
         ) : (
-          <span class="refused">
+          <span class="failure">
             Could not save the maintenance window: {escapeHidden(errorText)}
           </span>
         )}

@@ -132,7 +132,7 @@ function Covers({ errorText, isEmpty, covers }: CoversProps) {
   return (
     <p class="covers" role="status">
       {errorText !== "" ? (
-        <span class="refused">Could not create the silence: {errorText}</span>
+        <span class="failure">Could not create the silence: {errorText}</span>
       ) : isEmpty ? (
         "Add at least one matcher."
       ) : (

@@ -71,8 +71,8 @@ export function SilencesPage() {
         )}
       </div>
       {errorText !== "" && (
-        <p class="fault" role="alert">
-          <StatusIcon name="refused" />
+        <p class="error-message" role="alert">
+          <StatusIcon name="failure" />
           {errorText}
         </p>
       )}

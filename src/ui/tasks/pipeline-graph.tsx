@@ -33,7 +33,7 @@ export function PipelineGraph({ dot }: { dot: string }) {
           return (
             <path
               key={`${from.name} ${to.name}`}
-              class="rail"
+              class="pipeline-edge"
               stroke-width={thick(count)}
               d={`M${ax} ${ay}C${ax} ${bend} ${bx} ${bend} ${bx} ${by}`}
             />
@@ -47,7 +47,7 @@ export function PipelineGraph({ dot }: { dot: string }) {
             .reduce((sum, one) => sum + one.count, 0);
           const sent = edges.find(({ from }) => from === node)?.count ?? 0;
           return (
-            <g key={node.name} class={errors > 0 ? "faulty" : ""}>
+            <g key={node.name} class={errors > 0 ? "has-errors" : ""}>
               <circle cx={x(node)} cy={y(node)} r={RADIUS} />
               <text class="name" x={x(node) + 14} y={y(node) + 1}>
                 {node.name.replace(/\d+$/, "")}

@@ -8,14 +8,14 @@ import type { ClusterSummary } from "./runs.ts";
 import { clusterStateOf, type Task } from "./task.ts";
 
 export function TaskLine({ task, all }: { task: Task; all: ClusterSummary }) {
-  const { icon, word } = clusterStateOf(task, all);
+  const { icon, statusText } = clusterStateOf(task, all);
   const sources = (task.dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ");
   const errorText = task.error || all.failed[0]?.error || "";
   return (
     <li>
-      <span class={`state-word ${icon}`}>
+      <span class={`status-label ${icon}`}>
         <StatusIcon name={icon} />
-        {word}
+        {statusText}
       </span>
       <div>
         <a class="plain" href={linkTo("task", { id: task.id })}>
@@ -26,14 +26,14 @@ export function TaskLine({ task, all }: { task: Task; all: ClusterSummary }) {
             {task.type} task on <Name>{sources}</Name>
           </small>
         ) : (
-          <small class="refused">{escapeHidden(errorText)}</small>
+          <small class="failure">{escapeHidden(errorText)}</small>
         )}
         <Where all={all} />
       </div>
       <span class="counts">
         {all.on.length > 0 && pluralize(all.points, "point")}
         {all.alerts > 0 && `, ${pluralize(all.alerts, "alert")}`}
-        {all.errors > 0 && <small class="refused">{pluralize(all.errors, "error")}</small>}
+        {all.errors > 0 && <small class="failure">{pluralize(all.errors, "error")}</small>}
       </span>
     </li>
   );
@@ -45,7 +45,7 @@ export function TaskLine({ task, all }: { task: Task; all: ClusterSummary }) {
 export function Where({ all: { on, onlyOn, unresponsive } }: { all: ClusterSummary }) {
   const unknown = unresponsive.length === 0 ? "" : `no response from ${unresponsive.join(", ")}`;
   if (onlyOn !== undefined)
-    return <small class="refused">Runs only on {onlyOn}, without failover</small>;
+    return <small class="failure">Runs only on {onlyOn}, without failover</small>;
   if (on.length < 2 && unknown === "") return null;
   return (
     <small>

@@ -102,7 +102,7 @@ interface HeadProps {
 
 function Head({ task, all, refresh }: HeadProps) {
   const { errorText, runAction } = useActionRunner(refresh);
-  const { icon, word } = clusterStateOf(task, all);
+  const { icon, statusText } = clusterStateOf(task, all);
   const isEnabled = task.status === "enabled";
   const toggle = (): void => {
     const status = isEnabled ? "disabled" : "enabled";
@@ -116,9 +116,9 @@ function Head({ task, all, refresh }: HeadProps) {
         <h1>
           <Name>{task.id}</Name>
         </h1>
-        <p class={`state-word ${icon}`}>
+        <p class={`status-label ${icon}`}>
           <StatusIcon name={icon} />
-          {word}
+          {statusText}
         </p>
         <p class="aside">
           {task.type} task on{" "}
@@ -236,8 +236,8 @@ function LastErrors({ id, count }: { id: string; count: number }) {
   const { data } = usePolled(`task errors ${id}`, ask, EVERY_MS);
   return (
     <>
-      <p class="fault">
-        <StatusIcon name="refused" />
+      <p class="error-message">
+        <StatusIcon name="failure" />
         <span>
           <strong>{pluralize(count, "point")} could not be processed.</strong> Most recent errors:
         </span>

@@ -47,20 +47,20 @@ interface PageProps extends Props {
 function TaskPage(props: PageProps) {
   const { box, isNear, height } = useLazyRender<HTMLDivElement>(props.page === 0);
   const space = height > 0 ? { minHeight: `${height}px` } : {};
-  const [isThere, setThere] = useState(false);
+  const [isLoaded, setLoaded] = useState(false);
   // Keep the placeholder height until the tasks have reloaded, so that the list does not jump.
   return (
-    <div ref={box} style={isNear && isThere ? {} : space}>
-      {isNear && <Rows {...props} onThere={setThere} />}
+    <div ref={box} style={isNear && isLoaded ? {} : space}>
+      {isNear && <Rows {...props} onLoaded={setLoaded} />}
     </div>
   );
 }
 
 interface RowsProps extends PageProps {
-  readonly onThere: (isThere: boolean) => void;
+  readonly onLoaded: (isLoaded: boolean) => void;
 }
 
-function Rows({ query, page, children, nothing, onFull, onThere }: RowsProps) {
+function Rows({ query, page, children, nothing, onFull, onLoaded }: RowsProps) {
   const paged = { ...query, limit: PAGE_TASKS, offset: page * PAGE_TASKS };
   const polled = usePolled(
     `tasks ${JSON.stringify(paged)}`,
@@ -79,11 +79,11 @@ function Rows({ query, page, children, nothing, onFull, onThere }: RowsProps) {
   useEffect(() => {
     if (isFull) onFull();
   }, [isFull, onFull]);
-  const isThere = tasks !== undefined;
+  const isLoaded = tasks !== undefined;
   useEffect(() => {
-    onThere(isThere);
-    return () => onThere(false);
-  }, [isThere, onThere]);
+    onLoaded(isLoaded);
+    return () => onLoaded(false);
+  }, [isLoaded, onLoaded]);
   if (tasks?.length === 0) return <>{nothing}</>;
   return (
     <>

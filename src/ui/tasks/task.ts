@@ -26,15 +26,15 @@ export async function listTasks(query: RequestQuery<"GET /tasks">, signal?: Abor
 
 export interface State {
   readonly icon: StatusIconName;
-  readonly word: string;
+  readonly statusText: string;
 }
 
-const NOT_RUNNING: State = { icon: "refused", word: "not running" };
+const NOT_RUNNING: State = { icon: "failure", statusText: "not running" };
 
 export function stateOf({ status, executing, error }: Task): State {
-  if (error !== "") return { icon: "refused", word: "failed" };
-  if (status === "disabled") return { icon: "held", word: "disabled" };
-  return executing ? { icon: "told", word: "running" } : NOT_RUNNING;
+  if (error !== "") return { icon: "failure", statusText: "failed" };
+  if (status === "disabled") return { icon: "muted", statusText: "disabled" };
+  return executing ? { icon: "success", statusText: "running" } : NOT_RUNNING;
 }
 
 /** Returns the status across the cluster. A task can run on one member and fail on another. */
@@ -43,13 +43,13 @@ export function clusterStateOf(
   { on, failed, isKnown, points, unresponsive: silent }: ClusterSummary,
 ): State {
   const state = stateOf({ ...task, executing: task.executing || on.length > 0 });
-  if (state === NOT_RUNNING && !isKnown) return { icon: "waiting", word: "loading" };
+  if (state === NOT_RUNNING && !isKnown) return { icon: "waiting", statusText: "loading" };
   // A task without input would otherwise look healthy.
   const isEmpty = on.length > 0 && points === 0 && silent.length === 0;
-  if (state.icon === "told" && failed.length === 0 && isEmpty)
-    return { icon: "waiting", word: "no data yet" };
-  if (state.icon !== "told" || failed.length === 0) return state;
-  return { icon: "refused", word: `failing on ${failed.length}` };
+  if (state.icon === "success" && failed.length === 0 && isEmpty)
+    return { icon: "waiting", statusText: "no data yet" };
+  if (state.icon !== "success" || failed.length === 0) return state;
+  return { icon: "failure", statusText: `failing on ${failed.length}` };
 }
 
 export interface Counts {

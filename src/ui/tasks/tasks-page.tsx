@@ -116,15 +116,15 @@ function OtherMembersTasks({ filter }: { filter: string }) {
       <ol class="lines tasks">
         {found.map(({ id, members, run }) => (
           <li key={id}>
-            <span class={`state-word ${run.executing ? "told" : "held"}`}>
-              <StatusIcon name={run.executing ? "told" : "held"} />
+            <span class={`status-label ${run.executing ? "success" : "muted"}`}>
+              <StatusIcon name={run.executing ? "success" : "muted"} />
               {run.executing ? "running" : run.status}
             </span>
             <div>
               <b>
                 <Name>{id}</Name>
               </b>
-              <small class="refused">Runs only on {members.join(", ")}, without failover</small>
+              <small class="failure">Runs only on {members.join(", ")}, without failover</small>
               <small>
                 <code>
                   kapacitor -url http://{members[0]} show {shellWord(id)}
@@ -133,7 +133,7 @@ function OtherMembersTasks({ filter }: { filter: string }) {
             </div>
             <span class="counts">
               {pluralize(run.points, "point")}
-              {run.errors > 0 && <small class="refused">{pluralize(run.errors, "error")}</small>}
+              {run.errors > 0 && <small class="failure">{pluralize(run.errors, "error")}</small>}
             </span>
           </li>
         ))}

@@ -72,7 +72,7 @@ export function UserForm({ user, onDone, onCancel }: Props) {
       </label>
       <PermissionFields {...{ draft, setDraft }} />
       {errorText !== "" && (
-        <p class="covers refused" role="alert">
+        <p class="covers failure" role="alert">
           Could not save the user: {escapeHidden(errorText)}
         </p>
       )}

@@ -64,7 +64,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
   test("the banner names the unacknowledged critical alert, and the user's name is requested once", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/`);
-    const line = page.locator(".nobody");
+    const line = page.locator(".unacked-banner");
     await line.getByText("pager will be notified in 15 min").waitFor();
     expect(await line.textContent()).toContain("db1 is full is unacknowledged.");
     await line.getByRole("button", { name: "Acknowledge", exact: true }).click();
@@ -152,7 +152,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     await write("db3", 10);
     await page.goto(`${url}/#event?topic=disk&id=db3`);
     await page.getByRole("heading", { name: "Acknowledgement" }).waitFor();
-    expect(await page.locator(".answer").textContent()).toContain("Acknowledged by Ben after");
+    expect(await page.locator(".explanation").textContent()).toContain("Acknowledged by Ben after");
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -165,7 +165,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     const tip = await page.getByText("all health alerts go to the same receiver").boundingBox();
     const row = await page.locator(".event").last().boundingBox();
     expect(tip?.y).toBeGreaterThan(row?.y ?? Number.NaN);
-    expect(await page.locator(".fault", { hasText: "same receiver" }).count()).toBe(0);
+    expect(await page.locator(".error-message", { hasText: "same receiver" }).count()).toBe(0);
     await page.close();
   });
 

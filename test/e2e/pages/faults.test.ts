@@ -97,11 +97,11 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     for (const [fault, says] of faults) {
       proxy.fault = fault;
       await raise(fault.replace(" ", "_"), "CRITICAL");
-      await page.locator(".away", { hasText: says }).waitFor();
+      await page.locator(".disconnected", { hasText: says }).waitFor();
       await row(page, "db0").waitFor();
       proxy.fault = undefined;
       await row(page, fault.replace(" ", "_")).waitFor();
-      await page.locator(".away").waitFor({ state: "detached" });
+      await page.locator(".disconnected").waitFor({ state: "detached" });
     }
     proxy.fault = "comes late";
     await raise("late", "CRITICAL");

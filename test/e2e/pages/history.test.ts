@@ -96,7 +96,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await row.getByText("5 changes").waitFor();
     expect(await row.locator(".outcomes").textContent()).toContain("file");
     // The alert was critical three times in the last 24 hours.
-    const runs = await row.locator(".strip .critical").getAttribute("d");
+    const runs = await row.locator(".level-timeline .critical").getAttribute("d");
     expect(runs?.match(/M/g)).toHaveLength(3);
     // All rows share one request.
     expect(asked).toHaveLength(1);
@@ -149,11 +149,11 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await page.getByLabel("Author", { exact: true }).fill("ann");
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Create mark" }).click();
-    await page.locator(".moment", { hasText: "outage <b>" }).waitFor();
-    await page.locator(".happened", { hasText: "outage <b>" }).waitFor();
+    await page.locator(".history-mark", { hasText: "outage <b>" }).waitFor();
+    await page.locator(".history-events", { hasText: "outage <b>" }).waitFor();
     expect(await api("GET", "/alerts/marks")).toContain('"user": "ann"');
     await page.getByRole("button", { name: "Remove outage <b>" }).click();
-    await page.locator(".moment").waitFor({ state: "detached" });
+    await page.locator(".history-mark").waitFor({ state: "detached" });
     expect(JSON.parse(await api("GET", "/alerts/marks"))).toEqual({ marks: [] });
 
     await page.getByRole("radio", { name: "day" }).check();
@@ -163,7 +163,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "1 alert in 1 day" }).waitFor();
     await until("other alerts are gone", async () => {
-      const rows = await page.locator(".happened .plain").allTextContents();
+      const rows = await page.locator(".history-events .plain").allTextContents();
       return rows.length === 1 && rows[0] === "db2 is full";
     });
     await page.getByRole("radio", { name: "custom" }).check();

@@ -109,7 +109,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
       expect(await page.locator(".day-heads .week").count()).toBe(4);
       await page.getByText(/^You are on call for network until/).waitFor();
       // Only the current user's shifts are highlighted.
-      const mine = await page.locator(".turn.mine:not([aria-hidden])").allTextContents();
+      const mine = await page.locator(".shift.mine:not([aria-hidden])").allTextContents();
       expect(new Set(mine)).toEqual(new Set(["Anna"]));
       expect(await accessibilityViolations(page)).toEqual([]);
       expect(await isWide(page)).toBe(true);
@@ -203,7 +203,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     const changing: string[] = [];
     page.on("request", (request) => request.method() !== "GET" && changing.push(request.url()));
     await page.goto(`${url}/#rota?id=storage`);
-    await page.locator(".meaning .turn").first().waitFor();
+    await page.locator(".rota-preview .shift").first().waitFor();
     await page.goto(`${url}/#person?id=anna`);
     await page.getByRole("heading", { name: "Anna", exact: true }).waitFor();
     expect(await page.locator("main").getByRole("button").count()).toBe(0);

@@ -47,7 +47,7 @@ interface Opened {
 /** These read-only pages all behave the same, so only `--full` tests them. */
 const ALIKE: readonly Opened[] = [
   { at: "alerts", shows: ".event" },
-  { at: "event?topic=disk&id=db1", shows: ".answer" },
+  { at: "event?topic=disk&id=db1", shows: ".explanation" },
   { at: "silences", shows: "h1" },
   { at: "tasks", shows: 'a:has-text("disk")' },
   { at: "task?id=disk", shows: ".flow" },
@@ -65,7 +65,7 @@ const PAGES: readonly Opened[] = [
       await page.getByLabel("Description").fill("the server died");
     },
     act: (page) => button(page, "Create mark"),
-    done: '.moment:has-text("the server died")',
+    done: '.history-mark:has-text("the server died")',
   },
   {
     at: "editor",
@@ -136,7 +136,7 @@ describe.skipIf(missing !== undefined)(`a server outage ${missing ?? ""}`, () =>
         await act?.(page);
         const problem = page.locator("main [role=alert]", { hasText: AWAY });
         if (act !== undefined) await problem.first().waitFor();
-        await page.locator(".away").waitFor();
+        await page.locator(".disconnected").waitFor();
         if (at !== "log") expect([at, await page.locator(shows).count()]).not.toEqual([at, 0]);
         else await page.getByText("Disconnected").waitFor();
       }),
@@ -145,7 +145,7 @@ describe.skipIf(missing !== undefined)(`a server outage ${missing ?? ""}`, () =>
     await back();
     await Promise.all(
       opened.map(async ({ page, act, at, shows, done, broken }) => {
-        await page.locator(".away").waitFor({ state: "detached" });
+        await page.locator(".disconnected").waitFor({ state: "detached" });
         await act?.(page);
         await page
           .locator(done ?? shows)

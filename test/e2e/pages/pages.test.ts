@@ -68,12 +68,12 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByRole("heading", { name: "1 critical" }).waitFor();
     const row = page.locator(".event", { hasText: "db1: /var is full" });
     await row.getByText("oncall-phone").waitFor();
-    expect(await row.locator(".outcomes li.refused").textContent()).toContain("oncall-phone");
+    expect(await row.locator(".outcomes li.failure").textContent()).toContain("oncall-phone");
     expect(await accessibilityViolations(page)).toEqual([]);
 
     await row.getByRole("link", { name: "db1: /var is full" }).click();
     await page.getByRole("heading", { name: "Notification problem" }).waitFor();
-    const answer = await page.locator(".answer.second").textContent();
+    const answer = await page.locator(".explanation.second").textContent();
     expect(answer).toContain("Notification to oncall-phone failed");
     expect(answer).toContain("status 400");
     expect(answer).toContain("ops-channel was notified");

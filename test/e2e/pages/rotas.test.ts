@@ -57,7 +57,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.getByLabel("Contact method kind").selectOption("post");
     // The server's validation error appears next to the contact method.
     await save(page).click();
-    const line = page.locator(".way-list > li").first();
+    const line = page.locator(".contact-methods > li").first();
     await line.getByRole("alert").waitFor();
     expect(await line.getByRole("alert").textContent()).toContain("url");
     await page.getByLabel("url", { exact: true }).fill(`${receiver}/takes`);
@@ -83,7 +83,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.getByText(/^Sent in/).waitFor();
     await tests.last().click();
     await page.getByText(/^Failed: .*400/).waitFor();
-    expect(await page.locator(".ladder .refused").count()).toBeGreaterThan(0);
+    expect(await page.locator(".notification-timeline .failure").count()).toBeGreaterThan(0);
     expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults.filter((fault) => !fault.includes("status of 400"))).toEqual([]);
     await page.close();
@@ -97,9 +97,9 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.goto(`${url}/#rota`);
     const add = page.getByLabel("Add person");
     for (const id of ["anna", "ben", "chris"]) await add.selectOption(id);
-    await page.locator(".meaning:not(.stale) .turn").first().waitFor();
+    await page.locator(".rota-preview:not(.stale) .shift").first().waitFor();
     await page.getByRole("button", { name: "Move ben earlier" }).click();
-    await page.locator(".meaning:not(.stale) .first b", { hasText: "ben" }).waitFor();
+    await page.locator(".rota-preview:not(.stale) .first b", { hasText: "ben" }).waitFor();
     await page.getByRole("textbox", { name: "ID" }).fill("night");
     expect(await page.locator(".command code").textContent()).toContain(
       "people: [ben, anna, chris]\nturn: weekly, monday 09:00",
@@ -119,7 +119,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.getByLabel("custom").check();
     await page.getByRole("textbox", { name: "Custom hours" }).fill("at night");
     await page
-      .locator(".rota-sentence")
+      .locator(".rota-fields")
       .getByText(/"at" is not a weekday/)
       .waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
@@ -134,8 +134,8 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.getByText("a test notification to 3 people").waitFor();
     await page.getByRole("button", { name: "Send now" }).click();
     await page.getByText("1 test failed.").waitFor();
-    expect(await page.locator(".rehearsed li").count()).toBe(4);
-    expect(await page.locator(".rehearsed .refused").first().textContent()).toContain("400");
+    expect(await page.locator(".test-results li").count()).toBe(4);
+    expect(await page.locator(".test-results .failure").first().textContent()).toContain("400");
     await page.getByRole("button", { name: "Create link" }).click();
     const address = page.locator(".command code", { hasText: ".ics" });
     await address.waitFor();
@@ -166,7 +166,9 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await api("PUT", "/rotas/web", { zone: "UTC", people, turn: "weekly, friday 10:00" });
     await save(page).click();
     await page.getByText("Someone else saved changes while you were editing.").waitFor();
-    expect(await page.locator(".theirs pre").textContent()).toContain("turn: weekly, friday 10:00");
+    expect(await page.locator(".edit-conflict pre").textContent()).toContain(
+      "turn: weekly, friday 10:00",
+    );
     expect(await accessibilityViolations(page)).toEqual([]);
     expect(await api("GET", "/rotas/web")).toMatchObject({ people });
     await page.getByRole("button", { name: "Overwrite" }).click();
@@ -182,12 +184,12 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await api("PUT", "/rotas/long", { ...rota, turn: "every 6 weeks, thursday 09:00" });
     const { page } = await openPage(browser, url, { timezoneId: "UTC" });
     await page.goto(`${url}/#person?id=eve`);
-    expect(await page.locator(".own-turns .when").last().textContent()).toMatch(
+    expect(await page.locator(".upcoming-shifts .when").last().textContent()).toMatch(
       /until Thu .*, 09:00$/,
     );
     // The only person of a rota is on call indefinitely.
     await page.goto(`${url}/#person?id=dana`);
-    await page.locator(".own-turns").getByText("now, until further notice").waitFor();
+    await page.locator(".upcoming-shifts").getByText("now, until further notice").waitFor();
     await page.close();
   });
 

@@ -30,7 +30,7 @@ export function BulkActions({ selection, ackActions, health, now, onDone }: Prop
   const isOne = alerts.length === 1;
   return (
     <section
-      class="with-marked go"
+      class="bulk-actions go"
       aria-label="Selected alerts"
       onKeyDown={({ key }) => key === "Escape" && !isSilencing && clear()}
     >

@@ -61,7 +61,7 @@ export function BacktestChart({ report, alert, outcome, handles, marks, onMove }
             {/* Labels of marks are drawn above the curves. */}
             {!geometry.isSmall &&
               marks.map(({ id, at, text }) => (
-                <text key={id} class="moment-name" x={geometry.x(at) + 5} y={12}>
+                <text key={id} class="history-mark-name" x={geometry.x(at) + 5} y={12}>
                   {escapeHidden(text)}
                 </text>
               ))}
@@ -102,7 +102,7 @@ function Background({ geometry, marks }: { geometry: Geometry; marks: readonly M
         />
       ))}
       {marks.map(({ id, at }) => (
-        <g key={id} class="moment">
+        <g key={id} class="history-mark">
           <line x1={x(at)} x2={x(at)} y1={0} y2={bottom} />
         </g>
       ))}

@@ -35,7 +35,7 @@ export function BacktestPanel(props: Props) {
   const hasInput = report !== undefined && report.start !== "";
   const isShown = hasInput && alert !== undefined && outcome !== undefined;
   return (
-    <section class="try" aria-label="Backtest">
+    <section class="backtest" aria-label="Backtest">
       <div>
         {isShown && (
           <Result
@@ -94,7 +94,7 @@ export function BacktestPanel(props: Props) {
 function NoInput({ report: { measurements } }: { report: BacktestReport }) {
   return (
     <div class="no-data">
-      <p class="fault" role="status">
+      <p class="error-message" role="status">
         <strong>No data reached the alert node.</strong>
       </p>
       {measurements.length > 0 && (
@@ -114,7 +114,7 @@ function Errors({ report: { errors } }: { report: BacktestReport }) {
   return (
     <ul class="last-errors" aria-label="Errors">
       {texts.slice(0, ERRORS_SHOWN).map((text) => (
-        <li key={text} class="refused">
+        <li key={text} class="failure">
           {escapeHidden(text)}
         </li>
       ))}

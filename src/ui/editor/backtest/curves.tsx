@@ -86,7 +86,7 @@ export function Curves({ series, spans, geometry }: Props) {
   return (
     <>
       <div ref={box} class="curves" style={{ height: `${geometry.height}px` }} />
-      <canvas ref={overlay} class="told-curves" />
+      <canvas ref={overlay} class="alert-curves" />
       {pointed !== "" && <p class="pointed">{escapeHidden(pointed)}</p>}
     </>
   );
@@ -193,9 +193,9 @@ function useDarkMode(): boolean {
   const [isDark, setDark] = useState(() => matchMedia(DARK).matches);
   useEffect(() => {
     const media = matchMedia(DARK);
-    const look = (): void => setDark(media.matches);
-    media.addEventListener("change", look);
-    return () => media.removeEventListener("change", look);
+    const update = (): void => setDark(media.matches);
+    media.addEventListener("change", update);
+    return () => media.removeEventListener("change", update);
   }, []);
   return isDark;
 }

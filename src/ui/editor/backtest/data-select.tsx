@@ -43,7 +43,7 @@ interface Props {
 export function BacktestDataSelect({ type, onChoose }: Props) {
   const [recordings, setRecordings] = useState<readonly ListedRecording[]>([]);
   const route = useRoute();
-  const asked = route.query.get("past") ?? "";
+  const requested = route.query.get("past") ?? "";
   const [chosen, setChosen] = useState("24");
   const choose = (value: string, all = recordings): void => {
     setChosen(value);
@@ -57,10 +57,10 @@ export function BacktestDataSelect({ type, onChoose }: Props) {
           (one) => one.type === type && one.status === "finished",
         );
         setRecordings(all);
-        const isThere = all.some(({ id }) => `r ${id}` === asked) || isHours(asked);
-        choose(isThere ? asked : all[0] === undefined ? "24" : `r ${all[0].id}`, all);
+        const exists = all.some(({ id }) => `r ${id}` === requested) || isHours(requested);
+        choose(exists ? requested : all[0] === undefined ? "24" : `r ${all[0].id}`, all);
       },
-      () => choose(isHours(asked) ? asked : "24", []),
+      () => choose(isHours(requested) ? requested : "24", []),
     );
   }, [type]);
   return (
@@ -99,7 +99,7 @@ export function BacktestDataSelect({ type, onChoose }: Props) {
 export function BacktestError({ error, id }: { error: ApiError; id: string }) {
   return (
     <div class="no-data">
-      <p class="fault" role="status">
+      <p class="error-message" role="status">
         <span>
           <strong>Backtest failed:</strong> {escapeHidden(error.message)}
         </span>

@@ -15,7 +15,7 @@ export function ExactProgress({ backtest }: { backtest: BacktestState & Backtest
     );
   }
   return (
-    <p class="faint exactly">
+    <p class="faint exact-progress">
       This is an estimate. Short alerts that are close together may be counted as one. Running the
       exact count:
       <progress

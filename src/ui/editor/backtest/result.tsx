@@ -91,15 +91,15 @@ function MarkDetection({ mark, after }: { mark: Mark; after: number | undefined 
   );
   if (after === undefined) {
     return (
-      <p class="told-of refused">
-        <StatusIcon name="refused" />
+      <p class="backtest-summary failure">
+        <StatusIcon name="failure" />
         <span>Missed {name}</span>
       </p>
     );
   }
   return (
-    <p class="told-of">
-      <StatusIcon name="told" />
+    <p class="backtest-summary">
+      <StatusIcon name="success" />
       <span>
         Detected {name},{" "}
         {after < 0 ? `${formatDuration(-after)} earlier` : `${formatDuration(after)} later`}

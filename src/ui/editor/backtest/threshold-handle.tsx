@@ -42,7 +42,7 @@ export function ThresholdHandle({ label, value, pages, geometry, onMove }: Props
   return (
     <g
       ref={svg}
-      class="grip"
+      class="threshold-handle"
       tabindex={0}
       role="slider"
       aria-label={label}

@@ -48,7 +48,7 @@ interface Props {
   readonly text: string;
   readonly isFixed: boolean;
   readonly words: ScriptWords | undefined;
-  readonly faults: readonly Diagnostic[];
+  readonly diagnostics: readonly Diagnostic[];
   readonly onChange: (written: Written) => void;
   readonly onReady: (text: ScriptText) => void;
 }
@@ -108,7 +108,7 @@ export function ScriptEditor(props: Props) {
             { key: "Tab", run: takeOffer },
             {
               key: "Mod-.",
-              run: (target) => latest.current.faults.some((one) => applyFix(target, one)),
+              run: (target) => latest.current.diagnostics.some((one) => applyFix(target, one)),
             },
             ...completionKeymap,
             ...historyKeymap,
@@ -137,8 +137,8 @@ export function ScriptEditor(props: Props) {
   }, []);
 
   useEffect(() => {
-    if (view.current !== null) showDiagnostics(view.current, props.faults);
-  }, [props.faults]);
+    if (view.current !== null) showDiagnostics(view.current, props.diagnostics);
+  }, [props.diagnostics]);
 
   return <div class="code" ref={host} />;
 }

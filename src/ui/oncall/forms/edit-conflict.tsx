@@ -4,23 +4,23 @@ import { escapeHidden } from "../../components/name.tsx";
 import { yamlText } from "./yaml-text.ts";
 
 interface Props {
-  readonly theirs: object;
+  readonly conflicting: object;
   /** The user was creating a new definition, but the ID is taken. */
   readonly isNew: boolean;
   readonly take: () => void;
   readonly keep: () => void;
 }
 
-export function EditConflict({ theirs, isNew, take, keep }: Props) {
+export function EditConflict({ conflicting, isNew, take, keep }: Props) {
   return (
-    <section class="theirs" role="alert">
+    <section class="edit-conflict" role="alert">
       <p>
         <strong>
           {isNew ? "This ID already exists." : "Someone else saved changes while you were editing."}
         </strong>{" "}
         Saved version:
       </p>
-      <pre>{escapeHidden(yamlText(theirs))}</pre>
+      <pre>{escapeHidden(yamlText(conflicting))}</pre>
       <p class="go">
         <button type="button" class="act" onClick={take}>
           Discard my changes

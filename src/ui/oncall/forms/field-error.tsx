@@ -31,9 +31,9 @@ export function FieldError({ validationError, of, at }: Props) {
   )
     return null;
   return (
-    <p class="fault field-fault" role="alert">
-      <StatusIcon name="refused" />
-      <span class="refused">{escapeHidden(validationError.text)}</span>
+    <p class="error-message field-error" role="alert">
+      <StatusIcon name="failure" />
+      <span class="failure">{escapeHidden(validationError.text)}</span>
     </p>
   );
 }

@@ -25,7 +25,7 @@ export interface Saving<T> {
   readonly isBusy: boolean;
   readonly validationError: ValidationError | undefined;
   /** The conflicting version that someone else saved. */
-  readonly theirs: T | undefined;
+  readonly conflicting: T | undefined;
   /**
    * `base` is the version that the edit started from, if any. `overwrites` skips the conflict
    * check.
@@ -41,7 +41,7 @@ export function useSaving<T extends Person | Rota>(
 ): Saving<T> {
   const [isBusy, setBusy] = useState(false);
   const [validationError, setValidationError] = useState<ValidationError>();
-  const [theirs, setTheirs] = useState<T>();
+  const [conflicting, setConflicting] = useState<T>();
   const save: Saving<T>["save"] = async (wanted, base, overwrites = false) => {
     setBusy(true);
     setValidationError(undefined);
@@ -50,12 +50,18 @@ export function useSaving<T extends Person | Rota>(
         ? undefined
         : (await store.list()).find(({ id }) => id === wanted.id);
       const isChanged = known !== undefined && JSON.stringify(known) !== JSON.stringify(base);
-      setTheirs(isChanged ? known : undefined);
+      setConflicting(isChanged ? known : undefined);
       if (!isChanged) onSaved(await store.save(wanted));
     } catch (error) {
       setValidationError(parseValidationError((error as ApiError).message));
     }
     setBusy(false);
   };
-  return { isBusy, validationError, theirs, save, dismissConflict: () => setTheirs(undefined) };
+  return {
+    isBusy,
+    validationError,
+    conflicting,
+    save,
+    dismissConflict: () => setConflicting(undefined),
+  };
 }

@@ -6,11 +6,11 @@
  * The function is serialized into the page, so it must not reference anything outside itself.
  */
 
-export function answerPage(): void {
-  const [RETRY_S, PATIENCE_MS, ANSWER_MS] = [3, 1_500, 10_000];
+export function ackScript(): void {
+  const [RETRY_S, WAITING_DELAY_MS, TIMEOUT_MS] = [3, 1_500, 10_000];
   let isSending = false;
 
-  const inOwnTime = (): void => {
+  const localizeTimes = (): void => {
     const today = new Date().toDateString();
     for (const time of document.querySelectorAll("time")) {
       const at = new Date(time.dateTime);
@@ -29,15 +29,15 @@ export function answerPage(): void {
     if (main === null) return false;
     document.querySelector("main")?.replaceWith(main);
     document.title = page.title;
-    inOwnTime();
+    localizeTimes();
     return true;
   };
 
-  const ask = async (body?: URLSearchParams): Promise<boolean> => {
-    const how = body === undefined ? {} : { method: "POST", body };
+  const request = async (body?: URLSearchParams): Promise<boolean> => {
+    const init = body === undefined ? {} : { method: "POST", body };
     try {
-      const answer = await fetch("", { ...how, signal: AbortSignal.timeout(ANSWER_MS) });
-      return answer.status < 500 && show(await answer.text());
+      const response = await fetch("", { ...init, signal: AbortSignal.timeout(TIMEOUT_MS) });
+      return response.status < 500 && show(await response.text());
     } catch {
       return false;
     }
@@ -48,7 +48,7 @@ export function answerPage(): void {
     const footer = document.querySelector("footer");
     if (waiting === null || footer?.querySelector("[data-again]") !== null) return;
     footer.replaceChildren(waiting.content.cloneNode(true));
-    inOwnTime();
+    localizeTimes();
   };
 
   /** Resolves after the retry delay, or when the user presses the retry button. */
@@ -72,12 +72,12 @@ export function answerPage(): void {
 
   const send = async (body: URLSearchParams): Promise<void> => {
     isSending = true;
-    const patience = setTimeout(showWaiting, PATIENCE_MS);
-    while (!(await ask(body))) {
+    const waitingTimer = setTimeout(showWaiting, WAITING_DELAY_MS);
+    while (!(await request(body))) {
       showWaiting();
       await pause();
     }
-    clearTimeout(patience);
+    clearTimeout(waitingTimer);
     isSending = false;
     document.querySelector<HTMLElement>("[data-answer]")?.focus();
   };
@@ -85,9 +85,9 @@ export function answerPage(): void {
   document.addEventListener("submit", (event) => {
     event.preventDefault();
     if (isSending || !(event.target instanceof HTMLFormElement)) return;
-    const said = new FormData(event.target, event.submitter);
-    const words = [...said].map(([name, value]): [string, string] => [name, String(value)]);
-    void send(new URLSearchParams(words));
+    const form = new FormData(event.target, event.submitter);
+    const fields = [...form].map(([name, value]): [string, string] => [name, String(value)]);
+    void send(new URLSearchParams(fields));
   });
   document.addEventListener("click", ({ target }) => {
     const names = document.querySelector<HTMLElement>("#hand");
@@ -100,7 +100,7 @@ export function answerPage(): void {
   // The page is stale after the phone was locked, so reload it.
   document.addEventListener("visibilitychange", () => {
     const isTyping = document.activeElement instanceof HTMLInputElement;
-    if (!document.hidden && !isSending && !isTyping) void ask();
+    if (!document.hidden && !isSending && !isTyping) void request();
   });
-  inOwnTime();
+  localizeTimes();
 }
