@@ -45,15 +45,9 @@ const processShell: DaemonShell = {
   // A getter, because checking stdin is slow and only `init` needs it.
   get ask() {
     if (!process.stdin.isTTY || !process.stdout.isTTY) return undefined;
-    return promptOnTerminal;
+    return async (...args: Parameters<Prompt>) =>
+      (await import("./init/prompt.ts")).promptOnTerminal(...args);
   },
-};
-
-const promptOnTerminal: Prompt = async (question, placeholder) => {
-  const { consola } = await import("consola");
-  const reply = await consola.prompt(question, { type: "text", placeholder, cancel: "null" });
-  // An empty reply is `undefined`, and Ctrl-C is `null`.
-  return reply === null ? undefined : (reply ?? "");
 };
 
 /** Writes synchronously, and ignores a closed pipe. */

@@ -11,8 +11,8 @@ import { report } from "../output/output.ts";
 import { USER_FLAG, userName } from "../user-name.ts";
 
 export const RESOLVE_ARGS = {
-  topic: positional("[TOPIC_ID]", "topics"),
-  event: positional("[EVENT_ID]"),
+  topic: positional("TOPIC_ID", "topics"),
+  event: positional("EVENT_ID"),
   task: string(
     "TASK_ID",
     "Resolve all orphaned alerts of this task, instead of giving a topic and an event.",

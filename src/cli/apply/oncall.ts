@@ -17,7 +17,7 @@ export function oncallOf(kind: "person" | "rota", given: JsonRecord): Definition
     ...nonDefault,
     id,
     ...("hours" in nonDefault ? { hours: storedHours(nonDefault["hours"]) } : {}),
-    ...(Array.isArray(nonDefault["ways"]) ? { methods: contactMethodsOf(nonDefault["ways"]) } : {}),
+    ...(Array.isArray(nonDefault["ways"]) ? { ways: contactMethodsOf(nonDefault["ways"]) } : {}),
   };
   const order = (key: string): number =>
     KEY_ORDER.indexOf(key) + (KEY_ORDER.includes(key) ? 0 : KEY_ORDER.length + 1);
