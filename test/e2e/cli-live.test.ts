@@ -1,7 +1,8 @@
 /** The compiled command line where it goes on for a while: logs until Ctrl-C, and progress on a terminal. */
 
 import { afterEach, expect, test } from "bun:test";
-import { writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BINARY, Member, mustRun, until, write } from "../../scripts/lab/lab.ts";
 import { cleanUp, openDirectory, undo } from "./influxdb/influx-lab.ts";
@@ -95,4 +96,30 @@ test("show says why a task gets nothing", async () => {
   expect(shown()).toContain('\nNo data: points of "cpu" come to "telegraf"."month", and');
   await write(member.url, "cpu v=1 1000\n");
   expect(shown()).not.toContain("No data");
+});
+
+test("init on a terminal uses pasted answers", async () => {
+  const home = mkdtempSync(join(tmpdir(), "kapacitor-init-"));
+  undo.push(() => rmSync(home, { recursive: true }));
+  const path = join(home, "k.conf");
+  let screen = "";
+  const args = ["kapacitord", "init", "-no-start", "-no-test", "-config", path];
+  const child = Bun.spawn([BINARY, ...args], {
+    terminal: {
+      data: (_terminal, bytes) => {
+        screen += Buffer.from(bytes).toString();
+      },
+    },
+  });
+  undo.push(() => child.kill("SIGKILL"));
+  for (const [question, reply] of [
+    ["set up later", "https://ntfy.sh/pasted"],
+    ["InfluxDB 1.x", ""],
+    ["other hosts", "yes"],
+  ]) {
+    await until(question, () => screen.includes(question));
+    child.terminal.write(`${reply}\r`);
+  }
+  expect(await child.exited).toBe(0);
+  expect(readFileSync(path, "utf8")).toMatch(/bind-address = ":9092".*topic = "pasted"/s);
 });
