@@ -2,6 +2,8 @@
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { FOLDERS } from "#definitions/definition.ts";
+import { type Change, formatPlan, planJson, summaryOf, verbOf } from "#definitions/plan.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { warnOfOrphansOfTasks } from "../alerts/orphans.ts";
 import type { CommandContext } from "../command.ts";
@@ -11,8 +13,7 @@ import { printError } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 import { type CompareOptions, compare } from "./compare.ts";
 import { checkChanges, executePlan } from "./execute-plan.ts";
-import { FOLDERS, RULES_FOLDER } from "./from-files.ts";
-import { type Change, formatPlan, planJson, summaryOf, verbOf } from "./plan.ts";
+import { RULES_FOLDER } from "./from-files.ts";
 
 export interface ApplyOptions extends CompareOptions {
   readonly skipConfirmation: boolean;

@@ -1,13 +1,14 @@
 /** Compares a directory of definitions with a server, for `diff` and `apply`. */
 
+import { type Definition, isRuleTask } from "#definitions/definition.ts";
+import type { DesiredDefinition } from "#definitions/desired.ts";
+import { type Change, makePlan, type PlanOptions } from "#definitions/plan.ts";
 import type { CommandContext } from "../command.ts";
 import { escapeCell } from "../output/escape-controls.ts";
 import { printMessage, printWarning } from "../output/messages.ts";
 import { userName } from "../user-name.ts";
-import { type Definition, isRuleTask } from "./definition.ts";
-import { type DesiredDefinition, readDirectory } from "./from-files.ts";
+import { readDirectory } from "./from-files.ts";
 import { readServer } from "./from-server.ts";
-import { type Change, makePlan, type PlanOptions } from "./plan.ts";
 import { unreadFiles } from "./unread-files.ts";
 
 export interface CompareOptions extends PlanOptions {

@@ -6,13 +6,13 @@
  */
 
 import type { DefinitionSet } from "#api/scripts.ts";
+import { areEqual, type Definition } from "#definitions/definition.ts";
+import type { JsonRecord } from "#definitions/json.ts";
+import type { Change } from "#definitions/plan.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { ApiClient } from "../api-client/api.ts";
-import { areEqual, type Definition } from "./definition.ts";
 import { paramsOf, ROUTES, readOne } from "./from-server.ts";
-import type { JsonRecord } from "./json.ts";
-import type { Change } from "./plan.ts";
 
 /** The size of one validation request. The server accepts 16 MiB. */
 const CHECK_BATCH_CHARS = 4_000_000;

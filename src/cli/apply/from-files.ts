@@ -9,6 +9,21 @@
 import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, parse } from "node:path";
 import type { ReadRules } from "#daemon/offline/rule-files.ts";
+import {
+  type Definition,
+  FOLDERS,
+  handlerOf,
+  type Kind,
+  sortedDeep,
+  taskOf,
+  templateOf,
+} from "#definitions/definition.ts";
+import type { DesiredDefinition } from "#definitions/desired.ts";
+import type { JsonRecord } from "#definitions/json.ts";
+import { record, text } from "#definitions/json.ts";
+import { oncallOf } from "#definitions/oncall.ts";
+import { authorOf, planDefinition } from "#definitions/silence-plans.ts";
+import { silenceOf, withDefaults } from "#definitions/silences.ts";
 import { errorMessage } from "#lib/errors.ts";
 import {
   type DefinitionFile,
@@ -21,44 +36,10 @@ import { idOfFile, taskState } from "#lib/formats/definition-names.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { parseVars, varsToJson } from "#tick/vars.ts";
 import { decodeText, fileCall } from "../environment.ts";
-import {
-  type Definition,
-  handlerOf,
-  type Kind,
-  sortedDeep,
-  taskOf,
-  templateOf,
-} from "./definition.ts";
 import { dbrpsOf, scriptDbrps } from "./from-server.ts";
-import type { JsonRecord } from "./json.ts";
-import { record, text } from "./json.ts";
-import { oncallOf } from "./oncall.ts";
-import { authorOf, planDefinition } from "./silence-plans.ts";
-import { silenceOf, withDefaults } from "./silences.ts";
-
-export const FOLDERS: Readonly<Record<Kind, string>> = {
-  template: "templates",
-  task: "tasks",
-  handler: "handlers",
-  silence: "silences",
-  plan: "silence-plans",
-  person: "people",
-  rota: "rotas",
-};
 
 /** Holds Prometheus rule files. */
 export const RULES_FOLDER = "rules";
-
-/** A definition from the files. `complete` fills in omitted settings from the server's version. */
-export interface DesiredDefinition {
-  readonly kind: Kind;
-  readonly key: string;
-  /** The relative path without extension. For a rule task, the rule file and the task ID. */
-  readonly path: string;
-  /** Generated from a rule file. */
-  readonly isRule?: boolean;
-  complete(actual: Definition | undefined): Definition;
-}
 
 export interface DirectoryContents {
   readonly desired: readonly DesiredDefinition[];

@@ -1,15 +1,21 @@
 /** Reads the definitions of a server through its API. */
 
+import {
+  type Definition,
+  handlerOf,
+  sortedDeep,
+  taskOf,
+  templateOf,
+} from "#definitions/definition.ts";
+import type { JsonRecord } from "#definitions/json.ts";
+import { record, text } from "#definitions/json.ts";
+import { oncallOf } from "#definitions/oncall.ts";
+import { planDefinition } from "#definitions/silence-plans.ts";
+import { silenceOf } from "#definitions/silences.ts";
 import { MASK } from "#lib/http/redact-url.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { parseScript } from "#tick/syntax/parser.ts";
 import type { ApiClient } from "../api-client/api.ts";
-import { type Definition, handlerOf, sortedDeep, taskOf, templateOf } from "./definition.ts";
-import type { JsonRecord } from "./json.ts";
-import { record, text } from "./json.ts";
-import { oncallOf } from "./oncall.ts";
-import { planDefinition } from "./silence-plans.ts";
-import { silenceOf } from "./silences.ts";
 
 const TASK_FIELDS = ["template-id", "script", "dbrps", "vars", "status"];
 

@@ -4,9 +4,10 @@
 
 import { readdirSync } from "node:fs";
 import { join, sep } from "node:path";
+import { FOLDERS } from "#definitions/definition.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { FOLDERS, RULES_FOLDER } from "./from-files.ts";
+import { RULES_FOLDER } from "./from-files.ts";
 
 const KNOWN_FOLDERS = [...Object.values(FOLDERS), RULES_FOLDER];
 const SCRIPTS = new Set([FOLDERS.template, FOLDERS.task]);

@@ -2,14 +2,14 @@
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { type Definition, KINDS } from "#definitions/definition.ts";
+import { filePaths, makePlan } from "#definitions/plan.ts";
+import { settingsText } from "#definitions/settings-text.ts";
 import { readDefinition } from "#lib/formats/definition-file.ts";
 import { isShortened } from "#lib/formats/definition-names.ts";
 import { fileCall } from "../environment.ts";
 import { scriptsOf } from "./compare.ts";
-import { type Definition, KINDS } from "./definition.ts";
 import { type DirectoryContents, type ReadOptions, readDirectory } from "./from-files.ts";
-import { filePaths, makePlan } from "./plan.ts";
-import { settingsText } from "./settings-text.ts";
 
 export interface FilePlan {
   /** The files to write, by relative path. */

@@ -27,7 +27,7 @@ Exit codes: 0 no differences, 2 differences, 1 errors. kapacitor help apply list
       throw new UsageError("Must provide one directory.");
     }
     const { compare } = await import("../apply/compare.ts");
-    const { planJson, formatPlan } = await import("../apply/plan.ts");
+    const { planJson, formatPlan } = await import("#definitions/plan.ts");
     const options = { prune: args.prune === true, cluster: args.cluster === true };
     const plan = await compare(directory, context, options);
     const { lines, colours } = formatPlan(plan);

@@ -45,7 +45,7 @@ To restore a deleted task:
     }
     const { definitionsOf, readServer } = await import("../apply/from-server.ts");
     const { readRules } = await import("#daemon/offline/rule-files.ts");
-    const { filePaths } = await import("../apply/plan.ts");
+    const { filePaths } = await import("#definitions/plan.ts");
     const { planFiles, writeFiles } = await import("../apply/write-files.ts");
     const { api, environment, dryRun } = context;
     const nowMs = environment.nowMs();

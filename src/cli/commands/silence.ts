@@ -1,13 +1,13 @@
 /** `silence`: mutes the notifications of matching alerts for a period. Not in upstream. */
 
 import type { Matcher } from "#api/silences.ts";
+import { formatMatcher, invalidMatcherText, parseMatcher } from "#definitions/matchers.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, mandatory, positional, string } from "../arguments/definitions.ts";
 import { readFutureTime } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
-import { formatMatcher, invalidMatcherText, parseMatcher } from "../matchers.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 import { userName } from "../user-name.ts";

@@ -3,9 +3,8 @@
 import { diffLines } from "#lib/diff-lines.ts";
 import { FileNames } from "#lib/formats/definition-names.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import type { Colour } from "../output/messages.ts";
-import { areEqual, type Definition, isRuleTask, KINDS, type Kind } from "./definition.ts";
-import { type DesiredDefinition, type DirectoryContents, FOLDERS } from "./from-files.ts";
+import { areEqual, type Definition, FOLDERS, isRuleTask, KINDS, type Kind } from "./definition.ts";
+import type { DesiredDefinition } from "./desired.ts";
 import type { JsonRecord } from "./json.ts";
 import { inDependencyOrder } from "./oncall.ts";
 
@@ -29,7 +28,15 @@ export interface PlanOptions {
 
 /** Returns the changes in execution order: dependencies first, deletions last. */
 export function makePlan(
-  { desired, kinds, hasRules }: DirectoryContents,
+  {
+    desired,
+    kinds,
+    hasRules,
+  }: {
+    readonly desired: readonly DesiredDefinition[];
+    readonly kinds: ReadonlySet<Kind>;
+    readonly hasRules?: boolean;
+  },
   actual: readonly Definition[],
   { prune }: PlanOptions,
 ): readonly Change[] {
@@ -124,6 +131,8 @@ export function verbOf({ before, after }: Change): "create" | "change" | "delete
   if (after === undefined) return "delete";
   return before === undefined ? "create" : "change";
 }
+
+type Colour = "cyan" | "green" | "red";
 
 export interface FormattedPlan {
   readonly lines: readonly string[];

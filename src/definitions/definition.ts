@@ -14,6 +14,16 @@ import { settingsText } from "./settings-text.ts";
 export const KINDS = ["silence", "plan", "template", "person", "rota", "handler", "task"] as const;
 export type Kind = (typeof KINDS)[number];
 
+export const FOLDERS: Readonly<Record<Kind, string>> = {
+  template: "templates",
+  task: "tasks",
+  handler: "handlers",
+  silence: "silences",
+  plan: "silence-plans",
+  person: "people",
+  rota: "rotas",
+};
+
 export interface Definition {
   readonly kind: Kind;
   /** Unique within its kind. */
