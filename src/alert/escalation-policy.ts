@@ -1,15 +1,16 @@
 /** Parses and validates a handler's `after` and `repeat`. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
+import type { Level } from "./level.ts";
 import { ESCALATION_TIME_MAX_MS, REPEAT_MIN_MS } from "./limits.ts";
 
 /** When a handler sends an unacknowledged alert. */
 export interface EscalationPolicy {
   /**
-   * Returns the delay from the start of the incident to the first notification, in ms, or
-   * `Infinity` for never. `beganMs` is the wall-clock start, which is equal on all members.
+   * Returns the delay from the start of the incident to the first notification, in ms. It is a
+   * method because members compare the JSON of inline handlers, which has never included it.
    */
-  afterMs(beganMs: number): number;
+  afterMs(): number;
   /** The time between notifications, in ms. `undefined` means a single notification. */
   readonly repeatMs: number | undefined;
   /** Set for the people of a rota, who are notified one after another. */
@@ -21,8 +22,43 @@ export interface OnCallPosition {
   readonly id: string;
   /** Absent for the fallback handler. */
   readonly person?: string;
-  /** True for the person's first contact method, which starts the next person's delay. */
-  readonly isFirstMethod: boolean;
+  readonly chain: EscalationChain;
+}
+
+/** Says whom an on-call handler notifies. Times are wall-clock ms. */
+export interface EscalationChain {
+  orderAt(nowMs: number): EscalationOrder;
+  /**
+   * Returns the steps for an alert that `assignee` has reassigned to `handler`. They are empty if
+   * that handler is not part of this chain.
+   */
+  reassignedTo(handler: string, assignee: string, nowMs: number): readonly EscalationStep[];
+}
+
+export interface EscalationOrder {
+  /** The person on call, the rest of the rota, and then the fallback. */
+  readonly steps: readonly EscalationStep[];
+  /** The last handoff, or 0 if there was none. */
+  readonly sinceMs: number;
+  /** When the steps can next change. */
+  readonly untilMs: number;
+}
+
+/** One person, or a fallback handler. */
+export interface EscalationStep {
+  readonly person?: string;
+  readonly methods: readonly StepMethod[];
+  /** The time to respond before the next step begins, in ms. May be `Infinity`. */
+  readonly nextMs: number;
+}
+
+export interface StepMethod {
+  /** The ID of the handler that sends through this contact method. */
+  readonly handler: string;
+  /** The delay from the start of the step, in ms. */
+  readonly afterMs: number;
+  /** If absent, the method is used for all levels. */
+  readonly levels?: readonly Level[] | undefined;
 }
 
 export type ReadEscalation =

@@ -16,6 +16,8 @@ export interface GroupPolicy {
   /** Maximum events per notification. A larger group is split into several notifications. */
   readonly max: number;
   readonly texts: DigestTexts;
+  /** When the last message left, in monotonic ms. Groups that share it also share their interval. */
+  readonly lastSent?: { at: number };
 }
 
 export type ReadGroup =

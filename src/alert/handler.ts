@@ -54,6 +54,8 @@ export interface OnCall {
   readonly nextMs: number | undefined;
   /** The ID of a fallback handler on the same topic, used when nobody is left. May be empty. */
   readonly otherwise: string;
+  /** How long an acknowledgement lasts, in ms. `undefined` means until the alert resolves. */
+  readonly ackTimeoutMs: number | undefined;
 }
 
 /** An event to send, with the alert's previous level, which is OK for a new alert. */
@@ -92,6 +94,8 @@ export interface Handler {
    * repeated. It is called before each refresh.
    */
   remindMs?(): number;
+  /** Like `HandlerKind.forwardsAcks`, for a kind where it depends on the options. */
+  readonly forwardsAcks?: boolean;
   close?(): void | Promise<void>;
 }
 
@@ -109,6 +113,8 @@ export interface HandlerServices {
     /** The public URL of the web UI. Empty or absent if it is not configured. */
     readonly publicUrl?: string;
   };
+  /** The ID of the person, if the handler is one of their contact methods. */
+  readonly person?: string | undefined;
   /** The resolved configuration section of a handler kind, or `undefined`. */
   section(name: string): unknown;
   /** Raises an event in another topic (publish, aggregate). */
@@ -197,6 +203,8 @@ export interface HandlerKind<Options = unknown> {
   readonly forwardsAcks?: true;
   /** Notifications show `AlertEvent.ackUrl` as a button, so the default message omits the link. */
   readonly hasAckButton?: true;
+  /** The kind rings a phone. As a contact method, it is grouped and rate-limited by default. */
+  readonly isPhone?: true;
   /** The kind writes a log, which must not contain acknowledgement links. */
   readonly isLog?: true;
   /** The receiver does its own grouping and needs each alert, so `group` has no effect. */

@@ -144,10 +144,27 @@ export const ACKS_MAX = 20_000;
 export const ACK_KEPT_MS = DAY_MS;
 export const ACKS_SWEEP_MS = HOUR_MS;
 
-/**
- * If data arrives later than this, on-call handlers use its arrival time as the incident's start.
- */
-export const DATA_DELAY_MAX_MS = 10 * 60 * 1000;
+/** How long an acknowledgement lasts if the assignee made it during their time off. */
+export const ACK_DURING_TIME_OFF_MS = HOUR_MS;
+
+/** The time to respond before the fallback is notified, if the on-call handler has no `next`. */
+export const FALLBACK_AFTER_MS = 15 * 60 * 1000;
+
+/** A contact method that has failed for this long is passed over. Shorter outages wake nobody. */
+export const CONTACT_FAILING_MS = 10_000;
+
+/** The shortest delay before a call or text message that was not delivered is sent again. */
+export const UNDELIVERED_RETRY_MS = 5 * 60 * 1000;
+
+/** The default `group` of calls and text messages to a person. */
+export const PHONE_BUNDLE_WAIT_MS = 2_000;
+export const PHONE_BUNDLE_INTERVAL_MS = 60_000;
+
+/** Maximum stored reports of undelivered calls and text messages. The oldest is evicted. */
+export const DELIVERY_FAILURES_MAX = 1_000;
+
+/** The longest time between the start of a notification and the timestamp in its failure report. */
+export const DELIVERY_FAILURE_MATCH_MS = 10_000;
 
 /** A backward step of the wall clock larger than this counts as a clock jump. */
 export const CLOCK_JUMP_MS = 2_000;

@@ -530,8 +530,6 @@ export interface DeferredEvent {
    */
   readonly lastSentAt?: number | undefined;
   readonly last?: EventPosition | undefined;
-  /** For a person on call: how late the previous people were notified, in ms. */
-  readonly lateMs?: number;
 }
 
 /** Persistent storage for deferred notifications. */

@@ -193,7 +193,7 @@ export const endpoints = {
     id: "deleteRota",
     summary: "Deletes a rota.",
     errors: [404],
-    statuses: { 409: "The rota is the off-hours rota of another rota." },
+    statuses: { 409: "A handler uses the rota, or it is the off-hours rota of another rota." },
   },
   "POST /rotas/preview": {
     id: "previewRota",

@@ -121,13 +121,14 @@ export class ActiveHandler {
     if (checked.isDisabled)
       return ActiveHandler.broken(identity, records, HANDLER_DISABLED, checked);
     try {
-      const opened = kind.open(checked.options, services);
+      const opened = kind.open(checked.options, person ? { ...services, person } : services);
       const fit = new TemplateStatus(() => options.staticErrors(checked));
       const addresses: Addresses = {
         publicUrl: services.server.publicUrl ?? "",
         ackUrl: (event) =>
           kind.isLog ? "" : (services.ackUrl?.(event, identity.id, person) ?? ""),
         orphanReason: (event) => services.orphanReason?.(event) ?? "",
+        isPerson: person !== undefined && kind.forwardsAcks !== true,
       };
       const handler = kind.external
         ? withOutgoingEvents(opened, { fit, addresses, kind, committed })
@@ -169,8 +170,8 @@ export class ActiveHandler {
 
   /** True if acknowledgements are forwarded to the service. They are not forwarded for groups. */
   get forwardsAcks(): boolean {
-    const { groups, kind } = this.#running ?? {};
-    return kind?.forwardsAcks === true && groups === undefined;
+    const { groups, kind, opened } = this.#running ?? {};
+    return (kind?.forwardsAcks ?? opened?.forwardsAcks) === true && groups === undefined;
   }
 
   /** A notification without a record is never grouped. */

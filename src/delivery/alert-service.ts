@@ -6,6 +6,7 @@
  */
 
 import { type Acknowledgement, Acknowledgements } from "#alert/acks/acknowledgement.ts";
+import { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
 import { DisabledServices } from "#alert/disabled-services.ts";
 import { type AlertEvent, type EventState, stateOf, stateShownBy } from "#alert/event.ts";
 import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
@@ -42,6 +43,7 @@ import type { PropertyCall } from "#tick/environment.ts";
 import { createComponents, type DeliveryComponents } from "./components.ts";
 import { type DeliveryContext, type Inhibition, NO_INHIBITION } from "./context.ts";
 import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
+import { Responses } from "./escalation/responses.ts";
 import { EventProcessor } from "./event-processor.ts";
 import { inhibited } from "./explain.ts";
 import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
@@ -86,6 +88,7 @@ export class AlertService implements EventSink, TopicStates {
   readonly handlers: HandlerManager;
   /** Sends people on call the messages that are not alerts, such as shift reminders. */
   readonly people: PeopleHandlers;
+  readonly failures = new DeliveryFailures((failure) => this.#responses.undelivered(failure));
   readonly #options: AlertServiceOptions;
   readonly #kinds: HandlerKinds;
   readonly #services: HandlerServices;
@@ -100,6 +103,7 @@ export class AlertService implements EventSink, TopicStates {
   readonly #registry: HandlerRegistry;
   readonly #records: NotificationLog;
   readonly #maintenance: LogMaintenance;
+  readonly #responses: Responses;
   readonly #left = new DeletedTaskAlerts();
   readonly #aggregated: AggregateBuffer;
   readonly #acks: Acknowledgements;
@@ -181,6 +185,7 @@ export class AlertService implements EventSink, TopicStates {
       levels: this.#levels,
       silences: this.#silences,
       acks: this.#acks,
+      failures: this.failures,
       trace: this.#trace,
       registry: this.#registry,
       records: this.#records,
@@ -190,6 +195,7 @@ export class AlertService implements EventSink, TopicStates {
     this.#components = createComponents(this.#context, database);
     this.#maintenance = new LogMaintenance(this.#context, this.#components);
     this.#maintenance.afterLoad();
+    this.#responses = new Responses(this.#context, this.#components);
     this.handlers = this.#createHandlerManager();
     this.people = new PeopleHandlers({
       ...this.handlers.attaching,
@@ -207,6 +213,7 @@ export class AlertService implements EventSink, TopicStates {
       kinds: this.#kinds,
       counts: this.#counts,
       disabledServices: this.#disabledServices,
+      missingRota: (spec) => this.handlers.onCall.missingRota(spec),
       earlyDropped: () => this.#earlyDropped,
     });
   }
@@ -218,6 +225,7 @@ export class AlertService implements EventSink, TopicStates {
       clock,
       log,
       lifecycle,
+      records: this.#records,
       kinds: this.#kinds,
       services: this.#services,
       registry: this.#registry,
@@ -540,7 +548,11 @@ export class AlertService implements EventSink, TopicStates {
 
   /** The rotas, for handlers that ask who is on call. */
   setDirectory(directory: Directory): void {
-    this.handlers.setDirectory(directory);
+    const follow = (): void =>
+      this.#acks.setAvailability((who, sinceMs) => directory.availableUntil(who, sinceMs));
+    follow();
+    directory.onChange(follow);
+    this.handlers.onCall.setDirectory(directory);
     this.people.setDirectory(directory);
   }
 
@@ -564,16 +576,18 @@ export class AlertService implements EventSink, TopicStates {
 
   /** Reassigns a firing alert to a handler. It notifies once, even if several owners are asked. */
   ask(topic: string, id: string, handlerId: string): void {
-    this.#maintenance.reassign(topic, id, handlerId);
+    this.handlers.onCall.prepare(topic, handlerId);
+    this.#responses.reassign(topic, id, handlerId);
   }
 
-  /** Forwards an acknowledgement to receivers that keep incidents. */
-  taken({ topic, id, who }: Acknowledgement): void {
+  /** Forwards an acknowledgement to receivers that keep incidents, and to people who were paged. */
+  taken(ack: Acknowledgement): void {
+    const { topic, id } = ack;
     const inline = this.#topics
       .list("main:*", INFO)
       .filter((one) => this.#topics.event(one.id, id)?.shownIn === topic);
     for (const one of [topic, ...inline.map((node) => node.id)]) {
-      this.#maintenance.forwardAck(one, id, who);
+      this.#responses.acknowledged(one, ack);
     }
   }
 

@@ -1,6 +1,7 @@
 /** What the parts of delivery share. */
 
 import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";
+import type { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import type { Ownership } from "#alert/ports.ts";
 import type { Silences } from "#alert/silences/silence.ts";
@@ -19,6 +20,7 @@ export interface DeliveryContext {
   readonly levels: PreviousLevels;
   readonly silences: Silences;
   readonly acks: Acknowledgements;
+  readonly failures: DeliveryFailures;
   readonly trace: Trace;
   readonly registry: HandlerRegistry;
   readonly records: NotificationLog;

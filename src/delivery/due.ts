@@ -7,6 +7,8 @@
 
 import { type Level, OK } from "#alert/level.ts";
 
+const NEVER = Number.POSITIVE_INFINITY;
+
 /** The inputs of `due`. Times are wall-clock milliseconds, and `Infinity` means never. */
 export interface Situation {
   readonly nowMs: number;
@@ -41,13 +43,19 @@ export interface Situation {
   /** The receiver keeps incidents, and does not know of the acknowledgement yet. */
   readonly hasAckToForward: boolean;
 
-  /** The escalation has restarted, although the receiver was already notified of the alert. */
+  /**
+   * The receiver's last notification does not count: the escalation has restarted since, for example
+   * at a handoff, or the notification was not delivered.
+   */
   readonly isRestarted: boolean;
   /** The alert fires again after it was acknowledged, and this handler reaches the assignee. */
   readonly isBackForAssignee: boolean;
-  /** Another person on call is overdue too, and is notified first. */
-  readonly isBehindOthers: boolean;
+  /** When the first notification is due. It is never for a person who is not on call. */
   readonly escalateAtMs: number;
+  /** When it is this handler's turn to notify the person whom the alert was reassigned to. */
+  readonly reassignAtMs: number;
+  /** When time alone can next change an input, such as at a handoff or an acknowledgement's end. */
+  readonly changesAtMs: number;
   readonly repeatAtMs: number;
   /** When a receiver that expires alerts, such as Alertmanager, needs the alert again. */
   readonly refreshAtMs: number;
@@ -71,7 +79,7 @@ export type WaitReason =
   | "inhibited"
   | "acknowledged"
   | "after"
-  | "on-call-order"
+  | "not-on-call"
   | "match"
   | "notified";
 
@@ -79,13 +87,7 @@ export type WaitReason =
  * Why no notification is due. A pending event is dropped if the receiver already has its level
  * (`known`), or if the handler's `match` rejects it (`match`).
  */
-export type IdleReason =
-  | "up-to-date"
-  | "known"
-  | "match"
-  | "never-notified"
-  | "not-on-call"
-  | "notified";
+export type IdleReason = "up-to-date" | "known" | "match" | "never-notified" | "notified";
 
 export type Decision =
   | { readonly action: "send"; readonly reason: SendReason }
@@ -119,29 +121,39 @@ function eventDue(s: Situation): Decision {
   return unlessInhibited(s, "event");
 }
 
-/** Handlers with escalation send an alert's state, for as long as nobody has acknowledged it. */
+/**
+ * Handlers with escalation send an alert's state, for as long as nobody has acknowledged it. A
+ * person gets it only while the escalation reaches them, whatever they were sent earlier.
+ */
 function escalationDue(s: Situation): Decision {
   if (s.level === OK) {
     // Hosts that share an alert ID are one alert, so only the first of their recoveries is sent.
     return s.sent !== OK || s.isUnsure ? unlessMuted(s, "recovery") : nothing("never-notified");
   }
-  const isNotified = s.sent !== OK && !s.isUnsure && !s.isRestarted;
+  if (s.reassignAtMs <= s.nowMs) return send("reassigned");
   if (s.isAcknowledged) {
-    return s.isBackForAssignee && s.matches ? unlessMuted(s, "back") : wait("acknowledged");
+    const isBack = s.isBackForAssignee && s.matches;
+    const decision = isBack ? unlessMuted(s, "back") : wait("acknowledged");
+    if (decision.action !== "wait") return decision;
+    return wait(decision.reason, Math.min(s.reassignAtMs, s.changesAtMs));
   }
+  if (s.escalateAtMs === NEVER) return wait("not-on-call", s.changesAtMs);
+  const isNotified = s.sent !== OK && !s.isUnsure && !s.isRestarted;
   const isWorse = isNotified && s.level > s.worst;
   const atMs = isWorse ? s.nowMs : isNotified ? s.repeatAtMs : s.escalateAtMs;
-  if (atMs === Number.POSITIVE_INFINITY) return nothing(isNotified ? "notified" : "not-on-call");
-  if (atMs > s.nowMs) return wait(isNotified ? "notified" : "after", atMs);
+  if (atMs > s.nowMs) {
+    const untilMs = Math.min(atMs, s.changesAtMs);
+    return untilMs === NEVER
+      ? nothing("notified")
+      : wait(isNotified ? "notified" : "after", untilMs);
+  }
   // A match on the time of day may become true later.
   if (!s.matches) return wait("match");
-  const decision = unlessMuted(s, isWorse ? "worse" : isNotified ? "repeat" : "escalation");
-  const isBehind = decision.action === "send" && !isNotified && s.isBehindOthers;
-  return isBehind ? wait("on-call-order") : decision;
+  return unlessMuted(s, isWorse ? "worse" : isNotified ? "repeat" : "escalation");
 }
 
 function refreshDue(s: Situation, otherwise: Decision): Decision {
-  if (s.refreshAtMs === Number.POSITIVE_INFINITY) return otherwise;
+  if (s.refreshAtMs === NEVER) return otherwise;
   if (s.refreshAtMs <= s.nowMs) return send("refresh");
   if (otherwise.action !== "wait") return wait("notified", s.refreshAtMs);
   return wait(otherwise.reason, Math.min(otherwise.untilMs ?? s.refreshAtMs, s.refreshAtMs));
@@ -160,8 +172,8 @@ function send(reason: SendReason): Decision {
   return { action: "send", reason };
 }
 
-function wait(reason: WaitReason, untilMs?: number): Decision {
-  return untilMs === undefined ? { action: "wait", reason } : { action: "wait", reason, untilMs };
+function wait(reason: WaitReason, untilMs = NEVER): Decision {
+  return untilMs === NEVER ? { action: "wait", reason } : { action: "wait", reason, untilMs };
 }
 
 function nothing(reason: IdleReason): Decision {

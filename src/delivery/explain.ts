@@ -27,11 +27,6 @@ type FixedReason = Exclude<WaitReason | IdleReason, "silenced" | "inhibited" | "
 
 const NOT_SENT: Readonly<Record<FixedReason, Explanation>> = {
   after: { stage: "answer", verdict: "passed", reason: "waiting for an acknowledgement" },
-  "on-call-order": {
-    stage: "answer",
-    verdict: "passed",
-    reason: "waiting until the previous person on call is notified",
-  },
   "not-on-call": stopped("answer", "not on call for this alert"),
   notified: stopped("answer", "already notified, and the alert has not got worse"),
   "never-notified": stopped("answer", "the alert was never sent, so its recovery is not sent"),
@@ -69,7 +64,6 @@ export function stopped(stage: TraceStep["stage"], reason: string): Explanation 
 }
 
 export const NEVER_NOTIFIED = NOT_SENT["never-notified"];
-export const NOT_ON_CALL = NOT_SENT["not-on-call"];
 export const HANDLER_DELETED = stopped("match", "the handler was deleted");
 export const GIVEN_UP: Explanation = {
   stage: "send",

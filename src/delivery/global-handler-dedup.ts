@@ -61,16 +61,18 @@ export class GlobalHandlerDedup {
   }
 
   /**
-   * True if the handler sends the event immediately. A handler that waits for `after` does not
-   * count.
+   * True if the handler sends the event immediately. A handler that waits for `after`, or for
+   * its person to be on call, does not count.
    */
   #sends(
-    { match, escalation: steps }: ActiveHandler,
+    { identity, match, escalation: steps }: ActiveHandler,
     event: AlertEvent,
     previousLevel: Level,
   ): boolean {
     if (match(event, previousLevel).kind !== "matches") return false;
-    const beganMs = this.#clock.now().ms - Number(event.duration) / 1e6;
-    return steps === undefined || steps.afterMs(beganMs) <= 0;
+    if (steps?.onCall === undefined) return (steps?.afterMs() ?? 0) <= 0;
+    const [first] = steps.onCall.chain.orderAt(this.#clock.now().ms).steps;
+    const method = first?.methods.find(({ handler }) => handler === identity.id);
+    return method !== undefined && method.afterMs + steps.afterMs() <= 0;
   }
 }

@@ -14,13 +14,13 @@ import { tinyDuration } from "#alert/options.ts";
 import type { HandlerTable, Ownership } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import type { Directory } from "#oncall/directory.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import type { HandlerLifecycle } from "./handler-lifecycle.ts";
 import type { HandlerRegistry } from "./handler-registry.ts";
 import { inlineId } from "./inline-handler-ids.ts";
+import type { NotificationLog } from "./log/notification-log.ts";
 import type { Notification } from "./notification.ts";
 import type { OnCallHandlersDeps } from "./oncall/oncall-handlers.ts";
 import { OnCallHandlers } from "./oncall/oncall-handlers.ts";
@@ -31,6 +31,7 @@ export interface HandlerManagerDeps {
   readonly kinds: HandlerKinds;
   readonly services: HandlerServices;
   readonly registry: HandlerRegistry;
+  readonly records: NotificationLog;
   readonly lifecycle: HandlerLifecycle;
   readonly disabledServices: DisabledServices;
   readonly globalDedup: GlobalHandlerDedup;
@@ -45,9 +46,9 @@ export interface HandlerManagerDeps {
 
 export class HandlerManager implements HandlerTable {
   /** The functions that attach handlers without a definition, such as those of people on call. */
-  readonly attaching: Omit<OnCallHandlersDeps, "reconsider">;
+  readonly attaching: Omit<OnCallHandlersDeps, "reconsider" | "records">;
+  readonly onCall: OnCallHandlers;
   readonly #deps: HandlerManagerDeps;
-  readonly #onCall: OnCallHandlers;
   #isLenient = false;
 
   constructor(host: HandlerManagerDeps) {
@@ -62,12 +63,7 @@ export class HandlerManager implements HandlerTable {
       find: (topic, id) => registry.find(topic, id),
     };
     const reconsider = (topic: string): void => host.reconsider(topic);
-    this.#onCall = new OnCallHandlers({ ...this.attaching, reconsider });
-  }
-
-  /** Sets the people and rotas that on-call handlers use. */
-  setDirectory(directory: Directory): void {
-    this.#onCall.setDirectory(directory);
+    this.onCall = new OnCallHandlers({ ...this.attaching, reconsider, records: host.records });
   }
 
   check(spec: HandlerSpec, force = false): string | undefined {
@@ -87,17 +83,17 @@ export class HandlerManager implements HandlerTable {
     const onCall = checked.ok ? checked.handler.kind.onCall?.(checked.handler.options) : undefined;
     this.#deps.ensureTopic(topic);
     if (!checked.ok || onCall === undefined) {
-      this.#onCall.remove(topic, id);
+      this.onCall.remove(topic, id);
       this.#attach(spec, checked);
     } else {
-      this.#attach(spec, { ok: true, handler: this.#onCall.define(spec, checked.handler, onCall) });
+      this.#attach(spec, { ok: true, handler: this.onCall.define(spec, checked.handler, onCall) });
     }
     const handler = registry.find(topic, id);
     if (handler !== undefined) lifecycle.defined(handler, spec);
   }
 
   remove(topic: string, id: string): void {
-    this.#onCall.remove(topic, id);
+    this.onCall.remove(topic, id);
     this.#detach(topic, id);
   }
 

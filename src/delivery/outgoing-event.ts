@@ -2,8 +2,9 @@
 
 import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
 import type { AlertEvent } from "#alert/event.ts";
-import { levelName, OK } from "#alert/level.ts";
+import { INFO, levelName, OK } from "#alert/level.ts";
 import { alertPageUrl } from "#alert/page-url.ts";
+import { escapeHtml } from "#template/html/escapes.ts";
 
 /** Provides the links in a notification. */
 export interface Addresses {
@@ -13,15 +14,20 @@ export interface Addresses {
   ackUrl(alert: AckTarget): string;
   /** Returns why the alert is orphaned, or an empty string. */
   orphanReason(event: AlertEvent): string;
+  /** True if the receiver is a person, who gets an acknowledgement as a message. */
+  readonly isPerson?: boolean;
 }
 
 /** Returns the event with its original data timestamp and, if there is a public URL, its links. */
-export function outgoingEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresses): AlertEvent {
+export function outgoingEvent(given: AlertEvent, addresses: Addresses): AlertEvent {
+  const { ackUrl, isPerson = false, publicUrl } = addresses;
+  const isAck = isPerson && given.takenBy !== undefined;
+  const event = isAck ? ackMessage(given) : given;
   const outgoing = event.dataTime === undefined ? event : { ...event, time: event.dataTime };
   if (publicUrl === "" || outgoing.url !== undefined) return outgoing;
   // Link to the named topic, because that is where the alert is listed and acknowledged.
   const { topic, shownIn = topic, id } = event;
-  const answer = event.level === OK ? "" : ackUrl({ ...event, topic: shownIn });
+  const answer = event.level === OK || isAck ? "" : ackUrl({ ...event, topic: shownIn });
   return {
     ...outgoing,
     url: alertPageUrl(publicUrl, shownIn, id),
@@ -29,6 +35,12 @@ export function outgoingEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresse
     message: withAckUrl(event.message, answer),
     details: withAckUrl(event.details, answer),
   };
+}
+
+/** The level is INFO, so that the message does not wake the person again. */
+function ackMessage(event: AlertEvent): AlertEvent {
+  const message = `${event.takenBy} has acknowledged: ${event.message}`;
+  return { ...event, level: INFO, message, details: `<p>${escapeHtml(message)}</p>` };
 }
 
 /**

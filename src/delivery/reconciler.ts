@@ -21,7 +21,7 @@ import { type Cancel, everyAligned } from "#lib/clock.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import { type Decision, due, type SendReason } from "./due.ts";
-import { followClock, followSilence, noteAttempt } from "./escalation/timers.ts";
+import { followClock, followSilence, lineOf, noteAttempt } from "./escalation/timers.ts";
 import { explain } from "./explain.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
@@ -109,7 +109,7 @@ export class Reconciler {
   }
 
   noteAttempt(record: LogRecord): void {
-    for (const moved of noteAttempt(this.#context, record)) this.wake(moved);
+    noteAttempt(this.#context, record);
   }
 
   /** Resets the backoff after the receiver has accepted a request from this member. */
@@ -164,6 +164,8 @@ export class Reconciler {
       records.save(record, "now");
       this.retries.recordFailure(record, end === "refused");
       Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
+      // A contact method that fails passes its turn on.
+      for (const other of lineOf(this.#context, record)) this.wake(other);
     }
     this.#wakeUnlessIdle(record);
   }
@@ -316,14 +318,10 @@ export class Reconciler {
       wakeUps.on(record, "silences");
     }
     if (reason === "inhibited") wakeUps.on(record, "inhibition");
-    if (reason === "acknowledged") {
-      wakeUps.on(record, "acknowledgements");
-      const { until } = situation.ack ?? {};
-      if (until !== undefined) wakeUps.at(record, until.ms + 1);
-    }
+    if (reason === "acknowledged") wakeUps.on(record, "acknowledgements");
     // If `match` accepted this event earlier, it must depend on the time, so check it every tick.
     const isTimed = reason === "match" && record.event?.level === situation.level;
-    if (isTimed || reason === "on-call-order") wakeUps.on(record, "tick");
+    if (isTimed) wakeUps.on(record, "tick");
     const isMuted = reason === "silenced" || reason === "inhibited";
     const mustDefer = isMuted && (record.pending !== "no" || situation.level === OK);
     if (mustDefer ? record.pending === "queued" || !record.deferredAtMs : record.deferredAtMs > 0) {

@@ -15,15 +15,8 @@ import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { due } from "./due.ts";
-import { followSilence, isEverDue } from "./escalation/timers.ts";
-import {
-  type Explanation,
-  explain,
-  NEVER_NOTIFIED,
-  NOT_ON_CALL,
-  silencedBy,
-  stopped,
-} from "./explain.ts";
+import { followSilence } from "./escalation/timers.ts";
+import { type Explanation, explain, NEVER_NOTIFIED, silencedBy, stopped } from "./explain.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";
 import type { Reconciler } from "./reconciler.ts";
@@ -189,13 +182,12 @@ export class HandlerRouter {
     const verdict = event.level === OK ? MATCHES : handler.match(event, OK);
     const isMatch = verdict.kind === "matches";
     let record = log.records.get(event.id);
-    const isWanted =
-      isMatch && event.level !== OK && (!escalation || isEverDue(this.#context, event, escalation));
+    const isWanted = isMatch && event.level !== OK;
     if (record === undefined && !isWanted) {
       const isSent = event.level === OK && (ownership.lastSent(event, log.id)?.level ?? OK) !== OK;
       if (!isMatch) return this.#rejected(handler, event, verdict);
       if (!isSent && !(event.level === OK && levels.mayBeSent(event))) {
-        this.#trace(event, handler, event.level === OK ? NEVER_NOTIFIED : NOT_ON_CALL);
+        this.#trace(event, handler, NEVER_NOTIFIED);
         return false;
       }
     }

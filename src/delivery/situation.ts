@@ -4,12 +4,13 @@ import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { type AlertEvent, eventOf, firingSince, originalOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
+import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { messageWithLevel } from "#alert/synthetic-recovery.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { SendReason, Situation } from "./due.ts";
-import { escalateAtMs, isBackForAssignee, isBehindOthers } from "./escalation/timers.ts";
+import { type Plan, planOf } from "./escalation/plan.ts";
+import { isBackForAssignee } from "./escalation/timers.ts";
 import { type LogRecord, otherLevel } from "./log/record.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -22,6 +23,7 @@ export class RecordSituation implements Situation {
   /** The late event that gave this member its turn. The timers of its sender are trusted. */
   readonly #late: AlertEvent | undefined;
   #event: AlertEvent | undefined;
+  #knownPlan: Plan | undefined;
 
   constructor(
     context: DeliveryContext,
@@ -137,7 +139,7 @@ export class RecordSituation implements Situation {
   }
 
   get isRestarted(): boolean {
-    return this.record.escalation?.isRestarted === true;
+    return this.#plan.isRestarted;
   }
 
   get isBackForAssignee(): boolean {
@@ -145,12 +147,17 @@ export class RecordSituation implements Situation {
     return ack !== undefined && isBackForAssignee(this.context, this.record, ack);
   }
 
-  get isBehindOthers(): boolean {
-    return isBehindOthers(this.context, this.record);
+  get escalateAtMs(): number {
+    return this.#isDueAtPeer() ? 0 : this.#plan.escalateAtMs;
   }
 
-  get escalateAtMs(): number {
-    return this.#isDueAtPeer() ? 0 : escalateAtMs(this.context, this.record);
+  get reassignAtMs(): number {
+    return this.#plan.reassignAtMs;
+  }
+
+  get changesAtMs(): number {
+    const { ack } = this;
+    return Math.min(this.#plan.changesAtMs, ack ? this.context.acks.expiresAtMs(ack) : NEVER);
   }
 
   get repeatAtMs(): number {
@@ -176,6 +183,11 @@ export class RecordSituation implements Situation {
     return this.handler.match(this.event, previousLevel).kind !== "differs";
   }
 
+  get #plan(): Plan {
+    this.#knownPlan ??= planOf(this.context, this.record, this.handler);
+    return this.#knownPlan;
+  }
+
   /**
    * True if the late event shows that the escalation is due on the member that raised it. This
    * member's timer can be behind if it learned of the alert later.
@@ -183,6 +195,10 @@ export class RecordSituation implements Situation {
   #isDueAtPeer(): boolean {
     const late = this.#late;
     if (late === undefined || late.isReminder === true || late.level !== this.level) return false;
+    // Near a handoff, the two members' clocks may disagree about who is on call.
+    const { escalateAtMs, handoffAtMs } = this.#plan;
+    const isOnCall = escalateAtMs !== NEVER && handoffAtMs - this.nowMs > CLOCK_SKEW_MS;
+    if (this.handler.escalation?.onCall !== undefined && !isOnCall) return false;
     const state = this.context.topics.event(late.topic, late.id);
     const isEarlierAlert = state && isLater(firingSince(state), originalOf(late).time);
     return !this.isRestarted && isEarlierAlert !== true;

@@ -16,13 +16,16 @@ export interface CoverageGap extends Span {
   readonly kind: "gap" | "absence" | "no-way";
   /** The ID of the affected person. Absent for kind `gap`. */
   readonly who?: string;
+  /** Set for kind `gap` if the rota does not exist, although a handler names it. */
+  readonly isMissing?: true;
   /** A description without the times. */
   readonly says: string;
 }
 
 /** Formats a gap for a message, with its times if they are relevant. */
-export function formatGap({ kind, from, until, says }: CoverageGap, zone: string): string {
-  if (kind === "no-way") return says;
+export function formatGap(gap: CoverageGap, zone: string): string {
+  const { kind, from, until, says } = gap;
+  if (kind === "no-way" || gap.isMissing === true) return says;
   return `${says} (from ${formatLocalTime(zone, from)}, until ${formatLocalTime(zone, until)}; ${zone})`;
 }
 

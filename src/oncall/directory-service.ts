@@ -1,7 +1,8 @@
 /** Resolves who is on call from the replicated people, rotas and swaps. */
 
+import { ACK_DURING_TIME_OFF_MS } from "#alert/limits.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
-import type { Directory, Person } from "./directory.ts";
+import type { CurrentDuty, Directory, Person } from "./directory.ts";
 import { contactMethodOf } from "./person.ts";
 import {
   type PersonRecord,
@@ -12,12 +13,13 @@ import {
 } from "./records.ts";
 import type { Revisions } from "./revisions.ts";
 import {
-  type Duty,
   dutyAt,
   type PersonState,
+  presence,
   type RotaState,
   type ScheduleRecords,
 } from "./schedule.ts";
+import { lastHandoff } from "./shifts.ts";
 
 export interface OncallTables {
   readonly people: SharedTable<PersonRecord>;
@@ -25,13 +27,10 @@ export interface OncallTables {
   readonly swaps: SharedTable<Swap>;
 }
 
-/** A swap that starts within this time of its creation counts as an immediate takeover, in ms. */
-const SUDDEN_MS = 60_000;
-
 /** The maximum tolerated clock skew between members, in ms. */
 const CLOCKS_APART_MS = 5 * 60_000;
 
-interface KnownDuty extends Duty {
+interface KnownDuty extends CurrentDuty {
   readonly from: number;
 }
 
@@ -80,8 +79,8 @@ export class DirectoryService implements Directory, ScheduleRecords {
   }
 
   /**
-   * Returns everyone who can be on call for the rota, including former members, who may be notified
-   * of older alerts.
+   * Returns everyone who can be on call for the rota, including former members, who still get the
+   * recoveries of their alerts.
    */
   #participants(wanted: string): ReadonlySet<string> {
     const rotas = new Set([wanted]);
@@ -101,31 +100,34 @@ export class DirectoryService implements Directory, ScheduleRecords {
     return this.#tables.rotas.get(rota)?.isGone === false;
   }
 
-  line(rota: string, atMs: number): readonly string[] {
+  duty(rota: string, atMs: number): CurrentDuty {
     const known = this.#duties.get(rota);
-    if (known !== undefined && known.from <= atMs && atMs < known.until) return known.line;
-    const duty = dutyAt(this, rota, atMs);
-    if (this.#rotas.has(rota)) this.#duties.set(rota, { ...duty, from: atMs });
-    return duty.line;
+    if (known !== undefined && known.from <= atMs && atMs < known.until) return known;
+    // A rota applies at once, even if the member that created it has a clock that is ahead.
+    const ms = Math.max(atMs, this.rota(rota)[0]?.since ?? 0);
+    const { line, until } = dutyAt(this, rota, ms);
+    const duty = { line, since: lastHandoff(this, rota, ms), until, from: atMs };
+    this.#duties.set(rota, duty);
+    return duty;
   }
 
-  takenOverAt(rota: string): number {
-    const sudden = this.swaps(rota).filter(({ at, from }) => from - at < SUDDEN_MS);
-    return Math.max(this.#madeAt(rota), ...sudden.map(({ from }) => from));
+  /** Returns the escalation order at any time, including the past. */
+  line(rota: string, atMs: number): readonly string[] {
+    return dutyAt(this, rota, atMs).line;
   }
 
-  /**
-   * When the rota was last created or lost a person. Its current people then take over the alerts
-   * that were already firing. With clock skew, this time can be slightly in the future.
-   */
-  #madeAt(rota: string): number {
-    const versions = this.rota(rota);
-    const made = versions.findLast(({ value }, i) => {
-      const before = versions[i - 1]?.value;
-      if (value === undefined) return false;
-      return before === undefined || before.people.some((one) => !value.people.includes(one));
-    });
-    return made?.since ?? 0;
+  /** A name that is not a person's ID, such as a user without a person, is always available. */
+  availableUntil(who: string, sinceMs: number): number {
+    const revisions = this.#people.get(who) ?? this.person(who.toLowerCase());
+    const { why } = presence(revisions, sinceMs);
+    if (why === "gone") return Number.POSITIVE_INFINITY;
+    let atMs = why === "away" ? sinceMs + ACK_DURING_TIME_OFF_MS : sinceMs;
+    while (atMs < Number.POSITIVE_INFINITY) {
+      const { until, why: absence } = presence(revisions, atMs);
+      if (absence !== undefined) break;
+      atMs = until;
+    }
+    return atMs;
   }
 
   onChange(listener: () => void): void {

@@ -1,9 +1,10 @@
 /**
  * The interface through which handlers look up people and on-call schedules.
  *
- * All members get the same results, because these depend only on replicated records and an agreed
- * time, such as the start of an alert.
+ * All members get the same results, because these depend only on replicated records and the time.
  */
+
+import type { Level } from "#alert/level.ts";
 
 /**
  * A contact method: a handler kind with its options, used if the alert is still unacknowledged
@@ -14,6 +15,8 @@ export interface ContactMethod {
   readonly options: Readonly<Record<string, unknown>> | null;
   /** The delay after the escalation reaches this person, in ms. */
   readonly afterMs: number;
+  /** If absent, the method is used for all levels. */
+  readonly levels?: readonly Level[] | undefined;
 }
 
 export interface Person {
@@ -23,21 +26,31 @@ export interface Person {
   readonly ways: readonly ContactMethod[];
 }
 
+/** An on-call handler and the rota that it names. */
+export interface RotaUse {
+  readonly rota: string;
+  readonly topic: string;
+  readonly handler: string;
+}
+
+/** A rota's escalation order. Times are wall-clock ms. */
+export interface CurrentDuty {
+  /** Person IDs, starting with the person on call. Empty if nobody is on call. */
+  readonly line: readonly string[];
+  /** The handoff to the person on call, or the start of the gap. 0 if there was none. */
+  readonly since: number;
+  /** When the order can next change. */
+  readonly until: number;
+}
+
 /** Provides people and the escalation order of rotas. */
 export interface Directory {
   /** Returns all people, or those who can be on call for a rota, sorted by ID. */
   people(rota?: string): readonly Person[];
   has(rota: string): boolean;
-  /**
-   * Returns the escalation order for an alert that starts at `atMs` (wall clock). Empty if nobody
-   * is on call.
-   */
-  line(rota: string, atMs: number): readonly string[];
-  /**
-   * The wall time in ms of the last immediate takeover, which also transfers firing alerts, or 0.
-   * It is caused by a swap, by creating the rota, or by removing a person.
-   */
-  takenOverAt(rota: string): number;
+  duty(rota: string, atMs: number): CurrentDuty;
+  /** See `AvailableUntil`. */
+  availableUntil(who: string, sinceMs: number): number;
   /** Registers a listener for changes to people, rotas or swaps. */
   onChange(listener: () => void): void;
 }

@@ -15,6 +15,7 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { type CoverageGap, CoverageGapFinder } from "./coverage-gaps.ts";
+import type { RotaUse } from "./directory.ts";
 import { DirectoryService, type OncallTables } from "./directory-service.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
 import { contactMethodId, PEOPLE_TOPIC } from "./notifications/shift-notification-event.ts";
@@ -53,6 +54,10 @@ export interface OncallDeps extends OncallTables {
   whyMute(handler: HandlerSpec): string | undefined;
   /** See `TestNotifierDeps`. */
   send: TestNotifierDeps["send"];
+  /** Lists the on-call handlers of all topics. */
+  uses(): readonly RotaUse[];
+  /** Returns an error that names a member which lacks the capability, or `undefined`. */
+  unsupported(capabilities: readonly string[]): string | undefined;
 }
 
 export interface OncallProblem {
@@ -174,7 +179,24 @@ export class OncallService {
     for await (const rota of withYields(this.rotas(), clock)) {
       problems.push(...finder.find(rota, shiftsBetween(this.directory, rota.id, span), nowMs));
     }
-    return problems;
+    return [...problems, ...this.missingRotas(span)];
+  }
+
+  /** Returns a gap for each rota that a handler names but that does not exist. */
+  missingRotas(span: Span): readonly CoverageGap[] {
+    return this.uses()
+      .filter(({ rota }) => !this.directory.has(rota))
+      .map((use) => ({
+        ...span,
+        rota: use.rota,
+        kind: "gap",
+        isMissing: true,
+        says: `There is no rota ${use.rota}, so nobody is on call for ${handlerText(use)}`,
+      }));
+  }
+
+  uses(): readonly RotaUse[] {
+    return this.#deps.uses();
   }
 
   /** Sends test notifications for a rota. Returns `undefined` if the rota does not exist. */
@@ -202,6 +224,11 @@ export class OncallService {
       if (known === undefined || known.isGone) return unknown("rota", id);
       const uses = this.rotas().filter(({ rest }) => rest === id);
       if (uses.length > 0) return inUse(`${id} is the off-hours rota of`, uses);
+      const handlers = this.uses().filter(({ rota }) => rota === id);
+      if (handlers.length > 0) {
+        const names = handlers.map(handlerText).join(", ");
+        return refused("in use", `${id} is the rota of ${names}; change that first`);
+      }
       const gone = { ...known, ...rotaEdit(known, nowMs), isGone: true };
       const saved = rotas.put(gone);
       return saving(
@@ -296,6 +323,10 @@ function isSame<T>(
 ): boolean {
   if (known === undefined || known.isGone) return false;
   return encodeJson(known.definition) === encodeJson(definition);
+}
+
+function handlerText({ handler, topic }: RotaUse): string {
+  return `the handler ${handler} of topic ${topic}`;
 }
 
 function unknown(noun: string, id: string): Refused {

@@ -153,7 +153,8 @@ function countedDays({ countedDays: counts, day: first }: RotaState, day: number
   return count;
 }
 
-function presence(
+/** Says why a person is unavailable, if they are, and when that can next change. */
+export function presence(
   revisions: Revisions<PersonState>,
   ms: number,
 ): { readonly until: number; readonly why?: Missing["why"] } {

@@ -2,7 +2,7 @@
 
 import { ONCALL_AHEAD_MAX_MS, ROTAS_AT_ONCE } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
-import { WEEK_MS } from "#lib/time-units.ts";
+import { DAY_MS, WEEK_MS } from "#lib/time-units.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
 import type { Span } from "./person.ts";
 import { type Duty, dutyAt, type ScheduleRecords } from "./schedule.ts";
@@ -101,6 +101,26 @@ function* ownShifts(records: ScheduleRecords, rota: string, from: number): Gener
     if (shift.rota === rota && shift.turnOf !== undefined) yield shift;
     at = shift.until;
   }
+}
+
+/** Most handoffs are recent, so the search starts with a short period. */
+const LOOK_BACK_MS = [DAY_MS, 2 * WEEK_MS, 400 * DAY_MS];
+
+/**
+ * Returns when the person on call at `ms` took over, or when the gap began. It is 0 if that has not
+ * changed for more than a year, or since the rota was created.
+ */
+export function lastHandoff(records: ScheduleRecords, rota: string, ms: number): number {
+  const created = records.rota(rota)[0]?.since ?? ms;
+  for (const backMs of LOOK_BACK_MS) {
+    const from = Math.max(created, ms - backMs);
+    const shifts = shiftsBetween(records, rota, { from, until: ms + 1 });
+    const who = shifts.at(-1)?.who;
+    const before = shifts.findLast((shift) => shift.who !== who);
+    if (before !== undefined) return before.until;
+    if (from === created) break;
+  }
+  return 0;
 }
 
 /** The current shift and the next one. */

@@ -29,7 +29,9 @@ const DOMAINS: { readonly [K in keyof Situation]: (s: Situation) => readonly Sit
   isAcknowledged: () => BOTH,
   isBackForAssignee: (s) => (s.escalates && s.isAcknowledged ? BOTH : [false]),
   isRestarted: (s) => (s.escalates && s.level !== OK ? BOTH : [false]),
-  isBehindOthers: (s) => (s.escalates && s.level !== OK ? BOTH : [false]),
+  reassignAtMs: (s) =>
+    s.escalates && s.level !== OK && s.isAcknowledged ? [NOW, FUTURE + 3, NEVER] : [NEVER],
+  changesAtMs: (s) => (s.escalates && s.level !== OK ? [FUTURE - 2, NEVER] : [NEVER]),
   escalateAtMs: (s) => (s.escalates && s.level !== OK ? [NOW, FUTURE, NEVER] : [NEVER]),
   repeatAtMs: (s) => (s.escalates && s.sent !== OK ? [NOW, FUTURE + 1, NEVER] : [NEVER]),
   refreshAtMs: (s) => (s.sent === OK ? [NEVER] : [NOW, FUTURE - 1, FUTURE + 2, NEVER]),
@@ -55,7 +57,7 @@ const pages = (d: Decision): boolean =>
 
 /** Neither a reassignment nor a change of the receiver is outstanding. */
 const isOrdinary = (s: Situation): boolean =>
-  !s.isReceiverChanged && !(s.isReassigned && s.level !== OK);
+  !s.isReceiverChanged && !(s.isReassigned && s.level !== OK) && s.reassignAtMs > NOW;
 
 const isUnmuted = (s: Situation): boolean => !s.isSilenced && (s.level === OK || !s.isInhibited);
 
@@ -67,7 +69,7 @@ const isSame = (a: Decision, b: Decision): boolean =>
 const PROPERTIES: Readonly<Record<string, Property>> = {
   "under a silence, only a reassignment pages": {
     when: (s, d) => s.isSilenced && pages(d),
-    holds: (s, d) => s.isReassigned && d.reason === "reassigned",
+    holds: (s, d) => (s.isReassigned || s.reassignAtMs <= NOW) && d.reason === "reassigned",
   },
   "an inhibited alert does not page": {
     when: (s) => isOrdinary(s) && s.isInhibited && s.level !== OK,
@@ -110,11 +112,20 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
   },
   "an escalation whose delay is over begins unless something holds it back": {
     when: (s) => s.escalateAtMs <= NOW && s.sent === OK && s.matches && isUnmuted(s),
-    holds: (s, d) => pages(d) || s.isAcknowledged || s.isBehindOthers,
+    holds: (s, d) => pages(d) || s.isAcknowledged,
+  },
+  "a person who is not on call is not paged, even by a reminder or a worse level": {
+    when: (s) => isOrdinary(s) && s.escalates && s.level !== OK && s.escalateAtMs === NEVER,
+    holds: (s, d) => !pages(d) || s.isBackForAssignee || s.isGroupStale,
+  },
+  "an escalation that only waits for time is evaluated again at the next handoff": {
+    when: (s, d) => s.changesAtMs < NEVER && !isSend(d) && s.matches && isUnmuted(s),
+    holds: (s, d) => (untilOf(d) ?? NEVER) <= s.changesAtMs,
   },
   "an alert that got worse does not wait for the next reminder": {
     when: (s) => s.escalates && s.sent !== OK && s.level > s.worst && s.matches && isUnmuted(s),
-    holds: (s, d) => pages(d) || s.isAcknowledged || s.isUnsure || s.isRestarted,
+    holds: (s, d) =>
+      pages(d) || s.isAcknowledged || s.isUnsure || s.isRestarted || s.escalateAtMs === NEVER,
   },
   "a receiver that is up to date is paged only by a reminder": {
     when: (s) =>
@@ -191,6 +202,7 @@ function afterSending(s: Situation, { reason }: Decision): Situation {
     pending: "no",
     isUnsure: false,
     isReassigned: false,
+    reassignAtMs: NEVER,
     isGroupStale: false,
     isRestarted: false,
     isBackForAssignee: false,

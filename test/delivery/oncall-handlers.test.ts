@@ -18,8 +18,8 @@ test("the acknowledgement URL identifies the person notified", async () => {
   made.service.setDirectory({
     people: () => [person("anna", 0)],
     has: () => true,
-    line: () => ["anna"],
-    takenOverAt: () => 0,
+    duty: () => ({ line: ["anna"], since: 0, until: Number.POSITIVE_INFINITY }),
+    availableUntil: () => Number.POSITIVE_INFINITY,
     onChange() {},
   });
   made.service.handlers.set(spec({ id: "night", kind: "oncall", options: { rota: "storage" } }));

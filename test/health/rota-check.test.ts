@@ -22,10 +22,8 @@ test("a rota's next gap is a health issue, and critical a day before", async () 
   const sources = {
     rotas: () => [{ id: "storage", zone: "Europe/Berlin" }],
     comingProblems: async () => [...problems],
-    directory: {
-      onChange(listener: () => void) {
-        change = listener;
-      },
+    onChange(listener: () => void) {
+      change = listener;
     },
   };
   const troubles = new RotaCheck(sources, () => now);

@@ -143,21 +143,22 @@ describe("a swap", () => {
   });
 });
 
-test("alerts that were firing when a rota was created or lost a person go to its current people", async () => {
+test("a duty begins when another person comes on call, and not with every edit", async () => {
   const { service, directory, goTo, clock } = await withTeam();
+  const duty = () => directory.duty("storage", clock.now().ms);
   await service.saveRota(STORAGE);
-  const made = clock.now().ms;
-  expect([directory.takenOverAt("storage"), directory.takenOverAt("web")]).toEqual([made, 0]);
+  expect([duty().since, directory.duty("web", clock.now().ms).since]).toEqual([0, 0]);
   goTo("2027-03-16T09:00");
   await service.saveRota({ ...STORAGE, people: [...STORAGE.people, "dana"] });
-  expect(directory.takenOverAt("storage")).toBe(made);
+  expect(duty()).toMatchObject({ line: ["anna", "ben", "chris", "dana"], since: 0 });
   goTo("2027-03-16T10:00");
-  await service.saveRota({ ...STORAGE, people: ["anna", "ben"] });
-  expect(directory.takenOverAt("storage")).toBe(clock.now().ms);
-  await service.deleteRota("storage");
-  goTo("2027-03-17T09:00");
-  await service.saveRota(STORAGE);
-  expect(directory.takenOverAt("storage")).toBe(clock.now().ms);
+  await service.saveRota({ ...STORAGE, people: ["ben", "chris"] });
+  const editedAt = clock.now().ms;
+  goTo("2027-03-20T10:00");
+  expect(duty()).toMatchObject({ line: ["ben", "chris"], since: editedAt });
+  const { until } = duty();
+  goTo("2027-03-25T10:00");
+  expect(duty()).toMatchObject({ line: ["chris", "ben"], since: until });
 });
 
 test("a rota's people include former members, off-hours rotas and swaps", async () => {

@@ -50,9 +50,7 @@ test("the end of a silence wakes the first person alone, whoever that is by then
   silence(made);
   await raise(CRITICAL);
   await pass(30);
-  const { line } = directory;
-  const turnAt = made.clock.now().ms;
-  directory.lineAt = (atMs) => (atMs < turnAt ? line : ["ben", "chris", "anna"]);
+  Object.assign(directory, { line: ["ben", "chris", "anna"], since: made.clock.now().ms });
   change();
   await pass(32);
   expect(heard()).toEqual(["ben-0 3"]);
@@ -78,29 +76,35 @@ test("after a restart, too, the next person's time counts from the end of the si
   expect(heard()).toEqual(["ben-0 3"]);
 });
 
-test.each([
-  ["a silence", silence],
-  [
-    "an acknowledgement",
-    ({ service, clock }: Given) => {
-      const now = clock.now();
-      const ack = { topic: "t", id: "i", seen: now, level: CRITICAL, who: "anna", at: now };
-      service.acks.put({ ...ack, isVerified: true, comment: "", until: inAnHour(clock) });
-    },
-  ],
-])("the end of %s wakes the next person, and not all who are left", async (_, hold) => {
+test("the end of a silence wakes the next person, and not all who are left", async () => {
   const made = begin(NIGHT, LINE);
   const { raise, pass, heard } = made;
   await raise(CRITICAL);
   await pass(5);
   expect(heard()).toEqual(["anna-0 3", "anna-1 3"]);
-  hold(made);
+  silence(made);
   await pass(61);
   expect(heard()).toEqual(["ben-0 3"]);
   await pass(13);
   expect(heard()).toEqual([]);
   await pass(3);
   expect(heard()).toEqual(["chris-0 3"]);
+});
+
+test("when an acknowledgement expires, the escalation begins again with the person on call", async () => {
+  const { raise, pass, heard, service, clock } = begin(NIGHT, LINE);
+  await raise(CRITICAL);
+  await pass(5);
+  heard();
+  const now = clock.now();
+  const ack = { topic: "t", id: "i", seen: now, level: CRITICAL, who: "anna", at: now };
+  service.acks.put({ ...ack, isVerified: true, comment: "", until: inAnHour(clock) });
+  await pass(61);
+  expect(heard()).toEqual(["anna-0 3"]);
+  await pass(13);
+  expect(heard()).toEqual(["anna-1 3"]);
+  await pass(3);
+  expect(heard()).toEqual(["ben-0 3"]);
 });
 
 test("only the assignee is notified when a resolved alert fires again", async () => {
@@ -122,13 +126,15 @@ test("only the assignee is notified when a resolved alert fires again", async ()
   }
 });
 
-test("a failing receiver does not delay the escalation", async () => {
+test("a contact method that keeps failing passes its turn to the next one, and the last to the next person", async () => {
   const { raise, pass, heard, failing } = begin(NIGHT, LINE);
   failing.add("anna-0").add("ben-0");
   await raise(CRITICAL);
-  await pass(4);
+  await pass(0.1);
+  expect(heard()).toEqual([]);
+  await pass(0.2);
   expect(heard()).toEqual(["anna-1 3"]);
-  await pass(25);
+  await pass(14);
   expect(heard()).toEqual([]);
   await pass(2);
   expect(heard()).toEqual(["chris-0 3"]);

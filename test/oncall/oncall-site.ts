@@ -28,6 +28,8 @@ export function tablesOf(shared: {
 export const WELL = {
   check: () => undefined,
   send: async () => "",
+  uses: () => [],
+  unsupported: () => undefined,
   whyMute: ({ kind }: HandlerSpec) => (kind === "smtp" ? "[smtp] is not enabled" : undefined),
 };
 

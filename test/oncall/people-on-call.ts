@@ -57,14 +57,18 @@ export function begin(
   const directory = {
     people: [person("anna", 0, 3), person("ben", 0), person("chris", 0)],
     line,
-    lineAt: (_atMs: number): readonly string[] => directory.line,
+    since: 0,
   };
   const listeners: (() => void)[] = [];
   const asked: Directory = {
     people: () => directory.people,
     has: (rota) => rota === "storage",
-    line: (rota, atMs) => (rota === "storage" ? directory.lineAt(atMs) : []),
-    takenOverAt: () => 0,
+    duty: (rota) => ({
+      line: rota === "storage" ? directory.line : [],
+      since: directory.since,
+      until: Number.POSITIVE_INFINITY,
+    }),
+    availableUntil: () => Number.POSITIVE_INFINITY,
     onChange: (listener) => void listeners.push(listener),
   };
   service.setDirectory(asked);

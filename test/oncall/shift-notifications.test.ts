@@ -187,8 +187,8 @@ describe("delivery", () => {
     one.service.setDirectory({
       people: () => [{ id: "anna", name: "Anna", ways }],
       has: () => true,
-      line: () => [],
-      takenOverAt: () => 0,
+      duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
+      availableUntil: () => Number.POSITIVE_INFINITY,
       onChange() {},
     });
     one.service.recovered();

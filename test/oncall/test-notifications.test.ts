@@ -102,8 +102,8 @@ test("thousands of handlers are attached in slices, and one that is needed immed
   service.setDirectory({
     people: () => people,
     has: () => true,
-    line: () => [],
-    takenOverAt: () => 0,
+    duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
+    availableUntil: () => Number.POSITIVE_INFINITY,
     onChange() {},
   });
   const count = () => service.reports.handlerReports("kapacitor:oncall").length;

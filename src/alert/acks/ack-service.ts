@@ -7,8 +7,9 @@
 
 import { Type } from "@sinclair/typebox";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
-import { Flag, listOf, nanoTime, Text } from "#lib/decoder.ts";
+import { Flag, Integer, listOf, nanoTime, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
+import type { Read } from "#lib/input/validation.ts";
 import type { Log } from "#lib/log.ts";
 import {
   type SharedChange,
@@ -26,7 +27,6 @@ import {
   type Acknowledgement,
   type Acknowledgements,
   ackTextError,
-  isInForce,
   isOfIncident,
 } from "./acknowledgement.ts";
 
@@ -71,10 +71,10 @@ export interface AckDefinitions {
   /** Unacknowledges the alert. Succeeds if the alert is already unacknowledged. */
   unacknowledge(alert: AlertName): Promise<AckEdit>;
   /**
-   * Reassigns the alert by notifying a handler. The current assignee, or else the caller, keeps the
-   * alert until another person acknowledges it.
+   * Reassigns the alert by notifying a handler or a person. The current assignee, or else the
+   * caller, keeps the alert until another person acknowledges it.
    */
-  reassign(alert: AlertName, handler: string, draft: AckDraft): Promise<AckEdit>;
+  reassign(alert: AlertName, target: string, draft: AckDraft): Promise<AckEdit>;
   /** Appends a line to the comment without changing the assignee. */
   note(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
 }
@@ -90,6 +90,10 @@ export interface AckServiceDeps {
   owners(topic: string): readonly { readonly apiAddress: string; readonly isThere: boolean }[];
   /** IDs of a topic's handlers. */
   handlers(topic: string): readonly string[];
+  /** Returns the ID of the handler that starts to page a person, or why none can. */
+  handlerOf(person: string, topic: string, state: EventState): Read<string> | undefined;
+  /** Returns the shortest `ack-timeout` of the handlers that match the alert, in ms. */
+  timeoutMs(topic: string, state: EventState): number | undefined;
   /** Makes a handler send the alert once, even if several owners call this. */
   ask(alert: AlertName, handler: string): void;
   /** Forwards the acknowledgement, once, to incident services such as PagerDuty. */
@@ -128,10 +132,10 @@ export class AckService implements AckDefinitions {
   }
 
   of({ topic, id }: AlertName, state?: EventState): Acknowledgement | undefined {
-    const { acks, clock } = this.#deps;
+    const { acks } = this.#deps;
     if (state === undefined) return acks.of(topic, id);
     const last = acks.last(topic, id);
-    return last !== undefined && isInForce(last, state, clock.now()) ? last : undefined;
+    return last !== undefined && acks.isInForce(last, state) ? last : undefined;
   }
 
   last({ topic, id }: AlertName): Acknowledgement | undefined {
@@ -148,20 +152,26 @@ export class AckService implements AckDefinitions {
     const state = await this.#deps.stateOf(alert);
     const ack = this.of(alert, state);
     if (ack === undefined) return notOpen(alert, "nobody has the alert");
-    return this.#save({ ...ack, ended: "given back" });
+    const endedAtMs = Math.max(ack.at.ms, this.#deps.clock.now().ms);
+    return this.#save({ ...ack, ended: "given back", endedAtMs });
   }
 
-  async reassign(alert: AlertName, handler: string, draft: AckDraft): Promise<AckEdit> {
-    const known = this.#deps.handlers(alert.topic);
-    if (!known.includes(handler)) {
-      const names = known.length === 0 ? "it has none" : `it has ${known.join(", ")}`;
-      const error = `topic ${JSON.stringify(alert.topic)} has no handler ${JSON.stringify(handler)}; ${names}`;
-      return { kind: "refused", reason: "invalid", error };
-    }
+  async reassign(alert: AlertName, target: string, draft: AckDraft): Promise<AckEdit> {
     const state = await this.#deps.stateOf(alert);
     if (state === undefined || state.level === OK) return notOpen(alert);
+    const handler = this.#handlerOf(target, alert.topic, state);
+    if (!handler.ok) return { kind: "refused", reason: "invalid", error: handler.error };
     const ack = this.of(alert, state) ?? this.#acknowledged(alert, state, draft);
-    return this.#save({ ...ack, asked: { handler, at: this.#deps.clock.now() } });
+    return this.#save({ ...ack, asked: { handler: handler.value, at: this.#deps.clock.now() } });
+  }
+
+  /** A handler's ID takes precedence over a person's. */
+  #handlerOf(target: string, topic: string, state: EventState): Read<string> {
+    const known = this.#deps.handlers(topic);
+    if (known.includes(target)) return { ok: true, value: target };
+    const names = known.length === 0 ? "it has none" : `it has ${known.join(", ")}`;
+    const error = `topic ${JSON.stringify(topic)} has no handler ${JSON.stringify(target)}; ${names}`;
+    return this.#deps.handlerOf(target, topic, state) ?? { ok: false, error };
   }
 
   async note(alert: AlertName, { who, comment }: AckDraft): Promise<AckEdit> {
@@ -185,13 +195,16 @@ export class AckService implements AckDefinitions {
     const last = this.last({ topic, id });
     const before = last !== undefined && isOfIncident(last, state) ? (last.calls ?? []) : [];
     const calls = [...before, ...(call === undefined ? [] : [call])].slice(-ACK_CALLS_MAX);
+    const at = this.#deps.clock.now();
+    const timeoutMs = this.#deps.timeoutMs(topic, state);
     return {
       topic,
       id,
       seen: time,
       level,
+      ...(timeoutMs === undefined ? {} : { until: { ms: at.ms + timeoutMs, ns: 0 } }),
       ...draft,
-      at: this.#deps.clock.now(),
+      at,
       ...(calls.length === 0 ? {} : { calls }),
     };
   }
@@ -306,6 +319,7 @@ export const acknowledgements = sharedRecord<Acknowledgement>({
     asked: Type.Optional(Type.Object({ handler: Text, at: nanoTime(20) })),
     // An unknown reason from a newer release still ends the acknowledgement.
     ended: Type.Optional(Type.Unsafe<AckEnd>(Text)),
+    endedAtMs: Type.Optional(Integer),
   }),
 });
 

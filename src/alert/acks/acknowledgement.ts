@@ -1,14 +1,14 @@
 /**
  * Acknowledgements and their in-memory table.
  *
- * An acknowledgement belongs to one incident. It ends when the incident ends, the alert gets worse,
- * its duration expires, or the assignee unacknowledges. Every member stores the latest
- * acknowledgement of each alert, and decides locally whether an event ends it.
+ * An acknowledgement belongs to one incident. It ends when the incident ends, the level rises, its
+ * duration expires, or the assignee unacknowledges, begins time off or is deleted. Every member
+ * stores the latest acknowledgement of each alert, and decides locally whether it has ended.
  */
 
-import { compareTime, type Time } from "#lib/time.ts";
-import type { AlertEvent, EventState } from "../event.ts";
-import { hadBegun } from "../incident.ts";
+import type { Time } from "#lib/time.ts";
+import { type AlertEvent, type EventState, originalOf } from "../event.ts";
+import { hadBegun, isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
 import { ACK_TEXT_MAX } from "../limits.ts";
 
@@ -37,6 +37,11 @@ export interface Acknowledgement {
   readonly asked?: Reassignment;
   /** Why the acknowledgement ended. Absent while it is active. */
   readonly ended?: AckEnd;
+  /**
+   * When `ended` was set, in ms. Release 1.0.0 does not write it, and may carry it over from the
+   * alert's previous acknowledgement.
+   */
+  readonly endedAtMs?: number;
 }
 
 export interface Reassignment {
@@ -47,21 +52,9 @@ export interface Reassignment {
 
 export type AckEnd = "given back" | "worse";
 
-/** True if the acknowledgement applies to the alert's current state. */
-export function isInForce(ack: Acknowledgement, state: EventState | undefined, now: Time): boolean {
-  if (ack.ended !== undefined || isOver(ack, now)) return false;
-  // The acknowledgement may have been replicated before its event.
-  if (state === undefined) return true;
-  return state.level !== OK && state.level <= ack.level && isOfIncident(ack, state);
-}
-
 /** True if the acknowledgement belongs to the state's incident. */
 export function isOfIncident({ seen }: Acknowledgement, state: EventState): boolean {
   return hadBegun(state, seen);
-}
-
-function isOver({ until }: Acknowledgement, now: Time): boolean {
-  return until !== undefined && compareTime(now.ms, now.ns, until.ms, until.ns) >= 0;
 }
 
 /** Validates an acknowledgement's name and comment. Returns an error message or `undefined`. */
@@ -80,6 +73,9 @@ export interface AcksDeps {
   stateOf(topic: string, id: string): EventState | undefined;
 }
 
+/** Returns when a person who has acknowledged at `sinceMs` stops being available, or `Infinity`. */
+export type AvailableUntil = (who: string, sinceMs: number) => number;
+
 /** The last acknowledgement of each event ID. */
 export class Acknowledgements {
   readonly #deps: AcksDeps;
@@ -87,7 +83,10 @@ export class Acknowledgements {
   /** Indexed by topic and event ID, because every event needs a lookup. */
   readonly #topics = new Map<string, Map<string, Acknowledgement>>();
 
-  /** Incremented whenever an acknowledgement is added, changed or removed. */
+  readonly #changeListeners: ((topic: string, id: string) => void)[] = [];
+  #availableUntil: AvailableUntil = () => Number.POSITIVE_INFINITY;
+
+  /** Incremented whenever an acknowledgement is added, changed or removed, or its end may move. */
   version = 0;
 
   constructor(deps: AcksDeps) {
@@ -98,14 +97,44 @@ export class Acknowledgements {
   put(ack: Acknowledgement): void {
     const ids = this.#topics.get(ack.topic) ?? new Map<string, Acknowledgement>();
     this.#topics.set(ack.topic, ids.set(ack.id, ack));
-    this.version++;
+    this.#changed(ack.topic, ack.id);
   }
 
   remove(topic: string, id: string): void {
     const ids = this.#topics.get(topic);
     ids?.delete(id);
-    this.version++;
     if (ids?.size === 0) this.#topics.delete(topic);
+    this.#changed(topic, id);
+  }
+
+  /** Call it again whenever people or their time off change. */
+  setAvailability(availableUntil: AvailableUntil): void {
+    this.#availableUntil = availableUntil;
+    this.version++;
+  }
+
+  /** Returns when the acknowledgement expires or its assignee stops being available, in ms. */
+  expiresAtMs({ at, until, who }: Acknowledgement): number {
+    return Math.min(until?.ms ?? Number.POSITIVE_INFINITY, this.#availableUntil(who, at.ms));
+  }
+
+  /** True if the acknowledgement applies to the alert's current state. */
+  isInForce(ack: Acknowledgement, state: EventState | undefined): boolean {
+    if (ack.ended !== undefined || this.expiresAtMs(ack) <= this.#deps.now().ms) return false;
+    // The acknowledgement may have been replicated before its event.
+    if (state === undefined) return true;
+    return state.level !== OK && state.level <= ack.level && isOfIncident(ack, state);
+  }
+
+  /** Returns the acknowledgement of the alert's current incident and its end, if it has ended. */
+  lapsed(topic: string, id: string): { ack: Acknowledgement; atMs: number } | undefined {
+    const ack = this.last(topic, id);
+    const state = ack && this.#deps.stateOf(topic, id);
+    if (ack === undefined || state === undefined || !isOfIncident(ack, state)) return undefined;
+    const { at, ended, endedAtMs = 0 } = ack;
+    if (ended !== undefined) return endedAtMs < at.ms ? undefined : { ack, atMs: endedAtMs };
+    const atMs = this.expiresAtMs(ack);
+    return atMs <= this.#deps.now().ms ? { ack, atMs } : undefined;
   }
 
   /** Returns the alert's latest acknowledgement, even if it has ended. */
@@ -116,12 +145,11 @@ export class Acknowledgements {
   /** Returns the active acknowledgement, or `undefined` if the alert is unacknowledged. */
   of(topic: string, id: string): Acknowledgement | undefined {
     if (this.#topics.size === 0) return undefined;
-    const { now, stateOf } = this.#deps;
-    const state = stateOf(topic, id);
+    const state = this.#deps.stateOf(topic, id);
     // An alert in an inline topic is acknowledged in the named topic of its script.
     const { shownIn = topic } = state ?? {};
     const acks = [this.last(topic, id), shownIn === topic ? undefined : this.last(shownIn, id)];
-    return acks.find((ack) => ack !== undefined && isInForce(ack, state, now()));
+    return acks.find((ack) => ack !== undefined && this.isInForce(ack, state));
   }
 
   all(): readonly Acknowledgement[] {
@@ -129,14 +157,16 @@ export class Acknowledgements {
   }
 
   /**
-   * Ends and returns the alert's acknowledgement if this event makes the alert worse. Call it
+   * Ends and returns the alert's acknowledgement if this event raises the level. Call it
    * before the event updates the topic's state.
    */
   endBy(event: AlertEvent): Acknowledgement | undefined {
     const last = this.last(event.topic, event.id);
-    if (last === undefined || event.level <= last.level) return undefined;
+    if (last === undefined || !this.#isRise(event, last)) return undefined;
     if (this.of(event.topic, event.id) === undefined) return undefined;
-    const ended: Acknowledgement = { ...last, ended: "worse" };
+    // Every owner writes this change, and the event's time is equal on all of them.
+    const endedAtMs = Math.max(last.at.ms, Math.min(event.time.ms, this.#deps.now().ms));
+    const ended: Acknowledgement = { ...last, ended: "worse", endedAtMs };
     this.put(ended);
     for (const listen of this.#listeners) listen(ended);
     return ended;
@@ -145,5 +175,23 @@ export class Acknowledgements {
   /** The listener is called when an acknowledgement ends because its alert got worse. */
   onEnded(listener: (ack: Acknowledgement) => void): void {
     this.#listeners.push(listener);
+  }
+
+  onChange(listener: (topic: string, id: string) => void): void {
+    this.#changeListeners.push(listener);
+  }
+
+  /** True for a level above the acknowledged one, and for a rise after the level had dropped. */
+  #isRise(event: AlertEvent, ack: Acknowledgement): boolean {
+    if (event.level > ack.level) return true;
+    const state = this.#deps.stateOf(event.topic, event.id);
+    if (state === undefined || state.level === OK || event.level <= state.level) return false;
+    const { time } = event.resendTo === undefined ? event : originalOf(event);
+    return isLater(time, state.time) && isLater(time, ack.seen);
+  }
+
+  #changed(topic: string, id: string): void {
+    this.version++;
+    for (const listen of this.#changeListeners) listen(topic, id);
   }
 }

@@ -58,6 +58,8 @@ export const CAPABILITIES: readonly string[] = [
   "node alert.exec.retry",
   "template Time.In",
   "notification log",
+  "handler oncall ack-timeout",
+  "paging by name",
 ];
 
 /**

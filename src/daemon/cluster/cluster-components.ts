@@ -4,6 +4,7 @@
  */
 
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
+import { deliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import type { MarkChange } from "#alert/history/mark.ts";
 import { ClusterHistory } from "#alert/replication/cluster-history.ts";
@@ -26,6 +27,7 @@ import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import type { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
+import { BY_NAME } from "#delivery/oncall/oncall-handlers.ts";
 import { EventSequencer } from "#delivery/ownership/dedup/event-sequencer.ts";
 import { EventStamps } from "#delivery/ownership/event-stamps.ts";
 import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
@@ -127,6 +129,9 @@ export function createComponents(
   const shared = new SharedRecords(parts, { fullSyncMs, encryption: services.encryption });
   closers.push(() => shared.close());
   services.ackLinks.share(shared.of(ackKeys));
+  alerts.failures.share(shared.of(deliveryFailures));
+  const unsupported = (capabilities: readonly string[]): string | undefined =>
+    missingCapabilityError(services.membership.view().members, () => capabilities);
   const acks = new AckService({
     ...services,
     acks: alerts.acks,
@@ -134,6 +139,13 @@ export function createComponents(
     stateOf: ({ topic, id }) => topicReads.event(topic, id),
     owners: (topic) => ownersOf(services.membership.view(), ownership.owners(topic)),
     handlers: (topic) => alerts.reports.handlerReports(topic).map(({ id }) => id),
+    handlerOf(...about) {
+      const handler = alerts.handlers.onCall.handlerOf(...about);
+      const isByName = handler?.ok === true && handler.value.startsWith(BY_NAME);
+      const error = isByName ? unsupported(["paging by name"]) : undefined;
+      return error === undefined ? handler : { ok: false, error };
+    },
+    timeoutMs: (topic, state) => alerts.handlers.onCall.ackTimeoutMs(topic, state),
     ask: ({ topic, id }, handler) => alerts.ask(topic, id, handler),
     taken: (ack) => alerts.taken(ack),
     held: (ack) => own.recorder.recordAck(ack),
@@ -147,6 +159,8 @@ export function createComponents(
     calendarLinks: shared.of(calendarLinks),
     check: (handler) => alerts.handlers.check(handler),
     send: (...args) => alerts.people.try(...args),
+    uses: () => alerts.handlers.onCall.uses(),
+    unsupported,
     whyMute(spec) {
       const [section] = alerts.reports.disabledServices({ spec });
       return section === undefined ? undefined : `[${section}] is not enabled`;

@@ -75,7 +75,10 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
 function rotaSources({ alerting, cluster: { oncall } }: MonitoredComponents): RotaCheckDeps {
   return {
     rotas: () => oncall.rotas(),
-    directory: oncall.directory,
+    onChange(listener) {
+      oncall.directory.onChange(listener);
+      alerting.alerts.handlers.onCall.onChange(listener);
+    },
     comingProblems: () => oncall.upcomingGaps(alerting.alerts.reports.handlerHealth()),
   };
 }

@@ -37,8 +37,7 @@ export class NotificationGroup {
   readonly expected = new Map<LogRecord, number>();
   /** This member's notifications that are not part of a message yet. */
   readonly waiting = new Set<Notification>();
-  /** When the last message left. Monotonic, ms. */
-  sentAt = Number.NEGATIVE_INFINITY;
+  readonly #lastSent: { at: number };
   gatherUntil: number | undefined;
   cancelTimer: Cancel | undefined;
 
@@ -51,9 +50,19 @@ export class NotificationGroup {
   constructor(policy: GroupPolicy, key: string, topic: string, handler: string) {
     const suffix = key === "" ? "" : `:${key}`;
     this.#policy = policy;
+    this.#lastSent = policy.lastSent ?? { at: Number.NEGATIVE_INFINITY };
     this.key = key;
     this.id = `${topic}/${handler}${suffix}`;
     this.name = `${topic}${suffix}`;
+  }
+
+  /** When the last message left. Monotonic, ms. */
+  get sentAt(): number {
+    return this.#lastSent.at;
+  }
+
+  set sentAt(at: number) {
+    this.#lastSent.at = at;
   }
 
   /** Monotonic, ms; infinite while there is nothing to send. */

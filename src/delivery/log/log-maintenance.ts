@@ -97,31 +97,6 @@ export class LogMaintenance {
     }
   }
 
-  reassign(topic: string, id: string, handlerId: string): void {
-    const { records, registry, topics } = this.#context;
-    const state = topics.event(topic, id);
-    const handler = registry.find(topic, handlerId);
-    if (state === undefined || state.level === OK || handler === undefined) return;
-    const record = records.openRecord(handler.log, id, state.level);
-    record.reassigned = "due";
-    records.save(record, "now");
-    this.#components.reconciler.wake(record);
-  }
-
-  forwardAck(topic: string, id: string, who: string): void {
-    const { ownership, records, registry, topics } = this.#context;
-    const state = topics.event(topic, id);
-    if (state === undefined || state.level === OK || !ownership.isOwner(topic)) return;
-    for (const handler of registry.of(topic)) {
-      if (!handler.forwardsAcks) continue;
-      const record = this.#components.updater.assumeSent(handler.log, handler, state);
-      if (record === undefined || record.sentLevel === OK) continue;
-      record.ackBy = who;
-      records.save(record, "soon");
-      this.#components.reconciler.wake(record);
-    }
-  }
-
   /** Stops refreshes for topic handlers when this member is removed. The cluster continues them. */
   stopRefreshes(): void {
     const { records } = this.#context;

@@ -24,6 +24,7 @@ const RecordRow = Type.Object({
   /** An event was pending. If that event is not stored, it is rebuilt from the topic's state. */
   queued: Marker,
   restarted: Marker,
+  begun: Type.Optional(Count),
   reassigned: Type.Optional(oneOf(["due", "sent"])),
   ackBy: Type.Optional(Text),
 });
@@ -80,6 +81,8 @@ function recordRow(record: LogRecord): RecordRow {
   if (record.isUnsure || record.isSending) row.unsure = true;
   if (record.pending !== "no") row.queued = true;
   if (record.escalation?.isRestarted) row.restarted = true;
+  const begunMs = record.escalation?.begunMs;
+  if (begunMs !== undefined) row.begun = Math.max(0, Math.round(begunMs));
   if (record.reassigned !== "no") row.reassigned = record.reassigned;
   if (record.ackBy !== undefined) row.ackBy = record.ackBy;
   return row;
@@ -113,7 +116,6 @@ function escalationRow(record: LogRecord): DeferredEvent | undefined {
     since: Math.max(0, Math.round(escalation.sinceMs)),
     lastSentAt: isNotified && !escalation.isRestarted ? sent.atMs : undefined,
     last: isNotified ? { time: sent.key, level: sent.level } : undefined,
-    lateMs: escalation.lateMs,
   };
 }
 
@@ -142,7 +144,7 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     record.rows |= 1 << TABLES.findIndex(({ name }) => name === table.name);
     return record;
   };
-  const restarted = new Set<LogRecord>();
+  const rows = new Map<LogRecord, RecordRow>();
   for (const [key, { since, deleted }] of store.table(notificationHandlers).entries()) {
     const [topic = "", handler = ""] = JSON.parse(key) as string[];
     Object.assign(open(topic, handler), { sinceMs: since, deletedAtMs: deleted });
@@ -155,7 +157,7 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     record.pending = row.queued === true ? "queued" : "no";
     record.reassigned = row.reassigned ?? "no";
     record.ackBy = row.ackBy;
-    if (row.restarted === true) restarted.add(record);
+    if (row.restarted === true || row.begun !== undefined) rows.set(record, row);
   }
   const readers = [
     [reminders, readRefresh],
@@ -168,7 +170,9 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
       read(recordOf(row.event.topic, row.handler, row.event.id, table), row);
     }
   }
-  for (const { escalation } of restarted) if (escalation) escalation.isRestarted = true;
+  for (const [{ escalation }, { begun, restarted = false }] of rows) {
+    if (escalation) Object.assign(escalation, { begunMs: begun, isRestarted: restarted });
+  }
 }
 
 /** True if the record has a row in `notification_log`, and not only in the older tables. */
@@ -185,12 +189,12 @@ function readRefresh(record: LogRecord, { event }: DeferredEvent): void {
 }
 
 function readEscalation(record: LogRecord, row: DeferredEvent): void {
-  const { event, since, lastSentLevel = OK, lastSentAt, last, lateMs = 0 } = row;
+  const { event, since, lastSentLevel = OK, lastSentAt, last } = row;
   record.event = event;
   if (!isLater(record.decided.time, event.time)) record.decided = positionOf(event);
   const isRestarted = !hasRow(record) && lastSentAt === undefined && lastSentLevel > INFO;
   if (event.level !== OK) {
-    record.escalation = { sinceMs: since, lateMs, isRestarted, isBegun: false, isSuspended: false };
+    record.escalation = { sinceMs: since, isRestarted, begunMs: undefined, isSuspended: false };
   }
   // After a rollback, the older release has updated this row but not `notification_log`.
   if (isRestarted || (lastSentAt !== undefined && lastSentAt > (record.sent?.atMs ?? -1))) {

@@ -9,7 +9,7 @@ import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
-import { isEverDue, startEscalation } from "../escalation/timers.ts";
+import { startEscalation } from "../escalation/timers.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { sentOf } from "./log-rows.ts";
 import { type LogRecord, otherLevel, positionOf } from "./record.ts";
@@ -40,8 +40,7 @@ export class RecordUpdater {
   }
 
   /**
-   * Applies the alert's newest event. `isWanted` means that it passed `match` and, for an on-call
-   * handler, that the person is on call for it.
+   * Applies the alert's newest event. `isWanted` means that it passed `match`.
    */
   observe(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
     record.tags = event.tags;
@@ -81,8 +80,7 @@ export class RecordUpdater {
   /** True if the handler escalates this firing alert. */
   escalates(handler: ActiveHandler, event: AlertEvent): boolean {
     const { escalation, match } = handler;
-    if (escalation === undefined || match(event, OK).kind !== "matches") return false;
-    return isEverDue(this.#context, event, escalation);
+    return escalation !== undefined && match(event, OK).kind === "matches";
   }
 
   /** Returns the alert's state in the topic if the record has missed the event behind it. */

@@ -14,12 +14,10 @@ import type { HandlerLog } from "./handler-log.ts";
 export interface Escalation {
   /** When the `after` delay began, by the wall clock; `AT_ONCE` skips the delay. */
   sinceMs: number;
-  /** The extra delay, in ms, because earlier people in the escalation were notified late. */
-  lateMs: number;
   /** See `Situation`. */
   isRestarted: boolean;
-  /** The first notification was attempted. */
-  isBegun: boolean;
+  /** When a person's first notification of the latest round was attempted, by the wall clock. */
+  begunMs: number | undefined;
   /** True while a silence prevents the on-call timers from starting. */
   isSuspended: boolean;
 }

@@ -1,25 +1,35 @@
 /**
  * Implements the `oncall` handler, which escalates through the people of a rota.
  *
- * It expands to one handler per contact method, each with its own escalation delay. The first
- * person is notified immediately, and the next if the alert stays unacknowledged. Ordering,
- * failover, repeats and deduplication therefore work as for any handler with `after`.
+ * It expands to one handler per contact method of everyone who can be on call, so ordering,
+ * failover, repeats and deduplication work as for any handler with `after`. `escalation/plan.ts`
+ * decides which of them is due.
  */
 
+import type { EscalationPolicy, StepMethod } from "#alert/escalation-policy.ts";
 import { withRecoveries } from "#alert/escalation-properties.ts";
+import { type EventState, eventOf } from "#alert/event.ts";
+import { type GroupPolicy, readGroup } from "#alert/group-policy.ts";
 import type { Delivery, Handler, HandlerKind, HandlerSpec, OnCall } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import { levelName, OK } from "#alert/level.ts";
+import { GROUP_EVENTS_MAX, PHONE_BUNDLE_INTERVAL_MS, PHONE_BUNDLE_WAIT_MS } from "#alert/limits.ts";
+import type { EventMatch } from "#alert/match.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import type { Read } from "#lib/input/validation.ts";
 import type { Log } from "#lib/log.ts";
-import type { ContactMethod, Directory } from "#oncall/directory.ts";
+import type { ContactMethod, Directory, Person, RotaUse } from "#oncall/directory.ts";
 import type { ActiveHandler } from "../active-handler.ts";
+import type { NotificationLog } from "../log/notification-log.ts";
 import { notificationOf } from "../notification.ts";
+import { Chain, type Contact } from "./chain.ts";
 
 export interface OnCallHandlersDeps {
   readonly clock: Clock;
   readonly log: Log;
+  readonly records: Pick<NotificationLog, "all" | "logOf" | "of">;
   check(spec: HandlerSpec): Checked;
   attach(spec: HandlerSpec, checked: Checked): void;
   detach(topic: string, id: string): void;
@@ -27,6 +37,12 @@ export interface OnCallHandlersDeps {
   /** Evaluates a topic's firing alerts again, because the escalation order may have changed. */
   reconsider(topic: string): void;
 }
+
+/**
+ * The ID of a topic's implicit on-call handler, which has no rota and matches no alert. It reaches
+ * the people to whom an alert was reassigned, if no other handler of the topic does.
+ */
+export const BY_NAME = "@";
 
 /** One of the handlers that an `oncall` handler expands to. */
 interface Part {
@@ -38,15 +54,22 @@ interface Part {
 
 interface Defined {
   readonly spec: HandlerSpec;
-  readonly checked: CheckedHandler;
-  readonly onCall: OnCall;
+  readonly checked: Pick<CheckedHandler, "match" | "escalation">;
+  /** Both are absent for `BY_NAME`. */
+  readonly onCall?: OnCall;
+  readonly whole?: CheckedHandler;
+  readonly chain: Chain;
   /** Keyed by handler ID. */
   parts: ReadonlyMap<string, Part>;
 }
 
 export class OnCallHandlers {
   readonly #deps: OnCallHandlersDeps;
-  readonly #defined = new Map<string, Defined>();
+  /** Keyed by topic and handler ID. */
+  readonly #topics = new Map<string, Map<string, Defined>>();
+  /** The default groups of phone contact methods. All handlers share one for each method. */
+  readonly #bundles = new Map<string, GroupPolicy>();
+  readonly #listeners: (() => void)[] = [];
   #directory: Directory = NOBODY;
 
   constructor(deps: OnCallHandlersDeps) {
@@ -58,13 +81,16 @@ export class OnCallHandlers {
     let isPlanned = false;
     const syncAll = (): void => {
       isPlanned = false;
-      for (const defined of this.#defined.values()) this.#sync(defined);
+      for (const topic of this.#topics.keys()) this.#syncTopic(topic);
     };
     directory.onChange(() => {
       // Defer the sync, because many people and rotas are often saved together.
       if (!isPlanned) this.#deps.clock.after(0, syncAll);
       isPlanned = true;
     });
+    for (const { id, topic } of this.#deps.records.all()) {
+      if (personByName(id) !== undefined) this.#byName(topic);
+    }
     syncAll();
   }
 
@@ -74,11 +100,13 @@ export class OnCallHandlers {
    */
   define(spec: HandlerSpec, checked: CheckedHandler, onCall: OnCall): CheckedHandler {
     const { topic, id } = spec;
-    this.remove(topic, id);
-    const defined: Defined = { spec, checked, onCall, parts: new Map() };
-    this.#defined.set(keyOf(topic, id), defined);
-    this.#sync(defined);
-    const kind = this.#relaying(checked.kind, topic, () => this.#first(defined));
+    this.#detach(topic, id);
+    const { chain } = this.#add({ spec, checked, onCall, whole: checked });
+    this.#changed(topic);
+    const kind = this.#relaying(checked.kind, topic, () => {
+      const { steps } = chain.orderAt(this.#deps.clock.now().ms);
+      return steps.flatMap(({ methods }) => methods.map(({ handler }) => handler)).slice(0, 1);
+    });
     const { escalation: _, group: __, ...rest } = checked;
     return {
       ...rest,
@@ -89,17 +117,116 @@ export class OnCallHandlers {
   }
 
   remove(topic: string, id: string): void {
-    const defined = this.#defined.get(keyOf(topic, id));
-    if (defined === undefined) return;
-    this.#defined.delete(keyOf(topic, id));
-    for (const part of defined.parts.keys()) this.#deps.detach(topic, part);
+    if (this.#detach(topic, id)) this.#changed(topic);
   }
 
-  /** Syncs the expanded handlers with the current people. */
-  #sync(defined: Defined): void {
+  /** Lists the rotas that handlers refer to. */
+  uses(): readonly RotaUse[] {
+    return [...this.#topics.values()].flatMap((handlers) =>
+      [...handlers.values()].flatMap(({ onCall, spec: { id, topic } }) =>
+        onCall === undefined ? [] : [{ rota: onCall.rota, topic, handler: id }],
+      ),
+    );
+  }
+
+  /** The listener is called when `uses` may have changed. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Returns a warning if the handler refers to a rota that does not exist. */
+  missingRota({ id, topic }: HandlerSpec): readonly string[] {
+    const rota = this.#topics.get(topic)?.get(id)?.onCall?.rota;
+    if (rota === undefined || this.#directory.has(rota)) return [];
+    return [`there is no rota ${rota}, so nobody is on call; define the rota, or correct its name`];
+  }
+
+  /** See `AckServiceDeps.timeoutMs`. */
+  ackTimeoutMs(topic: string, state: EventState): number | undefined {
+    const timeouts = [...(this.#topics.get(topic)?.values() ?? [])].flatMap(
+      ({ checked, onCall }) => {
+        // A state has no fields, so an error counts as a match.
+        const matches = checked.match(eventOf(topic, state), OK).kind !== "differs";
+        return matches ? (onCall?.ackTimeoutMs ?? []) : [];
+      },
+    );
+    return timeouts.length === 0 ? undefined : Math.min(...timeouts);
+  }
+
+  /** See `AckServiceDeps.handlerOf`. */
+  handlerOf(id: string, topic: string, { level }: EventState): Read<string> | undefined {
+    const person = this.#directory.people().find((one) => one.id === id);
+    if (person === undefined) return undefined;
+    const at = person.ways.findIndex(({ levels }) => levels?.includes(level) !== false);
+    if (at === -1) {
+      return { ok: false, error: `${id} has no contact method for ${levelName(level)} alerts` };
+    }
+    const handlers = [...(this.#topics.get(topic)?.values() ?? [])];
+    const reaching = handlers.filter(({ chain, onCall }) => onCall && chain.contactOf(id));
+    const [handler = BY_NAME] = reaching.map(({ spec }) => spec.id).sort();
+    return { ok: true, value: partId(handler, id, at) };
+  }
+
+  /** Attaches the handler that an alert was reassigned to, if it belongs to `BY_NAME`. */
+  prepare(topic: string, handler: string): void {
+    const person = personByName(handler);
+    if (person !== undefined) this.#sync(this.#byName(topic), person);
+  }
+
+  #byName(topic: string): Defined {
+    const spec = { id: BY_NAME, topic, kind: "oncall", match: "", options: null };
+    const match: EventMatch = () => ({ kind: "differs", why: "used only for reassigned alerts" });
+    return this.#topics.get(topic)?.get(BY_NAME) ?? this.#add({ spec, checked: { match } });
+  }
+
+  #add(given: Omit<Defined, "chain" | "parts">): Defined {
+    const { id, topic } = given.spec;
+    const chain = new Chain(id, (rota, atMs) => this.#directory.duty(rota, atMs));
+    const defined = { ...given, chain, parts: new Map() };
+    this.#topics.set(topic, (this.#topics.get(topic) ?? new Map()).set(id, defined));
+    return defined;
+  }
+
+  #detach(topic: string, id: string): boolean {
+    const handlers = this.#topics.get(topic);
+    const defined = handlers?.get(id);
+    if (handlers === undefined || defined === undefined) return false;
+    handlers.delete(id);
+    if (handlers.size === 0) this.#topics.delete(topic);
+    for (const part of defined.parts.keys()) this.#deps.detach(topic, part);
+    return true;
+  }
+
+  #changed(topic: string): void {
+    this.#syncTopic(topic);
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Handlers of a topic are synced together, because one can be the fallback of another. */
+  #syncTopic(topic: string): void {
+    for (const defined of this.#topics.get(topic)?.values() ?? []) this.#sync(defined);
+  }
+
+  /** Syncs the expanded handlers with the current people. `named` adds a person to `BY_NAME`. */
+  #sync(defined: Defined, named?: string): void {
     const { attach, detach, reconsider } = this.#deps;
     const { topic } = defined.spec;
-    const parts = new Map(this.#partsOf(defined).map((part) => [part.spec.id, part]));
+    const { otherwise, rotas } = this.#fallbacksOf(defined);
+    const parts = new Map<string, Part>();
+    const people = new Map<string, Contact>();
+    for (const { id: person, ways } of this.#peopleOf(defined, rotas, named)) {
+      const methods = ways.flatMap((method, at): StepMethod[] => {
+        const part = this.#partOf(defined, person, method, at);
+        if (part === undefined) return [];
+        parts.set(part.spec.id, part);
+        return [{ handler: part.spec.id, afterMs: method.afterMs, levels: method.levels }];
+      });
+      people.set(person, { person, methods });
+    }
+    const last = this.#fallback(defined, otherwise);
+    if (last !== undefined) parts.set(last.spec.id, last);
+    const fallback = last && { methods: [{ handler: last.spec.id, afterMs: 0 }] };
+    defined.chain.define({ rotas, people, fallback });
     const before = defined.parts;
     defined.parts = parts;
     for (const [id, { text }] of before) if (parts.get(id)?.text !== text) detach(topic, id);
@@ -109,94 +236,97 @@ export class OnCallHandlers {
     reconsider(topic);
   }
 
-  #partsOf(defined: Defined): readonly Part[] {
-    const parts = this.#directory
-      .people(defined.onCall.rota)
-      .flatMap(({ id, ways }) =>
-        ways.flatMap((method, at) => this.#partOf(defined, id, method, at)),
-      );
-    return defined.onCall.otherwise === "" ? parts : [...parts, this.#fallback(defined)];
+  /** Follows `otherwise` through other on-call handlers, up to a handler of another kind. */
+  #fallbacksOf({ onCall, spec }: Defined): { rotas: readonly OnCall[]; otherwise: string } {
+    const rotas: OnCall[] = [];
+    let next = onCall;
+    while (next !== undefined && !rotas.includes(next)) {
+      rotas.push(next);
+      next = this.#topics.get(spec.topic)?.get(next.otherwise)?.onCall;
+    }
+    return { rotas, otherwise: next === undefined ? (rotas.at(-1)?.otherwise ?? "") : "" };
   }
 
-  #partOf(
-    { spec, checked, onCall, parts }: Defined,
-    person: string,
-    method: ContactMethod,
-    at: number,
-  ): Part[] {
+  #peopleOf(
+    { onCall, spec }: Defined,
+    rotas: readonly OnCall[],
+    named?: string,
+  ): readonly Person[] {
+    if (onCall !== undefined) return rotas.flatMap(({ rota }) => this.#directory.people(rota));
+    const logs = [...this.#deps.records.of(spec.topic)].filter(({ records }) => records.size > 0);
+    const wanted = new Set([named, ...logs.map(({ id }) => personByName(id))]);
+    return this.#directory.people().filter(({ id }) => wanted.has(id));
+  }
+
+  #partOf(defined: Defined, person: string, method: ContactMethod, at: number): Part | undefined {
+    const { spec, parts } = defined;
     const { kind, options } = method;
     const part: HandlerSpec = { ...spec, id: partId(spec.id, person, at), kind, options };
-    const text = encodeJson([part, method.afterMs]);
+    const text = encodeJson(part);
     const known = parts.get(part.id);
-    if (known?.text === text) return [known];
+    if (known?.text === text) return known;
     const found = this.#deps.check(part);
     if (!found.ok) {
-      const { log } = this.#deps;
-      log.error("invalid contact method", { person, kind, err: found.error });
-      return [];
+      this.#deps.log.error("invalid contact method", { person, kind, err: found.error });
+      return undefined;
     }
-    const { escalation } = checked;
-    const afterMs = (beganMs: number): number => {
-      const position = this.#escalationOrder(onCall.rota, beganMs).indexOf(person);
-      if (position < 0) return Number.POSITIVE_INFINITY;
-      // 0 * Infinity is NaN, so the first person is a special case.
-      const waitMs = position === 0 ? 0 : position * (onCall.nextMs ?? Number.POSITIVE_INFINITY);
-      return (escalation?.afterMs(beganMs) ?? 0) + waitMs + method.afterMs;
-    };
-    const handler: CheckedHandler = {
-      ...found.handler,
-      keepsAll: false,
-      match: withRecoveries(checked.match),
-      escalation: {
-        afterMs,
-        repeatMs: escalation?.repeatMs,
-        onCall: { id: spec.id, person, isFirstMethod: at === 0 },
-      },
+    const { handler } = found;
+    const group = handler.group ?? (handler.kind.isPhone && this.#bundleOf(person, at));
+    const checked = {
+      ...handler,
+      ...this.#escalating(defined, person),
+      ...(group && { group }),
       person,
     };
-    return [{ spec: part, checked: handler, text }];
+    return { spec: part, checked, text };
   }
 
-  /**
-   * The fallback, which notifies through another handler when nobody is on call or left. That
-   * handler's own `match` is ignored.
-   */
-  #fallback({ spec, checked, onCall }: Defined): Part {
-    const { nextMs = Number.POSITIVE_INFINITY, otherwise, rota } = onCall;
-    const afterMs = (beganMs: number): number => {
-      const { length } = this.#escalationOrder(rota, beganMs);
-      return (checked.escalation?.afterMs(beganMs) ?? 0) + (length === 0 ? 0 : length * nextMs);
-    };
-    const kind = this.#relaying(checked.kind, spec.topic, () => [otherwise]);
-    const handler: CheckedHandler = {
-      ...checked,
-      kind,
-      keepsAll: false,
-      match: withRecoveries(checked.match),
-      escalation: {
-        afterMs,
-        repeatMs: checked.escalation?.repeatMs,
-        onCall: { id: spec.id, isFirstMethod: true },
-      },
-    };
+  /** The fallback notifies through another handler, whose own `match` is ignored. */
+  #fallback(defined: Defined, otherwise: string): Part | undefined {
+    const { parts, spec, whole } = defined;
+    if (whole === undefined || otherwise === "") return undefined;
     const part = { ...spec, id: `${spec.id}:${otherwise}` };
-    return { spec: part, checked: handler, text: encodeJson(part) };
+    const text = encodeJson(part);
+    const known = parts.get(part.id);
+    if (known?.text === text) return known;
+    const kind = this.#relaying(whole.kind, spec.topic, () => [otherwise]);
+    return { spec: part, checked: { ...whole, kind, ...this.#escalating(defined) }, text };
+  }
+
+  #escalating(defined: Defined, person?: string) {
+    const { chain, checked, spec } = defined;
+    const escalation: EscalationPolicy = {
+      afterMs: () => checked.escalation?.afterMs() ?? 0,
+      repeatMs: checked.escalation?.repeatMs,
+      onCall: { id: spec.id, chain, ...(person === undefined ? {} : { person }) },
+    };
+    return { escalation, keepsAll: false, match: withRecoveries(this.#matchOf(defined)) };
   }
 
   /**
-   * Returns the escalation order for an alert. Someone who took over after the alert began also
-   * takes over the alert.
+   * A person who joins while an alert is firing gets the event from the topic's state, which has no
+   * fields. If `match` fails on it, the event that another person's record holds decides.
    */
-  #escalationOrder(rota: string, beganMs: number): readonly string[] {
-    return this.#directory.line(rota, Math.max(beganMs, this.#directory.takenOverAt(rota)));
+  #matchOf(defined: Defined): EventMatch {
+    const { match } = defined.checked;
+    return (event, previousLevel) => {
+      const verdict = match(event, previousLevel);
+      if (verdict.kind !== "error" || event.series !== null) return verdict;
+      for (const id of defined.parts.keys()) {
+        const held = this.#deps.records.logOf(event.topic, id)?.records.get(event.id)?.event;
+        if (held?.level === event.level && held.series !== null) return match(held, previousLevel);
+      }
+      return verdict;
+    };
   }
 
-  /** Returns the handler that notifies the person on call now, or the fallback. */
-  #first({ onCall, parts, spec }: Defined): readonly string[] {
-    const [person] = this.#escalationOrder(onCall.rota, this.#deps.clock.now().ms);
-    if (person === undefined) return onCall.otherwise === "" ? [] : [onCall.otherwise];
-    const ids = [...parts.keys()];
-    return ids.filter((id) => id === partId(spec.id, person, 0));
+  #bundleOf(person: string, at: number): GroupPolicy | undefined {
+    const key = partId("", person, at);
+    const read = this.#bundles.has(key) ? undefined : readGroup(PHONE_BUNDLE);
+    if (read?.ok === true) {
+      this.#bundles.set(key, { ...read.policy, lastSent: { at: Number.NEGATIVE_INFINITY } });
+    }
+    return this.#bundles.get(key);
   }
 
   /** Returns a handler kind that forwards to the topic's handlers with the given IDs. */
@@ -230,14 +360,21 @@ function partId(handler: string, person: string, at: number): string {
   return at === 0 ? `${handler}:${person}` : `${handler}:${person}:${at + 1}`;
 }
 
-function keyOf(topic: string, id: string): string {
-  return JSON.stringify([topic, id]);
+/** Returns the person's ID if the handler belongs to `BY_NAME`. */
+function personByName(handler: string): string | undefined {
+  return handler.startsWith(`${BY_NAME}:`) ? handler.split(":")[1] : undefined;
 }
+
+const PHONE_BUNDLE = {
+  wait: `${PHONE_BUNDLE_WAIT_MS}ms`,
+  interval: `${PHONE_BUNDLE_INTERVAL_MS}ms`,
+  max: GROUP_EVENTS_MAX,
+};
 
 const NOBODY: Directory = {
   people: () => [],
   has: () => false,
-  line: () => [],
-  takenOverAt: () => 0,
+  duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
+  availableUntil: () => Number.POSITIVE_INFINITY,
   onChange() {},
 };

@@ -83,14 +83,12 @@ const DeferredRow = convert(
     since: Count,
     row: Type.Optional(Text),
     toldAt: Type.Optional(Count),
-    late: Type.Optional(Count),
     last: Type.Optional(PositionSchema),
   }),
-  ({ told, toldAt, late, ...row }): DeferredEvent => ({
+  ({ told, toldAt, ...row }): DeferredEvent => ({
     ...row,
     lastSentLevel: told,
     ...(toldAt === undefined ? {} : { lastSentAt: toldAt }),
-    ...(late === undefined ? {} : { lateMs: late }),
   }),
 );
 
@@ -117,7 +115,6 @@ function ofHandlers(name: string): TableCodec<DeferredEvent> {
     since: rest.since,
     row: rest.row,
     toldAt: rest.lastSentAt,
-    late: rest.lateMs || undefined,
     last: last && encodeStamp({ ...last.time, level: last.level }),
   }));
 }

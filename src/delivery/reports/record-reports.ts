@@ -58,6 +58,7 @@ export function* waitsOf(
       yield { reason: retry.isRefused ? "refused" : "failed", nextMs };
     } else if (decision.action === "send") yield { reason: "turn", nextMs: 0 };
     else if (decision.action === "wait" && isFirst && decision.reason !== "match") {
+      if (!Number.isFinite(situation.escalateAtMs)) continue;
       yield { reason: "step", nextMs: Math.max(0, situation.escalateAtMs - situation.nowMs) };
     }
   }
@@ -69,7 +70,8 @@ export function plannedOf(context: DeliveryContext, topic: string, id: string): 
     const record = handler.log.records.get(id);
     if (record?.escalation === undefined || record.latest.level === OK) return [];
     const s = new RecordSituation(context, record, handler);
-    const atMs = !record.isNotified ? s.escalateAtMs : s.level > s.worst ? 0 : s.repeatAtMs;
+    const isFirst = s.sent === OK || s.isRestarted || !Number.isFinite(s.escalateAtMs);
+    const atMs = isFirst ? s.escalateAtMs : s.level > s.worst ? 0 : s.repeatAtMs;
     const at = { ms: Math.max(Math.round(atMs), s.nowMs), ns: 0 };
     return Number.isFinite(atMs) ? [{ handler: handler.identity.id, at }] : [];
   });

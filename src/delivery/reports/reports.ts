@@ -32,6 +32,8 @@ export interface ReportsDeps
   readonly kinds: HandlerKinds;
   readonly counts: KindCounts;
   readonly disabledServices: DisabledServices;
+  /** See `OnCallHandlers`. */
+  missingRota(spec: HandlerSpec): readonly string[];
   /** Returns the number of events dropped because the startup buffer was full. */
   earlyDropped(): number;
 }
@@ -103,7 +105,8 @@ export class Reports implements DeliveryReports {
 
   staticErrors(spec: HandlerSpec): readonly string[] {
     const checked = this.#deps.kinds.check(spec);
-    return checked.ok ? this.#deps.kinds.staticErrors(checked.handler) : [];
+    if (!checked.ok) return [];
+    return [...this.#deps.kinds.staticErrors(checked.handler), ...this.#deps.missingRota(spec)];
   }
 
   async test(topic: string, id: string): Promise<string | undefined> {

@@ -11,6 +11,7 @@ interface OnCallOptions {
   readonly rota?: string;
   readonly next?: DurationNs;
   readonly otherwise?: string;
+  readonly "ack-timeout"?: DurationNs;
 }
 
 export const oncall = defineHandler<OnCallOptions>({
@@ -24,18 +25,25 @@ export const oncall = defineHandler<OnCallOptions>({
     otherwise: textOption(
       "Fallback handler on the same topic. It is notified when nobody is on call, or nobody is left to escalate to.",
     ),
+    "ack-timeout": durationOption(
+      "How long an acknowledgement lasts, such as 4h. After that, the person on call is notified again.",
+    ),
   }),
   external: true,
-  check({ rota = "", next = 0 }) {
+  check({ rota = "", next = 0, "ack-timeout": ackTimeout }) {
     if (rota === "") return "oncall: a rota is required, for example rota: storage";
+    if (ackTimeout !== undefined && Number(ackTimeout) <= 0) {
+      return "oncall: ack-timeout must be positive; use a value such as ack-timeout: 4h";
+    }
     return Number(next) < 0
       ? "oncall: next must not be negative; use a value such as next: 15m"
       : undefined;
   },
-  onCall: ({ rota = "", next, otherwise = "" }) => ({
+  onCall: ({ rota = "", next, otherwise = "", "ack-timeout": ackTimeout }) => ({
     rota,
     otherwise,
     nextMs: next === undefined ? undefined : Number(next) / 1e6,
+    ackTimeoutMs: ackTimeout === undefined ? undefined : Math.ceil(Number(ackTimeout) / 1e6),
   }),
   // Each person is notified by a generated handler, so this one never sends.
   open: () => ({ send: async () => ({ kind: "retry", error: "nobody is on call" }) }),

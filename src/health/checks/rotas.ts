@@ -16,7 +16,8 @@ const CRITICAL_MS = DAY_MS;
 export interface RotaCheckDeps {
   rotas(): readonly { readonly id: string; readonly zone: string }[];
   comingProblems(): Promise<readonly CoverageGap[]>;
-  readonly directory: { onChange(listener: () => void): void };
+  /** The listener is called when a schedule or an on-call handler changes. */
+  onChange(listener: () => void): void;
 }
 
 export class RotaCheck {
@@ -30,7 +31,7 @@ export class RotaCheck {
   constructor(deps: RotaCheckDeps, now: () => number) {
     this.#deps = deps;
     this.#now = now;
-    deps.directory.onChange(() => {
+    deps.onChange(() => {
       this.#countedMs = Number.NEGATIVE_INFINITY;
     });
   }

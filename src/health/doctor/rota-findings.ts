@@ -19,7 +19,8 @@ export async function rotaFindings(
   }));
 }
 
-function hintOn({ kind, rota, who }: CoverageGap): string {
+function hintOn({ isMissing, kind, rota, who }: CoverageGap): string {
+  if (isMissing === true) return `define the rota ${rota}, or correct the handler's rota option`;
   if (kind === "no-way")
     return `fix the contact methods of ${who}, then: kapacitor oncall rehearse ${rota}`;
   return `arrange a swap: kapacitor oncall give ${rota} PERSON -from TIME -until TIME`;

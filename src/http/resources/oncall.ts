@@ -39,6 +39,7 @@ export const oncall = [
       problems.push(...finder.find(rota, turns, nowMs));
       if (selected.includes(rota)) shown.push(rotaJson(service, rota, turns, nowMs));
     }
+    if (wanted === undefined) problems.push(...service.missingRotas(span));
     return {
       from: timeText(span.from),
       until: timeText(span.until),

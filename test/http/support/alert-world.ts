@@ -61,6 +61,8 @@ export function alertWorld(publicUrl = ""): AlertWorld {
     stateOf: async ({ topic, id }) => service.event(topic, id),
     owners: () => [{ apiAddress: "m1:9092", isThere: true }],
     handlers: (topic) => service.reports.handlerReports(topic).map(({ id }) => id),
+    handlerOf: (...about) => service.handlers.onCall.handlerOf(...about),
+    timeoutMs: (topic, state) => service.handlers.onCall.ackTimeoutMs(topic, state),
     ask: ({ topic, id }, handler) => service.ask(topic, id, handler),
     taken: (ack) => service.taken(ack),
     held: (ack) => recorder?.recordAck(ack),

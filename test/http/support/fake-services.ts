@@ -343,6 +343,8 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       stateOf: async ({ topic, id }) => topics.event(topic, id),
       owners: () => [{ apiAddress: "nodeA01:9092", isThere: true }],
       handlers: (topic) => handlers.list(topic).map(({ id }) => id),
+      handlerOf: () => undefined,
+      timeoutMs: () => undefined,
       ask() {},
       taken() {},
       held() {},

@@ -1,0 +1,112 @@
+/**
+ * Applies what people and receivers report about an alert to its records: acknowledgements,
+ * reassignments, and notifications that were not delivered.
+ */
+
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
+import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
+import { OK } from "#alert/level.ts";
+import type { TraceStep } from "#alert/trace.ts";
+import type { DeliveryComponents } from "../components.ts";
+import type { DeliveryContext } from "../context.ts";
+import type { LogRecord } from "../log/record.ts";
+import { isUndelivered, planOf } from "./plan.ts";
+import { lineOf } from "./timers.ts";
+
+export class Responses {
+  readonly #context: DeliveryContext;
+  readonly #components: Pick<DeliveryComponents, "reconciler" | "updater">;
+
+  constructor(
+    context: DeliveryContext,
+    components: Pick<DeliveryComponents, "reconciler" | "updater">,
+  ) {
+    this.#context = context;
+    this.#components = components;
+    // An acknowledgement that ends starts a new round for everyone, also for those who are waiting.
+    context.acks.onChange((topic, id) => {
+      for (const { handler, records } of context.records.of(topic)) {
+        const record = handler?.escalation?.onCall && records.get(id);
+        if (record !== undefined) components.reconciler.wake(record);
+      }
+    });
+  }
+
+  /** People on call only need a record, because their plan reads the reassignment itself. */
+  reassign(topic: string, id: string, handlerId: string): void {
+    const { records, registry, topics } = this.#context;
+    const state = topics.event(topic, id);
+    const target = registry.find(topic, handlerId);
+    if (state === undefined || state.level === OK || target === undefined) return;
+    const line = target.escalation?.onCall?.id ?? handlerId;
+    const people = registry.of(topic).filter(({ escalation }) => escalation?.onCall?.id === line);
+    for (const { log } of people.length > 0 ? people : [target]) {
+      const record = records.openRecord(log, id, state.level);
+      if (people.length === 0) record.reassigned = "due";
+      records.save(record, "now");
+      this.#components.reconciler.wake(record);
+    }
+  }
+
+  /**
+   * Forwards an acknowledgement to receivers that keep incidents, and to one contact method of each
+   * other person who was paged in this round.
+   */
+  acknowledged(topic: string, { asked, id, who }: Acknowledgement): void {
+    const { ownership, records, registry, topics } = this.#context;
+    const state = topics.event(topic, id);
+    if (state === undefined || state.level === OK) return;
+    const reason = `acknowledged by ${who}`;
+    this.#trace(topic, id, { stage: "answer", verdict: "stopped", handler: "", reason });
+    if (!ownership.isOwner(topic)) return;
+    const informed = new Set([who]);
+    // An older release would send the message as another page.
+    const informs = asked === undefined && ownership.peersKeepLog();
+    for (const handler of registry.of(topic)) {
+      const person = handler.escalation?.onCall?.person;
+      const record = handler.forwardsAcks
+        ? this.#components.updater.assumeSent(handler.log, handler, state)
+        : handler.log.records.get(id);
+      if (record === undefined || record.sentLevel === OK) continue;
+      if (!handler.forwardsAcks) {
+        if (person === undefined) continue;
+        // An earlier acknowledgement may have ended before its message was sent.
+        record.ackBy = undefined;
+        if (!informs || informed.has(person) || !this.#wasPaged(record)) continue;
+      }
+      if (person !== undefined) informed.add(person);
+      record.ackBy = who;
+      records.save(record, "soon");
+      this.#components.reconciler.wake(record);
+    }
+  }
+
+  undelivered({ handler, reason, topic }: DeliveryFailure): void {
+    const context = this.#context;
+    for (const log of context.records.all()) {
+      if (log.id !== handler || (log.handler?.identity.shownIn ?? log.topic) !== topic) continue;
+      for (const record of log.records.values()) {
+        if (!isUndelivered(context, record)) continue;
+        const step = { stage: "send", verdict: "failed", handler, reason } as const;
+        this.#trace(topic, record.id, step);
+        for (const one of [record, ...lineOf(context, record)])
+          this.#components.reconciler.wake(one);
+      }
+    }
+  }
+
+  #wasPaged(record: LogRecord): boolean {
+    const { handler } = record.log;
+    if (handler === undefined || handler.remindMs !== undefined) return false;
+    return !planOf(this.#context, record, handler).isRestarted;
+  }
+
+  /** Adds a step to the alert's newest evaluation. */
+  #trace(topic: string, id: string, step: Omit<TraceStep, "at">): void {
+    const { clock, trace } = this.#context;
+    const newest = trace.of(topic, id).at(-1);
+    if (newest === undefined) return;
+    const { level, time } = newest;
+    trace.step({ topic, id, level, time }, { ...step, at: clock.now() });
+  }
+}
