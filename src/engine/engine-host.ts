@@ -609,7 +609,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
         alerts.publish(raised, isReplay ? "local" : scope, behind);
       },
       isBlank: (topic) => alerts.isBlank(topic),
-      openStates: (topic) => alerts.openStates?.(topic) ?? [],
+      statesOf: (topic, minLevel) => alerts.statesOf?.(topic, minLevel) ?? [],
       lastState: (topic, id) => alerts.lastState(topic, id),
       openInline: (...opened) => alerts.openInline(...opened),
       inhibited: (event) => alerts.inhibited?.(event),

@@ -196,3 +196,5 @@ export const PAST_SAMPLES_MAX = 50_000;
  * point.
  */
 export const RESTORED_INHIBITION_MS = 5 * 60 * 1000;
+/** How long a resolved alert still inhibits points from the time when it was firing. */
+export const INHIBITION_BACKLOG_MS = 1_000;

@@ -3,6 +3,7 @@
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { Level } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -211,8 +212,8 @@ export interface AlertPort {
   ): void;
   /** True if the topic has no events, which lets callers skip rendering an ID for a lookup. */
   isBlank(topic: string): boolean;
-  /** Returns the firing alerts of a topic. */
-  openStates?(topic: string): readonly EventState[];
+  /** The alerts of a topic that have at least this level. */
+  statesOf?(topic: string, minLevel: Level): readonly EventState[];
   /** Last state of an ID in a topic, for restoring an alert node. */
   lastState(topic: string, id: string): EventState | undefined;
   /**

@@ -24,9 +24,9 @@ export class FakeAlerts implements AlertPort {
     return ![...this.states.keys()].some((key) => key.startsWith(`${topic}\n`));
   }
 
-  openStates(topic: string): readonly EventState[] {
+  statesOf(topic: string, minLevel: number): readonly EventState[] {
     const inTopic = [...this.states].filter(([key]) => key.startsWith(`${topic}\n`));
-    return inTopic.map(([, state]) => state).filter(({ level }) => level > 0);
+    return inTopic.map(([, state]) => state).filter(({ level }) => level >= minLevel);
   }
 
   lastState(topic: string, id: string): EventState | undefined {
@@ -49,7 +49,7 @@ export class FakeAlerts implements AlertPort {
   }
 
   takeInline(from: string): (to: string) => void {
-    const open = this.openStates(from);
+    const open = this.statesOf(from, 1);
     for (const state of open) this.remember(from, { ...state, level: 0 });
     return (to) => open.forEach((state) => this.remember(to, state));
   }

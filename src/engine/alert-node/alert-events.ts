@@ -263,7 +263,9 @@ export class AlertEvents {
     const { category, messageField } = this.#options;
     const { inhibitors } = this.#context;
     const { tags, id, time, level } = subject;
-    if (category !== "" && inhibitors.isInhibited(category, (key) => tags[key])) {
+    // A batch event is about the whole result, so only the current inhibition applies to it.
+    const pointMs = this.#context.input === "stream" ? time.ms : undefined;
+    if (category !== "" && inhibitors.isInhibited(category, (key) => tags[key], pointMs)) {
       known.publishedLevel ??= known.previous;
       this.#counters.alerts_inhibited++;
       this.#topics.inhibited({ id, time, level, category });

@@ -286,6 +286,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.#inhibiting?.release(known.id);
     const state = known.id === "" ? undefined : this.#events.savedState(known.id);
     if (state !== undefined && isLater(state, known)) {
+      if (known.level !== OK) this.#inhibiting?.outdated(known, state.time.ms);
       known.resumeFrom(state);
       known.publishedLevel = undefined;
       known.delay = undefined;

@@ -4,7 +4,8 @@
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
-import { type Level, OK } from "#alert/level.ts";
+import { isLater } from "#alert/incident.ts";
+import { INFO, type Level, OK } from "#alert/level.ts";
 import { type Ending, sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertPort } from "../ports.ts";
@@ -13,6 +14,8 @@ import type { AlertOptions } from "./alert-options.ts";
 export class AlertTopics {
   readonly #alerts: AlertPort;
   readonly #task: string;
+  /** The ID of this member. */
+  readonly #self: string;
   /** The inline topic, or "" if the node has no handlers. */
   readonly #own: string;
   /** The named topic, or "" if the script sets none. */
@@ -27,6 +30,7 @@ export class AlertTopics {
     this.#ownName = `${taskMaster}:${task.id}:${definition.name}`;
     const own = hasHandlers ? this.#ownName : "";
     this.#task = task.id;
+    this.#self = services.server.serverId;
     this.#alerts = alerts;
     this.#own = own;
     this.#named = options.topic;
@@ -67,7 +71,7 @@ export class AlertTopics {
 
   /** True if this task has a firing alert in the topic. */
   hasOpen(topic: string): boolean {
-    const open = topic === "" ? [] : (this.#alerts.openStates?.(topic) ?? []);
+    const open = topic === "" ? [] : (this.#alerts.statesOf?.(topic, INFO) ?? []);
     return open.some((state) => this.#isOpen(state));
   }
 
@@ -146,6 +150,10 @@ export class AlertTopics {
   lastState(id: string): EventState | undefined {
     const own = this.#own === "" ? undefined : this.#alerts.lastState(this.#own, id);
     const named = this.#named === "" ? undefined : this.#alerts.lastState(this.#named, id);
+    if (own !== undefined && named !== undefined && this.#isFromPeer(named, own)) {
+      this.#alerts.remember(this.#own, { ...named, ...this.#twin });
+      return named;
+    }
     if (named !== undefined && named.level !== (own?.level ?? OK)) {
       const { shownIn: _, ...plain } = own ?? named;
       if (own !== undefined) this.#alerts.remember(this.#named, plain);
@@ -171,8 +179,20 @@ export class AlertTopics {
    */
   open(): { readonly own: readonly EventState[]; readonly named: readonly EventState[] } {
     const openIn = (topic: string): readonly EventState[] =>
-      topic === "" ? [] : (this.#alerts.openStates?.(topic) ?? []);
+      topic === "" ? [] : (this.#alerts.statesOf?.(topic, INFO) ?? []);
     return { own: openIn(this.#own), named: openIn(this.#named) };
+  }
+
+  /** All alerts in the inline topic, or else in the named topic, including resolved ones. */
+  states(): readonly EventState[] {
+    return this.isEmpty ? [] : (this.#alerts.statesOf?.(this.#own || this.#named, OK) ?? []);
+  }
+
+  /** True if the same task on another member has changed the level since this member's event. */
+  #isFromPeer(named: EventState, own: EventState): boolean {
+    const isPeer = named.raisedBy !== undefined && named.raisedBy !== this.#self;
+    const isNewer = named.level !== own.level && isLater(named.time, own.time);
+    return isPeer && isNewer && named.task === this.#task;
   }
 
   /** Links an event in the inline topic to its copy in the named topic. */

@@ -14,10 +14,18 @@ export interface InhibitRule {
   readonly tags: readonly string[];
 }
 
+/** A range of data time, in ms. The end is exclusive. */
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
 interface TagList {
   readonly tags: readonly string[];
   /** Joined values → number of active groups. */
   readonly active: Map<string, number>;
+  /** Joined values → periods in which a group was active. */
+  readonly past: Map<string, Set<Period>>;
 }
 
 export class Inhibitors {
@@ -45,10 +53,35 @@ export class Inhibitors {
     return category !== "" && this.isInhibited(category, (key) => tags[key]);
   }
 
-  isInhibited(category: string, tag: (key: string) => string | undefined): boolean {
+  /** Inhibits events whose time is in the period. Returns the function that undoes it. */
+  addPeriod(
+    rule: InhibitRule,
+    tag: (key: string) => string | undefined,
+    period: Period,
+  ): () => void {
+    const { past } = this.#listOf(rule);
+    const key = valuesOf(rule.tags, tag);
+    const periods = past.get(key) ?? new Set();
+    past.set(key, periods.add(period));
+    return () => {
+      if (periods.delete(period) && periods.size === 0) past.delete(key);
+    };
+  }
+
+  /** Without `timeMs`, only the groups that are active now count. */
+  isInhibited(
+    category: string,
+    tag: (key: string) => string | undefined,
+    timeMs = Number.NaN,
+  ): boolean {
     const lists = this.#categories.get(category);
     if (lists === undefined) return false;
-    return lists.some((list) => list.active.size > 0 && list.active.has(valuesOf(list.tags, tag)));
+    return lists.some(({ active, past, tags }) => {
+      if (active.size === 0 && past.size === 0) return false;
+      const key = valuesOf(tags, tag);
+      const contains = ({ fromMs, toMs }: Period): boolean => fromMs <= timeMs && timeMs < toMs;
+      return active.has(key) || past.get(key)?.values().some(contains) === true;
+    });
   }
 
   #listOf(rule: InhibitRule): TagList {
@@ -60,7 +93,7 @@ export class Inhibitors {
     const name = JSON.stringify(rule.tags);
     let list = lists.find((known) => JSON.stringify(known.tags) === name);
     if (list === undefined) {
-      list = { tags: rule.tags, active: new Map() };
+      list = { tags: rule.tags, active: new Map(), past: new Map() };
       lists.push(list);
     }
     return list;

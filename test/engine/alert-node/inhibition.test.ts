@@ -80,3 +80,20 @@ test("an inhibited alert stops inhibiting others when it recovers without an eve
   }
   expect(topicsOf(site)).toEqual(["rack", "rack", "service"]);
 });
+
+test("a backlog is inhibited by its timestamps, although the root cause is evaluated first", async () => {
+  const site = new TestEngine();
+  site.start("hosts", HOSTS);
+  site.start("services", SERVICES);
+  await site.write("host,h=x v=2 1000000000\n");
+  await site.write("host,h=x v=0 3000000000\nservice,h=x v=2 2000000000\n");
+  expect(topicsOf(site)).toEqual(["host", "host"]);
+  await site.write("service,h=x v=2 4000000000\n");
+  expect(topicsOf(site)).toEqual(["host", "host", "service"]);
+});
+
+test("after a restart, a resolved alert still inhibits the points from the time when it fired", async () => {
+  const site = await afterKill(2, 0, 4e9);
+  await site.write("service,h=x v=2 3000000000\n");
+  expect(topicsOf(site)).toEqual([]);
+});
