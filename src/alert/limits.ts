@@ -399,10 +399,8 @@ export const TIMER_TOLERANCE_MS = 2_000;
 export const CLOCK_SKEW_MS = 60_000;
 /** An event that has been queued for this long is checked for inhibition again, ms. */
 export const INHIBIT_QUEUED_AFTER_MS = 15_000;
-/** Requests that finish faster than this cannot overlap with another member's next request. */
-export const OVERLAP_MIN_MS = 1_000;
-/** How long it takes to learn another member's outcome after two requests have overlapped. */
-export const OVERLAP_CHECK_MS = 2_000;
+/** After two members' requests have crossed, each learns of the other within this time, in ms. */
+export const CROSSED_REQUEST_WINDOW_MS = 2_000;
 /** The shortest time between two refreshes of an alert, ms. */
 export const REFRESH_MIN_MS = 1_000;
 /**

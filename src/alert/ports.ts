@@ -59,8 +59,7 @@ export interface Ownership {
   isReady(topic: string): boolean;
   /** Changes whenever the owners of a topic may have changed. */
   readonly epoch: number;
-  /** The total time for which this process was paused, ms. */
-  readonly stalledMs: number;
+
   /** True if all live members run a release that has the notification log. */
   peersKeepLog(): boolean;
   /**
@@ -68,6 +67,8 @@ export interface Ownership {
    * immediately.
    */
   sendFinished(ticket: number, result: SendResult): void;
+  /** The receiver has throttled the request, so the event has to wait and is written to disk. */
+  sendThrottled?(ticket: number): void;
   /**
    * Resolves when every event published so far is on disk here or at another live owner. Rejects if
    * the disk fails for an event that no other member has. `/write` waits for this, so that the
@@ -115,6 +116,8 @@ export interface Sent {
   readonly receiver: string;
   /** For a grouped notification: the level of the whole group. */
   readonly groupLevel?: Level;
+  /** The key of the notification before it, if another member sent that one. */
+  readonly follows?: Time;
 }
 
 /** The part of a notification log record that members exchange. */
@@ -213,6 +216,8 @@ export interface EventSink {
   acceptedEarlier(event: AlertEvent, levelBefore: Level): void;
   /** Reports that other owners had this event first, and may have sent it. */
   takenOver(event: AlertEvent): void;
+  /** The member that raised this event had raised `before` at a different level. */
+  changedFrom?(event: AlertEvent, before: EventPosition): void;
   /**
    * Sends the notification from this member, and calls `Ownership.sendFinished` exactly once.
    * `mayBeSent` is true if another owner may have made a request whose outcome is unknown.

@@ -163,6 +163,7 @@ export class AlertService implements EventSink, TopicStates {
       database,
       isShared,
       stateOf,
+      peersKeepLog: () => this.#ownership?.peersKeepLog() ?? true,
       flushStates: () => options.store.flush?.(),
       completionOf: (topic, id, handler) => this.#ownership?.lastSent({ topic, id }, handler),
     });
@@ -298,8 +299,8 @@ export class AlertService implements EventSink, TopicStates {
     return this.#topics.isBlank(topic);
   }
 
-  openStates(topic: string): readonly EventState[] {
-    return this.#topics.events(topic, INFO) ?? [];
+  statesOf(topic: string, minLevel: Level): readonly EventState[] {
+    return this.#topics.events(topic, minLevel) ?? [];
   }
 
   lastState(topic: string, id: string): EventState | undefined {
@@ -376,6 +377,10 @@ export class AlertService implements EventSink, TopicStates {
 
   overruled(topic: string, id: string, seen: EventPosition): void {
     this.#topics.sawBegin(topic, id, seen);
+  }
+
+  changedFrom(event: AlertEvent, before: EventPosition): void {
+    this.#levels.setChangedFrom(event, before);
   }
 
   takenOver(event: AlertEvent): void {

@@ -10,15 +10,16 @@ import { type AlertEvent, originalOf } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { OVERLAP_CHECK_MS, OVERLAP_MIN_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition, ReceiverRate, SendResult, Sent } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
+import { addDuration, type Time } from "#lib/time.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import { type Decision, due } from "./due.ts";
 import { type Explanation, explain, stopped } from "./explain.ts";
 import type { FormerReceivers } from "./former-receivers.ts";
+import { followsOf } from "./log/crossed-requests.ts";
 import { LogRecord, positionOf } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";
 import { type EndReason, type Notification, notificationOf } from "./notification.ts";
@@ -34,9 +35,8 @@ export interface DispatcherDeps {
 }
 
 interface Request extends Pick<Sent, "atMs" | "groupLevel"> {
-  /** The values of `LogRecord.sent` and `Ownership.stalledMs` when the request began. */
+  /** The value of `LogRecord.sent` when the request began. */
   readonly before: Sent | undefined;
-  readonly stalledMs: number;
 }
 
 /** The notification for one turn of this member. */
@@ -79,12 +79,23 @@ class Send implements Notification {
     return this.trigger.resendTo === undefined || (keepsAll && this.trigger.isReminder !== true);
   }
 
+  /** See `Sent.key`. */
+  get key(): Time {
+    const { event, trigger } = this;
+    const { time } = event.resendTo === undefined ? event : originalOf(event);
+    return isLater(time, trigger.time) ? time : trigger.time;
+  }
+
   delivery(): Delivery | undefined {
     return this.#dispatcher.deliveryOf(this);
   }
 
   begun({ event }: Delivery): void {
     this.#dispatcher.begun(this, event.parts === undefined ? undefined : event.level);
+  }
+
+  throttled(): void {
+    this.#dispatcher.throttled(this);
   }
 
   ended(outcome: Outcome, why: EndReason): void {
@@ -132,7 +143,9 @@ export class Dispatcher {
       return;
     }
     const alert = send.event.resendTo === undefined ? send.event : originalOf(send.event);
-    void formers.resolve(record, handler, alert, trigger.time).then(() => {
+    // The notification for the new receiver has the trigger's key, and must count as newer.
+    const key = addDuration(trigger.time.ms, trigger.time.ns, -1);
+    void formers.resolve(record, handler, alert, key).then(() => {
       if (this.#sends.has(ticket)) this.#enqueue(send);
     });
   }
@@ -145,7 +158,7 @@ export class Dispatcher {
       this.#deps.reconciler.defer(send.record);
       return;
     }
-    send.request = { atMs: this.#context.clock.now().ms, before: undefined, stalledMs: 0 };
+    send.request = { atMs: this.#context.clock.now().ms, before: undefined };
     this.#recordSent(send);
     this.#deps.reconciler.wake(send.record);
     const { resendTo: _, resend: __, ...event } = delivery.event;
@@ -173,11 +186,7 @@ export class Dispatcher {
   begun(send: Send, groupLevel: Level | undefined): void {
     const { clock, records } = this.#context;
     const { event, record } = send;
-    const request = {
-      atMs: clock.now().ms,
-      before: record.sent,
-      stalledMs: this.#context.ownership.stalledMs,
-    };
+    const request = { atMs: clock.now().ms, before: record.sent };
     send.request = groupLevel === undefined ? request : { ...request, groupLevel };
     if (event.isReminder === true) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
@@ -185,6 +194,10 @@ export class Dispatcher {
     if (record.isSending || event.level === record.sentLevel) return;
     record.isSending = true;
     records.save(record, "now");
+  }
+
+  throttled({ ticket }: Send): void {
+    this.#context.ownership.sendThrottled?.(ticket);
   }
 
   ended(send: Send, outcome: Outcome, why: EndReason): void {
@@ -201,9 +214,9 @@ export class Dispatcher {
       this.#finish(ticket, { kind: isRefused ? "refused" : "failed" });
       return;
     }
-    this.#checkOverlap(send, false);
     const position = this.#recordSent(send);
-    const isPlain = send.isStream && record.log.formers === undefined;
+    this.#rememberRequest(send);
+    const isPlain = send.isStream && !record.log.formers && record.sent?.follows === undefined;
     const entry = isPlain ? undefined : record.entry();
     this.#finish(ticket, entry ? { kind: "done", newest: position, entry } : { kind: "done" });
   }
@@ -232,7 +245,7 @@ export class Dispatcher {
     this.#close(send);
     if (isBegun && send.request !== undefined) {
       record.markUnsure(send.event);
-      this.#checkOverlap(send, true);
+      this.#rememberRequest(send);
     }
     const reason = isBegun ? SENT_ELSEWHERE : `${ANOTHER_OWNER} is sending it`;
     this.#trace(trigger, handler.identity.id, stopped("own", reason));
@@ -306,10 +319,14 @@ export class Dispatcher {
     return new EventSituation(this.#context, record, handler, queued);
   }
 
-  /** True if a newer event is queued with its own turn, which this late event must not overtake. */
-  #isOvertaken({ handler, record, request, trigger }: Send): boolean {
-    const isPlain = handler.escalation === undefined && !handler.groups && !handler.keepsAll;
-    if (!isPlain || trigger.resendTo === undefined || request !== undefined) return false;
+  /**
+   * True if another member has sent the trigger or a newer event, or if the trigger is a late event
+   * and a newer one is queued with its own turn.
+   */
+  #isOvertaken({ handler, isStream, record, trigger }: Send): boolean {
+    if (isStream)
+      return isCovered(record, trigger) && this.#context.ownership.isShared(trigger.topic);
+    if (handler.escalation !== undefined || handler.groups || handler.keepsAll) return false;
     return record.pending === "queued" && isLater(record.latest.time, originalOf(trigger).time);
   }
 
@@ -319,14 +336,13 @@ export class Dispatcher {
     return queued ?? record.levelBefore(trigger.level);
   }
 
-  #recordSent({ event, handler, record, request, trigger }: Send): EventPosition {
+  #recordSent({ event, handler, key, record, request }: Send): EventPosition {
     const { reconciler, updater } = this.#deps;
     const original = event.resendTo === undefined ? event : originalOf(event);
     const position = positionOf(original);
     reconciler.succeeded(record);
     if (event.takenBy !== undefined) record.ackBy = undefined;
     const { decided, isUnsure, rows, sent } = record;
-    const key = isLater(position.time, trigger.time) ? position.time : trigger.time;
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
     if (event.isReminder !== true && isNewest) {
@@ -337,7 +353,10 @@ export class Dispatcher {
       // newer event's completion again would overwrite this outcome.
       const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
       const accepted = { key: lastKey, time, level, worst, atMs, receiver: handler.receiverKey };
-      record.accept(groupLevel === undefined ? accepted : { ...accepted, groupLevel });
+      const isShared = this.#context.ownership.isShared(event.topic);
+      const follows = isShared ? followsOf(record.ownRequest, request?.before) : undefined;
+      const grouped = groupLevel === undefined ? accepted : { ...accepted, groupLevel };
+      record.accept(follows === undefined ? grouped : { ...grouped, follows });
     }
     if (event.isReminder !== true) {
       record.finish(position);
@@ -364,22 +383,13 @@ export class Dispatcher {
     return { kind: "done", newest, entry: record.entry() };
   }
 
-  /**
-   * Marks the record as unsure if this process was paused during a request. Another member may have
-   * sent a newer level meanwhile, and this request may have reached the receiver after it. The
-   * check is delayed so that the other member's outcome can arrive.
-   */
-  #checkOverlap({ event, record, request, trigger }: Send, isCancelled: boolean): void {
-    const { clock, ownership } = this.#context;
-    if (request === undefined || clock.now().ms - request.atMs < OVERLAP_MIN_MS) return;
-    if (event.isReminder === true || !ownership.isShared(trigger.topic)) return;
-    const requests = record.progress.successes + (isCancelled ? 0 : 1);
-    clock.after(OVERLAP_CHECK_MS, () => {
-      if (ownership.stalledMs - request.stalledMs < OVERLAP_MIN_MS) return;
-      if (record.progress.successes !== requests || record.sentLevel === event.level) return;
-      record.isUnsure = true;
-      this.#deps.reconciler.wake(record);
-    });
+  /** See `crossed-requests.ts`. */
+  #rememberRequest(send: Send): void {
+    const { clock, ownership, records } = this.#context;
+    const { event, record, request } = send;
+    if (event.isReminder === true || !ownership.isShared(event.topic)) return;
+    record.ownRequest = { key: send.key, level: event.level, endedAtMs: clock.now().ms };
+    if (record.sent !== request?.before) records.checkCrossing(record);
   }
 
   /** Reports the result asynchronously, so that `Ownership` is not reentered. */
@@ -399,6 +409,15 @@ export class Dispatcher {
     const { clock, trace } = this.#context;
     trace.step(event, { stage, verdict, reason, handler, at: clock.now() });
   }
+}
+
+/** True if the receiver has accepted a newer event, or the original of this late event. */
+function isCovered(record: LogRecord, trigger: AlertEvent): boolean {
+  const { isUnsure, log, sent } = record;
+  if (sent === undefined) return false;
+  if (isLater(sent.time, trigger.time)) return true;
+  if (trigger.resendTo === undefined || isUnsure || log.formers?.has(sent.receiver)) return false;
+  return record.hasSent(trigger.level, originalOf(trigger).time);
 }
 
 /** See `Delivery.standing`. */

@@ -255,6 +255,7 @@ export class HandlerQueue {
       if (kind === "slower") this.health.slowed(error, this.#jobs.size);
       else this.health.failed(event, error);
       this.#enter(job, entry.level, entry.number);
+      job.notification.throttled?.();
       return;
     }
     this.#failures = kind === "rejected" ? 0 : this.#failures + 1;

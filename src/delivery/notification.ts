@@ -15,6 +15,8 @@ export interface Notification {
   delivery(): Delivery | undefined;
   /** Called immediately before each request, with the message that it carries. */
   begun?(delivery: Delivery): void;
+  /** Called when the receiver has throttled a request, and the notification is queued again. */
+  throttled?(): void;
   /** Called once, unless the notification is cancelled. */
   ended(outcome: Outcome, why: EndReason): void;
 }

@@ -7,6 +7,7 @@
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
+import type { EventPosition } from "#alert/ports.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import type { Trace } from "#alert/trace.ts";
 import { compareTime } from "#lib/time.ts";
@@ -22,6 +23,8 @@ export class PreviousLevels {
   readonly #earlier = new Map<string, Level>();
   readonly #hadBefore = new WeakSet<AlertEvent>();
 
+  readonly #changes = new WeakMap<AlertEvent, EventPosition>();
+
   constructor(topics: TopicTable, trace: Trace) {
     this.#topics = topics;
     this.#trace = trace;
@@ -36,6 +39,15 @@ export class PreviousLevels {
     this.#levels.set(event, level);
     this.#earlier.set(eventKey(event), level);
     this.#hadBefore.add(event);
+  }
+
+  /** Records the event that another member raised before this one, at a different level. */
+  setChangedFrom(event: AlertEvent, before: EventPosition): void {
+    this.#changes.set(event, before);
+  }
+
+  changedFrom(event: AlertEvent): EventPosition | undefined {
+    return this.#changes.get(event);
   }
 
   /** Records that other owners had the event first. */

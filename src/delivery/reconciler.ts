@@ -117,7 +117,6 @@ export class Reconciler {
     this.retries.recordSuccess(record);
     const progress = record.knownProgress;
     if (progress === undefined) return;
-    progress.successes++;
     progress.idleRounds = 0;
     progress.notBefore = 0;
   }
@@ -216,15 +215,18 @@ export class Reconciler {
    */
   #catchUp(record: LogRecord, handler: ActiveHandler): boolean {
     const { clock, ownership } = this.#context;
-    const state = this.#deps.updater.missedState(record);
+    const { updater } = this.#deps;
+    const state = updater.missedState(record);
     if (state === undefined) {
       if (record.knownProgress !== undefined) record.progress.behindSince = undefined;
       return true;
     }
     const { topic } = record;
     if (this.isBusy(record)) return false;
-    const mayArrive = record.pending !== "deferred" && handler.escalation === undefined;
-    if (mayArrive && ownership.isShared(topic)) {
+    const isMissed = state.level !== record.latest.level && record.pending !== "deferred";
+    const mayArrive = isMissed && handler.escalation === undefined;
+    // A state that `match` rejects sends nothing, and `changed()` needs it for the next event.
+    if (mayArrive && ownership.isShared(topic) && updater.wantsState(record, handler, state)) {
       if (!ownership.isHomeOwner(topic)) return false;
       const { progress } = record;
       progress.behindSince ??= clock.monoMs();
@@ -233,7 +235,7 @@ export class Reconciler {
         return this.#later(record, Math.max(0, leftMs));
       }
     }
-    this.#deps.updater.catchUp(record, handler, state);
+    updater.catchUp(record, handler, state);
     return true;
   }
 
@@ -258,8 +260,10 @@ export class Reconciler {
     // Time spent silenced does not count towards the age at which a notification is dropped.
     if (progress.retry === undefined && record.deferredAtMs > 0)
       record.deferredAtMs = clock.now().ms;
-    // A cluster skips a queued event that the handler has already sent, even to a former receiver.
-    const isRepeat = event.isReminder === true || reason === "receiver-changed";
+    // The queue skips an event that has a completion, so a repeat has to bypass it.
+    const completion = ownership.lastSent(event, log.id);
+    const isRepeat =
+      event.isReminder === true || !isLater(event.time, completion?.time ?? BEFORE_ALL);
     if (log.handler?.keepsAll === true && !isRepeat) {
       const { ordered } = this.#deps;
       ordered.keep(event, log.id, record.levelBefore(event.level), "behind others");

@@ -17,7 +17,7 @@ import type { Dispatcher } from "./dispatcher.ts";
 import { due } from "./due.ts";
 import { followSilence } from "./escalation/timers.ts";
 import { type Explanation, explain, NEVER_NOTIFIED, silencedBy, stopped } from "./explain.ts";
-import type { LogRecord } from "./log/record.ts";
+import { type LogRecord, otherLevel } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";
 import type { Reconciler } from "./reconciler.ts";
 import { BEHIND, type OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
@@ -63,7 +63,7 @@ export class HandlerRouter {
       if (handler.external) external.push(id);
       else internal = [...(internal ?? []), handler];
     }
-    if (event.level !== previousLevel) this.#noteForDeleted(event, previousLevel);
+    this.#noteForDeleted(event, previousLevel);
     for (const handler of internal ?? []) this.#deps.dispatcher.sendInternal(handler, event);
     return external;
   }
@@ -73,7 +73,13 @@ export class HandlerRouter {
     const { records, registry } = this.#context;
     const { dispatcher, updater } = this.#deps;
     const handler = registry.find(event.topic, id);
-    if (handler === undefined) return [];
+    if (handler === undefined) {
+      // Another owner shares its queue while the handler is deleted.
+      if (this.#deps.ordered.has(event, id)) {
+        this.#deps.ordered.keep(event, id, otherLevel(event.level), "behind others");
+      }
+      return [];
+    }
     const record = records.openRecord(handler.log, event.id, OK);
     const before = record.latest;
     updater.observeLate(record, handler, event);
@@ -98,12 +104,9 @@ export class HandlerRouter {
     const { levels, records } = this.#context;
     const known = handler.log.records.get(event.id);
     const isKnownNews = known !== undefined && this.#deps.updater.isNews(known, event);
-    // A restart keeps the queue of `keep: all`, but not the record's copy of its newest event.
-    const isQueueAhead = handler.keepsAll && known?.pending !== "no" && known?.event === undefined;
-    const verdict =
-      isKnownNews && !isQueueAhead
-        ? matchAgainst(known, handler, event)
-        : handler.match(event, previousLevel);
+    const verdict = isKnownNews
+      ? matchAgainst(known, handler, event, this.#levelBefore(known, event, previousLevel))
+      : handler.match(event, previousLevel);
     if (verdict.kind !== "matches") {
       if (isKnownNews) this.#observe(known, handler, event, false);
       return this.#rejected(handler, event, verdict);
@@ -122,6 +125,21 @@ export class HandlerRouter {
     if (!this.#isFree(record, handler, event, { isNews, previousLevel })) return false;
     if (handler.external && isNews) this.#queue(record, handler, event);
     return true;
+  }
+
+  /**
+   * Returns the level that `changed()` compares with. If the record has missed the change before
+   * this event, it learns of that change first.
+   */
+  #levelBefore(record: LogRecord, event: AlertEvent, previousLevel: Level): Level {
+    const { level, time } = record.latest;
+    if (level !== event.level) return level;
+    // A restart keeps the mark of a queued event, but not its level.
+    if (record.pending !== "no" && record.event === undefined) return previousLevel;
+    const before = this.#context.levels.changedFrom(event);
+    if (before === undefined || !isLater(before.time, time)) return level;
+    if (record.pending === "no") record.skip(before);
+    return before.level;
   }
 
   #isOutdated(event: AlertEvent): boolean {
@@ -155,12 +173,14 @@ export class HandlerRouter {
       } else this.#markOrdered(handler, event);
       return !isBehind;
     }
-    if (!isNews || record.pending !== "deferred") return true;
+    if (!isNews) return !record.replaces(event);
+    if (record.pending !== "deferred") return true;
     // The event has replaced a deferred one. It gets its own turn unless the receiver is failing.
     const isFailing = record.knownProgress?.retry !== undefined;
     if (isFailing && (!reconciler.mayRetry(record) || reconciler.isBusy(record))) {
       this.#trace(event, handler, UNREACHABLE);
-    } else {
+    } else if (this.#context.ownership.isFirstOwner(event.topic)) {
+      // Owners can disagree here. An event that only a later owner queued would block its queue.
       const { action, reason } = due(new RecordSituation(this.#context, record, handler));
       if (action === "send" || (reason === "known" && event.level !== OK)) {
         record.pending = "queued";
@@ -217,7 +237,7 @@ export class HandlerRouter {
     const { escalation, latest, rows } = record;
     this.#deps.updater.observe(record, handler, event, isWanted);
     // Other owners, or an older release that did not record requests, may have sent the event.
-    if (rows === 0 && levels.mayBeSent(event)) record.markUnsure(event);
+    if (isWanted && rows === 0 && levels.mayBeSent(event)) record.markUnsure(event);
     if (latest.level === event.level && escalation === record.escalation) return;
     // The first owner may send immediately, so its record must be written before the request.
     records.save(record, ownership.isFirstOwner(event.topic) ? "now" : "soon");
@@ -241,12 +261,29 @@ export class HandlerRouter {
     else this.#deps.ordered.forget(event, id);
   }
 
-  /** Records the previous level for deleted handlers, so that a recreated one sees the change. */
+  /**
+   * Records the previous level for deleted handlers, so that a recreated one sees the change. With
+   * `keep: all`, an alert's existing queue is continued, so that it has no gap.
+   */
   #noteForDeleted(event: AlertEvent, previousLevel: Level): void {
     const { records } = this.#context;
+    const { ordered } = this.#deps;
     for (const log of records.of(event.topic)) {
-      if (log.deletedAtMs === undefined || log.records.has(event.id)) continue;
-      records.save(records.openRecord(log, event.id, previousLevel), "now");
+      if (log.deletedAtMs === undefined) continue;
+      const record = log.records.get(event.id);
+      const isChange = event.level !== previousLevel;
+      if (record === undefined) {
+        if (isChange) records.save(records.openRecord(log, event.id, previousLevel), "now");
+      } else if (
+        ordered.has(event, log.id) ||
+        (log.previous?.keepsAll && record.pending !== "no")
+      ) {
+        // The definition is unknown after a restart. `match` is evaluated again before sending.
+        const verdict = log.previous?.match(event, previousLevel);
+        const isMatch = verdict === undefined ? isChange : verdict.kind === "matches";
+        record.observe(event, isMatch);
+        if (isMatch) ordered.keep(event, log.id, previousLevel, "behind others");
+      }
     }
   }
 
@@ -281,12 +318,17 @@ export class HandlerRouter {
 }
 
 /**
- * Evaluates `match`, with `changed()` comparing to the last event that the handler evaluated. An
- * event that would replace a waiting one also matches if it is a change for the receiver.
+ * Evaluates `match` for the record's newest event. An event that would replace a waiting one also
+ * matches if it is a change for the receiver.
  */
-function matchAgainst(record: LogRecord, handler: ActiveHandler, event: AlertEvent): MatchVerdict {
+function matchAgainst(
+  record: LogRecord,
+  handler: ActiveHandler,
+  event: AlertEvent,
+  levelBefore: Level,
+): MatchVerdict {
   if (event.level === OK && record.reassigned === "sent") return MATCHES;
-  const verdict = handler.match(event, record.latest.level);
+  const verdict = handler.match(event, levelBefore);
   const replaces = record.pending === "deferred" || (record.pending === "queued" && handler.groups);
   if (verdict.kind !== "differs" || !replaces || handler.keepsAll) return verdict;
   return handler.match(event, record.levelBefore(event.level));

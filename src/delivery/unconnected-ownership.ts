@@ -14,7 +14,7 @@ export const UNCONNECTED: Ownership = {
   isShared: () => false,
   isReady: () => false,
   epoch: 0,
-  stalledMs: 0,
+
   peersKeepLog: () => true,
   sendFinished() {},
   settled: () => Promise.resolve(),

@@ -12,6 +12,7 @@ import type { TopicReads } from "#alert/ports.ts";
 import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
 import type { Clock } from "#lib/clock.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import { compareTime, formatTime, type Time } from "#lib/time.ts";
 import { groupIdOf } from "#model/group.ts";
 import {
@@ -161,7 +162,10 @@ export class ReceivedAlerts {
     const { clock, reads } = this.#deps;
     const open = (await reads.events(RULES_TOPIC, INFO)) ?? [];
     const earlier = open.filter(isReceived);
-    for (const { id } of earlier) this.#unrepeated.add(id);
+    // Another member may have raised an alert from the same post that is being received here.
+    const isOld = ({ raisedAt = 0 }: EventState): boolean =>
+      raisedAt / STAMPS_PER_MS <= this.#startMs;
+    for (const { id } of earlier.filter(isOld)) this.#unrepeated.add(id);
     if (earlier.length > 0) clock.after(RECEIVED_AGAIN_MS, () => this.#resolvePostponed());
     return new Map(earlier.map(({ id, name = "" }) => [id, new Map([[name, untilMs]])]));
   }

@@ -114,7 +114,6 @@ export class MemoryDatabase extends MemoryStore {
 export class LocalOwnership implements Ownership {
   readonly outcomes: { readonly ticket: number; readonly result: SendResult }[] = [];
   readonly epoch = 0;
-  readonly stalledMs = 0;
   readonly published: { readonly event: AlertEvent; readonly scope: string }[] = [];
   readonly forgotten: string[] = [];
   readonly told = new Map<string, Completion>();

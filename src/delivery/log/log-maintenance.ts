@@ -3,7 +3,8 @@
  * acknowledgements and deletions.
  */
 
-import { BEFORE_ALL, type EventState } from "#alert/event.ts";
+import { BEFORE_ALL, type EventState, originalOf } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Completion, EventPosition, EventSink } from "#alert/ports.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
@@ -20,17 +21,32 @@ export class LogMaintenance {
   }
 
   /**
-   * Reconciles the loaded log with the topic states. States can be missing if `persist-topics` is
-   * off, or if the process crashed before it wrote them.
+   * Reconciles the loaded records, queues and topic states, which are written separately. States can
+   * be missing if `persist-topics` is off, or older if the process crashed before it wrote them.
    */
   afterLoad(): void {
     const { records, topics } = this.#context;
-    const deferred = [...records.deferred].flatMap(({ event }) => event ?? []);
+    const waiting = [...records.deferred].flatMap(({ event }) => event ?? []);
+    for (const {
+      event: queued,
+      handler,
+      lastSentLevel = OK,
+    } of this.#components.ordered.newest()) {
+      const event = queued.resend === undefined ? queued : originalOf(queued);
+      const record = records.openRecord(
+        records.open(event.topic, handler),
+        event.id,
+        lastSentLevel,
+      );
+      if (isLater(event.time, record.latest.time)) record.observe(event, true);
+      waiting.push(event);
+    }
     // Without the state, the alert's recovery would not be a change.
-    for (const event of [...deferred, ...this.#components.ordered.events()]) {
-      const { topic, id, raisedAt } = event;
-      if (topic === PEOPLE_TOPIC || topics.event(topic, id) !== undefined) continue;
-      if (!topics.isDiscarded(topic, raisedAt)) topics.record(event, "data time");
+    for (const event of waiting) {
+      const { topic, raisedAt } = event;
+      if (topic === PEOPLE_TOPIC || topics.isDiscarded(topic, raisedAt)) continue;
+      const state = topics.event(topic, event.id);
+      if (state === undefined || isLater(event.time, state.time)) topics.record(event, "data time");
     }
     for (const record of records.allRecords()) {
       const isUsed = record.event !== undefined || record.refresh !== undefined;

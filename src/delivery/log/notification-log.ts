@@ -11,12 +11,15 @@ import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS } from "#alert/limits.ts";
 import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
+import { haveCrossed } from "./crossed-requests.ts";
 import { HandlerLog } from "./handler-log.ts";
 import { LogStore, type LogStoreDeps } from "./log-store.ts";
 import { LogRecord } from "./record.ts";
 
 export interface NotificationLogDeps extends LogStoreDeps {
   stateOf(topic: string, id: string): EventState | undefined;
+  /** See `Ownership`. */
+  peersKeepLog(): boolean;
   /** The newest completion of the key that this member knows. */
   completionOf(topic: string, id: string, handler: string): Completion | undefined;
 }
@@ -89,13 +92,16 @@ export class NotificationLog {
     const { decided, sent } = completion.entry ?? this.#entryOf(record, completion, source);
     const { isUnsure: wasUnsure, sent: own } = record;
     const isNewSend = sent !== undefined && (own === undefined || isLater(sent.key, own.key));
-    if (isNewSend) record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent);
+    if (isNewSend) {
+      record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent);
+      this.checkCrossing(record);
+    } else if (isUninformed({ decided, sent }, own)) record.isUnsure = true;
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
       // This is the same notification, so prefer the details that its sender recorded.
       record.sent = { ...sent, atMs: own.atMs || sent.atMs };
     }
-    // The sender skipped the event without knowing that this member's request has no outcome.
-    const staysDue = wasUnsure && !isNewSend && decided.level === record.latest.level;
+    // The sender skipped the event without knowing what this member knows about the receiver.
+    const staysDue = record.isUnsure && !isNewSend && decided.level === record.latest.level;
     // Events that `match` rejects have no completion, so an old completion may belong to an earlier
     // firing of the alert.
     const state = source === "live" ? undefined : this.#deps.stateOf(record.topic, record.id);
@@ -114,6 +120,16 @@ export class NotificationLog {
       this.save(record, "soon");
     } else if (record.pending === "no" && this.deferred.has(record)) this.save(record, "soon");
     else this.#track(record);
+  }
+
+  /** Call when `sent` is another member's notification. Older releases do not set `follows`. */
+  checkCrossing(record: LogRecord): void {
+    const { ownRequest, sent } = record;
+    if (sent === undefined || ownRequest === undefined) return;
+    if (haveCrossed(ownRequest, sent, this.#deps.clock.now().ms) && this.#deps.peersKeepLog()) {
+      record.isUnsure = true;
+    }
+    if (isLater(sent.key, ownRequest.key)) record.ownRequest = undefined;
   }
 
   /** With `now`, the record is written before the next request or data write acknowledgement. */
@@ -193,4 +209,14 @@ export class NotificationLog {
     const isJustSent = !isLater(completion.time, sent.key);
     return isJustSent && Math.abs(atMs - sent.atMs) > CLOCK_SKEW_MS ? { ...sent, atMs } : sent;
   }
+}
+
+/**
+ * True if a member skipped an event because it believed that the receiver had its level, although
+ * the receiver has accepted another level since.
+ */
+function isUninformed({ decided, sent }: LogEntry, known: Sent | undefined): boolean {
+  if (known === undefined || known.level === decided.level) return false;
+  const isOutdated = isLater(known.key, sent?.key ?? BEFORE_ALL);
+  return isOutdated && (sent?.level ?? OK) === decided.level && isLater(decided.time, known.time);
 }

@@ -101,14 +101,20 @@ export class RecordUpdater {
     if (handler.escalation !== undefined) {
       this.observe(record, handler, event, this.escalates(handler, event));
     } else {
-      const { kind } = handler.match(event, before === event.level ? otherLevel(before) : before);
-      // The pending event was lost in a restart, but it had passed `match`, so ignore the error.
-      const hadPassed = record.pending !== "no" && record.event === undefined && kind === "error";
-      const isAsked = event.level === OK && record.reassigned === "sent";
-      this.observe(record, handler, event, kind === "matches" || hadPassed || isAsked);
+      this.observe(record, handler, event, this.wantsState(record, handler, state));
       if (record.pending !== "no") record.defer(this.#context.clock.now().ms);
     }
     if (before !== event.level) this.#context.records.save(record, "soon");
+  }
+
+  /** True if a handler without escalation would send the event behind a state that it missed. */
+  wantsState(record: LogRecord, handler: ActiveHandler, state: EventState): boolean {
+    const { level } = record.latest;
+    const before = level === state.level ? otherLevel(level) : level;
+    const { kind } = handler.match(eventOf(record.topic, state), before);
+    // The pending event was lost in a restart, but it had passed `match`, so ignore the error.
+    const hadPassed = record.pending !== "no" && record.event === undefined && kind === "error";
+    return kind === "matches" || hadPassed || (state.level === OK && record.reassigned === "sent");
   }
 
   /** Adapts a record to its handler, whose escalation may have been added or removed. */
@@ -127,7 +133,10 @@ export class RecordUpdater {
     record.decided = positionOf(latest);
     record.pending = "no";
     if (latest.level === OK) record.escalation = undefined;
-    else if (event?.level === latest.level) {
+    else if (
+      event?.level === latest.level &&
+      !isLater(record.sent?.time ?? BEFORE_ALL, event.time)
+    ) {
       if (escalation === undefined) this.#take(record, handler, event, true);
     } else {
       const state = this.#context.topics.event(record.topic, record.id);

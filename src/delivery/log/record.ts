@@ -8,6 +8,7 @@ import type { Time } from "#lib/time.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Decision, Situation } from "../due.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
+import type { OwnRequest } from "./crossed-requests.ts";
 import type { HandlerLog } from "./handler-log.ts";
 
 /** The timer of a handler with `after` or `repeat`, while the alert fires. */
@@ -39,8 +40,6 @@ export interface Progress {
   submitted: Time;
   /** When the record was first found to be behind the topic's state. Monotonic, ms. */
   behindSince: number | undefined;
-  /** Requests of this member that were accepted. */
-  successes: number;
   retry: (Retry & { isRefused: boolean }) | undefined;
 }
 
@@ -74,6 +73,8 @@ export class LogRecord {
   /** For receivers that expire alerts: the event that they hold, and when to send it again. */
   refresh: { readonly event: AlertEvent; readonly atMs: number } | undefined = undefined;
 
+  /** Only kept in a cluster. */
+  ownRequest: OwnRequest | undefined = undefined;
   /** The number of this member's turns that have not ended. */
   sends = 0;
   /** A bit mask of the tables that have a row for this record; see `log-rows.ts`. */
@@ -112,6 +113,17 @@ export class LogRecord {
     return !this.isUnsure && this.sentLevel === level && this.decided.level === level;
   }
 
+  /**
+   * True if an older event, such as one that a member had stored, is obsolete without a completion.
+   * A newer event is deferred in its place, or was skipped because the receiver has its level.
+   */
+  replaces({ time }: EventPosition): boolean {
+    if (this.pending !== "no") return this.pending === "deferred";
+    const isSkipped =
+      isLater(time, this.sent?.time ?? BEFORE_ALL) && isLater(this.decided.time, time);
+    return isSkipped && this.knows(this.decided.level);
+  }
+
   /** The level that a late notification reports as the previous one. */
   levelBefore(level: Level): Level {
     if (this.isUnsure) return otherLevel(level);
@@ -126,7 +138,6 @@ export class LogRecord {
       idleRounds: 0,
       submitted: BEFORE_ALL,
       behindSince: undefined,
-      successes: 0,
       retry: undefined,
     };
     return this.#progress;

@@ -55,6 +55,8 @@ export const LOG_SYNC_RETRY_MS = 100;
  * to log syncs, takeovers and closed inline topics.
  */
 export const GRACE_MS = 1000;
+/** How long the next owner waits for the `hold` messages of an owner that has begun to leave. */
+export const HANDOFF_GRACE_MS = 200;
 /**
  * The maximum wait for peers after a start or a membership change, and for handlers after joining.
  */

@@ -109,6 +109,7 @@ export class OwnershipService implements Ownership {
   #lastSent: { readonly batch: Batch; readonly payload: EncodedPayload } | undefined;
   /** Pending events loaded from disk, until `recover` resumes them. */
   #unsettled: readonly PendingRow[];
+  readonly #recovered = Promise.withResolvers<void>();
   readonly #closedTopics = new ClosedTopics();
   readonly #outOfOrder: OutOfOrderEvents | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
@@ -128,6 +129,7 @@ export class OwnershipService implements Ownership {
         accept: (...event) => receiver.accept(...event),
         record: (event) => receiver.record(event),
         overruled: (...seen) => receiver.overruled(...seen),
+        changedFrom: (...change) => receiver.changedFrom?.(...change),
         takenOver: (event) => receiver.takenOver(event),
         levelBefore: (event) => receiver.levelBefore(event),
         waitOf: (ticket) => receiver.waitOf(ticket),
@@ -147,10 +149,12 @@ export class OwnershipService implements Ownership {
       new OutOfOrderEvents({
         log,
         order,
+        self: () => membership.view().localId,
         after: (ms, run) => void this.#core.parts.timers.set(this.#now() + ms, run),
         publish: (event, scope) => this.publish(event, scope),
       });
     this.#unsettled = unsettledAlerts(store);
+    this.#core.parts.dispatch.runner.awaitsStoredEvents = this.#unsettled.length > 0;
     for (const { event, before } of this.#unsettled) receiver.acceptedEarlier(event, before);
   }
 
@@ -164,11 +168,12 @@ export class OwnershipService implements Ownership {
       this.#input(({ inbox }) => inbox.received(from, taken));
       return this.#core.parts.inbox.isAwaited(from, taken) ? null : DELAYED_ACK;
     });
-    serve(rpc, pullCompletions, (from, request) =>
-      encodeLogSyncResponse(
-        this.#respond(({ logSyncServer }) => logSyncServer.respond(from, request)),
-      ),
-    );
+    serve(rpc, pullCompletions, async (from, request) => {
+      // The caller sends nothing until it has the response, so it gets the stored events in time.
+      if (this.#unsettled.length > 0) await this.#recovered.promise;
+      const response = this.#respond(({ logSyncServer }) => logSyncServer.respond(from, request));
+      return encodeLogSyncResponse(response);
+    });
     serve(rpc, announceInline, (from, announcement) =>
       this.#respond(({ inline }) => inline.announcements.received(from, announcement)),
     );
@@ -196,6 +201,11 @@ export class OwnershipService implements Ownership {
       this.#deps.log.info("unsettled alerts of the last run are taken up", { count: rows.length });
       this.#recover(rows);
     }
+    this.#input(({ dispatch: { runner } }) => {
+      runner.awaitsStoredEvents = false;
+      runner.runBlocked();
+    });
+    this.#recovered.resolve();
     this.#deps.receiver.recovered();
   }
 
@@ -219,7 +229,7 @@ export class OwnershipService implements Ownership {
       const { order, stamps } = this.#deps;
       // Order the event only now, when all earlier events have reached their topics.
       const how = isAlone() && event.isDivided !== true ? "placedAlone" : "placed";
-      if (how === "placed") this.#outOfOrder?.raised(event, scope);
+      if (how === "placed" && this.#outOfOrder?.admit(event, scope) === false) return;
       const placed = order?.[how](event) ?? event;
       const isStamped = scope === "cluster" && stamps !== undefined;
       deduplicator.publish(isStamped ? stamps.stamped(placed) : placed, scope);
@@ -328,16 +338,19 @@ export class OwnershipService implements Ownership {
     return dispatch.runner.mayClaim() === "yes" && this.#now() >= metAt;
   }
 
-  get stalledMs(): number {
-    return this.#stalledMs;
-  }
-
   get epoch(): number {
     return this.#core.parts.rankings.epoch;
   }
 
   peersKeepLog(): boolean {
     return this.#deps.peersKeepLog?.() ?? true;
+  }
+
+  sendThrottled(ticket: number): void {
+    this.#input(({ dispatch, persistence }) => {
+      const send = dispatch.sends.get(ticket);
+      if (send !== undefined) persistence.taken(send.pending);
+    });
   }
 
   sendFinished(ticket: number, result: SendResult): void {

@@ -17,6 +17,7 @@ export interface CorePorts
     EventSink,
     | "accept"
     | "cancel"
+    | "changedFrom"
     | "ended"
     | "adoptRate"
     | "learned"

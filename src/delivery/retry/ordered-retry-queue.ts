@@ -98,6 +98,11 @@ export class OrderedRetryQueue {
     });
   }
 
+  /** The last queued event of each alert and handler. */
+  newest(): readonly DeferredEvent[] {
+    return [...this.#queues.values()].flatMap((queue) => queue.at(-1) ?? []);
+  }
+
   events(): readonly AlertEvent[] {
     return [...this.#table.all()].map(({ event }) => event);
   }

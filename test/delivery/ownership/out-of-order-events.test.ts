@@ -12,7 +12,7 @@ import { sampleAlert } from "./sample-alert.ts";
 const NOW_MS = 100_000_000;
 
 /** A member that has just started, and whose topic knows this event of the ID. */
-function started(second: number, level: Level) {
+function started(second: number, level: Level, raisedBy = "self") {
   const at = (seconds: number) => ({ ms: seconds * 1000, ns: 0 });
   const event = (seconds: number, of: Level, more: Partial<AlertEvent> = {}): AlertEvent => ({
     ...sampleAlert,
@@ -21,11 +21,12 @@ function started(second: number, level: Level) {
     level: of,
     ...more,
   });
-  let state: EventState = stateOf(event(second, level));
+  let state: EventState = stateOf(event(second, level, { raisedAt: 1, raisedBy }));
   const timers: (() => void)[] = [];
   const logged: LogEntry[] = [];
   /** The events that other members accept as new. */
   const news: AlertEvent[] = [];
+  const published: AlertEvent[] = [];
   const order = new EventSequencer({
     leavesGap: () => true,
     stateOf: () => state,
@@ -34,11 +35,13 @@ function started(second: number, level: Level) {
   const doubtful = new OutOfOrderEvents({
     log: logTo((entry) => logged.push(entry)),
     order,
+    self: () => "self",
     after: (_, run) => void timers.push(run),
     publish: (raised) => publish(raised),
   });
   const publish = (raised: AlertEvent): void => {
-    doubtful.raised(raised, "cluster");
+    if (!doubtful.admit(raised, "cluster")) return;
+    published.push(raised);
     const placed = order.placed(raised);
     if (compareStamps(stampOf(placed), stampOf({ ...state })) <= 0) return;
     state = stateOf(placed);
@@ -46,6 +49,7 @@ function started(second: number, level: Level) {
   };
   return {
     logged,
+    published,
     raise: (...raised: readonly (readonly [number, Level])[]) => {
       for (const [seconds, of] of raised) publish(event(seconds, of));
     },
@@ -137,4 +141,16 @@ test("an old event is not raised again when its task stops before the newer poin
   stopTask();
   pass();
   expect(told()).toEqual([]);
+});
+
+test("a backlog that another member has evaluated is not published, but newer points are", () => {
+  const { published, raise } = started(100, 0, "peer");
+  raise([90, 3], [100, 0], [110, 3]);
+  expect(published.map(({ time }) => time.ms / 1000)).toEqual([100, 110]);
+});
+
+test("a backlog older than this member's own state is published, because its write was not acknowledged", () => {
+  const { published, raise } = started(100, 0);
+  raise([90, 3], [100, 0]);
+  expect(published.map(({ time }) => time.ms / 1000)).toEqual([90, 100]);
 });

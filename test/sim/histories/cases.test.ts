@@ -1,43 +1,8 @@
 /** Faults that the simulator has found, each reduced to one alert and its exact history. */
 
 import { expect, test } from "bun:test";
-import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import type { Disturbance, HandlerPlan } from "./plan.ts";
-import { violationsOf } from "./promises.ts";
-import type { Notification } from "./receivers.ts";
-import { simulate } from "./simulation.ts";
-import { headline } from "./story.ts";
-
-const task = "changes";
-const SCRIPT = "changes-inline";
-
-interface Case {
-  /** The settings of the handler `h`. Without them, the history is that of the script's handler. */
-  readonly handler?: Partial<HandlerPlan>;
-  readonly levels: readonly Level[];
-  readonly disturbances: readonly Disturbance[];
-  readonly members?: number;
-}
-
-/** The notifications that the handler's receivers accepted. */
-function historyOf({ handler, levels, disturbances, members = 1 }: Case): readonly Notification[] {
-  const recording = simulate({
-    seed: 1,
-    members,
-    handlers: [
-      { id: SCRIPT, task: handler?.task ?? task, match: "", isInline: true },
-      { id: "h", task, match: "", ...handler },
-    ],
-    series: [{ task: handler?.task ?? task, host: "a", levels }],
-    disturbances,
-    isWriteRetried: true,
-    calmMs: 30_000,
-  });
-  expect(violationsOf(recording).map(headline)).toEqual([]);
-  return recording.notifications.filter(
-    ({ isAccepted, receiver }) => isAccepted && receiver.startsWith(handler ? "h" : SCRIPT),
-  );
-}
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { historyOf, SCRIPT, task } from "./single-alert.ts";
 
 test("the new receiver of a handler with keep: all does not get a level that match rejects", () => {
   const history = historyOf({
@@ -121,8 +86,8 @@ test.each([
     });
     expect(history).toMatchObject([
       { receiver: "h/0", level: CRITICAL },
-      // The recovery for a former receiver is given up after a few seconds.
-      ...(forMs > 0 ? [] : [{ receiver: "h/0", level: OK }]),
+      // Each owner tries the former receiver for three seconds, so the third one reaches it.
+      ...(forMs > 0 && members === 1 ? [] : [{ receiver: "h/0", level: OK }]),
       { receiver: "h/1", level: CRITICAL },
     ]);
   },

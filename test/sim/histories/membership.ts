@@ -15,6 +15,7 @@ import { RpcWires, rpcPort } from "../world/rpc-wires.ts";
 import type { SimMember, World } from "../world/sim-member.ts";
 
 const POLL_MS = 5;
+const DEPART_MS = 1_500;
 
 interface Deps {
   readonly clock: Clock;
@@ -32,6 +33,7 @@ export class SimMembership {
   readonly #listeners: ((view: ClusterView) => void)[] = [];
   #view: ClusterView | undefined;
   #join: Join | undefined;
+  #isGone = false;
 
   constructor(world: World, member: SimMember, deps: Deps) {
     if (member.swim === undefined) throw new Error("the member is not running");
@@ -76,6 +78,15 @@ export class SimMembership {
     await this.#join?.add(`${address.host}:${rpcPort(address)}`);
   }
 
+  /** Leaves in the same steps as `Cluster.close`. */
+  async leave(handOver: () => Promise<void>): Promise<void> {
+    this.#member.input({ kind: "leave" });
+    await handOver();
+    this.#member.input({ kind: "depart" });
+    await this.#until(() => this.#isGone, DEPART_MS);
+    await this.rpc.close();
+  }
+
   view(): ClusterView {
     const { clusterId, id: localId, initialized } = this.#swim;
     this.#view ??= {
@@ -94,6 +105,7 @@ export class SimMembership {
   }
 
   stepped(actions: readonly Action[]): void {
+    this.#isGone ||= actions.some(({ kind }) => kind === "gone");
     if (!actions.some(({ kind }) => kind === "view")) return;
     this.#view = undefined;
     for (const listener of this.#listeners) listener(this.view());

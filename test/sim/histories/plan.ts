@@ -55,7 +55,9 @@ type Action =
   /** `edit` keeps the receiver, `move` changes it, and `redefine` deletes the handler for a while. */
   | { readonly kind: "edit" | "move" | "redefine"; readonly handler: string }
   /** A `late` member gets its points at the end of the disturbance. */
-  | { readonly kind: "kill" | "late"; readonly member: number };
+  | { readonly kind: "kill" | "late"; readonly member: number }
+  /** `restart` is a graceful shutdown, and `pause` is SIGSTOP. */
+  | { readonly kind: "restart" | "pause"; readonly member: number };
 
 /** Times count from the first tick. */
 export type Disturbance = Action & { readonly atMs: number; readonly forMs: number };
@@ -100,15 +102,16 @@ export function randomPlan(seed: number, members: number): Plan {
   const series = TASKS.flatMap((task) =>
     Object.keys(DC_OF).map((host) => ({ task, host, levels: randomLevels(random) })),
   );
-  const disturbances = KINDS.filter(() => random.float() < 0.45)
+  const disturbances: Disturbance[] = KINDS.filter(() => random.float() < 0.45)
     .flatMap((kind) => Array.from({ length: 1 + random.below(4) }, () => kind))
     .map((kind) => ({
       ...randomAction(random, kind, handlers, members),
       atMs: random.below(TICKS * TICK_MS),
       forMs: 200 + random.below(kind === "kill" || kind === "late" ? 9_000 : 20_000),
-    }))
-    .sort((a, b) => a.atMs - b.atMs);
+    }));
   const isWriteRetried = random.float() < 0.6;
+  disturbances.push(...randomOutages(random, members));
+  disturbances.sort((a, b) => a.atMs - b.atMs);
   return { seed, members, handlers, series, disturbances, isWriteRetried, calmMs: CALM_MS };
 }
 
@@ -123,6 +126,20 @@ export function escalates({ afterMs, repeatMs }: HandlerPlan): boolean {
 /** The receiver of a handler after it has been moved `moves` times. */
 export function receiverName(handler: string, moves: number): string {
   return `${handler}/${moves}`;
+}
+
+/** A graceful restart, a pause, and a crash of all members, which come back one by one. */
+function randomOutages(random: SeededRandom, members: number): Disturbance[] {
+  const outage = (kind: "restart" | "pause" | "kill", member: number, atMs: number) => {
+    return { kind, member, atMs, forMs: 200 + random.below(kind === "pause" ? 7_000 : 3_000) };
+  };
+  const sometime = (): number => random.below(TICKS * TICK_MS);
+  const crashMs = sometime();
+  return [
+    [outage("restart", random.below(members), sometime())],
+    [outage("pause", random.below(members), sometime())],
+    Array.from({ length: members }, (_, member) => outage("kill", member, crashMs)),
+  ].flatMap((outages) => (random.float() < 0.3 ? outages : []));
 }
 
 function randomHandler(random: SeededRandom, task: TaskId, index: number): HandlerPlan {
@@ -179,6 +196,8 @@ function randomAction(
     }
     case "kill":
     case "late":
+    case "restart":
+    case "pause":
       return { kind, member: random.below(members) };
     default:
       return { kind, handler };

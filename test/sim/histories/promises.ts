@@ -23,6 +23,8 @@ const WRITE_MS = 200;
 /** The time in which a restarted member learns what it has missed. */
 const CATCH_UP_MS = 5_000;
 
+const AWAY = ["kill", "restart", "pause"] as const;
+
 const CHECKS: Readonly<Record<string, Check>> = {
   "last word": lastWord,
   "former receiver": formerReceivers,
@@ -73,7 +75,7 @@ function* lastWord(history: History): Iterable<string> {
 
 /** A former receiver gets one chance for its recovery, and groups get none. */
 function* formerReceivers(history: History): Iterable<string> {
-  if (history.handler.group || !history.wants(OK) || history.had(["kill", "receiver"])) return;
+  if (history.handler.group || !history.wants(OK) || history.had([...AWAY, "receiver"])) return;
   for (const receiver of history.receivers.slice(0, -1)) {
     const level = history.accepted(receiver).at(-1)?.level ?? OK;
     if (level !== OK) yield `${receiver} is left with ${level}`;
@@ -102,7 +104,10 @@ function* order(history: History): Iterable<string> {
   for (const [before, one] of pairs(history)) {
     if (before.tick === undefined || one.tick === undefined || one.tick >= before.tick) continue;
     // A request that got an error does not count as delivered.
-    if (before.fault !== "mute" && !history.had(["kill"], before.atMs - CATCH_UP_MS, one.atMs)) {
+    if (
+      before.fault !== "mute" &&
+      !history.had(["kill", "pause"], before.atMs - CATCH_UP_MS, one.atMs)
+    ) {
       yield `${describe(one)} follows ${describe(before)}`;
     }
   }
@@ -113,7 +118,7 @@ function* gaps(history: History): Iterable<string> {
   const { handler, recording, series } = history;
   if (handler.group || escalates(handler) || history.had(["inhibit", "move", "redefine"])) return;
   if (handler.keep !== "all" && history.had(["silence", "receiver", "kill"])) return;
-  if (history.had(["kill"]) && !recording.plan.isWriteRetried) return;
+  if (history.had(["kill", "restart"]) && !recording.plan.isWriteRetried) return;
   const ticks = new Set(history.accepted().map(({ tick }) => tick));
   for (const [tick, level] of series.levels.entries()) {
     const isChange = level !== (series.levels[tick - 1] ?? OK);
@@ -160,7 +165,7 @@ function* underSilence(history: History): Iterable<string> {
   for (const { kind, atMs, forMs } of history.episodes) {
     if (kind !== "silence") continue;
     // A member that was down has not been told.
-    if (!isAlone && history.had(["kill"], atMs - CATCH_UP_MS, atMs)) continue;
+    if (!isAlone && history.had(AWAY, atMs - CATCH_UP_MS, atMs)) continue;
     const one = history.attempts.find((it) => it.atMs > atMs && it.atMs < atMs + forMs);
     if (one !== undefined) yield `${describe(one)} was silenced`;
   }
@@ -172,7 +177,7 @@ function* underInhibition(history: History): Iterable<string> {
   const isInhibited = (tick: number): boolean => isInhibitedAt(recording.plan, series.host, tick);
   const isStream = handler.group === undefined && !escalates(handler);
   for (const one of history.attempts) {
-    if (one.level === OK || history.had(["kill", "late"], one.atMs - CATCH_UP_MS, one.atMs))
+    if (one.level === OK || history.had([...AWAY, "late"], one.atMs - CATCH_UP_MS, one.atMs))
       continue;
     const times = [one.atMs - WRITE_MS, one.atMs].map((ms) => Math.floor(ms / TICK_MS));
     const ticks = isStream ? [...times, one.tick ?? 0] : times;
@@ -227,7 +232,7 @@ function isInDoubt(history: History, before: Notification | undefined, one: Noti
     ({ atMs, fault }) =>
       atMs >= sinceMs && atMs < one.atMs && fault !== undefined && fault !== "slow",
   );
-  return hasFailed || history.had(["kill"], sinceMs - CATCH_UP_MS, one.atMs);
+  return hasFailed || history.had(["kill", "pause"], sinceMs - CATCH_UP_MS, one.atMs);
 }
 
 /** The level of the message that the receiver accepted last from the same group. */

@@ -51,7 +51,8 @@ const SNAPSHOT_INTERVAL_MS = 7_000;
 const ATTEMPT_TIMEOUT_MS = 10_000;
 
 export interface ServerDeps {
-  readonly receivers: Receivers;
+  readonly receivers: Pick<Receivers, "kindFor">;
+  readonly settings?: Partial<ClusterSettings>;
   readonly log: Log;
   onStorageOperation(name: string): void;
 }
@@ -68,13 +69,16 @@ export class Server implements Program {
   isReady = false;
   readonly #store: KillableStore;
 
-  constructor(world: World, member: SimMember, { receivers, log, onStorageOperation }: ServerDeps) {
+  readonly #closers = new Closers();
+
+  constructor(world: World, member: SimMember, deps: ServerDeps) {
+    const { receivers, log, onStorageOperation } = deps;
     const clock = new MemberClock(world.clock, member, member.boot);
     const random = new SeededRandom(world.seed * 31 + member.index * 7907 + member.boot);
     const store = new KillableStore(member.platter, clock, onStorageOperation);
     const server = { hostname: `m${member.index}`, clusterId: "", serverId: member.id };
     const common = { clock, random, log, self: () => member.id };
-    const closers = new Closers();
+    const closers = this.#closers;
     this.clock = clock;
     this.#store = store;
     this.membership = new SimMembership(world, member, common);
@@ -88,6 +92,7 @@ export class Server implements Program {
       limits: { ...DELIVERY_LIMITS, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS },
     });
     this.alerts = alerts;
+    closers.push(() => alerts.close());
     this.silences = new SilenceService({
       ...common,
       silences: alerts.silences,
@@ -108,9 +113,15 @@ export class Server implements Program {
       marks: new MarkService({ ...common, store: new StoredRecords(store, markKind) }),
       history: new AlertHistory({ ...common, ...noHistory }),
     };
-    this.cluster = createComponents(services, SETTINGS as ClusterSettings, closers);
+    this.cluster = createComponents(
+      services,
+      { ...SETTINGS, ...deps.settings } as ClusterSettings,
+      closers,
+    );
     openComponents(this.cluster);
     this.membership.open(this.cluster);
+    closers.push(() => this.membership.leave(() => this.cluster.ownership.handOver("leaving")));
+    closers.push(() => alerts.ending());
 
     const environment = makeTickEnvironment({ handlers: alerts.handlers.properties() });
     const options = { environment, specs: NODE_SPECS };
@@ -121,6 +132,7 @@ export class Server implements Program {
       new SeriesTable({ seed: random.u32() }),
       { ...options, name: "main", snapshotIntervalMs: SNAPSHOT_INTERVAL_MS },
     );
+    closers.push(() => this.engine.close());
     this.tasks = openTasks(
       { run: { clock, random }, store } as unknown as Base,
       { alerts } as Alerting,
@@ -138,6 +150,13 @@ export class Server implements Program {
 
   stepped(actions: Parameters<Program["stepped"]>[0]): void {
     this.membership.stepped(actions);
+  }
+
+  /** Shuts down as on SIGTERM. The caller then ends the process. */
+  async stop(): Promise<void> {
+    this.isReady = false;
+    await this.#closers.close();
+    this.#store.commitNow();
   }
 
   killed(): void {

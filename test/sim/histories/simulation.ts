@@ -145,6 +145,12 @@ class Simulation {
       case "kill":
         this.#kill(this.#cluster.members[one.member] as SimMember, one.forMs);
         break;
+      case "restart":
+        this.#restart(this.#cluster.members[one.member] as SimMember, one);
+        break;
+      case "pause":
+        this.#pause(this.#cluster.members[one.member] as SimMember, one);
+        break;
       case "silence":
         this.#operator.enqueue((server) => this.#silence(server, one));
         break;
@@ -169,6 +175,29 @@ class Simulation {
     member.crash(false);
     if (!this.#plan.isWriteRetried) this.#writers[member.index]?.clear();
     this.#cluster.clock.after(forMs, () => member.start());
+  }
+
+  #restart(member: SimMember, one: Disturbance): void {
+    const server = serverOf(member);
+    if (server?.isReady !== true || member.paused) return;
+    const { clock } = this.#cluster;
+    const episode = { ...one };
+    this.#episodes.push(episode);
+    const exit = (): void => {
+      if (serverOf(member) !== server) return;
+      episode.forMs += this.#nowMs - one.atMs;
+      member.crash(false);
+      if (!this.#plan.isWriteRetried) this.#writers[member.index]?.clear();
+      clock.after(one.forMs, () => member.start());
+    };
+    this.#sweepRepairs += server.sweepRepairs;
+    member.run(() => void server.stop().then(() => clock.after(0, exit)));
+  }
+
+  #pause(member: SimMember, one: Disturbance): void {
+    this.#episodes.push(one);
+    member.pause();
+    this.#cluster.clock.after(one.forMs, () => member.resume());
   }
 
   async #silence(server: Server, one: Disturbance & { kind: "silence" }): Promise<boolean> {

@@ -14,7 +14,7 @@ import type { Deps } from "../components.ts";
 import { addSource, type PendingEvent } from "../pending/pending-event.ts";
 import type { PendingRow } from "../ports.ts";
 import type { Before } from "../protocol/peer-messages.ts";
-import { compareStamps, stampOf } from "../stamp.ts";
+import { compareStamps, positionAt, stampOf } from "../stamp.ts";
 import type { Verdict } from "./producer-arbiter.ts";
 import { beforeLate, lateEvent, repeatedEvent } from "./resend-event.ts";
 
@@ -48,9 +48,12 @@ export class Deduplicator {
       this.#deps;
     const { isDivided = false } = event;
     const alone = this.#deps.isAlone() && !isDivided;
-    const isShared = isDivided
-      ? inlineMembers.isOpen(event.topic)
-      : inlineMembers.isShared(event.topic);
+    // While sends are blocked, as after a start, the other members' topics may not be known yet.
+    const isUnknown = scope === "local" && this.#deps.dispatch.runner.mayClaim() === "held";
+    const isShared =
+      isDivided || isUnknown
+        ? inlineMembers.isOpen(event.topic)
+        : inlineMembers.isShared(event.topic);
     const inline = scope === "local" && !alone && isShared;
     const local = scope === "local" && !inline;
     const solo = local || alone;
@@ -139,6 +142,9 @@ export class Deduplicator {
     const pending = events.hold(key, event, { solo: false, local: false, inline, producer: false });
     this.#markSource(pending, from, before);
     if (passed) this.#deps.ports.takenOver(event);
+    if (typeof before === "object" && before.level !== event.level) {
+      this.#deps.ports.changedFrom?.(event, positionAt(before));
+    }
     this.#countStrangeOwner(event.topic);
     this.#takeIn(pending, disputes.arbitrate(pending, from, before));
     if (pending.settled) return;

@@ -16,7 +16,9 @@ import type { Before } from "../protocol/peer-messages.ts";
 import { stampOf } from "../stamp.ts";
 import { ProducerArbiter, type ProducerReport, type Verdict } from "./producer-arbiter.ts";
 
-type DisputedEventsDeps = Deps<"acceptance" | "dispatch" | "events" | "inlineMembers">;
+type DisputedEventsDeps = Deps<
+  "acceptance" | "dispatch" | "events" | "forwardSuppression" | "inlineMembers"
+>;
 
 export class DisputedEvents {
   readonly #deps: DisputedEventsDeps;
@@ -129,9 +131,10 @@ export class DisputedEvents {
     this.release(pending);
     if (how === "drop") this.#deps.events.dropDisputed(pending, "lead_said_same");
     else {
-      const { acceptance, counts, dispatch } = this.#deps;
+      const { acceptance, counts, dispatch, forwardSuppression } = this.#deps;
       counts.add("kept_taken");
       dispatch.sends.hurry();
+      if (pending.producer) forwardSuppression.raised(pending);
       acceptance.becomeOwner(pending);
     }
   }

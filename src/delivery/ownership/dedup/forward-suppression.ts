@@ -40,6 +40,8 @@ export class ForwardSuppression {
 
   /** Forwards a local event to the owners, either now or after waiting for the first owner. */
   raised(pending: PendingEvent): void {
+    // A copy would keep the other producers from forwarding theirs, which decide the dispute.
+    if (pending.disputed !== undefined) return;
     const { counts, outbox } = this.#deps;
     const { topic } = pending.event;
     const first = this.#first(topic);

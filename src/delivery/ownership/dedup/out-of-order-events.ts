@@ -17,6 +17,7 @@ import { type EventSequencer, keyOf } from "./event-sequencer.ts";
 export interface OutOfOrderEventsDeps {
   readonly log: Log;
   readonly order: Pick<EventSequencer, "goOn" | "knows" | "stateOf">;
+  self(): string;
   after(ms: number, run: () => void): void;
   publish(event: AlertEvent, scope: Scope): void;
 }
@@ -32,20 +33,25 @@ export class OutOfOrderEvents {
     this.#deps = deps;
   }
 
-  /** Call this before raising an event. */
-  raised(event: AlertEvent, scope: Scope): void {
+  /**
+   * Call this before raising an event. Returns false if it must not be published now, because
+   * another member has already evaluated newer points. Without the level before the event, this
+   * member cannot tell whether it is a change.
+   */
+  admit(event: AlertEvent, scope: Scope): boolean {
     const { after, order } = this.#deps;
     const key = keyOf(event);
     const isKnown = this.#events.has(key);
-    if (event.hops > 0 || (!isKnown && order.knows(event))) return;
+    if (event.hops > 0 || (!isKnown && order.knows(event))) return true;
     const state = order.stateOf(event);
     if (state === undefined || !isBefore(event, state)) {
       this.#events.delete(key);
-      return;
+      return true;
     }
-    if (!isKnown && this.#events.size >= RAISED_IDS_MAX) return;
+    if (!isKnown && this.#events.size >= RAISED_IDS_MAX) return true;
     this.#events.set(key, { event, scope });
     if (!isKnown) after(REDELIVERY_WINDOW_MS, () => this.#decide(key));
+    return state.raisedBy === undefined || state.raisedBy === this.#deps.self();
   }
 
   /** Drops a stopped task's events. It gets no newer points, so their absence proves nothing. */

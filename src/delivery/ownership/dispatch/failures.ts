@@ -45,7 +45,10 @@ export class Failures {
   }
 
   /** Other members could not send the event for this handler. */
-  failedElsewhere(send: PendingSend, { failed, never = failed }: PassMessage): void {
+  failedElsewhere(send: PendingSend, message: PassMessage): void {
+    const { failed, never = failed } = message;
+    // A `pass` without `never` comes from a leaving member, which has not tried to send.
+    if (message.never !== undefined) this.#deferEarlier(send);
     // A deferral lists all owners as failed, including this one, and does not count as an attempt.
     if (!failed.includes(this.#deps.self)) send.isAttempted = true;
     send.never = withAll(send.never, never);
@@ -67,7 +70,7 @@ export class Failures {
   /** Handles a passed send for which no owner has responded. */
   unanswered(send: PendingSend): void {
     if (this.#deps.isLeaving()) send.passedAt = this.#deps.now();
-    else this.#deps.dispatch.settle(send, "passed_unanswered");
+    else this.#settleWithLater(send, "passed_unanswered");
   }
 
   /** Retries the send locally if every member that it was passed to is gone. */
@@ -104,9 +107,26 @@ export class Failures {
       dispatch.settle(send, "all_refused");
       return;
     }
-    for (const one of [...queue.sends]) {
-      const isBehind = one.state === "waiting" && one.pending.solo === pending.solo;
-      if (one === send || isBehind) dispatch.settle(one, "all_failed");
+    this.#settleWithLater(send, "all_failed");
+  }
+
+  /** Settles a failed send, and defers the alert's later events so that they do not overtake it. */
+  #settleWithLater(send: PendingSend, reason: "all_failed" | "passed_unanswered"): void {
+    for (const one of [...send.queue.sends]) {
+      const isBehind = one.state === "waiting" && one.pending.solo === send.pending.solo;
+      if (one === send) this.#deps.dispatch.settle(one, reason);
+      else if (isBehind) this.#deps.dispatch.settle(one, "all_failed");
+    }
+  }
+
+  /**
+   * Defers the events ahead of one that another owner has attempted. That owner has deferred them
+   * already, and they would keep this member from making its attempt.
+   */
+  #deferEarlier(send: PendingSend): void {
+    for (const one of [...send.queue.sends]) {
+      if (one === send || one.state !== "waiting") return;
+      if (!one.pending.solo) this.#deps.dispatch.settle(one, "all_failed");
     }
   }
 }

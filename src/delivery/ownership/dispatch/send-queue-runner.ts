@@ -37,6 +37,9 @@ export class SendQueueRunner {
   #later: Set<SendQueue> | undefined;
   readonly #rerun = (queue: SendQueue): void => this.run(queue);
 
+  /** True until the stored events of the previous process are queued. They have to go first. */
+  awaitsStoredEvents = false;
+
   constructor(deps: SendQueueRunnerDeps) {
     this.#deps = deps;
   }
@@ -174,7 +177,8 @@ export class SendQueueRunner {
   mayClaim(): "yes" | "held" | "never" {
     const { isLeaving, hasBug, logSync } = this.#deps;
     if (isLeaving()) return "never";
-    return logSync.isShut && !hasBug("no-pull-gate") ? "held" : "yes";
+    const isSyncing = logSync.isShut && !hasBug("no-pull-gate");
+    return isSyncing || this.awaitsStoredEvents ? "held" : "yes";
   }
 
   /**

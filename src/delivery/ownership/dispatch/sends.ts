@@ -55,14 +55,6 @@ export class Sends {
     return this.#sending.get(ticket);
   }
 
-  /** True if a shared event of the topic is being sent. */
-  isSending(topic: string): boolean {
-    for (const { queue, pending } of this.#sending.values()) {
-      if (queue.topic === topic && !pending.solo) return true;
-    }
-    return false;
-  }
-
   /** Yields the queues that this member is currently sending for. */
   *holds(): Iterable<SendQueueId> {
     for (const { queue, pending } of this.#sending.values()) if (!pending.local) yield queue;

@@ -9,7 +9,13 @@ import { MEMBERS_MAX } from "#cluster/limits.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { CoreComponents } from "../components.ts";
 import type { Reason } from "../counters.ts";
-import { GRACE_MS, HOLD_CAP_DELAYS, HOLD_TRUST_DELAYS, HOLDS_PER_DELAY } from "../limits.ts";
+import {
+  GRACE_MS,
+  HANDOFF_GRACE_MS,
+  HOLD_CAP_DELAYS,
+  HOLD_TRUST_DELAYS,
+  HOLDS_PER_DELAY,
+} from "../limits.ts";
 import { NOBODY, type PendingSend, type SendQueue } from "../pending/pending-event.ts";
 import { PeerProgress } from "./peer-progress.ts";
 
@@ -118,7 +124,8 @@ export class TakeoverDelay {
     // The current holder goes first, and the other owners keep their order.
     const behind = holding && !this.isBefore(holder, queue.topic) ? ranked + 1 : ranked;
     const rank = holding ? Math.max(1, behind) : ranked;
-    if (rank === 0 || this.#deps.hasBug("everybody-first")) return { at: received, why };
+    if (this.#deps.hasBug("everybody-first")) return { at: received, why };
+    if (rank === 0) return { at: Math.max(received, this.#handoffUntil(send, home)), why };
     if (this.#deps.hasBug("no-takeover")) return { at: Number.POSITIVE_INFINITY, why };
     const renewed = this.#renewedAt(send) + rank * delayMs;
     const own = received + ranked * delayMs;
@@ -138,6 +145,13 @@ export class TakeoverDelay {
     if (queue.holder === undefined || this.#isThere(queue.holder)) return;
     queue.holder = undefined;
     queue.holdSince = undefined;
+  }
+
+  /** A leaving owner may have started the send. Its `hold` can arrive after the news that it leaves. */
+  #handoffUntil({ failed }: PendingSend, home: readonly MemberId[]): number {
+    const { liveness, rankings } = this.#deps;
+    const mayBeSending = home.some((member) => liveness.isFinishing(member) && !failed.has(member));
+    return mayBeSending ? rankings.changedAt + HANDOFF_GRACE_MS : NEVER;
   }
 
   #isThere(member: MemberId): boolean {

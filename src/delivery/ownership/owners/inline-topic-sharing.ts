@@ -1,9 +1,10 @@
 /**
  * Opens and closes this member's inline topics in coordination with the other members.
  *
- * Opening a topic announces it, and briefly delays sends if another member runs it too. Closing it
- * passes on unstarted sends, waits for those in flight, and then withdraws it. A topic that is
- * reopened in between continues without interruption.
+ * Opening a topic announces it, and briefly delays sends if another member runs it too. A closed topic
+ * is withdrawn only once its events are settled, because the other members may be closing it too.
+ * Sends that have not started after a timeout are passed on. A topic that is reopened in between
+ * continues without interruption.
  */
 
 import { digestOf } from "#cluster/placement/ranking.ts";
@@ -58,23 +59,22 @@ export class InlineTopicSharing {
   close(topic: string): void {
     if (!this.#deps.inlineMembers.close(topic)) return;
 
-    this.#handOver(topic);
-    const look = ++this.#checks;
-    this.#closing.set(topic, look);
+    const check = ++this.#checks;
+    this.#closing.set(topic, check);
     const { timers, now } = this.#deps;
     const last = now() + LEAVE_MAX_MS;
-    timers.set(now() + GRACE_MS, () => this.#withdraw(topic, look, last));
+    timers.set(now() + GRACE_MS, () => this.#withdraw(topic, check, last));
   }
 
-  #withdraw(topic: string, look: number, last: number): void {
-    if (this.#closing.get(topic) !== look) return;
+  #withdraw(topic: string, check: number, last: number): void {
+    if (this.#closing.get(topic) !== check) return;
     const { timers, now } = this.#deps;
-    if (now() < last && this.#deps.dispatch.sends.isSending(topic)) {
-      timers.set(now() + INLINE_DRAIN_CHECK_MS, () => this.#withdraw(topic, look, last));
+    if (this.#deps.events.sharedOf(topic).length > 0) {
+      if (now() >= last) this.#handOver(topic);
+      timers.set(now() + INLINE_DRAIN_CHECK_MS, () => this.#withdraw(topic, check, last));
       return;
     }
     this.#closing.delete(topic);
-    this.#release(topic);
     this.#deps.inlineMembers.withdraw(topic);
     this.#announce(topic, "");
   }
@@ -84,14 +84,6 @@ export class InlineTopicSharing {
     const { dispatch, events, rankings, self } = this.#deps;
     if (!rankings.of(topic).acting.some((member) => member !== self)) return;
     dispatch.handOver(events.sharedOf(topic), "finish claimed");
-  }
-
-  /** Leaves the topic's group, and drops the events that other members have. */
-  #release(topic: string): void {
-    const { dispatch, events } = this.#deps;
-    for (const pending of events.sharedOf(topic)) {
-      if (pending.copies.isElsewhere()) dispatch.drop(pending, "handed_over");
-    }
   }
 
   #announce(topic: string, fingerprint: string): void {

@@ -1,9 +1,9 @@
 /**
  * Decides which events and completions are written to disk. `journal.ts` does the writing.
  *
- * An event is written immediately if the sending owner has to queue it, or if no other live owner
- * has it. Every owner writes it if it is still unsent after a second. Waiting events thus survive a
- * crash of all members, and promptly sent events cost no write. Completions are always written, and
+ * An event is written immediately if it changes the level or has to wait at the sending owner, or if
+ * no other live owner has it. Every owner writes it if it is still unsent after a second. Events thus
+ * survive a crash of all members, and a promptly sent repeat costs no write. Completions are always written, and
  * replicated ones are batched per heartbeat.
  */
 
@@ -14,7 +14,7 @@ import type { Deps } from "../components.ts";
 import { REMOVAL_WAIT_MS, SAFE_WAIT_MS, SENT_WITHIN_MS, SHARED_ROWS_MAX } from "../limits.ts";
 import type { CompletionEntry } from "../protocol/peer-messages.ts";
 import type { WriteEnd } from "./journal.ts";
-import type { PendingEvent, PendingSend } from "./pending-event.ts";
+import type { PendingEvent } from "./pending-event.ts";
 
 type PersistenceDeps = Deps<"completions" | "dispatch" | "events" | "journal">;
 
@@ -57,7 +57,7 @@ export class Persistence {
     this.#taken = [];
     for (const pending of taken) {
       if (pending.settled || pending.row !== "") continue;
-      if (this.#hasToWait(pending)) this.#store(pending);
+      if (this.#needsRow(pending)) this.#store(pending);
       else this.watch(pending);
     }
   }
@@ -143,18 +143,18 @@ export class Persistence {
   }
 
   /**
-   * True if it is this member's turn for one of the event's sends, but the request has not started.
+   * True if a crash of all members must not lose the event: it waits behind another one, or it is
+   * this member's turn and the event changes the level or cannot start yet.
    */
-  #hasToWait({ event, sends }: PendingEvent): boolean {
-    // Store a queued level change, so that it is still sent if all members crash.
-    const isBehind = sends.some((send) => send.queue.sends[0] !== send);
-    if (isBehind && this.#deps.ports.levelBefore(event) !== event.level) return true;
-    return sends.some((send) => this.#isWaiting(send));
-  }
-
-  #isWaiting(send: PendingSend): boolean {
-    const { sends, takeoverDelay } = this.#deps.dispatch;
-    return send.state === "sending" ? sends.isWaiting(send) : takeoverDelay.rank(send) === 0;
+  #needsRow({ event, sends }: PendingEvent): boolean {
+    const { dispatch, ports } = this.#deps;
+    const isChange = ports.levelBefore(event) !== event.level;
+    return sends.some((send) => {
+      if (isChange && (send.state === "sending" || send.queue.sends[0] !== send)) return true;
+      return send.state === "sending"
+        ? dispatch.sends.isWaiting(send)
+        : dispatch.takeoverDelay.rank(send) === 0;
+    });
   }
 
   /** Aligns the check with the heartbeat, so that events do not need a timer each. */

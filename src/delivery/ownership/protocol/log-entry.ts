@@ -1,6 +1,7 @@
 /** The wire and disk form of a notification log entry. */
 
 import { Type } from "@sinclair/typebox";
+import { OK } from "#alert/level.ts";
 import type { LogEntry } from "#alert/ports.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import {
@@ -20,8 +21,8 @@ import { stampOf } from "../stamp.ts";
 const ITEMS_MAX = 16;
 
 /**
- * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?]`. The
- * level field of `key` carries the worst level.
+ * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?, follows?]`.
+ * The level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): unknown {
   const first = encodeStamp(stampOf(decided));
@@ -29,7 +30,9 @@ export function encodeLogEntry({ decided, sent }: LogEntry): unknown {
   const key = encodeStamp({ ...sent.key, level: sent.worst });
   const atMs = Math.max(0, Math.round(sent.atMs));
   const items = [first, key, encodeStamp(stampOf(sent)), atMs, sent.receiver];
-  return sent.groupLevel === undefined ? items : [...items, sent.groupLevel];
+  const { groupLevel, follows } = sent;
+  if (follows === undefined) return groupLevel === undefined ? items : [...items, groupLevel];
+  return [...items, groupLevel ?? null, encodeStamp({ ...follows, level: OK })];
 }
 
 const Unsent = convert(tuple({ decided: PositionSchema }), (one) => ({ ...one, sent: undefined }));
@@ -43,13 +46,21 @@ const WithSent = convert(
       atMs: Count,
       receiver: Text,
       groupLevel: Type.Optional(nullable(LevelSchema)),
+      follows: Type.Optional(PositionSchema),
     },
     ITEMS_MAX,
   ),
-  ({ decided, key, event, groupLevel, ...rest }): LogEntry => {
-    const sent = { ...event, key: key.time, worst: key.level, ...rest };
-    return { decided, sent: groupLevel == null ? sent : { ...sent, groupLevel } };
-  },
+  ({ decided, key, event, groupLevel, follows, ...rest }): LogEntry => ({
+    decided,
+    sent: {
+      ...event,
+      key: key.time,
+      worst: key.level,
+      ...rest,
+      ...(groupLevel == null ? {} : { groupLevel }),
+      ...(follows === undefined ? {} : { follows: follows.time }),
+    },
+  }),
 );
 
 const LogEntrySchema: Schema<LogEntry> = Type.Union([Unsent, WithSent]);

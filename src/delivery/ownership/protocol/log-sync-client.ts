@@ -66,6 +66,8 @@ export class LogSyncClient {
    * Until this active time, members stored as gone are waited for, because they may have returned.
    */
   #startedUntil = Number.NEGATIVE_INFINITY;
+  /** The members whose stored status was alive at the start. */
+  #aliveAtStart: readonly MemberId[] = [];
 
   constructor(deps: LogSyncClientDeps) {
     this.#deps = deps;
@@ -89,14 +91,12 @@ export class LogSyncClient {
     return ages;
   }
 
-  /**
-   * Blocks sends after a start, until shortly after the first response, or until no member is
-   * reachable.
-   */
+  /** Blocks sends after a start, until shortly after the first response or until a timeout. */
   started(): void {
     const wait = Math.min(SETTLE_WAIT_MAX_MS, this.#deps.delayMs);
     const until = this.#deps.now() + wait;
     this.#startedUntil = until;
+    this.#aliveAtStart = this.#deps.others().filter((member) => !this.#deps.isAway(member));
     this.#shut({ until, expect: this.#present(), extend: true, afterFirstMs: this.#waitMs() });
     syncPeriodically(this.#deps, (member) => this.ask(member));
   }
@@ -178,8 +178,14 @@ export class LogSyncClient {
   openIfAllowed(): void {
     const isPatient = this.#deps.now() < this.#waitForAbsentUntil;
     const isAway = (member: MemberId): boolean =>
-      this.#isAway(member) || (!isPatient && this.#deps.isLost(member));
+      this.#isAway(member) ||
+      (!isPatient && !this.#mayBeStarting(member) && this.#deps.isLost(member));
     if (this.#gate.tryOpen(isAway)) this.#deps.opened();
+  }
+
+  /** Members that crashed together with this one may have stored older events, which go first. */
+  #mayBeStarting(member: MemberId): boolean {
+    return this.#deps.now() < this.#startedUntil && this.#aliveAtStart.includes(member);
   }
 
   #present(): readonly MemberId[] {

@@ -1,0 +1,34 @@
+/**
+ * Detects that this member's request and another member's request for a newer level have crossed.
+ * The older one may then have reached the receiver last, so the record becomes unsure.
+ *
+ * Members normally take turns. One that sends after another member names that member's notification
+ * in `Sent.follows`. A newer notification that is reported soon after ours, and does not name it,
+ * was sent without knowledge of ours.
+ */
+
+import { isLater } from "#alert/incident.ts";
+import type { Level } from "#alert/level.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
+import type { Sent } from "#alert/ports.ts";
+import type { Time } from "#lib/time.ts";
+
+/** This member's last request that may have reached the receiver. */
+export interface OwnRequest {
+  readonly key: Time;
+  readonly level: Level;
+  /** By the wall clock. */
+  readonly endedAtMs: number;
+}
+
+export function haveCrossed(own: OwnRequest | undefined, other: Sent, nowMs: number): boolean {
+  if (own === undefined || own.level === other.level || !isLater(other.key, own.key)) return false;
+  const isKnown = other.follows !== undefined && !isLater(own.key, other.follows);
+  return !isKnown && nowMs - own.endedAtMs < CROSSED_REQUEST_WINDOW_MS;
+}
+
+/** Returns the value of `Sent.follows` for a request that began when the record had `before`. */
+export function followsOf(own: OwnRequest | undefined, before: Sent | undefined): Time | undefined {
+  const isOwn = own !== undefined && before !== undefined && !isLater(before.key, own.key);
+  return isOwn || before === undefined || before.key.ms < 0 ? undefined : before.key;
+}

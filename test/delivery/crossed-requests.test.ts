@@ -1,0 +1,67 @@
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { NotificationLog } from "#delivery/log/notification-log.ts";
+import { encodeLogEntry, readLogEntry } from "#delivery/ownership/protocol/log-entry.ts";
+import { logTo } from "#lib/log.ts";
+
+const at = (ms) => ({ ms, ns: 0 });
+const sent = (ms, level, more = {}) => {
+  return { key: at(ms), time: at(ms), level, worst: level, atMs: ms, receiver: "", ...more };
+};
+
+/** A record for which this member has sent WARNING. Its request ended at 10,000 ms. */
+function afterOwnRequest({ nowMs = 10_100, peersKeepLog = true } = {}) {
+  const log = new NotificationLog({
+    clock: { now: () => at(nowMs) },
+    log: logTo(() => {}),
+    isShared: () => true,
+    peersKeepLog: () => peersKeepLog,
+    stateOf: () => undefined,
+    completionOf: () => undefined,
+    flushStates() {},
+  });
+  const record = log.openRecord(log.open("t", "h"), "a", OK);
+  record.accept(sent(1_000, WARNING));
+  record.finish({ time: at(1_000), level: WARNING });
+  record.ownRequest = { key: at(1_000), level: WARNING, endedAtMs: 10_000 };
+  const learn = (ms, level, entry) => log.merge(record, { time: at(ms), level, entry }, "live");
+  return { record, learn };
+}
+
+describe("another member reports a newer level", () => {
+  test("the record is unsure if that member did not know of this member's request", () => {
+    const { record, learn } = afterOwnRequest();
+    learn(2_000, CRITICAL);
+    expect([record.sentLevel, record.isUnsure]).toEqual([CRITICAL, true]);
+  });
+
+  test("it stays sure if that member followed this member's notification, also for its next one", () => {
+    const { record, learn } = afterOwnRequest();
+    const entry = {
+      decided: { time: at(2_000), level: CRITICAL },
+      sent: sent(2_000, CRITICAL, { follows: at(1_000) }),
+    };
+    learn(2_000, CRITICAL, readLogEntry(encodeLogEntry(entry)));
+    expect(record.isUnsure).toBe(false);
+    learn(3_000, OK);
+    expect([record.sentLevel, record.isUnsure]).toEqual([OK, false]);
+  });
+
+  test.each([
+    ["long after this member's request", { nowMs: 13_000 }],
+    ["beside members of an older release", { peersKeepLog: false }],
+  ])("it stays sure %s", (_, options) => {
+    const { record, learn } = afterOwnRequest(options);
+    learn(2_000, CRITICAL);
+    expect(record.isUnsure).toBe(false);
+  });
+});
+
+test("a level that another member skipped without knowing the last notification is unsure", () => {
+  const { record, learn } = afterOwnRequest();
+  learn(2_000, CRITICAL, {
+    decided: { time: at(2_000), level: CRITICAL },
+    sent: sent(500, CRITICAL),
+  });
+  expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
+});

@@ -1,0 +1,132 @@
+/** Exact histories of one alert on three members that restart, pause or all crash. */
+
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import type { Disturbance } from "./plan.ts";
+import { historyOf, SCRIPT, task } from "./single-alert.ts";
+
+type Case = Parameters<typeof historyOf>[0];
+
+function ticksOf(given: Case): (number | undefined)[] {
+  return historyOf({ members: 3, ...given }).map(({ tick }) => tick);
+}
+
+function killAll(atMs: number, forMs: readonly number[]): Disturbance[] {
+  return forMs.map((ms, member) => ({ kind: "kill", member, atMs, forMs: ms }));
+}
+
+// Any of the members can be the first owner.
+describe.each([0, 1, 2])("with member %i", (member) => {
+  test("restarted, the changes of a task that repeats its level are neither delayed nor lost", () => {
+    const history = historyOf({
+      members: 3,
+      handler: { task: "each", match: "changed() == TRUE" },
+      levels: [WARNING, WARNING, WARNING, WARNING, WARNING, OK, CRITICAL],
+      disturbances: [{ kind: "restart", member, atMs: 1_900, forMs: 1_300 }],
+      isWriteRetried: false,
+    });
+    expect(history.map(({ tick, atMs }) => [tick, Math.floor(atMs / 1_000)])).toEqual([
+      [0, 0],
+      [5, 5],
+      [6, 6],
+    ]);
+  });
+
+  test("down during a level that match rejects, the return is still a change", () => {
+    const ticks = ticksOf({
+      handler: { match: "changed() == TRUE AND level() != WARNING" },
+      levels: [CRITICAL, CRITICAL, WARNING, WARNING, CRITICAL, OK],
+      disturbances: [{ kind: "restart", member, atMs: 1_500, forMs: 1_800 }],
+      isWriteRetried: false,
+    });
+    expect(ticks).toEqual([0, 4, 5]);
+  });
+
+  test("getting a backlog after a restart, an old point is no change", () => {
+    const ticks = ticksOf({
+      handler: { match: "changed() == TRUE AND level() != WARNING" },
+      levels: [CRITICAL, CRITICAL, CRITICAL, WARNING],
+      disturbances: [{ kind: "restart", member, atMs: 1_500, forMs: 2_000 }],
+    });
+    expect(ticks).toEqual([0]);
+  });
+
+  test("back after a silence, a flap that it had stored is not sent afterwards", () => {
+    const ticks = ticksOf({
+      handler: {},
+      levels: [CRITICAL, CRITICAL, OK, CRITICAL],
+      disturbances: [
+        { kind: "silence", task, atMs: 1_200, forMs: 3_000 },
+        { kind: "kill", member, atMs: 3_020, forMs: 4_000 },
+      ],
+    });
+    expect(ticks).toEqual([0]);
+  });
+
+  test("back first after a crash of all, a queue is sent in order", () => {
+    const ticks = ticksOf({
+      handler: { keep: "all" },
+      levels: [CRITICAL, OK, WARNING, OK, OK, OK, CRITICAL],
+      disturbances: [
+        { kind: "receiver", handler: "h", fault: "hangs", atMs: 500, forMs: 3_000 },
+        ...killAll(
+          3_100,
+          [0, 1, 2].map((one) => (one === member ? 300 : 3_500)),
+        ),
+      ],
+    });
+    expect(ticks).toEqual([0, 1, 2, 3, 6]);
+  });
+});
+
+test("an event in flight survives a crash of all members", () => {
+  const ticks = ticksOf({
+    levels: [CRITICAL, OK, OK, WARNING],
+    disturbances: [
+      { kind: "receiver", handler: SCRIPT, fault: "hangs", atMs: 500, forMs: 700 },
+      ...killAll(1_300, [300, 400, 500]),
+    ],
+  });
+  expect(ticks).toEqual([0, 1, 3]);
+});
+
+test("the queue of a script's handler survives a restart of its task on all members", () => {
+  const ticks = ticksOf({
+    levels: [CRITICAL, OK, WARNING, OK, CRITICAL],
+    disturbances: [
+      { kind: "receiver", handler: SCRIPT, fault: "slow", atMs: 0, forMs: 9_000 },
+      { kind: "edit", handler: SCRIPT, atMs: 4_200, forMs: 0 },
+    ],
+  });
+  expect(ticks).toEqual([0, 1, 2, 3, 4]);
+});
+
+test("a silenced alert whose state was lost in a crash of all members is still resolved", () => {
+  const history = historyOf({
+    members: 3,
+    handler: {},
+    levels: [OK, OK, CRITICAL, OK],
+    disturbances: [
+      { kind: "silence", task, atMs: 500, forMs: 9_000 },
+      ...killAll(2_030, [1_200, 1_200, 1_200]),
+    ],
+    isWriteRetried: false,
+  });
+  expect(history.at(-1)?.level ?? OK).toBe(OK);
+});
+
+test.each([1, 3])(
+  "on %i members, keep: all continues its queue while the handler is deleted",
+  (members) => {
+    const ticks = ticksOf({
+      members,
+      handler: { keep: "all" },
+      levels: [OK, CRITICAL, OK, WARNING, OK, OK, CRITICAL],
+      disturbances: [
+        { kind: "silence", task, atMs: 500, forMs: 7_000 },
+        { kind: "redefine", handler: "h", atMs: 2_500, forMs: 3_000 },
+      ],
+    });
+    expect(ticks).toEqual([1, 2, 3, 4, 6]);
+  },
+);
