@@ -33,6 +33,9 @@ export const Cluster = named("Cluster", {
   "local-member-id": string(),
   "sends-alerts": optional(boolean("False if this member has been removed.")),
   members: list(Member),
+  encrypted: optional(
+    boolean("All RPC traffic is authenticated and encrypted. Absent before 1.1.0."),
+  ),
   encryption: Encryption,
 });
 export type Cluster = Static<typeof Cluster>;
@@ -132,6 +135,16 @@ export const endpoints = {
     summary: "Removes a member, dead or alive.",
     pattern: "/cluster/members/*",
     errors: [400, 500],
+  },
+  "POST /cluster/key": {
+    id: "encryptCluster",
+    summary: "Encrypts cluster traffic with a new generated key, which replaces any earlier one.",
+    errors: [500],
+  },
+  "DELETE /cluster/key": {
+    id: "decryptCluster",
+    summary: "Discards the generated key, which turns the encryption of cluster traffic off.",
+    errors: [500],
   },
   "POST /cluster/tokens": {
     id: "createJoinToken",

@@ -14,7 +14,12 @@ import { errorMessage } from "#lib/errors.ts";
 import { advertisedRoles, type ClusterOptions, swimOptions } from "./cluster-options.ts";
 import { ConnectivityCheck } from "./connectivity-check.ts";
 import { Join } from "./join.ts";
-import { HANDOVER_MS } from "./limits.ts";
+import { EncryptedOffers } from "./keys/encrypted-offers.ts";
+import { KeyChanges } from "./keys/key-changes.ts";
+import { withKeyRole } from "./keys/key-role.ts";
+import { KeyStore } from "./keys/key-store.ts";
+import { KeySync } from "./keys/key-sync.ts";
+import { HANDOVER_MS, KEY_CHANGE_WAIT_MS, KEY_ROTATION_WAIT_MS } from "./limits.ts";
 import { loadSwim, type SwimSetup } from "./load-swim.ts";
 import { clusterView, STATUS_BY_RANK } from "./member-view.ts";
 import { MembershipWaiters } from "./membership-waiters.ts";
@@ -50,6 +55,8 @@ export interface ClusterSetup extends SwimSetup {
    * default, all offers are accepted.
    */
   readonly rejectJoin?: (token: string | undefined) => string | undefined;
+  /** Returns the valid join token that this member has issued under the ID. */
+  readonly findToken?: (tokenId: string) => string | undefined;
   /**
    * Called before the view changes when this member is removed from a cluster that still has live
    * members.
@@ -73,6 +80,8 @@ export class Cluster implements Membership {
   readonly #setup: ClusterSetup;
   /** The boot number of this process, sent in the RPC handshake. */
   readonly boot: bigint;
+  /** The configured and generated encryption keys. */
+  readonly keys: KeyStore;
   readonly #swim: Swim;
   readonly #driver: SwimDriver;
   readonly #listeners: ((view: ClusterView) => void)[] = [];
@@ -81,6 +90,8 @@ export class Cluster implements Membership {
   readonly #waiters: MembershipWaiters;
   #view: ClusterView | undefined;
   #join: Join | undefined;
+  #keyChanges: KeyChanges | undefined;
+  #dataAddresses: readonly string[];
   /** Why this member cannot add others, or an empty string if it can. */
   #addDisabledReason = "";
   #knownClusterId: string;
@@ -89,8 +100,10 @@ export class Cluster implements Membership {
   #onGone: () => void = () => {};
   #state: "loaded" | "open" | "closed" = "loaded";
 
-  private constructor(setup: ClusterSetup, swim: Swim) {
+  private constructor(setup: ClusterSetup, swim: Swim, keys: KeyStore) {
     this.#setup = setup;
+    this.keys = keys;
+    this.#dataAddresses = setup.options.dataAddresses ?? [];
     this.#swim = swim;
     this.boot = swim.boot;
     this.#knownClusterId = setup.identity.clusterId;
@@ -105,11 +118,16 @@ export class Cluster implements Membership {
     this.#waiters = new MembershipWaiters(setup.clock);
     this.#connectivity = new ConnectivityCheck(this.#driver, setup.clock);
     this.#address = new OwnAddress(setup.options, swim, this.#driver, setup.log);
+    keys.onChange(() => this.#applyKeys());
+    const { encryptionKeys, acceptPlain } = keys.traffic;
+    swim.step({ kind: "keys", keys: encryptionKeys, acceptPlain }, 0);
   }
 
   /** Throws if the saved state is corrupt or cannot be written. */
   static async load(setup: ClusterSetup): Promise<Cluster> {
-    const cluster = new Cluster(setup, await loadSwim(setup));
+    const swim = await loadSwim(setup);
+    const keys = await KeyStore.load(setup.store, swim.clusterId, setup.options);
+    const cluster = new Cluster(setup, swim, keys);
     await cluster.#clusterIdChanged();
     return cluster;
   }
@@ -153,6 +171,7 @@ export class Cluster implements Membership {
     }
     this.#state = "open";
     this.#driver.input({ kind: "start" });
+    this.#keyChanges?.start();
   }
 
   /**
@@ -179,17 +198,29 @@ export class Cluster implements Membership {
   }
 
   async #bind(): Promise<void> {
+    await this.keys.ensureKeyPair();
+    this.#advertiseRoles();
     await this.#address.bind();
     await this.#address.advertise();
     await this.#setup.store.replace(MET_FILE, new Uint8Array());
   }
 
   #enableJoins(rpc: Rpc): void {
-    const { clock } = this.#setup;
+    const { clock, random, log, findToken = () => undefined } = this.#setup;
+    const [swim, keys] = [this.#swim, this.keys];
+    const sync = new KeySync({
+      swim,
+      rpc,
+      keys,
+      onRemoved: (epoch) => this.#driver.input({ kind: "removed", epoch }),
+      onCaughtUp: (member) => this.#driver.input({ kind: "sync", with: member }),
+    });
+    this.#keyChanges = new KeyChanges({ swim, clock, random, log, keys, sync });
     this.#join = new Join({
-      swim: this.#swim,
+      offers: new EncryptedOffers({ swim, rpc, keys, sync, findToken }),
+      swim,
       clock,
-      log: this.#setup.log,
+      log,
       rpc,
       listen: () => this.#listen(),
       input: (input) => this.#driver.input(input),
@@ -224,7 +255,9 @@ export class Cluster implements Membership {
   async kill(): Promise<void> {
     this.#state = "closed";
     this.#cancelAddressWatch();
+    this.#keyChanges?.close();
     await this.#driver.stop();
+    await this.keys.flush();
     this.#waiters.end();
   }
 
@@ -246,6 +279,17 @@ export class Cluster implements Membership {
 
   async remove(id: string): Promise<void> {
     await this.#requireJoin().remove(id);
+    // An unfinished rotation continues in the background, and the doctor reports it.
+    await this.#keyChanges?.finish(KEY_ROTATION_WAIT_MS);
+  }
+
+  /**
+   * Implements `member encrypt`, which also rotates the key, and `member decrypt`. Errors have a
+   * one-line message for the operator.
+   */
+  async setEncryption(isEncrypted: boolean): Promise<void> {
+    if (this.#keyChanges === undefined) throw new Error("this member is not in a cluster");
+    await this.#keyChanges.change(isEncrypted, KEY_CHANGE_WAIT_MS);
   }
 
   counters(): Readonly<Record<string, number>> {
@@ -292,17 +336,37 @@ export class Cluster implements Membership {
    */
   reload({
     protocol,
-    encryptionKeys: keys,
+    encryptionKeys,
     acceptPlain,
   }: Pick<ClusterOptions, "protocol" | "encryptionKeys" | "acceptPlain">): void {
     const { options, log } = this.#setup;
     this.#driver.input({ kind: "options", options: swimOptions({ ...options, protocol }, log) });
-    this.#driver.input({ kind: "keys", keys, acceptPlain });
+    this.keys.configure({ encryptionKeys, acceptPlain });
+    if (this.#listening !== undefined) this.#logFailure(this.keys.ensureKeyPair());
   }
 
   /** Advertises new addresses at which this member receives points from InfluxDB. */
   advertiseDataAddresses(dataAddresses: readonly string[]): void {
-    const roles = advertisedRoles({ ...this.#setup.options, dataAddresses });
+    this.#dataAddresses = dataAddresses;
+    this.#advertiseRoles();
+  }
+
+  #applyKeys(): void {
+    const { encryptionKeys: keys, acceptPlain } = this.keys.traffic;
+    this.#driver.input({ kind: "keys", keys, acceptPlain });
+    this.#advertiseRoles();
+    this.#keyChanges?.review();
+  }
+
+  #logFailure(write: Promise<unknown>): void {
+    write.catch((error: unknown) =>
+      this.#setup.log.error("cluster keys could not be saved", { err: errorMessage(error) }),
+    );
+  }
+
+  #advertiseRoles(): void {
+    const options = { ...this.#setup.options, dataAddresses: this.#dataAddresses };
+    const roles = withKeyRole(advertisedRoles(options), this.keys.keyPair?.publicKey);
     if (Bun.deepEquals(roles, this.#swim.profile.roles)) return;
     this.#driver.input({ kind: "profile", change: { roles } });
   }
@@ -321,6 +385,7 @@ export class Cluster implements Membership {
         this.#view = undefined;
         const view = this.view();
         for (const listener of this.#listeners) listener(view);
+        this.#keyChanges?.review();
         return;
       }
       case "change":
@@ -333,6 +398,7 @@ export class Cluster implements Membership {
       case "reset":
         log.warn("this member was removed from its cluster", { cluster: action.clusterId });
         if (action.othersGoOn) onRemoved?.();
+        this.#logFailure(this.keys.forget(action.clusterId));
         this.#clusterIdChanged().catch((error: unknown) =>
           log.error("cluster ID could not be saved", { err: errorMessage(error) }),
         );

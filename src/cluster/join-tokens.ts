@@ -6,11 +6,22 @@
  * caller. Without them, a token is required. Tokens are short-lived and kept only in memory.
  */
 
+import { createHash } from "node:crypto";
 import type { Clock } from "#lib/clock.ts";
 import type { Random } from "#lib/random.ts";
 import { JOIN_TOKEN_MS, JOIN_TOKENS_MAX } from "./limits.ts";
 
 const TOKEN_BYTES = 24;
+
+/** Lists the possible causes, so that the response reveals nothing about the token. */
+export const TOKEN_REJECTED =
+  "the token was rejected because it belongs to another member, has expired or was already used. " +
+  "Create a new one: kapacitorctl member token -url http://USER:PASSWORD@NEW_MEMBER:9092";
+
+/** Names a token in an encrypted join without revealing it. */
+export function tokenIdOf(token: string): string {
+  return createHash("sha256").update(`join token ${token}`).digest("base64url");
+}
 
 export interface JoinToken {
   readonly token: string;
@@ -22,8 +33,11 @@ export class JoinTokens {
   readonly isRequired: boolean;
   readonly #clock: Clock;
   readonly #random: Random;
-  /** The expiry of each token, in monotonic ms, and the user who requested it. */
-  readonly #issued = new Map<string, { readonly untilMs: number; readonly user: string }>();
+  /** The ID of each token, its expiry in monotonic ms, and the user who requested it. */
+  readonly #issued = new Map<
+    string,
+    { readonly id: string; readonly untilMs: number; readonly user: string }
+  >();
 
   constructor(isRequired: boolean, clock: Clock, random: Random) {
     this.isRequired = isRequired;
@@ -35,17 +49,27 @@ export class JoinTokens {
     const token = Buffer.from(this.#random.bytes(TOKEN_BYTES)).toString("base64url");
     const [oldest] = this.#issued.keys();
     if (this.#issued.size >= JOIN_TOKENS_MAX && oldest !== undefined) this.#issued.delete(oldest);
-    this.#issued.set(token, { untilMs: this.#clock.monoMs() + JOIN_TOKEN_MS, user });
+    this.#issued.set(token, {
+      id: tokenIdOf(token),
+      untilMs: this.#clock.monoMs() + JOIN_TOKEN_MS,
+      user,
+    });
     return { token, validMs: JOIN_TOKEN_MS };
+  }
+
+  /** Returns the valid token with this ID, without consuming it. */
+  find(tokenId: string): string | undefined {
+    const now = this.#clock.monoMs();
+    for (const [token, issued] of this.#issued)
+      if (issued.id === tokenId && issued.untilMs > now) return token;
+    return undefined;
   }
 
   /** Validates a token and consumes it. */
   consume(token: string | undefined): boolean {
-    if (!this.isRequired) return true;
     const until = token === undefined ? undefined : this.#issued.get(token)?.untilMs;
-    if (token === undefined || until === undefined) return false;
-    this.#issued.delete(token);
-    return until > this.#clock.monoMs();
+    if (token !== undefined) this.#issued.delete(token);
+    return !this.isRequired || (until !== undefined && until > this.#clock.monoMs());
   }
 
   revokeIssuedTo(user: string): void {

@@ -10,17 +10,22 @@
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { ADD_WAIT_MS, HANDOVER_MS } from "./limits.ts";
+import { ADD_WAIT_MS, HANDOVER_MS, OFFER_MS } from "./limits.ts";
 import { ALIVE, DEAD, LEFT, REMOVED } from "./messages/message.ts";
 import type { MemberId, Rpc } from "./ports.ts";
 import type { Input } from "./swim/io.ts";
-import { decideJoin, idOf, type JoinResponse, makeOffer, parseOffer } from "./swim/join-rules.ts";
+import {
+  decideJoin,
+  idOf,
+  type JoinOffer,
+  type JoinResponse,
+  makeOffer,
+  parseOffer,
+} from "./swim/join-rules.ts";
 import { entryFromJson, entryToJson } from "./swim/snapshot.ts";
 import type { Swim } from "./swim/swim.ts";
 import { parseMemberId } from "./transport/hello.ts";
 
-/** Timeout for the target to persist the offer and respond. */
-const OFFER_MS = 10_000;
 /** Maximum number of concurrent offers. Further adds are queued. */
 const CONCURRENT_ADDS_MAX = 32;
 /** Timeout for another member to record this member's removal, after the handoff. */
@@ -33,7 +38,25 @@ const GOSSIP_WAIT_MS = 500;
 const RECORDERS_MAX = 3;
 const REMOVED_MEANWHILE = "this member was removed meanwhile";
 
+/**
+ * `prepare` runs before this member adopts the offered cluster. It returns a reason to refuse, or
+ * `undefined`.
+ */
+export type OfferHandler = (
+  payload: unknown,
+  prepare?: (clusterId: string) => Promise<string | undefined>,
+) => Promise<JoinResponse>;
+
+/** Carries join offers and their responses between members. */
+export interface OfferChannel {
+  /** `makeOffer` is called just before the offer is sent. */
+  send(rpcAddress: string, makeOffer: () => JoinOffer): Promise<unknown>;
+  serve(handle: OfferHandler): void;
+}
+
 export interface JoinDeps {
+  /** Defaults to unencrypted offers. */
+  readonly offers?: OfferChannel;
   readonly swim: Swim;
   readonly clock: Clock;
   readonly log: Log;
@@ -59,6 +82,7 @@ export interface JoinDeps {
 
 export class Join {
   readonly #deps: JoinDeps;
+  readonly #offers: OfferChannel;
   /** Removals run sequentially, and never concurrently with adds. */
   #removals: Promise<void> = Promise.resolve();
   /** Adds are distributed over these queues. Each queue runs its adds sequentially. */
@@ -70,7 +94,8 @@ export class Join {
 
   constructor(deps: JoinDeps) {
     this.#deps = deps;
-    deps.rpc.handle("join-offer", (_from, payload) => this.#handleOffer(payload));
+    this.#offers = deps.offers ?? plainOffers(deps.rpc);
+    this.#offers.serve((payload, prepare) => this.#handleOffer(payload, prepare));
     deps.rpc.handle("remove-member", (_from, payload) => this.#handleRemove(payload));
     deps.rpc.handle("hand-over", async () => {
       await this.#deps.handOver("removed");
@@ -108,17 +133,21 @@ export class Join {
 
   /** Persists the membership on both sides and returns the new member's ID. */
   async #admit(rpcAddress: string, token: string | undefined): Promise<string> {
-    const { swim, rpc } = this.#deps;
+    const { swim } = this.#deps;
     await this.#deps.listen().catch((error: unknown) => {
       throw new Error(`this member cannot add members: [cluster] ${errorMessage(error)}`);
     });
-    const cluster = swim.clusterId;
-    const offer = makeOffer(cluster, swim.id, swim.table(), token);
+    const wasInitialized = swim.initialized;
+    let cluster = swim.clusterId;
+    const offer = (): JoinOffer => {
+      if (wasInitialized && swim.clusterId !== cluster) throw new Error(REMOVED_MEANWHILE);
+      // A standalone member may have joined the target's cluster in the meantime.
+      cluster = swim.clusterId;
+      return makeOffer(cluster, swim.id, swim.table(), token);
+    };
     let response: JoinResponse;
     try {
-      response = parseJoinResponse(
-        await rpc.callAddress(rpcAddress, "join-offer", offer, OFFER_MS),
-      );
+      response = parseJoinResponse(await this.#offers.send(rpcAddress, offer));
     } catch (error) {
       throw new Error(`could not reach member at ${rpcAddress}: ${errorMessage(error)}`);
     }
@@ -151,7 +180,7 @@ export class Join {
     if (member !== undefined) await this.#deps.caughtUp(member);
   }
 
-  async #handleOffer(payload: unknown): Promise<JoinResponse> {
+  async #handleOffer(...[payload, prepare]: Parameters<OfferHandler>): Promise<JoinResponse> {
     const { swim, log } = this.#deps;
     const { offer, entries } = parseOffer(payload);
     try {
@@ -168,7 +197,8 @@ export class Join {
     if (decision.kind === "refuse") return { ok: false, error: decision.error };
     if (decision.kind === "yields") return { ok: true, yields: true, id };
     if (decision.kind === "adopt") {
-      const error = this.#deps.rejectJoin(offer.token);
+      const error =
+        this.#deps.rejectJoin(offer.token) ?? (prepare && (await prepare(offer.clusterId)));
       if (error !== undefined) {
         log.warn("did not join a cluster that asked for it", { member: offer.adder, err: error });
         return { ok: false, error };
@@ -269,6 +299,13 @@ export class Join {
     if (entry.rank !== REMOVED) await this.#deps.durable({ kind: "remove", id });
     return null;
   }
+}
+
+function plainOffers(rpc: Rpc): OfferChannel {
+  return {
+    send: (address, offer) => rpc.callAddress(address, "join-offer", offer(), OFFER_MS),
+    serve: (handle) => rpc.handle("join-offer", (_from, payload) => handle(payload)),
+  };
 }
 
 function parseJoinResponse(input: unknown): JoinResponse {

@@ -64,6 +64,26 @@ export const SHARED_TICK_MS = 250;
 /** An idle SWIM timer may be delayed by this much to coincide with the shared tick. */
 export const SHARED_TICK_SLACK_MS = 60;
 
+/** Timeout for a new member to persist a join offer and respond. */
+export const OFFER_MS = 10_000;
+
+/** Timeout for one exchange of the generated key. */
+export const KEY_SYNC_MS = 2_000;
+/** Pause before a stage of a key change is tried again. */
+export const KEY_RETRY_MS = 500;
+/** Pause before the previous key is dropped. */
+export const KEY_GRACE_MS = 500;
+/** How long each member in turn waits before it takes over a key change that has stopped. */
+export const KEY_TAKEOVER_MS = 1_000;
+/** Maximum interval between attempts to exchange the key with members that seem to be down. */
+export const KEY_CATCH_UP_MAX_MS = 4_000;
+/** How long `member encrypt` and `member decrypt` wait for the change to complete. */
+export const KEY_CHANGE_WAIT_MS = 20_000;
+/** How long `member remove` waits for the rotation of the key. */
+export const KEY_ROTATION_WAIT_MS = 5_000;
+/** Maximum number of earlier keys that are accepted while key changes overlap. */
+export const PREVIOUS_KEYS_MAX = 16;
+
 /** Lifetime of a join token: long enough to copy it to another terminal. */
 export const JOIN_TOKEN_MS = 10 * 60 * 1000;
 

@@ -56,7 +56,7 @@ async function readSnapshot(store: ClusterStore): Promise<Snapshot | undefined> 
 
 function makeSwim(setup: SwimSetup, snapshot: Snapshot | undefined, start: StartNumbers): Swim {
   const { options, identity, random, log, crypto = systemCrypto } = setup;
-  const swim = new Swim(
+  return new Swim(
     {
       clusterId: snapshot?.clusterId ?? identity.clusterId,
       initialized: snapshot?.initialized ?? false,
@@ -69,9 +69,6 @@ function makeSwim(setup: SwimSetup, snapshot: Snapshot | undefined, start: Start
     },
     snapshot?.entries ?? [],
   );
-  const { encryptionKeys: keys, acceptPlain } = options;
-  if (keys.length > 0) swim.step({ kind: "keys", keys, acceptPlain }, 0);
-  return swim;
 }
 
 /** Builds the initial profile. `Cluster.open` fills in the gossip address later. */

@@ -2,6 +2,7 @@
 
 import { splitCapabilityRole } from "./capabilities/peer-capabilities.ts";
 import { splitDataRole } from "./data-role.ts";
+import { withoutKeyRole } from "./keys/key-role.ts";
 import { ALIVE, DEAD, LEFT, type Rank, REMOVED } from "./messages/message.ts";
 import type { ClusterView, MemberStatus, MemberView } from "./ports.ts";
 import type { Swim } from "./swim/swim.ts";
@@ -32,7 +33,7 @@ export function clusterView(swim: Swim): ClusterView {
 export function memberView(entry: Entry): MemberView | undefined {
   const { profile, rank } = entry;
   if (profile === undefined || rank === REMOVED) return undefined;
-  const { roles, ...zone } = splitZoneRole(profile.roles);
+  const { roles, ...zone } = splitZoneRole(withoutKeyRole(profile.roles));
   const { roles: others, ...data } = splitDataRole(roles, profile.api);
   return {
     id: entry.id,

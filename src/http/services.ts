@@ -219,6 +219,10 @@ export interface HttpServices {
   readonly doctor: ClusterDoctor;
   /** Shows the encryption keys that are configured, and those that were in use during the last minute. */
   readonly keyReport: () => KeyReport;
+  /** True while all RPC traffic of this member is authenticated and encrypted. */
+  readonly isEncrypted: () => boolean;
+  /** Turns cluster encryption on with a new generated key, or off. */
+  readonly setEncryption: (isEncrypted: boolean) => Promise<void>;
   readonly store: Store;
   readonly config: ConfigService;
   /** Forwards configuration overrides to the other members. */

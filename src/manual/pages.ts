@@ -4,6 +4,7 @@ import apiPage from "../../docs/api.md" with { type: "text" };
 import apiReferencePage from "../../docs/api-reference.md" with { type: "text" };
 import authenticationPage from "../../docs/authentication.md" with { type: "text" };
 import clusterPage from "../../docs/cluster.md" with { type: "text" };
+import clusterEncryptionPage from "../../docs/cluster-encryption.md" with { type: "text" };
 import commandsPage from "../../docs/commands.md" with { type: "text" };
 import conceptsPage from "../../docs/concepts.md" with { type: "text" };
 import configurationPage from "../../docs/configuration.md" with { type: "text" };
@@ -76,6 +77,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["api-reference.md", apiReferencePage],
   ["authentication.md", authenticationPage],
   ["cluster.md", clusterPage],
+  ["cluster-encryption.md", clusterEncryptionPage],
   ["commands.md", commandsPage],
   ["concepts.md", conceptsPage],
   ["configuration.md", configurationPage],

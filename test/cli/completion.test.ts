@@ -156,7 +156,7 @@ const BASH_CASES: readonly (readonly [string, readonly string[]])[] = [
   ["kapacitor show-topic od", ["odd\\ \\$\\(touch\\ pwned\\)\\ \\`id\\`\\ \\*"]],
   ["kapacitor delete topics main:t6:", ["alert2"]],
   ["kapacitor level ", ["debug", "error", "info"]],
-  ["kapacitor member ", ["add", "list", "remove", "resume", "token"]],
+  ["kapacitor member ", ["add", "decrypt", "encrypt", "list", "remove", "resume", "token"]],
   ["kapacitor member remove 5d1f", ["5d1f0d0a-3c52-4a86-8e5c-9a0f6f2b7c01"]],
   ["kapacitor install-links b", ["bin"]],
   ["kapacitor fmt -w cpu", ["cpu one.tick"]],
@@ -166,7 +166,7 @@ const BASH_CASES: readonly (readonly [string, readonly string[]])[] = [
   ["kapacitorctl ", ["doctor", "help", "member", "topic"]],
   ["kapacitorctl topic ", ["owners"]],
   ["kapacitorctl -", ["-help", "-output", "-skipVerify", "-url"]],
-  ["kapacitorctl member ", ["add", "list", "remove", "resume", "token"]],
+  ["kapacitorctl member ", ["add", "decrypt", "encrypt", "list", "remove", "resume", "token"]],
   [
     "kapacitorctl member list -",
     ["-dry-run", "-help", "-output", "-skipVerify", "-token", "-url", "-watch"],

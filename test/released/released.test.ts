@@ -56,6 +56,8 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 /** Builds a released version from the repository's history. */
 function binaryOf(version: string): string {
   const folder = join(scratch, version);
+  const binary = join(folder, "dist/kapacitor");
+  if (existsSync(binary)) return binary;
   mkdirSync(folder);
   const built = Bun.spawnSync([
     "sh",
@@ -67,7 +69,6 @@ function binaryOf(version: string): string {
     resolve("node_modules"),
     process.execPath,
   ]);
-  const binary = join(folder, "dist/kapacitor");
   if (!existsSync(binary)) throw new Error(`no build of ${version}: ${built.stderr}`);
   return binary;
 }
@@ -94,13 +95,59 @@ async function upgradeByMembers(version: string): Promise<void> {
           ),
         );
     }
-    expect(doctor()).toContain("no problems");
+    expect(doctor()).toMatch(/no problems.*not encrypted.*kapacitorctl member encrypt/s);
+    // An unencrypted cluster can be rolled back, and an older member blocks encryption.
+    const encrypt = () => cli("kapacitorctl", "member", "encrypt", "-url", url);
+    const last = cluster.at(2).process;
+    const restartLast = async (prefix: readonly string[]): Promise<void> => {
+      await last.kill("SIGTERM");
+      last.launch = prefix;
+      await last.start();
+      await cluster.settled();
+    };
+    if (version === "f2cf52c") {
+      await restartLast(launch);
+      expect(encrypt().stderr).toContain("runs an older release");
+      await restartLast([]);
+    }
+    expect(encrypt()).toMatchObject({ code: 0, stderr: "" });
+    expect(doctor()).toContain("no problems\n");
     const { lost, extra, alerts } = await outcomeOf(cluster, feed, { quietMs: 1_000 });
     expect({ lost, extra, alerts }).toEqual({ lost: 0, extra: 0, alerts: 900 });
   } finally {
     await cluster.close();
   }
 }
+
+/** Forms a cluster of today's members and a released one, in both orders. */
+async function mixByMemberAdd(version: string): Promise<void> {
+  const old = ["sh", "-c", 'shift; exec "$0" "$@"', binaryOf(version)];
+  const cluster = await TestCluster.open({ members: 1, launch: (i) => (i === 1 ? old : []) });
+  try {
+    const [released, current] = [await cluster.startMember(1), await cluster.startMember(2)];
+    const member = (...words: string[]) =>
+      cli("kapacitorctl", "member", ...words, "-url", cluster.at(0).process.url);
+    const unencrypted = { code: 0, stderr: expect.stringContaining("is not encrypted") };
+    expect(member("add", released.process.rpcAddress)).toMatchObject(unencrypted);
+    expect(member("add", current.process.rpcAddress)).toMatchObject(unencrypted);
+    await cluster.settled();
+    expect(member("remove", released.id).code).toBe(0);
+    expect(member("encrypt").code).toBe(0);
+    const refused = member("add", released.process.rpcAddress);
+    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("member decrypt") });
+    expect(member("decrypt")).toMatchObject(unencrypted);
+    expect(member("add", released.process.rpcAddress)).toMatchObject(unencrypted);
+    await cluster.settled();
+  } finally {
+    await cluster.close();
+  }
+}
+
+if (FULL)
+  test.each(RELEASED)(
+    "a member of release %s joins only an unencrypted cluster, and member add says so",
+    mixByMemberAdd,
+  );
 
 // It builds the released version first.
 if (FULL)

@@ -137,6 +137,8 @@ const STEPS: {
   "POST /replays/query": taskStep("replay the result of a query to"),
   "DELETE /replays/:id": ({ params }) => `delete replay ${params.id}`,
   "POST /cluster/tokens": () => "create a join token",
+  "POST /cluster/key": () => "encrypt the cluster with a new key",
+  "DELETE /cluster/key": () => "turn cluster encryption off",
   "POST /cluster/resume": () => "resume notifications",
   "POST /cluster/members": ({ body }) => `add member ${body["rpc-address"]}`,
   "DELETE /cluster/members/:id": async ({ params: { id } }, call) => {

@@ -50,6 +50,7 @@ const INFORMATIONAL_CHECKS: ReadonlySet<string> = new Set([
   "receiver",
   "rota",
   "alert",
+  "secrets",
 ]);
 
 function summary(found: DoctorReport, problemCount: number, notes: number): string {

@@ -9,7 +9,7 @@ import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { watchMembers } from "../member-watch.ts";
-import { printMessage } from "../output/messages.ts";
+import { printMessage, printWarning } from "../output/messages.ts";
 import { left, report } from "../output/output.ts";
 
 const LIST_ARGS = { watch: boolean("Keep updating the list until interrupted.") };
@@ -28,7 +28,7 @@ export const member: Command = command({
   verbs: {
     list: verb("Shows the cluster and its members.", LIST_ARGS, listMembers),
     add: verb(
-      "Adds the member at this [rpc] address; default port 9091. If its API requires authentication and the cluster has no encryption keys, add needs a token.",
+      "Adds the member at this [rpc] address; default port 9091. If its API requires authentication and it has no [cluster] encryption-keys, add needs a token.",
       ADD_ARGS,
       addMember,
     ),
@@ -41,6 +41,16 @@ export const member: Command = command({
       "Removes a member, dead or alive. The member stops sending notifications, and should be shut down.",
       { member: positional("MEMBER_ID|RPC_ADDRESS", "members") },
       removeMember,
+    ),
+    encrypt: verb(
+      "Encrypts the traffic between members with a new generated key, or rotates that key.",
+      {},
+      encrypt,
+    ),
+    decrypt: verb(
+      "Turns that encryption off, so that members of version 1.0.0 and earlier can take part.",
+      {},
+      decrypt,
     ),
     resume: verb(
       "Lets the removed member at -url send notifications again, as a standalone server.",
@@ -104,19 +114,46 @@ async function idOf(member: string, { api }: CommandContext): Promise<string> {
   throw new Error(`several members have the address ${address}: ${all}`);
 }
 
+async function encrypt({ rest }: Parsed, context: CommandContext): Promise<void> {
+  if (rest.length > 0) throw new UsageError("member encrypt takes no arguments");
+  await context.api.call("POST /cluster/key");
+  if (!context.environment.errIsTerminal || context.dryRun !== undefined) return;
+  await printMessage(context.environment, "success", "The cluster is encrypted with a new key.");
+}
+
+async function decrypt({ rest }: Parsed, context: CommandContext): Promise<void> {
+  if (rest.length > 0) throw new UsageError("member decrypt takes no arguments");
+  await context.api.call("DELETE /cluster/key");
+  if (context.dryRun !== undefined) return;
+  await warnIfUnencrypted(await context.api.call("GET /cluster"), context);
+}
+
+async function warnIfUnencrypted(cluster: Cluster, { environment }: CommandContext): Promise<void> {
+  // Servers of earlier releases report only their keys.
+  if (cluster.encrypted ?? cluster.encryption?.keys.length !== 0) return;
+  await printWarning(
+    environment,
+    "the cluster is not encrypted, so its members share no users, sessions or further secrets. " +
+      "When all members run version 1.1.0 or later, run: kapacitorctl member encrypt",
+  );
+}
+
 async function resume({ rest }: Parsed, { api }: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError("member resume takes no arguments");
   await api.call("POST /cluster/resume");
 }
 
 /** Prints the full address, because the default port may have selected an unintended member. */
-async function printAdded(address: string, { environment, dryRun, api }: CommandContext) {
-  if (!environment.errIsTerminal || dryRun !== undefined) return;
-  const members = (await api.call("GET /cluster")).members;
+async function printAdded(address: string, context: CommandContext) {
+  const { environment, dryRun, api } = context;
+  if (dryRun !== undefined) return;
+  const cluster = await api.call("GET /cluster");
+  await warnIfUnencrypted(cluster, context);
+  if (!environment.errIsTerminal) return;
   await printMessage(
     environment,
     "success",
-    `${address} joined the cluster, which now has ${members.length} members.`,
+    `${address} joined the cluster, which now has ${cluster.members.length} members.`,
   );
 }
 

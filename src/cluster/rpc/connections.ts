@@ -9,6 +9,7 @@ import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { ClockReading } from "../clock-difference.ts";
+import type { TrafficKeys } from "../keys/key-store.ts";
 import { type ClusterView, type MemberId, WireError } from "../ports.ts";
 import { type KeyReport, KeyRing } from "../swim/packets/key-ring.ts";
 import { KeyWarnings } from "../swim/packets/key-warnings.ts";
@@ -63,6 +64,7 @@ export class Connections {
   readonly #deps: ConnectionsDeps;
   readonly #open = new Map<RpcConnection, State>();
   readonly #ring = new KeyRing(systemCrypto);
+  readonly #joinRing = new KeyRing(systemCrypto);
   readonly #connectionDeps: ConnectionDeps;
   readonly #handshakeDeps: HandshakeDeps;
   #tag: { readonly clusterId: string; readonly bytes: Uint8Array } = {
@@ -103,11 +105,13 @@ export class Connections {
   }
 
   /** Replaces the keys, and closes connections whose negotiated encryption is no longer allowed. */
-  setKeys(keys: readonly Uint8Array[], acceptPlain: boolean): void {
+  setKeys(keys: readonly Uint8Array[], acceptPlain: boolean, join?: TrafficKeys): void {
     this.#ring.set(keys, acceptPlain);
+    this.#joinRing.set(join?.encryptionKeys ?? keys, join?.acceptPlain ?? acceptPlain);
     for (const connection of [...this.#open.keys()]) {
       if (connection.peer === undefined) continue;
-      const fits = connection.isSealed ? this.#ring.sealing : this.#ring.acceptsPlain;
+      const ring = connection.peer.purpose === "join" ? this.#joinRing : this.#ring;
+      const fits = connection.isSealed ? ring.sealing : ring.acceptsPlain;
       if (fits) continue;
       this.#deps.count("rpc_connections_closed_keys_changed");
       connection.close("the keys were changed");
@@ -246,6 +250,7 @@ export class Connections {
     return {
       crypto: systemCrypto,
       ring: this.#ring,
+      joinRing: this.#joinRing,
       warnings: new KeyWarnings("rpc", (message, fields) => host.log.warn(message, fields)),
       monoMs: () => host.clock.monoMs(),
       nonce: () => host.random.bytes(16),

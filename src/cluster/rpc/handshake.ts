@@ -36,6 +36,8 @@ import { FrameSeal } from "./frame-seal.ts";
 export interface HandshakeDeps {
   readonly crypto: Crypto;
   readonly ring: KeyRing;
+  /** The keys for join connections. Defaults to `ring`. */
+  readonly joinRing?: KeyRing;
   readonly warnings: KeyWarnings;
   monoMs(): number;
   nonce(): Uint8Array;
@@ -102,7 +104,7 @@ export class RpcHandshake {
 
   /** The error message to use if the peer closes the connection during the handshake. */
   get peerClosedMessage(): string {
-    return this.#deps.ring.sealing
+    return this.#ringFor(this.#dialledFor).sealing
       ? "it closed the connection while greeting: it may hold no common key ([cluster] encryption-keys)"
       : "it closed the connection while greeting: it may have [cluster] encryption-keys, this member has none";
   }
@@ -155,7 +157,12 @@ export class RpcHandshake {
   }
 
   #done(hello: Hello, channels: Channels | undefined): Hello {
-    const { crypto, ring } = this.#deps;
+    const { crypto } = this.#deps;
+    const ring = this.#ringFor(hello.purpose);
+    // Encryption may have become mandatory since our HELLO was sent.
+    if (channels === undefined && !ring.acceptsPlain) {
+      throw this.#rejection("plain-with-keys", hello.memberId);
+    }
     const now = (): number => this.#deps.monoMs();
     const clusterId = this.#clusterId;
     if (channels === undefined) ring.recordUse(undefined, now());
@@ -174,8 +181,14 @@ export class RpcHandshake {
     return new WireError(REJECTION_MESSAGES[reason]);
   }
 
+  #ringFor(purpose: string | undefined): KeyRing {
+    const { ring, joinRing = ring } = this.#deps;
+    return purpose === "join" ? joinRing : ring;
+  }
+
   #options(purpose: Purpose): HandshakeOptions {
-    const { crypto, ring } = this.#deps;
+    const { crypto } = this.#deps;
+    const ring = this.#ringFor(purpose);
     this.#clusterId = purpose === "join" ? "" : this.#deps.clusterId();
     return { crypto, ring, label: "rpc 1", clusterId: this.#clusterId };
   }

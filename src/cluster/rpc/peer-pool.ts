@@ -17,6 +17,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { ClockReading } from "../clock-difference.ts";
+import type { TrafficKeys } from "../keys/key-store.ts";
 import type { ClusterView, EncryptionStatus, MemberId, MemberView, Rpc } from "../ports.ts";
 import type { KeyReport } from "../swim/packets/key-ring.ts";
 import type { Hello } from "../transport/hello.ts";
@@ -204,10 +205,13 @@ export class PeerPool implements Rpc, EncryptionStatus {
     this.#clockListeners.push(listener);
   }
 
-  /** Replaces the keys, and closes connections whose negotiated encryption is no longer allowed. */
-  setKeys(keys: readonly Uint8Array[], acceptPlain: boolean): void {
+  /**
+   * Replaces the keys, and closes connections whose negotiated encryption is no longer allowed.
+   * `join` overrides the keys for join connections, whose caller may lack a generated key.
+   */
+  setKeys(keys: readonly Uint8Array[], acceptPlain: boolean, join?: TrafficKeys): void {
     const wasEncrypted = this.isEncrypted();
-    this.#connections.setKeys(keys, acceptPlain);
+    this.#connections.setKeys(keys, acceptPlain, join);
     if (wasEncrypted || !this.isEncrypted()) return;
     for (const listener of this.#encryptedListeners) listener();
   }

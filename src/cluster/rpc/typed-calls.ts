@@ -17,6 +17,16 @@ export function serve<Request>(
   rpc.handle(call.name, (from, payload) => handler(from, payload as Request));
 }
 
+/** Like `callPeer`, over a one-off connection to an address. */
+export function callAddress<Response>(
+  rpc: Rpc,
+  call: Call<unknown, Response>,
+  address: string,
+  { payload, timeoutMs }: { readonly payload: unknown; readonly timeoutMs: number },
+): Promise<Response> {
+  return rpc.callAddress(address, call.name, payload, timeoutMs) as Promise<Response>;
+}
+
 /** Calls a member and returns the parsed response. `payload` must already be in wire format. */
 export function callPeer<Response>(
   rpc: Rpc,

@@ -46,7 +46,7 @@ const clusterFields = {
   }),
   "encryption-keys": texts([], {
     redacted: true,
-    doc: "Base64-encoded 32-byte keys. The first key encrypts, and all keys can decrypt. Without keys, traffic is not encrypted.",
+    doc: "Base64-encoded 32-byte keys. The first key encrypts, and all keys can decrypt. Without keys, a new cluster generates its own.",
   }),
   "udp-packet-max": integer(0, {
     min: 0,
@@ -54,7 +54,7 @@ const clusterFields = {
     doc: "Maximum size of a UDP packet, in bytes. Default: 1400, or 1200 with IPv6.",
   }),
   "accept-plain": flag(false, {
-    doc: "Also accept unencrypted packets. Use this while you enable encryption on a running cluster.",
+    doc: "Also accept unencrypted packets. Use this while you introduce encryption-keys on a running cluster.",
   }),
 };
 

@@ -18,7 +18,7 @@ import type {
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
 import { Cluster } from "#cluster/cluster.ts";
-import { JoinTokens } from "#cluster/join-tokens.ts";
+import { JoinTokens, TOKEN_REJECTED } from "#cluster/join-tokens.ts";
 import type { MemberId, Membership } from "#cluster/ports.ts";
 import { EQUAL_MAX_MS } from "#cluster/replication/limits.ts";
 import type { RecordTable } from "#cluster/replication/record-replication.ts";
@@ -34,6 +34,7 @@ import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
 import { exposureWarnings, rpcAddressProblem } from "#health/doctor/cluster-exposure.ts";
 import { Doctor } from "#health/doctor/doctor.ts";
+import { encryptionFindings } from "#health/doctor/encryption-findings.ts";
 import type { Inventory } from "#health/doctor/inventory.ts";
 import { keyFingerprint } from "#health/doctor/key-fingerprint.ts";
 import { type Defined, describeMissingCapabilities } from "#health/doctor/missing-capabilities.ts";
@@ -166,6 +167,8 @@ export interface OpenCluster {
    * secret records only then.
    */
   isEncrypted(): boolean;
+  /** Turns encryption on with a new generated key, or off. Errors are for the operator. */
+  setEncryption(isEncrypted: boolean): Promise<void>;
   /** The encryption keys, and whether other members were seen to use them. */
   keyReport(): KeyReport;
   /** Advertises new addresses for InfluxDB subscriptions to the other members. */
@@ -186,7 +189,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
     const membership = await loadMembership(options, log, { joinTokens, suspension }, () => parts);
     followSuspension(suspension, membership, alerts);
     const problem = addressProblem(settings, membership);
-    for (const warning of exposureWarnings(settings)) log.warn(warning);
+    for (const warning of exposureWarnings(settings, membership)) log.warn(warning);
     const rpc = makeRpc(options, log, membership);
     const { clock, random } = run;
     const services = {
@@ -204,8 +207,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
       history,
     };
     const parts: ClusterComponents = createComponents(services, settings, closers);
-    const keys = { current: settings.encryptionKeys };
-    const doctor = makeDoctor(options, parts, () => keys.current);
+    const doctor = makeDoctor(options, parts);
     doctor.open();
     const settingsChanges = new SettingsChanges({
       rpc,
@@ -220,11 +222,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
       joinTokens,
       suspension,
       settingsChanges,
-      reload(changed) {
-        keys.current = changed.encryptionKeys;
-        membership.reload(changed);
-        rpc.setKeys(changed.encryptionKeys, changed.acceptPlain);
-      },
+      reload: (changed) => membership.reload(changed),
       close: () => closers.close(),
     });
   } catch (error) {
@@ -278,17 +276,13 @@ function loadMembership(
       await untilEqual(parts(), member);
       checkCapabilities(parts(), member, defined);
     },
+    findToken: (tokenId) => joinTokens.find(tokenId),
     rejectJoin: (token) => {
       if (joinTokens.consume(token)) return undefined;
       return token === undefined ? TOKEN_NEEDED : TOKEN_REJECTED;
     },
   });
 }
-
-/** Lists the possible causes, so that the response reveals nothing about the token. */
-const TOKEN_REJECTED =
-  "the token was rejected because it belongs to another member, has expired or was already used. " +
-  "Create a new one: kapacitorctl member token -url http://USER:PASSWORD@NEW_MEMBER:9092";
 
 const TOKEN_NEEDED =
   "its API requires authentication, so it joins only with a token: " +
@@ -342,22 +336,27 @@ function addressProblem(settings: ClusterSettings, membership: Cluster): Error |
 }
 
 function makeRpc({ settings, run }: OpenClusterOptions, log: Log, membership: Cluster): PeerPool {
-  return new PeerPool(run.clock, run.random, log, {
+  const rpc = new PeerPool(run.clock, run.random, log, {
     bind: settings.rpcBind,
     boot: membership.boot,
     calls: CALLS,
     isRemoved: (member) => membership.isRemoved(member),
     onRemoved: (by) => membership.checkRemoval(by),
-    encryptionKeys: settings.encryptionKeys,
-    acceptPlain: settings.acceptPlain,
     ...(settings.rpcTls === undefined ? {} : { tls: readRpcTls(settings.rpcTls) }),
   });
+  const { keys } = membership;
+  const applyKeys = (): void => {
+    const { encryptionKeys, acceptPlain } = keys.traffic;
+    rpc.setKeys(encryptionKeys, acceptPlain, keys.configured);
+  };
+  keys.onChange(applyKeys);
+  applyKeys();
+  return rpc;
 }
 
 function makeDoctor(
   { settings, apiTls, inventory, defined }: OpenClusterOptions,
   { alerts, clock, rpc, membership, oncall, topicReads }: ClusterComponents,
-  keys: () => ClusterSettings["encryptionKeys"],
 ): Doctor {
   return new Doctor({
     clock,
@@ -368,12 +367,15 @@ function makeDoctor(
     inventory,
     audit: () => alerts.reports.audit(),
     defined,
-    others: () => rotaFindings(oncall, topicReads),
+    others: async () => [
+      ...encryptionFindings(settings, membership.view(), membership.keys),
+      ...(await rotaFindings(oncall, topicReads)),
+    ],
     own: {
       version: VERSION,
       build: COMMIT,
       get keys() {
-        return keys().map(keyFingerprint);
+        return membership.keys.traffic.encryptionKeys.map(keyFingerprint);
       },
       redundancy: settings.redundancy,
       apiTls,
@@ -435,6 +437,7 @@ function facadeOf(
     advertiseDataAddresses: (addresses) => membership.advertiseDataAddresses(addresses),
     statistics: () => clusterStatistics(parts, keyReport()),
     isEncrypted: () => rpc.isEncrypted(),
+    setEncryption: (isEncrypted) => membership.setEncryption(isEncrypted),
     keyReport,
   };
 }

@@ -9,11 +9,14 @@ import { readHistory } from "#alert/replication/calls/read-history.ts";
 import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
 import { syncSilences } from "#alert/replication/calls/sync-silences.ts";
 import { changeSettings } from "#cluster/calls/change-settings.ts";
+import { joinEncrypted } from "#cluster/calls/join-encrypted.ts";
+import { joinKey } from "#cluster/calls/join-key.ts";
 import { joinOffer } from "#cluster/calls/join-offer.ts";
 import { pushSecrets } from "#cluster/calls/push-secrets.ts";
 import { pushShared } from "#cluster/calls/push-shared.ts";
 import { removeMember } from "#cluster/calls/remove-member.ts";
 import { shareTimes } from "#cluster/calls/share-times.ts";
+import { syncKey } from "#cluster/calls/sync-key.ts";
 import { syncSecrets } from "#cluster/calls/sync-secrets.ts";
 import { syncShared } from "#cluster/calls/sync-shared.ts";
 import type { Call } from "#cluster/rpc/define-call.ts";
@@ -64,4 +67,7 @@ export const CALLS: readonly Call[] = [
   changeSettings, // 27
   pushSecrets, // 28
   syncSecrets, // 29
+  joinKey, // 30
+  joinEncrypted, // 31
+  syncKey, // 32
 ];

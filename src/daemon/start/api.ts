@@ -147,6 +147,8 @@ function apiServices(parts: ApiDeps): HttpServices {
     joinTokens: cluster.joinTokens,
     suspension: cluster.suspension,
     doctor: withAlertFindings(cluster.doctor, tasks),
+    isEncrypted: () => cluster.isEncrypted(),
+    setEncryption: (isEncrypted) => cluster.setEncryption(isEncrypted),
     keyReport: () => cluster.keyReport(),
     store,
     config: overrides,

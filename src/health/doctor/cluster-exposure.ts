@@ -5,27 +5,32 @@
  * cannot reach is rejected, because they would consider this member dead.
  */
 
+import type { KeyStore } from "#cluster/keys/key-store.ts";
 import { isLoopback, isWildcard, splitHostPort } from "#cluster/messages/ip.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 
 /** Returns startup warnings. There are none if all traffic is encrypted or bound to loopback. */
-export function exposureWarnings(settings: ClusterSettings): readonly string[] {
+export function exposureWarnings(
+  settings: ClusterSettings,
+  member: { readonly isAlone: boolean; readonly keys: Pick<KeyStore, "traffic"> },
+): readonly string[] {
   const { gossipBind, rpcBind, encryptionKeys, acceptPlain, rpcTls } = settings;
   const warnings: string[] = [];
-  const sealed = encryptionKeys.length > 0;
+  // A standalone member has no cluster traffic, and its first `member add` creates a key.
+  const sealed = member.isAlone || member.keys.traffic.encryptionKeys.length > 0;
   if (!sealed && !isLoopback(gossipBind.host)) {
     warnings.push(
-      "gossip is neither encrypted nor authenticated and not bound to loopback: set [cluster] encryption-keys",
+      "gossip is neither encrypted nor authenticated and not bound to loopback: run kapacitorctl member encrypt",
     );
   }
   if (!sealed && rpcTls === undefined && !isLoopback(rpcBind.host)) {
     warnings.push(
       "calls between members are neither encrypted nor authenticated and not bound to loopback: " +
-        "set [cluster] encryption-keys or [rpc] tls-ca, tls-certificate and tls-private-key",
+        "run kapacitorctl member encrypt",
     );
   }
-  if (sealed && acceptPlain) {
+  if (encryptionKeys.length > 0 && acceptPlain) {
     warnings.push(
       "[cluster] accept-plain is on: members without keys are trusted; remove it when all have keys",
     );

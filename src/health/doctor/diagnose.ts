@@ -251,7 +251,7 @@ class Diagnosis {
         known,
         "keys",
         ({ keys }) => (keys.length === 0 ? "none" : keys.join(",")),
-        "make [cluster] encryption-keys the same everywhere, in the same order",
+        "make [cluster] encryption-keys the same everywhere, in the same order; if a generated key keeps differing, remove the member and add it again",
       ),
       ...this.#differing(
         known,

@@ -59,7 +59,7 @@ export const MemberFacts = Type.Object({
   protocolMax: Count,
   /** The member's wall clock, in Unix ms. */
   wallMs: Type.Number(),
-  /** Fingerprints of `[cluster] encryption-keys`, in their order. */
+  /** Fingerprints of the encryption keys in effect, in their order. */
   keys: listOf(Text, KEYS_MAX),
   redundancy: Count,
   /** True if the member's API uses TLS. */
@@ -96,7 +96,7 @@ export interface Problem {
   /**
    * A path check's name, or `member`, `cluster`, `version`, `keys`, `clock`, `redundancy`, `task`,
    * `handler`, `section`, `restart`, `source`, `rota`, `alert`, `alerting`, `configuration`,
-   * `delivery`.
+   * `delivery`, `encryption`, `secrets`.
    */
   readonly check: string;
   readonly problem: string;

@@ -21,6 +21,7 @@ export const cluster = [
       "local-member-id": view.localId,
       "sends-alerts": services.suspension.isSuspended ? false : undefined,
       members: view.members.filter((member) => member.status !== "removed").map(memberJson),
+      encrypted: services.isEncrypted(),
       encryption: keysJson(services.keyReport()),
     };
   }),
@@ -35,6 +36,16 @@ export const cluster = [
       }
     },
     { invalid: "invalid json: ", mismatch: "must specify rpc-address", exactKeys: true },
+  ),
+  route("POST /cluster/key", (_call, { setEncryption }) =>
+    setEncryption(true).catch((error: unknown) => {
+      throw failure(`failed to change the cluster key: ${errorMessage(error)}`);
+    }),
+  ),
+  route("DELETE /cluster/key", (_call, { setEncryption }) =>
+    setEncryption(false).catch((error: unknown) => {
+      throw failure(`failed to turn encryption off: ${errorMessage(error)}`);
+    }),
   ),
   route("POST /cluster/tokens", ({ user }, { joinTokens }) => {
     const { token, validMs } = joinTokens.issue(user.name);

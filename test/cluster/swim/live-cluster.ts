@@ -2,8 +2,10 @@
 
 import { Cluster } from "#cluster/cluster.ts";
 import type { ClusterOptions } from "#cluster/cluster-options.ts";
+import { JoinTokens } from "#cluster/join-tokens.ts";
 import type { MemberId, Rpc } from "#cluster/ports.ts";
 import { WireError } from "#cluster/ports.ts";
+import { RpcError, UNKNOWN_CALL } from "#cluster/rpc/rpc-error.ts";
 import type { ClusterStore } from "#cluster/swim-driver.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";
 import { logTo, silentLog } from "#lib/log.ts";
@@ -14,6 +16,8 @@ type Answerer = (from: MemberId, payload: unknown) => unknown | Promise<unknown>
 export class FakeRpcNet {
   /** Calls whose answer is lost with the connection once the request was carried out. */
   readonly answersLost = new Set<string>();
+  /** Every request and response, as it would cross a join connection. */
+  readonly captured: string[] = [];
   readonly byAddress = new Map<string, FakeRpc>();
 }
 
@@ -48,10 +52,17 @@ export class FakeRpc implements Rpc {
 
   onConnectionChange(): void {}
 
+  /** Stops serving calls, as a release that lacks them. */
+  forget(...types: readonly string[]): void {
+    for (const type of types) this.#answerers.delete(type);
+  }
+
   async #ask(peer: FakeRpc | undefined, type: string, payload: unknown): Promise<unknown> {
-    const answer = peer?.up ? peer.#answerers.get(type) : undefined;
-    if (answer === undefined) throw new WireError("connection refused");
+    if (!this.up || !peer?.up) throw new WireError("connection refused");
+    const answer = peer.#answerers.get(type);
+    if (answer === undefined) throw new RpcError("answered", `${UNKNOWN_CALL} ${type}`);
     const result = await answer(this.#id, JSON.parse(JSON.stringify(payload)));
+    this.#net.captured.push(JSON.stringify([type, payload, result]));
     if (this.#net.answersLost.has(type)) {
       await new Promise<void>((resolve) => systemClock.after(200, resolve));
       throw new WireError("connection lost");
@@ -82,6 +93,7 @@ export class LiveMember {
   readonly host: string;
   clusterId: string;
   handedOver: string[] = [];
+  tokens = new JoinTokens(false, systemClock, new SystemRandom());
   running: Cluster | undefined;
   #rpc: FakeRpc | undefined;
 
@@ -97,6 +109,11 @@ export class LiveMember {
   get cluster(): Cluster {
     if (this.running === undefined) throw new Error("member is not running");
     return this.running;
+  }
+
+  get rpc(): FakeRpc {
+    if (this.#rpc === undefined) throw new Error("member was never started");
+    return this.#rpc;
   }
 
   async start(): Promise<Cluster> {
@@ -125,6 +142,8 @@ export class LiveMember {
       onClusterId: (id) => {
         this.clusterId = id;
       },
+      findToken: (tokenId) => this.tokens.find(tokenId),
+      rejectJoin: (token) => (this.tokens.consume(token) ? undefined : "a token is needed"),
       handOver: async (why) => {
         this.handedOver.push(why);
       },

@@ -59,6 +59,9 @@ test("numbers and names of calls are unique, and never change", () => {
     "27 change-settings",
     "28 push-secrets",
     "29 sync-secrets",
+    "30 join-key",
+    "31 join-encrypted",
+    "32 sync-key",
   ]);
 });
 

@@ -10,12 +10,12 @@ import { sized } from "#test/support/full.ts";
 import {
   type ClusterMember,
   expected,
-  getJson,
   point,
   statistics,
   TestCluster,
 } from "../../../scripts/lab/cluster-lab.ts";
-import { cli, until } from "../../../scripts/lab/lab.ts";
+import { cli, mustRun, until } from "../../../scripts/lab/lab.ts";
+import { deaths, encryption, Load, logged, united } from "./key-lab.ts";
 
 const KEYS = [1, 2, 3].map((n) => Buffer.alloc(32, n).toString("base64"));
 
@@ -29,102 +29,6 @@ afterEach(async () => {
   await cluster?.close();
   cluster = undefined;
 });
-
-interface KeyJson {
-  readonly fingerprint: string;
-  readonly seals: boolean;
-  readonly "seen-last-minute": boolean;
-}
-
-interface EncryptionJson {
-  readonly "accept-plain": boolean;
-  readonly "plain-seen-last-minute": boolean;
-  readonly keys: readonly KeyJson[];
-}
-
-async function encryption({ process }: ClusterMember): Promise<EncryptionJson> {
-  return ((await getJson(process, "cluster")) as { readonly encryption: EncryptionJson })
-    .encryption;
-}
-
-/** Lines of a member's log that contain the text. */
-function logged({ process }: ClusterMember, text: string): readonly string[] {
-  return readFileSync(process.logPath, "utf8")
-    .split("\n")
-    .filter((line) => line.includes(text));
-}
-
-/**
- * The log lines in which a member declares another one dead; there must be none. Deaths by silence do not count, because a busy
- * machine causes them, too. The simulator checks that changes of keys silence no member.
- */
-function deaths(members: readonly ClusterMember[]): readonly string[] {
-  return members.flatMap((member) =>
-    logged(member, "member changed").filter(
-      (line) => line.includes("status=dead") && !line.includes("reason=silent"),
-    ),
-  );
-}
-
-/** All are alive in every view, and each has a connection to every other one. */
-async function united(lab: TestCluster): Promise<void> {
-  await lab.settled();
-  await until("all are connected", async () => {
-    const links = await Promise.all(
-      lab.members.map(async ({ process }) => (await statistics(process, "rpc"))["rpc_links_up"]),
-    );
-    return links.every((up) => up === lab.members.length - 1) || links;
-  });
-}
-
-/** Points that change a level every time, to all members that are up, until stopped. */
-class Load {
-  readonly keys: string[] = [];
-  up: readonly ClusterMember[];
-  readonly #cluster: TestCluster;
-  readonly #hosts: readonly string[];
-  readonly #running: Promise<void>;
-  #on = true;
-  #second = 0;
-
-  constructor(lab: TestCluster, name: string) {
-    this.#cluster = lab;
-    this.up = lab.members;
-    this.#hosts = Array.from({ length: 4 }, (_, i) => `${name}${i}`);
-    this.#running = this.#feed();
-  }
-
-  get rounds(): number {
-    return this.#second;
-  }
-
-  /** So many more rounds were written. */
-  async more(rounds: number): Promise<void> {
-    const goal = this.#second + rounds;
-    await until(`${rounds} rounds of load`, () => this.#second >= goal);
-  }
-
-  async stop(): Promise<void> {
-    this.#on = false;
-    await this.#running;
-  }
-
-  async #feed(): Promise<void> {
-    while (this.#on) {
-      const second = this.#second;
-      const level = second % 2 === 0 ? "CRITICAL" : "OK";
-      const body = this.#hosts.map((host) => point(host, level, second)).join("");
-      const taken = await Promise.allSettled(
-        this.up.map((member) => this.#cluster.write(body, [member])),
-      );
-      if (taken.some(({ status }) => status === "fulfilled")) {
-        this.keys.push(...this.#hosts.map((host) => expected(host, level, second)));
-      }
-      this.#second++;
-      await Bun.sleep(20);
-    }
-  }
-}
 
 /** Gives all members these `[cluster]` lines and lets each read them; resolves when each has. */
 async function reload(lab: TestCluster, lines: string): Promise<void> {
@@ -184,6 +88,7 @@ describe("keys", () => {
   test("a plain cluster is switched over to keys under load", async () => {
     const lab = await TestCluster.open({ members: 3, alert: "redundancy = 2" });
     cluster = lab;
+    mustRun("kapacitorctl", "member", "decrypt", "-url", lab.at(0).process.url);
     const load = new Load(lab, "switch");
     await load.more(10);
     await reload(lab, `${keys(0)}\n  accept-plain = true`);
@@ -196,6 +101,28 @@ describe("keys", () => {
     expect(await lab.arrivals(load.keys)).toEqual([...load.keys].sort());
     expect(deaths(lab.members)).toEqual([]);
     await united(lab);
+  });
+
+  test("the same steps replace a generated key, and never allow unencrypted traffic", async () => {
+    const lab = await TestCluster.open({ members: 3, alert: "redundancy = 2" });
+    cluster = lab;
+    const load = new Load(lab, "replace");
+    await load.more(10);
+    await reload(lab, `${keys(0)}\n  accept-plain = true`);
+    expect(await encryption(lab.at(0))).toMatchObject({ "accept-plain": false, keys: [{}, {}] });
+    await load.more(10);
+    await reload(lab, keys(0));
+    await until("the generated key is discarded", async () => {
+      const reports = await Promise.all(lab.members.map(encryption));
+      return reports.every((report) => report.keys.length === 1) || reports;
+    });
+    await load.more(10);
+    await load.stop();
+    expect(await lab.arrivals(load.keys)).toEqual([...load.keys].sort());
+    expect(deaths(lab.members)).toEqual([]);
+    await united(lab);
+    const refused = cli("kapacitorctl", "member", "encrypt", "-url", lab.at(0).process.url);
+    expect(refused.stderr).toContain("this member has [cluster] encryption-keys");
   });
 
   test("a member without the key, and one with another, cannot be added, and the adder says why", async () => {

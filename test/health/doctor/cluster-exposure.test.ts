@@ -1,11 +1,13 @@
 /** Warnings about open ports, and the advertised addresses that are rejected. */
 
 import { describe, expect, test } from "bun:test";
+import { NO_KEY } from "#cluster/keys/key-state.ts";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
 import { clusterSettings } from "#config/cluster-settings.ts";
 import { loadConfig } from "#config/load.ts";
 import { apiWarnings, type UsersState } from "#health/doctor/api-exposure.ts";
 import { exposureWarnings, rpcAddressProblem } from "#health/doctor/cluster-exposure.ts";
+import { encryptionFindings } from "#health/doctor/encryption-findings.ts";
 
 function settings(toml: string) {
   const text = `data_dir = "/d"\n${toml}`;
@@ -39,9 +41,45 @@ describe("warnings", () => {
       ["calls between members are neither"],
     ],
   ])("%s", (_title, toml, expected) => {
-    const warnings = exposureWarnings(settings(toml));
+    const traffic = settings(toml);
+    const warnings = exposureWarnings(traffic, { isAlone: false, keys: { traffic } });
     expect(warnings.length).toBe(expected.length);
     for (const [place, start] of expected.entries()) expect(warnings[place]).toStartWith(start);
+  });
+
+  test("a standalone server and a cluster with a generated key have none", () => {
+    const traffic = settings(FAR);
+    const generated = { traffic: { encryptionKeys: [new Uint8Array(32)], acceptPlain: false } };
+    expect(exposureWarnings(traffic, { isAlone: true, keys: { traffic } })).toEqual([]);
+    expect(exposureWarnings(traffic, { isAlone: false, keys: generated })).toEqual([]);
+  });
+});
+
+describe("the doctor's findings about encryption", () => {
+  const members = [{}, {}];
+  test.each([
+    ["loopback", 'hostname = "localhost"', ["secrets", "share no users", "member encrypt"]],
+    ["a network address", FAR, ["encryption", "share no users", "member encrypt"]],
+    ["TLS alone", `${FAR}\n[rpc]\n${TLS}`, ["secrets", "gossip is neither", "member encrypt"]],
+    [
+      "keys while switching",
+      `${FAR}\n[cluster]\n${KEYS}\naccept-plain = true`,
+      ["encryption", "share no users", "remove [cluster] accept-plain"],
+    ],
+  ])("%s", (_title, toml, [check, problem, advice]) => {
+    const traffic = settings(toml);
+    expect(encryptionFindings(traffic, { members }, { state: NO_KEY, traffic })).toMatchObject([
+      { check, problem: expect.stringContaining(problem), advice: expect.stringContaining(advice) },
+    ]);
+  });
+
+  test("an encrypted cluster has none unless a change is unfinished, and neither has a standalone server", () => {
+    const [open, traffic] = [settings(FAR), settings(`${FAR}\n[cluster]\n${KEYS}`)];
+    const state = NO_KEY;
+    expect(encryptionFindings(open, { members }, { state, traffic })).toEqual([]);
+    expect(encryptionFindings(open, { members: [{}] }, { state, traffic: open })).toEqual([]);
+    const changing = { state: { ...state, stage: "use" }, traffic };
+    expect(encryptionFindings(open, { members }, changing)[0]?.problem).toContain("in progress");
   });
 });
 
