@@ -4,6 +4,7 @@
  * - `api`: everything except writing points and the configuration. This includes running programs
  *   through `exec`.
  * - `read` (an extension): read-only access, with secrets redacted.
+ * - `respond` (an extension): `read`, and also acknowledging, silencing, paging and swapping shifts.
  * - `config_api`: the configuration.
  * - `write_points`: writes to any database. `write_points:DB` (an extension) allows only one.
  *
@@ -13,7 +14,15 @@
 
 import { compareBytes } from "#lib/formats/json.ts";
 
-export const PERMISSIONS = ["none", "read", "api", "config_api", "write_points", "all"] as const;
+export const PERMISSIONS = [
+  "none",
+  "read",
+  "respond",
+  "api",
+  "config_api",
+  "write_points",
+  "all",
+] as const;
 
 const WRITE_ONE = "write_points:";
 
@@ -53,7 +62,8 @@ export function collapse(permissions: readonly Permission[]): readonly Permissio
   const given = new Set(permissions);
   const whole = ["api", "config_api", "write_points"] as const;
   if (given.has("all") || whole.every((part) => given.has(part))) return ["all"];
-  if (given.has("api")) given.delete("read");
+  if (given.has("api")) given.delete("respond");
+  if (given.has("api") || given.has("respond")) given.delete("read");
   const parts = PERMISSIONS.filter((part) => part !== "none" && given.has(part));
   const databases = [...given].filter(isDatabaseWrite).sort(compareBytes);
   return given.has("write_points") ? parts : [...parts, ...databases];
@@ -89,6 +99,9 @@ function isReadable(part: string, path: string): boolean {
   return READABLE.has(part) || READABLE_PATHS.has(path);
 }
 
+/** The paths that `respond` may change. None of them can define a task, a handler or a person. */
+const RESPONSE_PATH = /^\/(alerts\/(acks|ends|silences)|oncall\/(swaps|pages))(\/|$)/;
+
 /** True if the user may see the secrets in scripts and handler options. */
 export function canSeeSecrets({ isAdmin, permissions }: Principal): boolean {
   return isAdmin || permissions.includes("api") || permissions.includes("all");
@@ -104,16 +117,18 @@ export function isAllowed(user: Principal, privilege: Privilege, path: string): 
   const given = new Set(user.permissions);
   if (given.has("all")) return true;
   const writes = given.has("write_points") || user.permissions.some(isDatabaseWrite);
+  const reads = given.has("read") || given.has("respond");
   switch (part) {
     case "ping":
-      return given.has("api") || given.has("read") || given.has("config_api") || writes;
+      return given.has("api") || reads || given.has("config_api") || writes;
     case "write":
       return writes;
     case "config":
       return given.has("config_api");
     default:
       if (given.has("api")) return true;
-      return given.has("read") && privilege === "read" && isReadable(part, path);
+      if (privilege === "read") return reads && isReadable(part, path);
+      return given.has("respond") && RESPONSE_PATH.test(path);
   }
 }
 

@@ -36,6 +36,8 @@ test.each<[Permission[], readonly Permission[]]>([
     ["read", "write_points"],
   ],
   [["read", "api"], ["api"]],
+  [["read", "respond"], ["respond"]],
+  [["respond", "api"], ["api"]],
   [
     ["write_points", "api", "none", "api"],
     ["api", "write_points"],
@@ -109,4 +111,23 @@ test.each<[Permission, boolean, boolean]>([
   const bob = user(permission);
   expect([mayWriteTo(bob, "telegraf"), mayWriteTo(bob, "other")]).toEqual([telegraf, other]);
   expect(mayWriteTo(administrator("root"), "other")).toBe(true);
+});
+
+test.each<[Privilege, string, boolean]>([
+  ["read", "/tasks/cpu", true],
+  ["write", "/alerts/acks", true],
+  ["write", "/alerts/silences", true],
+  ["delete", "/alerts/silences/1", true],
+  ["write", "/oncall/swaps/1/accept", true],
+  ["write", "/oncall/pages", true],
+  ["write", "/tasks", false],
+  ["write", "/alerts/topics/acks/handlers", false],
+  ["write", "/alerts/acks-and-more", false],
+  ["write", "/people/anna", false],
+  ["write", "/rotas/storage", false],
+  ["write", "/write", false],
+  ["read", "/config", false],
+  ["read", "/logs", false],
+])("may a responder %s %s? %p", (privilege, path, is) => {
+  expect(isAllowed(user("respond"), privilege, path)).toBe(is);
 });

@@ -21,7 +21,7 @@ const USER_ARGS = {
   ),
 };
 
-const PERMISSIONS = ["read", "api", "config_api", "write_points", "all"];
+const PERMISSIONS = ["read", "respond", "api", "config_api", "write_points", "all"];
 
 export const user: Command = command({
   name: "user",
@@ -30,7 +30,8 @@ export const user: Command = command({
 
 Permissions:
   read             View alerts, tasks, history and the web UI, but not receiver secrets, logs or the configuration.
-  api              Also change them. With "exec", tasks and handlers run programs as the server's user.
+  respond          Also acknowledge, resolve and silence alerts, page people and swap shifts.
+  api              Also change everything that read can view. With "exec", tasks and handlers run programs as the server's user.
   config_api       View and change the configuration.
   write_points     Write points; write_points:DB only to the database DB.
   all              Everything except changing users.`,

@@ -19,6 +19,12 @@ export function useCanEdit(): boolean {
   return user.permissions.some((permission) => permission === "api" || permission === "all");
 }
 
+/** Whether the user may acknowledge, silence, page people and swap shifts. */
+export function useCanRespond(): boolean {
+  const user = useContext(CurrentUser);
+  return useCanEdit() || user?.permissions.includes("respond") === true;
+}
+
 /** The localStorage key of the name that is used when authentication is disabled. */
 const NAME_KEY = "kapacitor-author";
 

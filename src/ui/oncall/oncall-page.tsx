@@ -4,7 +4,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import type { CoverageProblem, Swap } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useCanEdit } from "../api/user.ts";
+import { useCanEdit, useCanRespond } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { Command } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
@@ -77,10 +77,11 @@ function Rotas({ data, calendar, route, refresh }: Props) {
   const { rotas, people, problems } = data;
   const self = useSelf(people);
   const canEdit = useCanEdit();
+  const canSwap = useCanRespond();
   /** The URL can select a shift whose swap form is opened. */
   const [opened, open] = useState<Opened | undefined>(() => {
     const [rota, from] = [route.query.get("rota"), route.query.get("from")];
-    return rota === null || from === null || !canEdit ? undefined : shiftAt(rotas, rota, from);
+    return rota === null || from === null || !canSwap ? undefined : shiftAt(rotas, rota, from);
   });
   const [made, setMade] = useState<Swap & { readonly in: string }>();
   const { errorText, runAction } = useActionRunner(refresh);
@@ -111,7 +112,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
         </div>
         <ErrorMessage text={errorText} />
         <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
-        <Problems {...{ problems }} zone={calendar.zone} fill={canEdit ? fill : undefined} />
+        <Problems {...{ problems }} zone={calendar.zone} fill={canSwap ? fill : undefined} />
       </section>
       <section class="rotas" aria-label="On-call schedules">
         <div class="day-heads" aria-hidden="true">
@@ -123,7 +124,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
           {rotas.map((rota) => (
             <RotaRow
               key={rota.id}
-              {...{ rota, rotas, people, calendar, self, canEdit, opened }}
+              {...{ rota, rotas, people, calendar, self, canSwap, opened }}
               open={(next) => {
                 setMade(undefined);
                 open(next);

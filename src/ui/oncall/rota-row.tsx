@@ -26,7 +26,7 @@ interface Props {
   readonly people: readonly Person[];
   readonly calendar: Calendar;
   readonly self: Self;
-  readonly canEdit: boolean;
+  readonly canSwap: boolean;
   readonly opened: Opened | undefined;
   readonly open: (opened: Opened | undefined) => void;
   /** The swap that was just created. */
@@ -36,7 +36,7 @@ interface Props {
 }
 
 export function RotaRow(props: Props) {
-  const { rota, rotas, people, calendar, self, canEdit, opened, open, made } = props;
+  const { rota, rotas, people, calendar, self, canSwap, opened, open, made } = props;
   const { id, now, next } = rota;
   const { zone } = calendar;
   const lanes = useMemo(() => lanesOf(rota), [rota]);
@@ -69,9 +69,9 @@ export function RotaRow(props: Props) {
         {...{ lanes, calendar, people }}
         name={id}
         self={self.person?.id}
-        pressing={canEdit ? { press, isOpen } : undefined}
+        pressing={canSwap ? { press, isOpen } : undefined}
       />
-      {canEdit && current !== undefined && (
+      {canSwap && current !== undefined && (
         <button
           type="button"
           class="act"
@@ -131,7 +131,7 @@ export function RotaRow(props: Props) {
               {isMine ? "You stay" : `${escapeHidden(nameOrNobody(people, now.who))} stays`} on call
               until <Name>{nameOf(people, swap.who)}</Name> accepts.
             </span>
-            {canEdit && (
+            {canSwap && (
               <button type="button" class="link" onClick={() => props.onUndo(swap.id)}>
                 Cancel request
               </button>

@@ -5,6 +5,7 @@ import type { User } from "#api/users.ts";
 /** The general permissions and their labels. */
 export const PARTS = [
   ["read", "view tasks and alerts"],
+  ["respond", "acknowledge and silence alerts, and swap shifts"],
   ["api", "edit tasks and alerts (can run programs)"],
   ["config_api", "edit the configuration"],
   ["write_points", "write points"],
@@ -41,7 +42,9 @@ export function permissionsOf({ parts, databases }: Draft): readonly string[] {
     .map((name) => name.trim())
     .filter((name) => name !== "");
   const ones = parts.includes("write_points") ? [] : named.map((name) => DATABASE_PREFIX + name);
-  const needed = parts.filter((part) => part !== "read" || !parts.includes("api"));
+  const needed = parts.filter(
+    (part) => !["read", "respond"].includes(part) || !parts.includes("api"),
+  );
   const all = [...needed, ...ones];
   return all.length === 0 ? ["none"] : all;
 }
