@@ -55,6 +55,8 @@ export interface ClusterSetup extends SwimSetup {
    * default, all offers are accepted.
    */
   readonly rejectJoin?: (token: string | undefined) => string | undefined;
+  /** True if this member joins a cluster only with a token. */
+  readonly needsToken?: boolean;
   /** Returns the valid join token that this member has issued under the ID. */
   readonly findToken?: (tokenId: string) => string | undefined;
   /**
@@ -112,6 +114,7 @@ export class Cluster implements Membership {
       clock: setup.clock,
       log: setup.log,
       store: setup.store,
+      acceptsTraffic: () => this.acceptsTraffic,
       onAction: (action) => this.#onAction(action),
       onStep: () => this.#waiters.check(),
     });
@@ -140,6 +143,15 @@ export class Cluster implements Membership {
   /** Local health score, from 0 (healthy) to 7. */
   get health(): number {
     return this.#swim.health.score;
+  }
+
+  /**
+   * False for a standalone member that needs a join token and has no key. Anybody could otherwise
+   * skip the join and act as a member towards it.
+   */
+  get acceptsTraffic(): boolean {
+    const { needsToken = false } = this.#setup;
+    return this.#swim.initialized || !needsToken || this.keys.state.key !== null;
   }
 
   /** True if no other member is known. */

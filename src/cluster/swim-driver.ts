@@ -33,6 +33,8 @@ export interface SwimDriverOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly store: ClusterStore;
+  /** Inbound datagrams and connections are dropped while this returns false. */
+  readonly acceptsTraffic?: () => boolean;
   /** Called after each action has been performed. */
   readonly onAction: (action: Action) => void;
   /** Called after each step. */
@@ -82,7 +84,7 @@ export class SwimDriver {
     const udp = await binding("udp", address, () =>
       openUdp({
         bind: address,
-        onDatagram: (from, bytes) => this.input({ kind: "datagram", from, bytes }),
+        onDatagram: (from, bytes) => this.#receive({ kind: "datagram", from, bytes }),
         count: (reason) => this.#count(reason),
       }),
     );
@@ -90,7 +92,7 @@ export class SwimDriver {
     const bind = { host: address.host, port: udp.port };
     const tcp = new TcpTransport({
       bind,
-      input: (input) => this.input(input),
+      input: (input) => this.#receive(input),
       count: (reason) => this.#count(reason),
     });
     try {
@@ -145,6 +147,14 @@ export class SwimDriver {
     this.unbind();
     for (const waiter of this.#waiters.splice(0)) waiter.reject(new Error("shutting down"));
     await this.#writing;
+  }
+
+  #receive(input: Input): void {
+    const isInbound = input.kind === "datagram" || input.kind === "accepted";
+    if (isInbound && this.#options.acceptsTraffic?.() === false) {
+      this.#count("dropped-standalone");
+      if (input.kind === "accepted") this.#tcp?.close(input.connection, "reset");
+    } else this.input(input);
   }
 
   #step(input: Input): void {

@@ -36,6 +36,7 @@ export interface ConnectionsDeps {
   view(): ClusterView;
   isRemoved(member: MemberId): boolean;
   onRemoved(by: MemberId): void;
+  acceptsMembers(): boolean;
   callByNumber(number: number): Call | undefined;
   handle(from: MemberId, call: Call, payload: unknown): unknown | Promise<unknown>;
   /** Called when the handshake is complete and the connection can carry calls. */
@@ -259,6 +260,7 @@ export class Connections {
       clusterId: () => host.view().clusterId,
       clusterTag: () => this.#clusterTag(),
       isRemoved: (member) => host.isRemoved(member),
+      acceptsMembers: () => host.acceptsMembers(),
       onRemoved: (by) => host.onRemoved(by),
       count: (counter) => host.count(counter),
     };

@@ -47,6 +47,7 @@ export interface HandshakeDeps {
   clusterTag(): Uint8Array;
   isRemoved(member: MemberId): boolean;
   onRemoved(by: MemberId): void;
+  acceptsMembers(): boolean;
   count(counter: string): void;
 }
 
@@ -228,6 +229,10 @@ export class RpcHandshake {
     if (purpose === "rpc" && hello.memberId === this.#deps.localId()) {
       count("rpc_own_identity");
       throw new WireError("the peer claims our own member ID");
+    }
+    if (purpose === "rpc" && !this.#deps.acceptsMembers()) {
+      count("rpc_refused_standalone");
+      throw new WireError("this member is not in a cluster");
     }
     if (!sameTag(hello.clusterTag, purpose === "join" ? NO_CLUSTER : this.#deps.clusterTag())) {
       count("rpc_foreign_cluster");

@@ -52,6 +52,8 @@ export interface PeerPoolOptions {
   readonly isRemoved?: (member: MemberId) => boolean;
   /** Called when another member reports that this member was removed. */
   readonly onRemoved?: (by: MemberId) => void;
+  /** While this returns false, only join connections are accepted. */
+  readonly acceptsMembers?: () => boolean;
   /** Defaults to system sockets, with TLS if `tls` is set. */
   readonly sockets?: RpcSockets;
   readonly tls?: RpcTls;
@@ -332,6 +334,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
       boot: options.boot,
       view: () => this.#view(),
       isRemoved: (member) => options.isRemoved?.(member) === true,
+      acceptsMembers: () => options.acceptsMembers?.() ?? true,
       onRemoved: (by) => options.onRemoved?.(by),
       callByNumber: (number) => this.#byNumber.get(number),
       handle: (from, call, payload) => this.#handle(from, call, payload),

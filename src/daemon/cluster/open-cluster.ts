@@ -276,6 +276,7 @@ function loadMembership(
       await untilEqual(parts(), member);
       checkCapabilities(parts(), member, defined);
     },
+    needsToken: joinTokens.isRequired,
     findToken: (tokenId) => joinTokens.find(tokenId),
     rejectJoin: (token) => {
       if (joinTokens.consume(token)) return undefined;
@@ -340,6 +341,7 @@ function makeRpc({ settings, run }: OpenClusterOptions, log: Log, membership: Cl
     bind: settings.rpcBind,
     boot: membership.boot,
     calls: CALLS,
+    acceptsMembers: () => membership.acceptsTraffic,
     isRemoved: (member) => membership.isRemoved(member),
     onRemoved: (by) => membership.checkRemoval(by),
     ...(settings.rpcTls === undefined ? {} : { tls: readRpcTls(settings.rpcTls) }),

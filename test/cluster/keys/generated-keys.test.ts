@@ -1,6 +1,7 @@
 /** The generated key on live members in one process: joining, rotation, removal and crashes. */
 
 import { afterEach, describe, expect, test } from "bun:test";
+import { connect } from "node:net";
 import { JoinTokens } from "#cluster/join-tokens.ts";
 import { generateKeyPair } from "#cluster/keys/key-exchange.ts";
 import { KEYS_FILE } from "#cluster/keys/key-store.ts";
@@ -94,6 +95,22 @@ describe("member add", () => {
     await a.cluster.remove(old.id);
     expect(await agreed([a, b])).toBeNull();
   });
+});
+
+test("a standalone member that needs a token ignores gossip until it is added", async () => {
+  const [a, b] = await start(2);
+  await b.kill();
+  b.tokens = new JoinTokens(true, systemClock, new SystemRandom());
+  await b.start();
+  const socket = await Bun.udpSocket({ hostname: b.host });
+  socket.send("gossip", b.cluster.port, b.host);
+  const client = connect(b.cluster.port, b.host).on("error", () => {});
+  await until("both are dropped", () => b.cluster.counters()["dropped-standalone"] === 2);
+  socket.close();
+  client.destroy();
+  expect(b.cluster.counters()["datagrams-received"] ?? 0).toBe(0);
+  await a.cluster.add(b.rpcAddress, b.tokens.issue().token);
+  await agreed(members);
 });
 
 describe("a rotation", () => {

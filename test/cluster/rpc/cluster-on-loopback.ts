@@ -47,6 +47,7 @@ interface MemberOptions {
   /** TLS of the second member, and of both unless `firstTls` is given; `null` there means none. */
   readonly tls?: RpcTls;
   readonly firstTls?: RpcTls | null;
+  readonly acceptsMembers?: boolean;
   /** Gets warnings of the log. */
   readonly onWarning?: (message: string, fields: LogFields) => void;
   /** False: the view is set, but no listener is called, so that no member dials by itself. */
@@ -77,6 +78,7 @@ export class Member {
       boot: boots++,
       calls: options.calls ?? CALLS,
       isRemoved: (id) => options.removed?.includes(id) === true,
+      acceptsMembers: () => options.acceptsMembers ?? true,
       onRemoved: (by) => this.removedBy.push(by),
       encryptionKeys: options.keys ?? [],
       acceptPlain: options.acceptPlain ?? false,

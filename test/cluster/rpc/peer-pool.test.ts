@@ -298,6 +298,14 @@ test("a member of another cluster is turned away and counted", async () => {
   expect(b.states).toEqual([]);
 });
 
+test("a member that accepts no other members still serves join calls", async () => {
+  const [a, b] = await Member.pair({ acceptsMembers: false });
+  for (const call of ["echo", "join"]) b.links.handle(call, () => "served");
+  await expect(a.links.call(b.id, "echo", null, 5_000)).rejects.toThrow();
+  expect(b.count("rpc_refused_standalone")).toBeGreaterThan(0);
+  expect(await a.links.callAddress(b.address, "join", null, 5_000)).toBe("served");
+});
+
 test("a removed member is informed", async () => {
   const [a, b] = await Member.pair({ removed: [memberId(1)] });
   await until(() => a.removedBy.length > 0);

@@ -142,6 +142,7 @@ export class LiveMember {
       onClusterId: (id) => {
         this.clusterId = id;
       },
+      needsToken: this.tokens.isRequired,
       findToken: (tokenId) => this.tokens.find(tokenId),
       rejectJoin: (token) => (this.tokens.consume(token) ? undefined : "a token is needed"),
       handOver: async (why) => {

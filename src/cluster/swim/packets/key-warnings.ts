@@ -15,9 +15,10 @@ export const WARN_EVERY_MS = 60_000;
 
 /** The likely cause of each key-related drop reason. */
 const HINTS: Readonly<Record<string, string>> = {
-  "plain-with-keys": "the sender has no encryption-keys, this member has",
-  "sealed-without-keys": "the sender has encryption-keys, this member has none",
-  "unknown-key": "the sender seals with a key that is not in encryption-keys here",
+  "plain-with-keys": "the sender does not encrypt, but this member does",
+  "sealed-without-keys": "the sender encrypts, but this member has no key",
+  "unknown-key":
+    "the sender has another key: encryption-keys differ, or a member has missed a rotation",
   "bad-seal": "the seal is wrong: another key or cluster, or damaged",
 };
 
