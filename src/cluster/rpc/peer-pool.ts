@@ -214,8 +214,10 @@ export class PeerPool implements Rpc, EncryptionStatus {
   setKeys(keys: readonly Uint8Array[], acceptPlain: boolean, join?: TrafficKeys): void {
     const wasEncrypted = this.isEncrypted();
     this.#connections.setKeys(keys, acceptPlain, join);
-    if (wasEncrypted || !this.isEncrypted()) return;
-    for (const listener of this.#encryptedListeners) listener();
+    if (wasEncrypted === this.isEncrypted()) return;
+    if (!wasEncrypted) for (const listener of this.#encryptedListeners) listener();
+    // A queued call may hold secrets, and the next connection may be unencrypted.
+    else for (const peer of this.#peers.values()) peer.dropWaiting("encryption was turned off");
   }
 
   isEncrypted(): boolean {

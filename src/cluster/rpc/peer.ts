@@ -189,6 +189,11 @@ export class Peer {
     this.#expire(now);
   }
 
+  /** Fails the queued calls without sending them. */
+  dropWaiting(why: string): void {
+    this.#failWaiting(new RpcError("unreachable", why));
+  }
+
   close(): void {
     this.#closed = true;
     this.#cancelRedial();

@@ -306,6 +306,15 @@ test("a member that accepts no other members still serves join calls", async () 
   expect(await a.links.callAddress(b.address, "join", null, 5_000)).toBe("served");
 });
 
+test("a call that is queued while traffic is encrypted is not sent once it is not", async () => {
+  const [a, b] = await Member.pair({ keys: [new Uint8Array(32)], follow: false });
+  b.links.handle("echo", (_from, payload) => payload);
+  const queued = a.links.call(b.id, "echo", "secret", 5_000).catch(String);
+  for (const { links } of [a, b]) links.setKeys([], false);
+  expect(await queued).toContain("encryption was turned off");
+  expect(await a.links.call(b.id, "echo", "plain", 5_000)).toBe("plain");
+});
+
 test("a removed member is informed", async () => {
   const [a, b] = await Member.pair({ removed: [memberId(1)] });
   await until(() => a.removedBy.length > 0);

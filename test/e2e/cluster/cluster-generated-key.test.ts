@@ -126,7 +126,7 @@ if (FULL)
     ["another member", "use", 2, "SIGKILL"],
     ["another member", "use", 2, "SIGSTOP"],
   ] as const)(
-    "no alert is lost if %s fails at the stage %s (%d, %s)",
+    "no alert is lost if %s fails once a rotation reaches %s (%d, %s)",
     async (_, stage, index, signal) => {
       lab = await TestCluster.open({ alert: 'delay-per-member = "2s"' });
       const victim = lab.at(index);
