@@ -514,7 +514,8 @@ export interface SilenceDefinitions {
   /** Returns all silences, including expired ones, in order of creation. */
   list(): readonly Silence[];
   get(id: string): Silence | undefined;
-  create(draft: SilenceDraft): Promise<SilenceEdit>;
+  /** With `id`, the call can be repeated: it changes nothing if that silence has not expired. */
+  create(draft: SilenceDraft, id?: string): Promise<SilenceEdit>;
   /** Ends the silence now. Succeeds if it has already expired. */
   expire(id: string): Promise<SilenceEdit>;
 }

@@ -5,6 +5,7 @@ import { endpoints as acks } from "./acks.ts";
 import { endpoints as backtests } from "./backtests.ts";
 import { endpoints as cluster } from "./cluster.ts";
 import { endpoints as config } from "./config.ts";
+import { endpoints as definitions } from "./definitions.ts";
 import { endpoints as handlers } from "./handlers.ts";
 import { endpoints as history } from "./history.ts";
 import { endpoints as oncall } from "./oncall.ts";
@@ -30,6 +31,7 @@ export const SECTIONS = {
   History: history,
   "On-call": oncall,
   "On-call report": oncallReport,
+  "Sets of definitions": definitions,
   Scripts: scripts,
   Backtests: backtests,
   "Recordings and replays": recordings,

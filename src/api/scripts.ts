@@ -1,13 +1,10 @@
-/** Support for TICKscript editors, and the validation of definitions. Nothing here is stored. */
+/** Support for TICKscript editors. Nothing here is stored. */
 
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, flag, query } from "./endpoint.ts";
-import { HandlerBody } from "./handlers.ts";
-import { PersonBody, RotaBody } from "./oncall.ts";
 import { boolean, integer, oneOf, string } from "./scalars.ts";
-import { list, map, named, object, optional, unchecked } from "./schema.ts";
-import { RecurringSilenceBody, SilenceBody } from "./silences.ts";
-import { Dbrp, TaskBody, TaskType, TemplateBody, Vars } from "./tasks.ts";
+import { list, map, named, object, optional } from "./schema.ts";
+import { Dbrp, TaskType, Vars } from "./tasks.ts";
 
 export const Diagnostic = named("Diagnostic", {
   line: integer("1-based, or 0 for the whole script."),
@@ -69,25 +66,6 @@ export const Udf = named("Udf", {
 });
 export type Udf = Static<typeof Udf>;
 
-export const DefinitionSet = named("DefinitionSet", {
-  templates: optional(list(TemplateBody)),
-  tasks: optional(list(TaskBody)),
-  "deleted-tasks": optional(list(string(), "IDs of tasks that no template has to fit.")),
-  handlers: optional(list(HandlerBody)),
-  silences: optional(list(SilenceBody)),
-  plans: optional(list(unchecked(RecurringSilenceBody))),
-  people: optional(list(unchecked(PersonBody))),
-  rotas: optional(list(unchecked(RotaBody))),
-});
-export type DefinitionSet = Static<typeof DefinitionSet>;
-
-export const DefinitionProblem = named("DefinitionProblem", {
-  kind: oneOf(["template", "task", "handler", "silence", "plan", "person", "rota"]),
-  id: string("TOPIC/ID for a handler, and the index for a silence."),
-  error: string(),
-});
-export type DefinitionProblem = Static<typeof DefinitionProblem>;
-
 const Script = named("Script", { script: string() });
 
 export const endpoints = {
@@ -110,14 +88,6 @@ export const endpoints = {
     id: "listScriptWords",
     summary: "Lists the nodes, properties and functions that scripts may call, with their help.",
     response: ScriptWords,
-  },
-  "POST /definitions/check": {
-    id: "checkDefinitions",
-    summary: "Validates a set of related definitions, and lists those that would be rejected.",
-    query: query({ force: flag("Accepts handlers whose services are not configured.") }),
-    body: DefinitionSet,
-    response: object({ problems: list(DefinitionProblem) }),
-    errors: [400],
   },
   "GET /measurements": {
     id: "listMeasurements",

@@ -109,8 +109,10 @@ export async function wire(
   clusterIdChanged = () => relink(base, subscribing);
 
   await cluster.statesTaken();
+  await tasks.transactions.recover();
   await tasks.tasks.startEnabled();
   await tasks.clusterTasks.open();
+  tasks.transactions.open();
   const replaying = await openReplays({ log, dir: config.replay.dir, engine, tasks }, closers);
   cluster.recover();
   recallAlerts(base, alerting);
@@ -161,7 +163,7 @@ export async function wire(
       configErrors = found;
     },
     cluster,
-    load: openLoad(base, tasks, cluster, closers),
+    load: openLoad(base, tasks, closers),
   };
 }
 
@@ -187,14 +189,12 @@ function recallAlerts({ log }: Base, { alerts, history }: Alerting): void {
 
 function openLoad(
   { config }: Base,
-  { services, tasks, templates, handlers }: Tasks,
-  { oncall }: OpenCluster,
+  { definitions }: Tasks,
   closers: Closers,
 ): LoadDirectory | undefined {
   if (!config.load.enabled) return undefined;
-  const log = services.log.with({ service: "load" });
-  const parts = { ...services, tasks, templates, handlers, oncall, log };
-  const load = new LoadDirectory(parts, config.load.dir);
+  const log = definitions.log.with({ service: "load" });
+  const load = new LoadDirectory({ ...definitions, log }, config.load.dir);
   closers.push(() => load.close());
   return load;
 }

@@ -1,11 +1,10 @@
-/** Computes and formats the changes that make a server match a directory. */
+/** Computes the changes that make a server match the desired definitions. */
 
-import { diffLines } from "#lib/diff-lines.ts";
+import type { ChangedFile, DesiredState, PlannedChange } from "#api/definitions.ts";
 import { FileNames } from "#lib/formats/definition-names.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { areEqual, type Definition, FOLDERS, isRuleTask, KINDS, type Kind } from "./definition.ts";
-import type { DesiredDefinition } from "./desired.ts";
-import type { JsonRecord } from "./json.ts";
+import type { Defaults, DesiredDefinition } from "./desired.ts";
 import { inDependencyOrder } from "./oncall.ts";
 
 export interface Change {
@@ -21,42 +20,66 @@ export interface Change {
   readonly isRule?: boolean;
 }
 
-export interface PlanOptions {
-  /** Delete definitions that have no file, for the kinds that have a folder. */
-  readonly prune: boolean;
+export interface PlanOptions extends Omit<Defaults, "templates"> {
+  /** True if a definition that is not desired is to be deleted. */
+  isPruned(definition: Definition): boolean;
+}
+
+/** The options that a request states. */
+export function planOptionsOf({
+  prune = [],
+  author = "",
+  cluster = false,
+}: DesiredState): PlanOptions {
+  return {
+    author,
+    isShared: cluster,
+    isPruned: (one) => prune.includes(one.kind) || (prune.includes("rule") && isRuleTask(one)),
+  };
 }
 
 /** Returns the changes in execution order: dependencies first, deletions last. */
 export function makePlan(
-  {
-    desired,
-    kinds,
-    hasRules,
-  }: {
-    readonly desired: readonly DesiredDefinition[];
-    readonly kinds: ReadonlySet<Kind>;
-    readonly hasRules?: boolean;
-  },
+  desired: readonly DesiredDefinition[],
   actual: readonly Definition[],
-  { prune }: PlanOptions,
+  options: PlanOptions,
 ): readonly Change[] {
+  const planning = planInSteps(desired, actual, options);
+  for (;;) {
+    const step = planning.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Like `makePlan`, and yields after each definition, so that a server stays responsive. */
+export function* planInSteps(
+  desired: readonly DesiredDefinition[],
+  actual: readonly Definition[],
+  { isPruned, ...given }: PlanOptions,
+): Generator<void, readonly Change[]> {
+  const templates = new Map<string, string>();
+  const defaults = { ...given, templates };
+  const isTemplate = ({ kind }: { readonly kind: Kind }): boolean => kind === "template";
+  const wanted = desired.filter(isTemplate).map((one) => one.complete(undefined, defaults));
+  for (const { key, body } of [...actual.filter(isTemplate), ...wanted])
+    templates.set(key, String(body["script"]));
   const existing = byKey(actual, ({ texts }) => texts[".yaml"] ?? "");
-  const declared = byKey(desired, (one) => one.complete(undefined).texts[".yaml"] ?? "");
-  const changes = [...declared].flatMap(([key, one]): readonly Change[] => {
-    const before = existing.get(key);
-    const after = one.complete(before);
-    if (areEqual(before, after)) return [];
-    const { kind, path, isRule = false } = one;
-    return [{ kind, key: one.key, name: after.name, path, before, after, isRule }];
-  });
-  const names = filePaths(actual);
-  const deletions = [...existing].flatMap(([key, before]): readonly Change[] => {
-    const isOfFolder = kinds.has(before.kind) || (hasRules === true && isRuleTask(before));
-    if (!prune || declared.has(key) || !isOfFolder) return [];
-    const { kind, name } = before;
-    return [
-      { kind, key: before.key, name, path: names.get(before) ?? "", before, after: undefined },
-    ];
+  const declared = byKey(desired, (one) => one.complete(undefined, defaults).texts[".yaml"] ?? "");
+  const changes: Change[] = [];
+  for (const [id, { kind, key, path, isRule, complete }] of declared) {
+    const before = existing.get(id);
+    const after = complete(before, defaults);
+    if (!areEqual(before, after))
+      changes.push({ kind, key, name: after.name, path, before, after, isRule });
+    yield;
+  }
+  const pruned = [...existing].flatMap(([id, one]) =>
+    !declared.has(id) && isPruned(one) ? one : [],
+  );
+  const names = filePaths(pruned.length === 0 ? [] : actual);
+  const deletions = pruned.map((before): Change => {
+    const { kind, key, name } = before;
+    return { kind, key, name, path: names.get(before) ?? "", before, after: undefined };
   });
   const order = (change: Change): number => KINDS.indexOf(change.kind);
   return [
@@ -119,64 +142,46 @@ export function filePaths(
   return paths;
 }
 
-export function planJson(plan: readonly Change[]): JsonRecord {
-  const changes = plan.map((change) => {
-    const { kind, name, path } = change;
-    return { kind, name, path, change: verbOf(change) };
+/** A change as the API reports it. */
+export function plannedChange({ kind, name, path, before, after }: Change): PlannedChange {
+  const change = after === undefined ? "delete" : before === undefined ? "create" : "change";
+  return { kind, name, path, change };
+}
+
+/** The files that differ, with their old and new content. */
+export function changedFiles({ path, before, after }: Change): readonly ChangedFile[] {
+  const endings = Object.keys({ ...before?.texts, ...after?.texts });
+  return endings.flatMap((ending) => {
+    const [old = null, now = null] = [before?.texts[ending], after?.texts[ending]];
+    return old === now ? [] : { path: path + ending, before: old, after: now };
   });
-  return { changes };
 }
 
-export function verbOf({ before, after }: Change): "create" | "change" | "delete" {
-  if (after === undefined) return "delete";
-  return before === undefined ? "create" : "change";
-}
+/** Further names in the warning are only counted. */
+const LISTED_NAMES_MAX = 10;
 
-type Colour = "cyan" | "green" | "red";
-
-export interface FormattedPlan {
-  readonly lines: readonly string[];
-  /** Colours of lines, by their index. */
-  readonly colours: ReadonlyMap<number, Colour>;
-}
-
-/** A line diff for each file. */
-export function formatPlan(plan: readonly Change[]): FormattedPlan {
-  const lines: string[] = [];
-  const colours = new Map<number, Colour>();
-  const add = (line: string, colour?: Colour): void => {
-    if (colour !== undefined) colours.set(lines.length, colour);
-    lines.push(line);
-  };
-  for (const change of plan) {
-    for (const [path, before, after] of changedFiles(change)) {
-      const label = before === undefined ? "new" : after === undefined ? "removed" : "changed";
-      add(`${path} (${label})`, "cyan");
-      for (const line of diffLines(before ?? "", after ?? ""))
-        add(line, line.startsWith("+") ? "green" : line.startsWith("-") ? "red" : undefined);
-    }
-  }
-  add(summaryOf(plan));
-  return { lines, colours };
-}
-
-/** Yields the path and the old and new content of each file that differs. */
-function* changedFiles({ path, before, after }: Change) {
-  const endings = new Set([
-    ...Object.keys(before?.texts ?? {}),
-    ...Object.keys(after?.texts ?? {}),
-  ]);
-  for (const ending of endings) {
-    const [old, now] = [before?.texts[ending], after?.texts[ending]];
-    if (old !== now) yield [path + ending, old, now] as const;
-  }
-}
-
-export function summaryOf(plan: readonly Change[]): string {
-  if (plan.length === 0) return "no differences";
-  const counts = (["create", "change", "delete"] as const).flatMap((verb) => {
-    const count = plan.filter((change) => verbOf(change) === verb).length;
-    return count === 0 ? [] : [`${count} to ${verb}`];
+/** Warns about the tasks whose rule file still exists but no longer contains the rule. */
+export function removedRuleWarnings(
+  desired: readonly DesiredDefinition[],
+  actual: readonly Definition[],
+  { isPruned }: PlanOptions,
+): readonly string[] {
+  const files = new Set(
+    desired.flatMap(({ isRule, path }) =>
+      isRule ? (/^rules\/(.*)\.\w+: /.exec(path)?.[1] ?? []) : [],
+    ),
+  );
+  const declaredIds = new Set(desired.filter(({ kind }) => kind === "task").map(({ key }) => key));
+  const ids = actual.flatMap((one) => {
+    if (declaredIds.has(one.key) || !isRuleTask(one) || isPruned(one)) return [];
+    const file = /^\s*\.group\(.*, '(.*)'\)$/m.exec(one.texts[".tick"] ?? "")?.[1] ?? "";
+    return files.has(file) ? one.key : [];
   });
-  return counts.join(", ");
+  if (ids.length === 0) return [];
+  const more = ids.length > LISTED_NAMES_MAX ? ` and ${ids.length - LISTED_NAMES_MAX} more` : "";
+  const what =
+    ids.length === 1
+      ? "a rule was removed from its file, but its task keeps"
+      : "rules were removed from their files, but their tasks keep";
+  return [`${what} running without -prune: ${ids.slice(0, LISTED_NAMES_MAX).join(", ")}${more}`];
 }

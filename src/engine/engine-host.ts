@@ -90,6 +90,8 @@ interface Job {
   readonly eventsBefore: number;
 }
 
+const CLOSED: StartOutcome = { kind: "refused", error: "the server is shutting down" };
+
 export class InProcessEngine implements EngineHost, PartitionedEngine {
   readonly #services: EngineServices;
   readonly #master: TaskMaster;
@@ -124,6 +126,10 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   #evictions: Evictions | undefined;
   /** True while points are being reprocessed whose alerts have already been sent. */
   #isRepeated = false;
+  /** Number of queued writes whose parsing has begun. */
+  #begun = 0;
+  /** Replacements that wait until no write is partly processed. */
+  readonly #replacements: (() => void)[] = [];
 
   constructor(services: EngineServices, table: SeriesTable, options: EngineOptions) {
     this.#services = { ...services, alerts: this.#countingAlerts(services.alerts, options) };
@@ -178,6 +184,25 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     this.#meters.delete(id);
     await stopped;
     await this.#settled();
+  }
+
+  /**
+   * Waits for the writes that have begun, because their points were parsed with only the fields
+   * that the old version reads.
+   */
+  replace(id: string, start: () => StartOutcome): Promise<StartOutcome> {
+    const { promise, resolve } = Promise.withResolvers<StartOutcome>();
+    this.#replacements.push(() => {
+      this.#meters.delete(id);
+      const replaced = this.#master.replace(id, () => (this.#closed ? CLOSED : start()));
+      resolve(replaced.finally(() => this.#work()));
+    });
+    if (this.#begun === 0) this.#runReplacements();
+    return promise;
+  }
+
+  #runReplacements(): void {
+    for (const replace of this.#replacements.splice(0)) replace();
   }
 
   isRunning(id: string): boolean {
@@ -379,6 +404,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     for (const job of this.#queue.splice(0)) job?.resolve({ kind: "overloaded" });
     this.#head = 0;
     this.#bytes = 0;
+    this.#begun = 0;
+    this.#runReplacements();
     await this.#master.suspendAll();
     this.#master.fork.close();
     await this.#settled();
@@ -451,6 +478,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   }
 
   #hasWork(): boolean {
+    if (this.#master.isBufferFull) return false;
     return this.#head < this.#queue.length || this.#master.hasLoopback;
   }
 
@@ -467,8 +495,9 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     });
   }
 
-  /** Moves a long-running write to the back of the queue. */
+  /** Moves a long-running write to the back of the queue, unless a replacement waits for it. */
   #rotateQueue(): void {
+    if (this.#replacements.length > 0) return;
     const job = this.#queue[this.#head];
     if (job === undefined || ++job.slices < JOB_SLICES_MAX) return;
     job.slices = 0;
@@ -479,6 +508,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
 
   /** Does one unit of work. Returns false if none is left. */
   #step(): boolean {
+    if (this.#master.isBufferFull) return false;
     const job = this.#queue[this.#head];
     if (job === undefined) return this.#stepLoopback();
     if (job.points === undefined) return this.#read(job);
@@ -510,7 +540,10 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
 
   #read(job: Job): boolean {
     const { chunk } = job;
-    job.cursor ??= this.#open(chunk);
+    if (job.cursor === undefined) {
+      job.cursor = this.#open(chunk);
+      this.#begun++;
+    }
     const { cursor } = job;
     try {
       if (!cursor.next(SLICE_CHECK_LINES)) return true;
@@ -572,6 +605,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     const isRepeated = job.chunk !== job.sent;
     const hasRaised = isRepeated || this.#events !== job.eventsBefore;
     const behind = this.caughtUp();
+    if (--this.#begun === 0 && this.#replacements.length > 0) this.#runReplacements();
     if (!hasRaised && behind === undefined) {
       job.resolve(outcome);
       return;

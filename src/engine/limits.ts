@@ -81,6 +81,12 @@ export const BUFFERED_MESSAGES_MAX = 10_000_000;
 export const LOOPBACK_POINTS_MAX = 1_000_000;
 
 /**
+ * Maximum points kept for the new versions of tasks while the old versions drain. Beyond that,
+ * writes wait.
+ */
+export const REPLACEMENT_POINTS_MAX = 100_000;
+
+/**
  * Number of `kapacitorLoopback` rounds that a write waits for. Later rounds run in the background.
  */
 export const LOOPBACK_ROUNDS_AWAITED = 64;

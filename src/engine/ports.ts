@@ -131,6 +131,11 @@ export interface EngineHost {
   start(task: TaskDefinition): StartOutcome;
   /** Drains and stops a task. Does nothing for an unknown or stopped task. */
   stop(id: string): Promise<void>;
+  /**
+   * Stops a task and calls `start`, which starts its new version. Each point goes to exactly one of
+   * the two versions.
+   */
+  replace(id: string, start: () => StartOutcome): Promise<StartOutcome>;
   isRunning(id: string): boolean;
   /**
    * Resolves when every task has processed every point and the resulting events are durable.

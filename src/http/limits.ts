@@ -15,6 +15,9 @@ export const REPORTED_ERRORS_MAX = 10;
 /** The size of any other request body. Exceeding it gives 413. */
 export const JSON_BODY_BYTES_MAX = 16 * 1024 * 1024;
 
+/** Largest body of `apply` and `diff`, which contains all definitions of a directory. */
+export const DESIRED_STATE_BYTES_MAX = 128 * 1024 * 1024;
+
 /** The nesting depth of a JSON body, which protects the stack. Exceeding it gives 400. */
 export const JSON_DEPTH_MAX = 512;
 

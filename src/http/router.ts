@@ -102,7 +102,7 @@ function addRoute(plugin: Elysia, route: Route, shared: Shared): void {
     // Clients send JSON with any content type, or with none.
     const parse = async ({ request }: { readonly request: Request }) => {
       route.before?.(callOf(request), shared.services);
-      return await readJson(request);
+      return await readJson(request, route.bytesMax);
     };
     // The validator gets the query as sent, because Elysia's parser does not follow Go's rules.
     const transform = (context: { readonly request: Request; query: unknown }): void => {

@@ -33,11 +33,12 @@ import type { Random } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Store } from "#storage/store.ts";
+import type { Transactions } from "#tasks/apply/transactions.ts";
 import type { BacktestService } from "#tasks/backtest/backtest-service.ts";
 import type { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import type { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
-import type { Language } from "#tasks/ports.ts";
+import type { Language, TaskServices } from "#tasks/ports.ts";
 import type { RecordingService } from "#tasks/recordings/recording-service.ts";
 import type { ReplayService } from "#tasks/replays/replay-service.ts";
 import type { TaskService } from "#tasks/task-service.ts";
@@ -178,7 +179,7 @@ export interface MetricNames {
   ): Promise<readonly string[]>;
 }
 
-export interface HttpServices {
+export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDefault"> {
   readonly engine: EngineHost;
   readonly tasks: TaskService;
   readonly templates: TemplateService;
@@ -186,6 +187,8 @@ export interface HttpServices {
     ClusterTasks,
     "members" | "showOf" | "endpointOf" | "runsEverywhere" | "isDivided"
   >;
+  /** Makes the changes of an apply atomic. */
+  readonly transactions: Pick<Transactions, "exclusively" | "commit">;
   readonly language: Language;
   readonly topics: Topics;
   /** Reads topics across the cluster. `topics` has only this member's state. */

@@ -3,22 +3,42 @@
  * so that the body stays compatible.
  */
 
+import type { HandlerSpec } from "#alert/handler.ts";
+import { matchHint } from "#alert/match.ts";
 import { headerText, WARNING_HEADER } from "#lib/http/warning-header.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
 import type { HttpServices } from "./services.ts";
+import { misspeltTopicHint } from "./topic-hint.ts";
 
 type ServiceUser = Parameters<HttpServices["delivery"]["disabledServices"]>[0];
 
-/** Adds a warning for each disabled service that the handlers need, plus those in `more`. */
-export function withWarnings<R extends Response>(
-  response: R,
-  { delivery }: HttpServices,
-  of: ServiceUser,
-  more: readonly string[] = [],
-): R {
-  const disabled = delivery.disabledServices(of).map((name) => `[${name}]`);
-  const texts = [...(disabled.length === 0 ? [] : [disabledServicesWarning(disabled)]), ...more];
-  if (texts.length > 0) response.headers.set(WARNING_HEADER, headerText(texts.join("; ")));
+/** Does nothing for an empty warning. */
+export function withWarning<R extends Response>(response: R, warning: string): R {
+  if (warning !== "") response.headers.set(WARNING_HEADER, headerText(warning));
   return response;
+}
+
+/** The warnings about a saved task, or "". */
+export async function taskWarning(task: StoredTask, services: HttpServices): Promise<string> {
+  return warningOf({ task: `main:${task.id}` }, await services.advice(task), services);
+}
+
+/** The warnings about a saved handler, or "". */
+export function handlerWarning(spec: HandlerSpec, services: HttpServices): string {
+  const hints = [misspeltTopicHint(spec.topic, services), matchHint(spec.match, services.clock)];
+  const more = [
+    ...hints.filter((hint) => hint !== undefined),
+    ...services.delivery.staticErrors(spec).map((message) => `handler ${spec.id}: ${message}`),
+  ];
+  return warningOf({ spec }, more, services);
+}
+
+/** Joins a warning for the disabled services that the handlers need with those in `more`. */
+function warningOf(of: ServiceUser, more: readonly string[], { delivery }: HttpServices): string {
+  const disabled = delivery.disabledServices(of).map((name) => `[${name}]`);
+  return [...(disabled.length === 0 ? [] : [disabledServicesWarning(disabled)]), ...more].join(
+    "; ",
+  );
 }
 
 function disabledServicesWarning(disabled: readonly string[]): string {

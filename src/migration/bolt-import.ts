@@ -24,7 +24,7 @@ import { formatTime, parseTime, ZERO_TIME } from "#lib/time.ts";
 import { type BoltBucket, openBolt } from "#storage/bolt-file.ts";
 import { topicEventKey, topicEvents } from "#storage/kinds/topic-events.ts";
 import { put, type Write } from "#storage/store.ts";
-import { loadKind } from "#tasks/load/load-directory.ts";
+import { loadKind } from "#tasks/load/load-table.ts";
 import { NEVER, type StoredTask, taskKind, templateKind } from "#tasks/task-store.ts";
 
 export interface Taken {

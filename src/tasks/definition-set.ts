@@ -1,49 +1,43 @@
 /**
- * Validates a set of definitions before any is stored. A task may use a template from the same set,
- * and a changed template must still fit its unchanged tasks.
+ * Validates a set of tasks and templates, and builds their rows. Nothing is stored. A task may use a
+ * template from the same set, and a changed template must still fit its other tasks.
  */
 
-import type { DefinitionSet } from "#api/scripts.ts";
+import type { DefinitionSet } from "#api/definitions.ts";
 import type { TaskBody, TemplateBody } from "#api/tasks.ts";
+import type { Kind } from "#definitions/definition.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { uuid4 } from "#lib/uuid.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import type { SharedTasks } from "./cluster/shared-tasks.ts";
 import { checkScript, checkTemplateScript, dbrpsOfNew } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
-import type { Language } from "./ports.ts";
+import type { TaskServices } from "./ports.ts";
+import type { TaskRows } from "./task-batch.ts";
 import { taskChangeOf, templateChangeOf } from "./task-change.ts";
 import { invalid } from "./task-error.ts";
 import type { TaskService } from "./task-service.ts";
+import { NEVER, type StoredTask, type StoredTemplate, stamp } from "./task-store.ts";
 import type { TemplateService } from "./template-service.ts";
 
 export interface DefinitionError {
-  readonly kind: "template" | "task" | "handler" | "silence" | "plan" | "person" | "rota";
+  readonly kind: Kind;
   readonly id: string;
   readonly error: string;
 }
 
-export interface SetDeps {
-  readonly tasks: TaskService;
-  readonly templates: TemplateService;
-  readonly language: Language;
+/** Each task is complete: an omitted property is removed. `cluster` shares a template. */
+export interface TaskSet extends Pick<DefinitionSet, "tasks" | "deleted-tasks"> {
+  readonly templates?: readonly (TemplateBody & { readonly cluster?: boolean })[];
 }
 
-/**
- * Finds the definitions of a set that would be rejected, with the errors that they would get.
- * Changes nothing.
- */
-export function taskSetErrors(set: DefinitionSet, services: SetDeps): readonly DefinitionError[] {
-  const { templates = [], tasks = [], "deleted-tasks": deleted = [] } = set;
-  const scripts = new Map(templates.map(({ id, script }) => [id ?? "", script ?? ""]));
-  const moved = new Set([...deleted, ...tasks.map(({ id }) => id ?? "")]);
-  return [
-    ...templates.flatMap((template) =>
-      errorOf("template", template.id, () => checkTemplate(template, moved, services)),
-    ),
-    ...tasks.flatMap((task) => errorOf("task", task.id, () => checkTask(task, scripts, services))),
-  ];
+export interface SetDeps extends Pick<TaskServices, "language" | "clock" | "random" | "shared"> {
+  readonly tasks: Pick<TaskService, "get" | "slices">;
+  readonly templates: Pick<TemplateService, "get">;
 }
 
 export function errorOf(
-  kind: DefinitionError["kind"],
+  kind: Kind,
   id: string | null | undefined,
   check: () => void,
 ): readonly DefinitionError[] {
@@ -55,37 +49,163 @@ export function errorOf(
   }
 }
 
-function checkTemplate(
-  body: TemplateBody,
-  moved: ReadonlySet<string>,
-  { templates, tasks, language }: SetDeps,
-): void {
-  const { id, script } = templateChangeOf(body);
-  checkId("template", id);
-  checkTemplateScript(language, script);
-  const stored = templates.get(id);
-  for (const task of stored === undefined ? [] : tasks.associated(stored)) {
-    if (moved.has(task.id)) continue;
+/** The IDs of the stored tasks that use one of the set's templates. */
+export async function tasksOfTemplates(set: TaskSet, deps: SetDeps): Promise<readonly string[]> {
+  const stored = (set.templates ?? []).flatMap(({ id }) => deps.templates.get(id ?? "") ?? []);
+  const templates = new Map(stored.map((template) => [template.id, template]));
+  const ids: string[] = [];
+  if (templates.size === 0) return ids;
+  const slice = new TimeSlice(deps.clock);
+  for (const rows of deps.tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
+    for (const { id, templateId, cluster } of rows) {
+      const template = templates.get(templateId);
+      // Cluster tasks belong only to cluster templates.
+      if (template !== undefined && (template.cluster === true || cluster === undefined))
+        ids.push(id);
+    }
+    await slice.yieldIfDue();
+  }
+  return ids;
+}
+
+/** `associated` is the result of `tasksOfTemplates`. */
+export function rowsOf(
+  set: TaskSet,
+  associated: readonly string[],
+  deps: SetDeps,
+): Promise<TaskRows> {
+  return new RowBuilder(deps).build(set, associated);
+}
+
+class RowBuilder {
+  readonly #deps: SetDeps;
+  readonly #now: string;
+  readonly #templates = new Map<string, StoredTemplate>();
+  readonly #tasks: StoredTask[] = [];
+
+  constructor(deps: SetDeps) {
+    this.#deps = deps;
+    this.#now = stamp(deps.clock.now());
+  }
+
+  async build(set: TaskSet, associated: readonly string[]): Promise<TaskRows> {
+    const { templates = [], tasks = [], "deleted-tasks": deleted = [] } = set;
+    const redefined = new Set([...deleted, ...tasks.map(({ id }) => id ?? "")]);
+    const slice = new TimeSlice(this.#deps.clock);
+    const errors: DefinitionError[] = [];
+    for (const body of templates) {
+      errors.push(...errorOf("template", body.id, () => this.#addTemplate(body)));
+      await slice.yieldIfDue();
+    }
+    const misfits = new Set<string>();
+    for (const id of associated) {
+      const task = redefined.has(id) ? undefined : this.#deps.tasks.get(id);
+      if (task === undefined || misfits.has(task.templateId)) continue;
+      const found = errorOf("template", task.templateId, () => this.#followTemplate(task));
+      if (found.length > 0) misfits.add(task.templateId);
+      errors.push(...found);
+      await slice.yieldIfDue();
+    }
+    for (const body of tasks) {
+      errors.push(...errorOf("task", body.id, () => this.#addTask(body)));
+      await slice.yieldIfDue();
+    }
+    return { templates: [...this.#templates.values()], tasks: this.#tasks, deleted, errors };
+  }
+
+  #addTemplate({ cluster, ...body }: NonNullable<TaskSet["templates"]>[number]): void {
+    const { id, script } = templateChangeOf(body);
+    checkId("template", id);
+    const { type } = checkTemplateScript(this.#deps.language, script);
+    const old = this.#deps.templates.get(id);
+    const isShared = old?.cluster === true || cluster === true;
+    if (isShared) this.#shared().checkCapabilities(script);
+    const times = { created: old?.created ?? this.#now, modified: this.#now };
+    const row = { ...old, id, type, script, error: "", ...times };
+    this.#templates.set(id, isShared ? { ...row, cluster: true } : row);
+  }
+
+  /** Gives a task that is not in the set its template's new script. */
+  #followTemplate(task: StoredTask): void {
+    const { language } = this.#deps;
+    const template = this.#templates.get(task.templateId);
+    if (template === undefined) return;
+    const { script, type } = template;
     try {
-      language.evaluate(script, language.parseVars(task.vars));
+      const vars = language.parseVars(task.vars);
+      const { dbrps } = language.evaluate(script, vars);
+      if (dbrps.length === 0 && this.#namesDbrps(task))
+        throw new Error("must specify dbrp: the template's script named it before");
+      this.#tasks.push({
+        ...task,
+        script,
+        type,
+        dbrps: dbrps.length > 0 ? [...dbrps] : task.dbrps,
+      });
     } catch (error) {
       throw invalid(`its task ${task.id}: ${errorMessage(error)}`);
     }
   }
-}
 
-function checkTask(
-  body: TaskBody,
-  scripts: ReadonlyMap<string, string>,
-  { templates, language }: SetDeps,
-): void {
-  const change = taskChangeOf(body, language);
-  checkId("task", change.id);
-  const { templateId } = change;
-  const script =
-    templateId === ""
-      ? change.script
-      : (scripts.get(templateId) ?? templates.get(templateId)?.script);
-  if (script === undefined) throw invalid(`unknown template ${templateId}`);
-  dbrpsOfNew(checkScript(language, script, change.vars), change.dbrps);
+  #namesDbrps({ script }: StoredTask): boolean {
+    try {
+      return (
+        /\bdbrp\b/.test(script) && this.#deps.language.evaluateTemplate(script).dbrps.length > 0
+      );
+    } catch {
+      return false;
+    }
+  }
+
+  #addTask(body: TaskBody): void {
+    const { language, random } = this.#deps;
+    const change = taskChangeOf(body, language);
+    const { id, templateId } = change;
+    checkId("task", id);
+    const template = templateId === "" ? undefined : this.#template(templateId);
+    const script = template?.script ?? change.script;
+    const result = checkScript(language, script, change.vars);
+    const old = this.#deps.tasks.get(id);
+    const status = change.status === "" ? "disabled" : change.status;
+    const isEnabled = status === "enabled" && old?.status !== "enabled";
+    const task: StoredTask = {
+      id,
+      templateId,
+      type: result.type,
+      dbrps: [...dbrpsOfNew(result, change.dbrps)],
+      script,
+      status,
+      vars: { ...language.varsToJson(change.vars) },
+      error: "",
+      created: old?.created ?? this.#now,
+      modified: this.#now,
+      lastEnabled: isEnabled ? this.#now : (old?.lastEnabled ?? NEVER),
+    };
+    if (change.cluster !== true) {
+      this.#tasks.push(task);
+      return;
+    }
+    if (status === "enabled" || old?.cluster === undefined || old.script !== script)
+      this.#shared().checkCapabilities(script);
+    if (template !== undefined) this.#share(template);
+    this.#tasks.push({ ...task, cluster: { run: uuid4(random) } });
+  }
+
+  #template(id: string): StoredTemplate {
+    const template = this.#templates.get(id) ?? this.#deps.templates.get(id);
+    if (template === undefined) throw invalid(`unknown template ${id}`);
+    return template;
+  }
+
+  /** The template of a cluster task belongs to the cluster. */
+  #share(template: StoredTemplate): void {
+    if (!this.#shared().mustShare(template)) return;
+    this.#templates.set(template.id, { ...template, cluster: true });
+  }
+
+  #shared(): SharedTasks {
+    const { shared } = this.#deps;
+    if (shared === undefined) throw invalid("cluster tasks are not available here");
+    return shared;
+  }
 }

@@ -17,8 +17,12 @@ export class KeyedLock {
    * Runs `work` when everything earlier on any of these keys has ended; passes on its result or
    * error.
    */
-  async run<T>(keys: readonly string[], work: () => Promise<T>): Promise<T> {
-    const [key, ...rest] = [...new Set(keys)].sort();
+  run<T>(keys: readonly string[], work: () => Promise<T>): Promise<T> {
+    return this.#runFrom([...new Set(keys)].sort(), 0, work);
+  }
+
+  async #runFrom<T>(keys: readonly string[], at: number, work: () => Promise<T>): Promise<T> {
+    const key = keys[at];
     if (key === undefined) return work();
     const tail = this.#tails.get(key) ?? { last: Promise.resolve(), waiting: 0 };
     if (tail.waiting >= WAITERS_PER_KEY_MAX) {
@@ -26,7 +30,7 @@ export class KeyedLock {
     }
     this.#tails.set(key, tail);
     tail.waiting++;
-    const mine = tail.last.then(() => this.run(rest, work));
+    const mine = tail.last.then(() => this.#runFrom(keys, at + 1, work));
     tail.last = mine.catch(() => undefined);
     try {
       return await mine;

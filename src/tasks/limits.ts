@@ -3,7 +3,7 @@
 /** Maximum files per folder of the load directory. A folder with more is rejected as a whole. */
 export const LOAD_FILES_MAX = 20_000;
 
-/** Number of tasks that the load directory defines concurrently, so that they share a disk sync. */
+/** Number of tasks that a batch checks, stops or deletes concurrently. */
 export const TASKS_AT_ONCE = 16;
 
 /**
@@ -90,3 +90,14 @@ export const RECEIVED_APART_MS = 10_000;
 export const RECEIVED_WAITING_MAX = 64;
 /** Number of received alerts whose state is looked up concurrently. */
 export const RECEIVED_AT_ONCE = 64;
+
+/** Maximum length of an apply's changes to cluster-wide definitions, compressed and in base64. */
+export const APPLY_SHARED_LENGTH_MAX = 8 * 1024 * 1024;
+/** Maximum number of applies that wait for the one in progress. */
+export const APPLIES_WAITING_MAX = 16;
+/** Maximum time that an apply waits for the other members to have the same definitions. */
+export const APPLY_SYNC_MS = 3_000;
+/** Members finish the apply of a dead member this far apart, so that usually only one does. */
+export const APPLY_TAKEOVER_MS = 2_000;
+/** Delay before an apply continues after the disk has rejected a write. */
+export const APPLY_RETRY_MS = 5_000;

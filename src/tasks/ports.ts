@@ -55,7 +55,7 @@ export interface TaskServices {
   readonly store: Store;
   readonly engine: Pick<
     EngineHost,
-    "start" | "stop" | "isRunning" | "stats" | "failure" | "dot"
+    "start" | "stop" | "replace" | "isRunning" | "stats" | "failure" | "dot"
   > & {
     /**
      * Starts a task from an already evaluated script. Absent if the engine runs in another process.
@@ -84,6 +84,8 @@ export interface TaskServices {
   leniently?<T>(start: () => T): T;
   /** The cluster tasks. If absent, creating one is rejected. */
   readonly shared?: SharedTasks;
+  /** `[cluster] share-by-default`: new tasks and templates belong to the cluster. */
+  readonly sharesByDefault?: boolean;
   readonly language: Language;
   readonly clock: Clock;
   readonly random: Random;

@@ -21,11 +21,13 @@ import { varValues } from "#tick/vars.ts";
 import { SharedTaskRows, type TaskEdit } from "./cluster/shared-task-rows.ts";
 import { taskKey } from "./cluster/shared-tasks.ts";
 import { checkScript, dbrpsOfChanged, dbrpsOfNew } from "./definition-check.ts";
+import type { DefinitionError } from "./definition-set.ts";
 import { checkId } from "./ids.ts";
 import { KeyedLock } from "./keyed-lock.ts";
 import { deleteInlineTopics } from "./orphans/inline-topics.ts";
 import type { Replicate, StartCheck, TaskServices } from "./ports.ts";
 import { untilStored } from "./running-jobs.ts";
+import { type BatchOptions, TaskBatch, type TaskRows } from "./task-batch.ts";
 import type { TaskChange } from "./task-change.ts";
 import { failed, invalid, notFound, TaskError } from "./task-error.ts";
 import {
@@ -51,6 +53,11 @@ export interface Inspection {
   readonly error: string;
 }
 
+interface LaunchOptions {
+  readonly script?: ScriptResult | undefined;
+  readonly fallback?: StoredTask | undefined;
+}
+
 /** A new task yields before it starts, unless its commit took less than this. */
 const START_SLICE_MS = 0.5;
 
@@ -59,6 +66,7 @@ export class TaskService {
   readonly #lock = new KeyedLock();
   readonly #index: TaskIndex;
   readonly #rows: SharedTaskRows;
+  readonly #batch: TaskBatch;
 
   constructor(given: TaskServices) {
     this.#index = new TaskIndex(given.store);
@@ -68,6 +76,14 @@ export class TaskService {
       services,
       index: this.#index,
       start: (task, check) => this.#start(task, check),
+      forget: (id) => this.#forget(id),
+      leave: (task) => this.#retire(task, true),
+    });
+    this.#batch = new TaskBatch({
+      services,
+      index: this.#index,
+      rows: this.#rows,
+      launch: (task, check, fallback) => this.#launch(task, check, { fallback }),
       forget: (id) => this.#forget(id),
       leave: (task) => this.#retire(task, true),
     });
@@ -185,6 +201,23 @@ export class TaskService {
     const replicate = await this.#lock.run([id], () => this.#deleteLocally(id));
     await this.#replicate(replicate);
     await this.#startShadowedClusterTask(id);
+  }
+
+  /**
+   * Changes many tasks and their templates in one commit; see `TaskBatch`. `build` runs while the
+   * tasks `ids` are locked. Returns the errors. Throws `TaskError`, `StorageError`.
+   */
+  async saveAll(
+    ids: readonly string[],
+    build: () => Promise<TaskRows>,
+    options: BatchOptions,
+  ): Promise<readonly DefinitionError[]> {
+    const { errors, deleted, replicate } = await this.#lock.run(ids, async () =>
+      this.#batch.save(await build(), options),
+    );
+    await this.#replicate(replicate);
+    for (const id of deleted) await this.#startShadowedClusterTask(id);
+    return errors;
   }
 
   /**
@@ -311,7 +344,8 @@ export class TaskService {
       modified: now,
       lastEnabled: change.status === "enabled" ? now : NEVER,
     };
-    if (change.cluster === true) return this.#rows.save(undefined, task, { check, again: false });
+    if (change.cluster ?? this.#services.sharesByDefault)
+      return this.#rows.save(undefined, task, { check, again: false });
     // Tasks that share a commit would otherwise all start at once, and delay incoming points.
     const slice = new TimeSlice(clock, START_SLICE_MS);
     await this.#services.store.commit([putTask(task)]);
@@ -331,7 +365,7 @@ export class TaskService {
       ...(renamed ? [remove(taskKind, task.id)] : []),
       putTask(old),
     ]);
-    await this.#rows.stop(task.id);
+    if (renamed || old.status === "disabled") await this.#rows.stop(task.id);
     const error = old.status === "enabled" ? await this.#start(old, "as stored") : "";
     return replicate === undefined ? { task: old, error } : { task: old, error, replicate };
   }
@@ -369,7 +403,7 @@ export class TaskService {
     // Refresh before stopping, to keep the gap between the old and the new task short.
     if (renamed) await this.#services.refreshStates?.();
     if (renamed) await this.#retire(old, true);
-    else if (restarts || task.status === "disabled") await this.#rows.stop(id);
+    else if (task.status === "disabled") await this.#rows.stop(id);
     const starts = task.status === "enabled" && (renamed || again || old.status === "disabled");
     return { task, error: starts ? await this.#start(task, check, script) : "" };
   }
@@ -468,38 +502,46 @@ export class TaskService {
   }
 
   /**
-   * Starts a task, stores its start error, and returns that error or "". `script` is an optional,
-   * freshly evaluated script. The task takes ownership of it, so it cannot be reused.
+   * Starts a task or replaces its running version, stores its start error, and returns that error
+   * or "". `script` is an optional, freshly evaluated script. The task takes ownership of it, so it
+   * cannot be reused.
    */
   async #start(task: StoredTask, check: StartCheck, script?: ScriptResult): Promise<string> {
-    this.#rows.noteStart(task);
     await this.#services.refreshStates?.();
-    const outcome = await this.#startWithSources(task, check, script);
-    const error = outcome.kind === "refused" ? outcome.error : "";
+    const error = await this.#launch(task, check, { script });
     if (task.error !== error) await this.#saveError(task, error);
     return error;
   }
 
-  async #startWithSources(
-    task: StoredTask,
-    check: StartCheck,
-    evaluated?: ScriptResult,
-  ): Promise<StartOutcome> {
-    const { holdSources, language } = this.#services;
-    // Few tasks use `sideload`, so skip the extra evaluation for the others.
-    if (holdSources === undefined || !/sideload/i.test(task.script)) {
-      return this.#startNow(task, check, evaluated);
-    }
+  /**
+   * Like `#start`, without storing anything. If the task does not start, its running version is
+   * stopped, unless that version is given as `fallback`.
+   */
+  async #launch(task: StoredTask, check: StartCheck, options: LaunchOptions): Promise<string> {
+    const { engine, holdSources, language } = this.#services;
+    const { fallback } = options;
+    let { script } = options;
+    let release = (): void => {};
+    const start = (): StartOutcome => {
+      const outcome = this.#startNow(task, check, script);
+      if (outcome.kind === "refused" && fallback !== undefined)
+        this.#startNow(fallback, "as stored");
+      return outcome;
+    };
+    this.#rows.noteStart(task);
     try {
-      const script = evaluated ?? language.evaluate(task.script, this.#vars(task));
-      const release = await holdSources(script);
-      try {
-        return this.#startNow(task, check, script);
-      } finally {
-        release();
+      // Few tasks use `sideload`, so skip the extra evaluation for the others.
+      if (holdSources !== undefined && /sideload/i.test(task.script)) {
+        script ??= language.evaluate(task.script, this.#vars(task));
+        release = await holdSources(script);
       }
+      const outcome = engine.isRunning(task.id) ? await engine.replace(task.id, start) : start();
+      return outcome.kind === "refused" ? outcome.error : "";
     } catch (error) {
-      return { kind: "refused", error: errorMessage(error) };
+      if (fallback === undefined) await engine.stop(task.id);
+      return errorMessage(error);
+    } finally {
+      release();
     }
   }
 
@@ -534,8 +576,6 @@ export class TaskService {
       await slice.yieldIfDue();
       if (task.status !== "enabled") continue;
       if (task.cluster !== undefined && !this.#rows.isStarted(task.id)) continue;
-      await this.#services.refreshStates?.();
-      await this.#services.engine.stop(task.id);
       const error = await this.#start(task, check);
       if (error !== "") return { id: task.id, error };
     }

@@ -17,7 +17,7 @@ import { checkTemplateScript } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
 import { KeyedLock } from "./keyed-lock.ts";
 import type { Replicate, TaskServices, VarsJson } from "./ports.ts";
-import type { TaskChange, TemplateChange } from "./task-change.ts";
+import type { TemplateChange } from "./task-change.ts";
 import { failed, invalid, notFound } from "./task-error.ts";
 import type { TaskService } from "./task-service.ts";
 import {
@@ -34,6 +34,11 @@ export interface TemplateInspection {
   readonly vars: VarsJson;
   readonly dot: string;
   readonly error: string;
+}
+
+interface TemplateEdit {
+  readonly template: StoredTemplate;
+  readonly replicate?: Replicate;
 }
 
 export class TemplateService {
@@ -71,43 +76,25 @@ export class TemplateService {
   }
 
   /** Stores a new template. Throws `TaskError`, `StorageError`. */
-  create(change: TemplateChange): Promise<StoredTemplate> {
+  async create(change: TemplateChange): Promise<StoredTemplate> {
     const id = change.id === "" ? uuid4(this.#services.random) : change.id;
-    return this.#lock.run([id], async () => {
-      checkId("template", id);
-      if (this.get(id) !== undefined) throw invalid(`template ${id} already exists`);
-      const { type } = checkTemplateScript(this.#services.language, change.script);
-      checkType(change.type, type);
-      const now = stamp(this.#services.clock.now());
-      const template = {
-        id,
-        type,
-        script: change.script,
-        error: "",
-        created: now,
-        modified: now,
-      };
-      await this.#services.store.commit([put(templateKind, id, template)]);
-      return template;
-    });
-  }
-
-  /**
-   * Changes a template and all its tasks atomically. `changes` has new vars and dbrps by task ID,
-   * to apply with the new script. Throws `TaskError`, `StorageError`.
-   */
-  async update(
-    id: string,
-    change: TemplateChange,
-    changes: ReadonlyMap<string, TaskChange> = new Map(),
-  ): Promise<StoredTemplate> {
-    const keys = change.id === "" ? [id] : [id, change.id];
-    if (change.id !== "" && change.id !== id) checkId("template", change.id);
-    const { template, replicate } = await this.#lock.run(keys, () =>
-      this.#update(id, change, changes),
-    );
+    const { template, replicate } = await this.#lock.run([id], () => this.#create(id, change));
     await replicate?.();
     return template;
+  }
+
+  /** Changes a template and all its tasks atomically. Throws `TaskError`, `StorageError`. */
+  async update(id: string, change: TemplateChange): Promise<StoredTemplate> {
+    const keys = change.id === "" ? [id] : [id, change.id];
+    if (change.id !== "" && change.id !== id) checkId("template", change.id);
+    const { template, replicate } = await this.#lock.run(keys, () => this.#update(id, change));
+    await replicate?.();
+    return template;
+  }
+
+  /** Runs `work` while nothing else changes these templates. Lock them before their tasks. */
+  locked<T>(ids: readonly string[], work: () => Promise<T>): Promise<T> {
+    return this.#lock.run(ids, work);
   }
 
   /**
@@ -163,8 +150,15 @@ export class TemplateService {
   }
 
   async #adopt(row: StoredTemplate, template: StoredTemplate): Promise<void> {
+    // A cluster task that changed together with the template follows with its own new definition.
+    const tasks = this.#tasks
+      .associated(row)
+      .filter(
+        ({ id, cluster }) =>
+          cluster === undefined || cluster.run === this.#shared().task(id)?.cluster?.run,
+      );
     try {
-      await this.#replace(row, template);
+      await this.#replace(row, template, tasks);
       this.#services.log.info("template of the cluster changed", { template: row.id });
     } catch (error) {
       const err = `the cluster's version is not active on this member: ${errorMessage(error)}`;
@@ -186,14 +180,11 @@ export class TemplateService {
    * too.
    */
   #deleteShared(template: StoredTemplate, gone: readonly Write[]): Promise<Replicate> {
-    const shared = this.#shared();
     const { id, script, type } = template;
-    const tasks = shared
-      .taskIds()
-      .flatMap((task) => shared.task(task) ?? [])
-      .filter((task) => task.templateId === id && task.script !== script)
+    const tasks = this.#clusterTasksOf(id)
+      .filter((task) => task.script !== script)
       .map((task) => ({ ...task, script, type }));
-    return shared.save({ tasks, deleted: [templateKey(id)] }, gone);
+    return this.#shared().save({ tasks, deleted: [templateKey(id)] }, gone);
   }
 
   #shared(): SharedTasks {
@@ -202,14 +193,29 @@ export class TemplateService {
     return shared;
   }
 
-  async #update(
-    id: string,
-    change: TemplateChange,
-    changes: ReadonlyMap<string, TaskChange>,
-  ): Promise<{ readonly template: StoredTemplate; readonly replicate?: Replicate }> {
+  async #create(id: string, { script, type: given }: TemplateChange): Promise<TemplateEdit> {
+    const { clock, language, sharesByDefault, store } = this.#services;
+    checkId("template", id);
+    if (this.get(id) !== undefined) throw invalid(`template ${id} already exists`);
+    const { type } = checkTemplateScript(language, script);
+    checkType(given, type);
+    const now = stamp(clock.now());
+    const local = { id, type, script, error: "", created: now, modified: now };
+    if (sharesByDefault !== true) {
+      await store.commit([put(templateKind, id, local)]);
+      return { template: local };
+    }
+    this.#shared().checkCapabilities(script);
+    const template = templateRow(local);
+    const row = put(templateKind, id, template);
+    return { template, replicate: await this.#shared().save({ templates: [template] }, [row]) };
+  }
+
+  async #update(id: string, change: TemplateChange): Promise<TemplateEdit> {
     const old = this.get(id);
     if (old === undefined) throw notFound("template does not exist, cannot update");
-    if (old.cluster === true && change.id !== "" && change.id !== id) {
+    const isRenamed = change.id !== "" && change.id !== id;
+    if (isRenamed && old.cluster === true && this.#clusterTasksOf(id).length > 0) {
       throw invalid(`template ${id} is used by cluster tasks and cannot be renamed`);
     }
     const script = change.script === "" ? old.script : change.script;
@@ -227,23 +233,30 @@ export class TemplateService {
     if (template.id !== id && this.get(template.id) !== undefined) {
       throw failed("failed to create new template during ID change: template already exists");
     }
-    await this.#replace(old, template, changes);
+    await this.#replace(old, template, this.#tasks.associated(old));
     if (old.cluster !== true) return { template };
-    return { template, replicate: await this.#shared().save({ templates: [template] }, []) };
+    const deleted = isRenamed ? [templateKey(id)] : [];
+    const replicate = await this.#shared().save({ templates: [template], deleted }, []);
+    return { template, replicate };
+  }
+
+  #clusterTasksOf(template: string): readonly StoredTask[] {
+    const shared = this.#shared();
+    const tasks = shared.taskIds().flatMap((id) => shared.task(id) ?? []);
+    return tasks.filter(({ templateId }) => templateId === template);
   }
 
   async #replace(
     old: StoredTemplate,
     template: StoredTemplate,
-    changes: ReadonlyMap<string, TaskChange> = new Map(),
+    tasks: readonly StoredTask[],
   ): Promise<void> {
-    const tasks = this.#tasks.associated(old);
     const hadDbrps = tasks.length > 0 && this.#namesDbrps(old.script);
     const slice = new TimeSlice(this.#services.clock);
     const next = new Map<string, StoredTask>();
     for (const task of tasks) {
       await slice.yieldIfDue();
-      next.set(task.id, this.#follow(task, template, changes.get(task.id), hadDbrps));
+      next.set(task.id, this.#follow(task, template, hadDbrps));
     }
     const renamed = template.id !== old.id;
     const write = put(templateKind, template.id, template);
@@ -264,23 +277,20 @@ export class TemplateService {
   /**
    * Returns the task with the template's new script. Throws if the script does not fit the task.
    */
-  #follow(
-    task: StoredTask,
-    template: StoredTemplate,
-    change: TaskChange | undefined,
-    hadDbrps: boolean,
-  ): StoredTask {
+  #follow(task: StoredTask, template: StoredTemplate, hadDbrps: boolean): StoredTask {
     const { language } = this.#services;
     const { id: templateId, script, type } = template;
-    const hasVars = change !== undefined && Object.keys(change.vars).length > 0;
-    const vars = hasVars ? { ...language.varsToJson(change.vars) } : task.vars;
     try {
-      const { dbrps: named } = language.evaluate(script, language.parseVars(vars));
-      const given = change?.dbrps ?? [];
-      if (hadDbrps && named.length === 0 && given.length === 0)
+      const { dbrps: named } = language.evaluate(script, language.parseVars(task.vars));
+      if (hadDbrps && named.length === 0)
         throw new Error("must specify dbrp: the template's script named it before");
-      const dbrps = [named, given].find((some) => some.length > 0) ?? task.dbrps;
-      return { ...task, templateId, script, type, vars, dbrps: [...dbrps] };
+      return {
+        ...task,
+        templateId,
+        script,
+        type,
+        dbrps: named.length > 0 ? [...named] : task.dbrps,
+      };
     } catch (error) {
       throw reloadFailure(task.id, errorMessage(error));
     }

@@ -91,7 +91,7 @@ test("tasks follow the dbrp that a changed template names", async () => {
   expect(tasks.get("a")?.dbrps).toEqual([{ db: "new", rp: "r" }]);
 });
 
-test("concurrently loaded tasks report errors in order, and files for one task load sequentially", async () => {
+test("errors are reported in the order of the files, and of two files for one task the later one counts", async () => {
   const names = Array.from({ length: 40 }, (_, i) => `t${String(i).padStart(2, "0")}`);
   const files = names.map((name, i) => [`tasks/${name}.tick`, i % 9 === 4 ? "stream|" : good]);
   const { services, directory } = world({
@@ -100,7 +100,7 @@ test("concurrently loaded tasks report errors in order, and files for one task l
     "tasks/t00.yaml": "template-id: tm\ndbrps: [{db: d, rp: r}]\n",
   });
   const { loaded, errors } = await directory.run();
-  expect(loaded).toBe(38);
+  expect(loaded).toBe(37);
   const faulty = ["t04", "t13", "t22", "t31"];
   expect(errors.map((error) => error.slice(0, 14))).toEqual(faulty.map((id) => `tasks/${id}.tick`));
   expect(services.tasks.get("t00")?.templateId).toBe("tm");

@@ -84,16 +84,19 @@ export class SilenceService implements SilenceDefinitions {
     return this.#deps.silences.get(id);
   }
 
-  create(draft: SilenceDraft): Promise<SilenceEdit> {
+  create(draft: SilenceDraft, id?: string): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
       const { silences, clock, random, log } = this.#deps;
       const now = clock.now();
+      const known = id === undefined ? undefined : silences.get(id);
+      if (known !== undefined && silenceStatus(known, now) !== "expired")
+        return { edit: { kind: "done", silence: known } };
       const wrong = checkSilence(draft, now);
       if (wrong !== undefined) {
         return { edit: { kind: "refused", reason: "invalid", error: wrong } };
       }
       if (silences.current(now) >= SILENCES_MAX) return FULL;
-      const silence = { id: uuid4(random), ...draft, plannedEnds: draft.ends };
+      const silence = { id: id ?? uuid4(random), ...draft, plannedEnds: draft.ends };
       const change = await this.#write(silence);
       log.info("silence made", { silence: silence.id, author: draft.author });
       return { edit: { kind: "done", silence }, change };

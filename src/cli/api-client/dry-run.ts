@@ -6,8 +6,8 @@
  */
 
 import type { CallOptions } from "#api/client.ts";
+import type { DefinitionSet } from "#api/definitions.ts";
 import type { EndpointKey } from "#api/endpoints.ts";
-import type { DefinitionSet } from "#api/scripts.ts";
 import type { Task, TaskBody } from "#api/tasks.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { OutputFormat } from "../command.ts";
@@ -51,8 +51,7 @@ export class DryRun {
   /** Wraps `call` so that mutating requests are recorded instead of sent. */
   intercept(call: Call): Call {
     const intercepted = async (key: EndpointKey, options?: never): Promise<unknown> => {
-      if (key.startsWith("GET ") || key === "POST /definitions/check")
-        return call(key, options as never);
+      if (key.startsWith("GET ") || READS_ONLY.has(key)) return call(key, options as never);
       const describe: ((options: never, call: Call) => Step | Promise<Step>) | undefined =
         STEPS[key];
       this.would((await describe?.(options as never, call)) ?? key);
@@ -61,6 +60,11 @@ export class DryRun {
     return intercepted as unknown as Call;
   }
 }
+
+const READS_ONLY: ReadonlySet<EndpointKey> = new Set([
+  "POST /definitions/check",
+  "POST /definitions/plan",
+]);
 
 /** One line per step, or JSON. */
 export function formatSteps({ steps }: DryRun, output: OutputFormat): string {

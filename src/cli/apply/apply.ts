@@ -2,8 +2,8 @@
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import type { PlannedChange } from "#api/definitions.ts";
 import { FOLDERS } from "#definitions/definition.ts";
-import { type Change, formatPlan, planJson, summaryOf, verbOf } from "#definitions/plan.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { warnOfOrphansOfTasks } from "../alerts/orphans.ts";
 import type { CommandContext } from "../command.ts";
@@ -11,11 +11,17 @@ import { fileCall } from "../environment.ts";
 import { escapeCell } from "../output/escape-controls.ts";
 import { printError } from "../output/messages.ts";
 import { report } from "../output/output.ts";
-import { type CompareOptions, compare } from "./compare.ts";
-import { checkChanges, executePlan } from "./execute-plan.ts";
+import {
+  printWarnings,
+  readState,
+  requestApply,
+  requestPlan,
+  type StateOptions,
+} from "./desired-state.ts";
+import { reportPlan, summaryOf } from "./format-plan.ts";
 import { RULES_FOLDER } from "./from-files.ts";
 
-export interface ApplyOptions extends CompareOptions {
+export interface ApplyOptions extends StateOptions {
   readonly skipConfirmation: boolean;
 }
 
@@ -25,21 +31,26 @@ export async function applyOnce(
   context: CommandContext,
   options: ApplyOptions,
 ): Promise<void> {
-  const { api, environment, dryRun } = context;
-  const plan = await compare(directory, context, options);
-  if (plan.length > 0) await checkChanges(api, plan);
-  if (dryRun !== undefined) {
-    const { lines, colours } = formatPlan(plan);
-    return report(context, planJson(plan), lines, colours);
+  let read = await readState(directory, context, options);
+  if (context.dryRun !== undefined) {
+    const plan = await requestPlan(read, context, true);
+    await printWarnings(context, plan);
+    return reportPlan(context, plan);
   }
-  if (!options.skipConfirmation) await confirmDeletions(plan, context);
-  await executePlan(api, plan, environment.nowMs());
-  const lines = plan.map((change) => `${DONE[verbOf(change)]} ${change.kind} ${change.name}`);
-  report(context, planJson(plan), plan.length === 0 ? [summaryOf(plan)] : lines);
-  const tasks = plan.filter(({ kind, before }) => kind === "task" && before !== undefined);
+  if (options.prune && !options.skipConfirmation && context.environment.confirm !== undefined) {
+    const { changes } = await requestPlan(read, context, true);
+    const confirmed = await confirmDeletions(changes, context.environment.confirm);
+    read = { ...read, state: { ...read.state, "confirmed-deletions": confirmed } };
+  }
+  const applied = await requestApply(read, context);
+  await printWarnings(context, applied);
+  const { changes } = applied;
+  const lines = changes.map(({ change, kind, name }) => `${DONE[change]} ${kind} ${name}`);
+  report(context, { changes }, changes.length === 0 ? [summaryOf(changes)] : lines);
+  const tasks = changes.filter(({ kind, change }) => kind === "task" && change !== "create");
   await warnOfOrphansOfTasks(
     context,
-    tasks.map(({ key }) => key),
+    tasks.map(({ name }) => name),
   );
 }
 
@@ -48,19 +59,21 @@ const DONE = { create: "created", change: "changed", delete: "deleted" } as cons
 /** Further names in the prompt are only counted. */
 const LISTED_NAMES_MAX = 10;
 
+/** Returns the deletions that the user has agreed to. */
 async function confirmDeletions(
-  plan: readonly Change[],
-  { environment }: CommandContext,
-): Promise<void> {
-  const deletions = plan.filter(({ after }) => after === undefined);
-  if (deletions.length === 0 || environment.confirm === undefined) return;
-  const names = deletions
-    .slice(0, LISTED_NAMES_MAX)
-    .map(({ kind, name }) => `${kind} ${escapeCell(name)}`);
+  changes: readonly PlannedChange[],
+  confirm: (question: string) => Promise<boolean>,
+): Promise<readonly string[]> {
+  const deletions = changes.flatMap(({ change, kind, name }) =>
+    change === "delete" ? `${kind} ${name}` : [],
+  );
+  if (deletions.length === 0) return deletions;
+  const names = deletions.slice(0, LISTED_NAMES_MAX).map(escapeCell);
   const more =
     deletions.length > LISTED_NAMES_MAX ? ` and ${deletions.length - LISTED_NAMES_MAX} more` : "";
   const question = `Delete ${deletions.length}, which ${deletions.length === 1 ? "has" : "have"} no file: ${names.join(", ")}${more}?`;
-  if (!(await environment.confirm(question))) throw new Error("cancelled, nothing was changed");
+  if (!(await confirm(question))) throw new Error("cancelled, nothing was changed");
+  return deletions;
 }
 
 /**

@@ -2,14 +2,13 @@
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type Definition, KINDS } from "#definitions/definition.ts";
+import type { Definition } from "#definitions/definition.ts";
 import { filePaths, makePlan } from "#definitions/plan.ts";
 import { settingsText } from "#definitions/settings-text.ts";
 import { readDefinition } from "#lib/formats/definition-file.ts";
 import { isShortened } from "#lib/formats/definition-names.ts";
 import { fileCall } from "../environment.ts";
-import { scriptsOf } from "./compare.ts";
-import { type DirectoryContents, type ReadOptions, readDirectory } from "./from-files.ts";
+import { type ReadOptions, readDirectory } from "./from-files.ts";
 
 export interface FilePlan {
   /** The files to write, by relative path. */
@@ -26,17 +25,22 @@ export interface FilePlan {
 export function planFiles(
   directory: string,
   actual: readonly Definition[],
-  deps: Pick<ReadOptions, "nowMs" | "readRules">,
+  options: ReadOptions,
 ): FilePlan {
-  const options = { ...deps, author: "", isShared: false, templates: scriptsOf(actual) };
-  const existing = existsSync(directory) ? readDirectory(directory, options) : EMPTY_DIRECTORY;
+  const existing = existsSync(directory)
+    ? readDirectory(directory, options)
+    : { desired: [], errors: [] };
   if (existing.errors.length > 0) throw new Error(existing.errors.join("\n"));
   const names = filePaths(
     actual,
     existing.desired.map(({ path }) => path),
   );
   // `after` is the local definition, and is missing if there is no file yet.
-  const differences = makePlan({ ...existing, kinds: new Set(KINDS) }, actual, { prune: true });
+  const differences = makePlan(existing.desired, actual, {
+    author: "",
+    isShared: false,
+    isPruned: () => true,
+  });
   const texts = new Map<string, string>();
   const outdated: string[] = [];
   const rules: string[] = [];
@@ -57,8 +61,6 @@ export function planFiles(
   const left = differences.filter(({ before }) => before === undefined).map(({ path }) => path);
   return { texts, outdated, left, rules };
 }
-
-const EMPTY_DIRECTORY: DirectoryContents = { desired: [], kinds: new Set(), errors: [] };
 
 /** Throws `FileError`. */
 export function writeFiles(directory: string, { texts, outdated }: FilePlan): void {

@@ -57,7 +57,7 @@ async function applyDirectory(args: Parsed<typeof ARGS>, context: CommandContext
 function applyOptionsOf(args: Parsed<typeof ARGS>) {
   return {
     prune: args.prune === true,
-    cluster: args.cluster === true,
+    cluster: args.cluster,
     skipConfirmation: args.yes === true,
   };
 }

@@ -5,7 +5,6 @@ import type { Command } from "../command.ts";
 import { command } from "../command.ts";
 import { DifferencesFound, UsageError } from "../errors.ts";
 import { EXIT_PROBLEMS } from "../exit-codes.ts";
-import { report } from "../output/output.ts";
 
 const ARGS = {
   directory: positional("DIRECTORY", "directory"),
@@ -26,12 +25,12 @@ Exit codes: 0 no differences, 2 differences, 1 errors. kapacitor help apply list
     if (directory === undefined || more.length > 0) {
       throw new UsageError("Must provide one directory.");
     }
-    const { compare } = await import("../apply/compare.ts");
-    const { planJson, formatPlan } = await import("#definitions/plan.ts");
-    const options = { prune: args.prune === true, cluster: args.cluster === true };
-    const plan = await compare(directory, context, options);
-    const { lines, colours } = formatPlan(plan);
-    report(context, planJson(plan), lines, colours);
-    if (plan.length > 0) throw new DifferencesFound();
+    const { printWarnings, readState, requestPlan } = await import("../apply/desired-state.ts");
+    const { reportPlan } = await import("../apply/format-plan.ts");
+    const options = { prune: args.prune === true, cluster: args.cluster };
+    const plan = await requestPlan(await readState(directory, context, options), context, false);
+    await printWarnings(context, plan);
+    reportPlan(context, plan);
+    if (plan.changes.length > 0) throw new DifferencesFound();
   },
 });

@@ -3,8 +3,8 @@
  * directory. Not in upstream.
  */
 
+import type { ApiDefinitions } from "#definitions/actual.ts";
 import { compileGlob } from "#lib/glob.ts";
-import type { ApiDefinitions } from "../apply/from-server.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command.ts";
@@ -43,7 +43,8 @@ To restore a deleted task:
     if (directory === undefined || more.length > 0) {
       throw new UsageError("Must provide one directory.");
     }
-    const { definitionsOf, readServer } = await import("../apply/from-server.ts");
+    const { definitionsOf } = await import("#definitions/actual.ts");
+    const { readServer } = await import("../apply/from-server.ts");
     const { readRules } = await import("#daemon/offline/rule-files.ts");
     const { filePaths } = await import("#definitions/plan.ts");
     const { planFiles, writeFiles } = await import("../apply/write-files.ts");

@@ -18,6 +18,9 @@ const clusterFields = {
   zone: text("", {
     doc: "Rack or data center of this member. The owners of a topic are spread across zones.",
   }),
+  "share-by-default": flag(false, {
+    doc: "Make new tasks, new templates and configuration changes through the API cluster-wide. Set it on all members. `kapacitord init` sets it.",
+  }),
   "gossip-members": integer(0, {
     min: 0,
     max: 100,

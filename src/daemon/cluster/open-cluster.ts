@@ -161,6 +161,8 @@ export interface OpenCluster {
    * started.
    */
   recover(): void;
+  /** Syncs the replicated definitions with a member. Returns false if `boundMs` is too short. */
+  syncWith(member: string, boundMs: number): Promise<boolean>;
   statistics(): readonly Statistic[];
   /**
    * True while all RPC traffic of this member is authenticated and encrypted. Members exchange
@@ -432,6 +434,11 @@ function facadeOf(
       actingFor: (topic) => (more.suspension.isSuspended ? "other" : ownership.actingFor(topic)),
       done: (topic, what, at) => dutyTimes.done(topic, what, at),
       times: (topic) => dutyTimes.read(topic),
+    },
+    async syncWith(member, boundMs) {
+      const tables = [replication, taskTable, parts.shared];
+      const equal = tables.map((table) => table.untilEqual(member as MemberId, boundMs));
+      return (await Promise.all(equal)).every(Boolean);
     },
     statesTaken: () => topicSync.settled(),
     refreshStates: () => topicSync.refresh(),

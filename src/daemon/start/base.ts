@@ -21,7 +21,8 @@ import { KEPT_SUFFIX } from "#storage/database-file.ts";
 import { KINDS } from "#storage/kinds/registry.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
-import { loadKind } from "#tasks/load/load-directory.ts";
+import { intentKind } from "#tasks/apply/intents.ts";
+import { loadKind } from "#tasks/load/load-table.ts";
 import { deletedRuleKind } from "#tasks/orphans/deleted-rules.ts";
 import { deletedTaskKind } from "#tasks/orphans/deleted-tasks.ts";
 import { RECORDING_KINDS } from "#tasks/recordings/recording-store.ts";
@@ -37,6 +38,7 @@ const DEFINITION_KINDS: readonly AnyTableCodec[] = [
   configOverrides,
   deletedTaskKind,
   deletedRuleKind,
+  intentKind,
   loadKind,
   ...RECORDING_KINDS,
   subscriptionTokenKind,

@@ -4,6 +4,9 @@ import type { HandlerDefinitions } from "#alert/ports.ts";
 import { sideloadSources } from "#engine/nodes/sideload.ts";
 import { ReceivedAlerts } from "#ingest/alertmanager.ts";
 import type { Closers } from "#lib/closers.ts";
+import { sharedIntents } from "#tasks/apply/intents.ts";
+import type { DefinitionServices } from "#tasks/apply/ports.ts";
+import { Transactions } from "#tasks/apply/transactions.ts";
 import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import { DeletedRules } from "#tasks/orphans/deleted-rules.ts";
@@ -34,12 +37,15 @@ export interface Tasks {
   readonly receivedAlerts: ReceivedAlerts;
   /** The handler definitions that the API and the load directory edit. */
   readonly handlers: HandlerDefinitions;
+  readonly definitions: DefinitionServices;
+  /** The caller must recover and open this service. */
+  readonly transactions: Transactions;
 }
 
 /** Does not start tasks. They start once the topic states have been fetched from other members. */
 export function openTasks(
-  { run, store }: Base,
-  { alerts }: Alerting,
+  { run, store, config }: Base,
+  { alerts, silences }: Alerting,
   { engine, options, outside, snapshots, services: { log } }: Engine,
   cluster: OpenCluster,
   closers: Closers,
@@ -79,6 +85,7 @@ export function openTasks(
     },
     leniently: (start) => alerts.handlers.leniently(start),
     shared,
+    sharesByDefault: config.cluster["share-by-default"],
     language,
     clock,
     random,
@@ -157,7 +164,19 @@ export function openTasks(
 
     clock,
   });
+  const { membership, oncall, plans, syncWith } = cluster;
+  const definitions = { ...services, tasks, templates, handlers, silences, plans, oncall };
+  const transactions = new Transactions({
+    ...definitions,
+    log: log.with({ service: "apply" }),
+    membership,
+    intents: cluster.shared.of(sharedIntents),
+    syncWith,
+  });
+  closers.push(() => transactions.close());
   return {
+    definitions,
+    transactions,
     services,
     tasks,
     templates,

@@ -14,12 +14,12 @@ import type { ScriptResult, TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { Inhibitors } from "../alert-node/inhibitors.ts";
 import { PointFilters } from "../filters/point-filters.ts";
-import { LOOPBACK_POINTS_MAX } from "../limits.ts";
+import { LOOPBACK_POINTS_MAX, REPLACEMENT_POINTS_MAX } from "../limits.ts";
 import type { AnyNodeSpec } from "../node.ts";
 import type { NodeError } from "../node-error.ts";
 import type { EngineServices, RunningTask, StartOutcome, TaskDefinition } from "../ports.ts";
 import { SnapshotKeeper } from "../snapshots/snapshot-keeper.ts";
-import { Fork } from "./fork.ts";
+import { Fork, type ForkTarget } from "./fork.ts";
 import { PointRun } from "./point-run.ts";
 import { Task, type TaskDeps } from "./task.ts";
 import { NO_LIMITS, type TaskLimits } from "./task-budget.ts";
@@ -80,6 +80,8 @@ export class TaskMaster {
   /** The dependencies of all tasks, in one shared object to save memory. */
   readonly #deps: TaskDeps;
   #loopback: Point[] = [];
+  /** Number of points that wait for the new versions of draining tasks. */
+  #buffered = 0;
 
   constructor(services: EngineServices, options: TaskMasterOptions, events: TaskMasterEvents) {
     this.#events = events;
@@ -168,6 +170,54 @@ export class TaskMaster {
     if (ending === undefined) return;
     this.#stopping.set(id, ending);
     await ending.finally(() => this.#stopping.delete(id));
+  }
+
+  /**
+   * Stops a task and calls `start` for its new version. If the old version has to drain first, the
+   * points that arrive meanwhile are buffered for the new one.
+   */
+  async replace(id: string, start: () => StartOutcome): Promise<StartOutcome> {
+    const old = this.#tasks.get(id);
+    const stopped = this.stop(id);
+    if (!this.#stopping.has(id)) return start();
+    const points: Point[] = [];
+    const buffer: ForkTarget = {
+      dbrps: old?.dbrps ?? [],
+      measurements: old?.measurements ?? new Set(),
+      fieldsOf: () => "all",
+      push: (point) => {
+        points.push(point);
+        this.#buffered++;
+      },
+    };
+    this.fork.add(buffer);
+    try {
+      await stopped;
+    } finally {
+      this.fork.remove(buffer);
+      this.#buffered -= points.length;
+    }
+    const outcome = start();
+    const task = this.#tasks.get(id);
+    if (task !== undefined) this.#pushBuffered(task, points);
+    return outcome;
+  }
+
+  /** True while no further points should be pushed, because too many wait for `replace`. */
+  get isBufferFull(): boolean {
+    return this.#buffered >= REPLACEMENT_POINTS_MAX;
+  }
+
+  /** The task leaves the fork meanwhile, so that the tag index counts its points correctly. */
+  #pushBuffered(task: Task, points: readonly Point[]): void {
+    const { dbrps, measurements } = task;
+    this.fork.remove(task);
+    for (const point of points) {
+      const { series } = point;
+      const isWanted = measurements.has("") || measurements.has(series.name);
+      if (isWanted && dbrps.some((dbrp) => isSame(dbrp, series))) task.push(point);
+    }
+    if (task.isRunning) this.fork.add(task);
   }
 
   async stopAll(): Promise<void> {

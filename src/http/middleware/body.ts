@@ -178,8 +178,11 @@ export type FirstJson =
   | { readonly ok: false; readonly error: string };
 
 /** Reads the body's first JSON value. Throws like `readBody`. */
-export async function readJson(request: Request): Promise<FirstJson> {
-  return firstJson(bodyText(await readBody(request, JSON_BODY_BYTES_MAX)));
+export async function readJson(
+  request: Request,
+  bytesMax = JSON_BODY_BYTES_MAX,
+): Promise<FirstJson> {
+  return firstJson(bodyText(await readBody(request, bytesMax)));
 }
 
 function bodyText(bytes: Uint8Array): string {

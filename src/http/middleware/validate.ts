@@ -19,6 +19,8 @@ export interface BodyRules {
   readonly mismatch?: string;
   /** Keys in another case are unknown keys. By default they match, as in Go. */
   readonly exactKeys?: true;
+  /** Default: `JSON_BODY_BYTES_MAX`. */
+  readonly bytesMax?: number;
 }
 
 /** The rules of the routes that upstream does not have. */

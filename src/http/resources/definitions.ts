@@ -1,49 +1,96 @@
-/** `/definitions/check`: validates a set of definitions without storing them. An extension. */
+/** `/definitions`: validates, plans and applies sets of definitions. An extension. */
 
-import { checkSilence } from "#alert/silences/silence.ts";
-import type { HandlerBody } from "#api/handlers.ts";
-import { type DefinitionError, errorOf, taskSetErrors } from "#tasks/definition-set.ts";
-import { badRequest } from "../errors.ts";
+import { isAllowed, type Principal } from "#auth/permissions.ts";
+import type { Kind } from "#definitions/definition.ts";
+import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
+import { applyState, checkedSteps, planState } from "#tasks/apply/apply.ts";
+import { handlerOfKey } from "#tasks/apply/current.ts";
+import { definitionErrors } from "#tasks/apply/validate.ts";
+import { inGroups } from "#tasks/task-batch.ts";
+import { ApiError } from "../errors.ts";
+import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
 import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { checkedSpec } from "./handlers.ts";
-import { draftOf } from "./silences.ts";
+import { handlerWarning, taskWarning } from "../warnings.ts";
+
+const DESIRED_STATE = { exactKeys: true, bytesMax: DESIRED_STATE_BYTES_MAX } as const;
 
 export const definitions = [
-  route("POST /definitions/check", async (call, services) => {
-    const set = call.body;
-    const isForced = call.query.force === true;
-    const { handlers = [], silences = [], plans = [], people = [], rotas = [] } = set;
-    const problems: readonly DefinitionError[] = [
-      ...taskSetErrors(set, services),
-      ...handlers.flatMap((handler) =>
-        errorOf("handler", `${handler.topic ?? ""}/${handler.id ?? ""}`, () =>
-          checkHandler(handler, isForced, services),
-        ),
-      ),
-      ...silences.flatMap((silence, number) =>
-        errorOf("silence", String(number), () => {
-          const now = services.clock.now();
-          throwIfError(checkSilence(draftOf(silence, now), now));
-        }),
-      ),
-      ...plans.flatMap((plan) => {
-        const id = String(Reflect.get(Object(plan), "id") ?? "");
-        return errorOf("plan", id, () => throwIfError(services.plans.check(plan)));
-      }),
-      ...services.oncall.check({ people, rotas }),
-    ];
-    return { problems };
-  }),
+  route("POST /definitions/check", async ({ body, query }, services) => ({
+    problems: await definitionErrors(body, services, query.force),
+  })),
+  route(
+    "POST /definitions/plan",
+    async (call, services) => {
+      call.keepOpen();
+      const { changes, warnings } = await planState(call.body, services);
+      if (call.query.check === true) {
+        for (const change of changes) authorize(call.user, change);
+        await checkedSteps(changes, services);
+      }
+      return {
+        changes: changes.map(plannedChange),
+        files: changes.flatMap(changedFiles),
+        warnings,
+      };
+    },
+    DESIRED_STATE,
+  ),
+  route(
+    "POST /definitions/apply",
+    async (call, services) => {
+      call.keepOpen();
+      const { changes, warnings } = await applyState(
+        call.body,
+        services,
+        services.transactions,
+        (change) => authorize(call.user, change),
+      );
+      return {
+        changes: changes.map(plannedChange),
+        warnings: [...warnings, ...(await warningsOf(changes, services))],
+      };
+    },
+    DESIRED_STATE,
+  ),
 ];
 
-/** An existing handler keeps its ID, even if a new handler could not use those characters. */
-function checkHandler(body: HandlerBody, isForced: boolean, { handlers }: HttpServices): void {
-  const [topic, id] = [body.topic ?? "", body.id ?? ""];
-  const spec = checkedSpec(body, topic, handlers.get(topic, id));
-  throwIfError(handlers.check(spec, isForced));
+const COLLECTIONS: Readonly<Record<Exclude<Kind, "handler">, string>> = {
+  template: "/templates",
+  task: "/tasks",
+  silence: "/alerts/silences",
+  plan: "/silences/plans",
+  person: "/people",
+  rota: "/rotas",
+};
+
+/** The path under which the API serves the changed definition. */
+function pathOf({ kind, key, before }: Change): string {
+  if (kind === "silence") return [COLLECTIONS.silence, before?.id ?? []].flat().join("/");
+  if (kind !== "handler") return `${COLLECTIONS[kind]}/${key}`;
+  const [topic, id] = handlerOfKey(key);
+  return `/alerts/topics/${topic}/handlers/${id}`;
 }
 
-function throwIfError(problem: string | undefined): void {
-  if (problem !== undefined) throw badRequest(problem);
+/** Each change needs the permission that a request for it alone would need. */
+function authorize(user: Principal, change: Change): void {
+  if (isAllowed(user, change.after === undefined ? "delete" : "write", pathOf(change))) return;
+  throw new ApiError(403, `user ${user.name} may not change ${change.kind} ${change.name}`);
+}
+
+/** The warnings that saving each handler and task on its own would give. */
+async function warningsOf(
+  changes: readonly Change[],
+  services: HttpServices,
+): Promise<readonly string[]> {
+  const warnings = new Map<Change, string>();
+  const saved = changes.filter(({ after }) => after !== undefined);
+  await inGroups(saved, async (change) => {
+    const { kind, key } = change;
+    const spec = kind === "handler" ? services.handlers.get(...handlerOfKey(key)) : undefined;
+    if (spec !== undefined) warnings.set(change, handlerWarning(spec, services));
+    const task = kind === "task" ? services.tasks.get(key) : undefined;
+    if (task !== undefined) warnings.set(change, await taskWarning(task, services));
+  });
+  return [...new Set(saved.flatMap((change) => warnings.get(change) || []))];
 }

@@ -7,12 +7,11 @@
 
 import { Value } from "@sinclair/typebox/value";
 import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
-import { matchHint } from "#alert/match.ts";
 import type { HandlerEdit } from "#alert/ports.ts";
 import { type Handler, HandlerBody } from "#api/handlers.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { schemaError } from "#lib/formats/schema-error.ts";
-import { isAllowedId } from "#tasks/ids.ts";
+import { checkedSpec } from "#tasks/definition-bodies.ts";
 import { badRequest, failure, required, unknown } from "../errors.ts";
 import { applyPatch } from "../middleware/json-patch.ts";
 import { readGlob } from "../middleware/list-params.ts";
@@ -21,8 +20,7 @@ import { stableUriWithQuery } from "../middleware/request-path.ts";
 import { type JsonResponse, jsonResponse, link, pathPart, sortedDeep } from "../response.ts";
 import { type Call, type RouteRequest, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { misspeltTopicHint } from "../topic-hint.ts";
-import { withWarnings } from "../warnings.ts";
+import { handlerWarning, withWarning } from "../warnings.ts";
 
 const INVALID = "invalid handler json: ";
 
@@ -95,12 +93,7 @@ function savedResponse(
   spec: HandlerSpec,
   services: HttpServices,
 ): JsonResponse<Handler> {
-  const hints = [misspeltTopicHint(spec.topic, services), matchHint(spec.match, services.clock)];
-  const more = [
-    ...hints.filter((hint) => hint !== undefined),
-    ...services.delivery.staticErrors(spec).map((message) => `handler ${spec.id}: ${message}`),
-  ];
-  return withWarnings(jsonResponse(handlerJson(user, spec)), services, { spec }, more);
+  return withWarning(jsonResponse(handlerJson(user, spec)), handlerWarning(spec, services));
 }
 
 function existingHandler(call: WithParams<"topic" | "id">, services: HttpServices): HandlerSpec {
@@ -112,32 +105,6 @@ function existingHandler(call: WithParams<"topic" | "id">, services: HttpService
 
 function check(verb: "create" | "update" | "delete", edit: HandlerEdit): void {
   if (edit.kind === "refused") throw failure(`failed to ${verb} handler: ${edit.error}`);
-}
-
-/**
- * Existing IDs are not revalidated, because those from files or an imported database may contain
- * other characters.
- */
-export function checkedSpec(body: HandlerBody, topic: string, old?: HandlerSpec): HandlerSpec {
-  const spec: HandlerSpec = {
-    id: body.id ?? "",
-    topic,
-    kind: body.kind ?? "",
-    match: body.match ?? "",
-    options: body.options ?? null,
-    ...sendingOf(body),
-  };
-  const error =
-    (spec.topic === old?.topic ? undefined : idError("topic", spec.topic)) ??
-    (spec.id === old?.id ? undefined : idError("handler", spec.id));
-  if (error !== undefined) throw badRequest(`invalid handler spec: ${error}`);
-  if (spec.kind === "") throw badRequest("invalid handler spec: handler Kind must not be empty");
-  return spec;
-}
-
-function idError(noun: "topic" | "handler", id: string): string | undefined {
-  if (isAllowedId(id)) return undefined;
-  return `${noun} ID must contain only letters, numbers, '-', '.' and '_'. "${id}"`;
 }
 
 /** The document to which a JSON Patch applies. */

@@ -2,10 +2,10 @@
 
 import type { SilenceEdit } from "#alert/ports.ts";
 import { recurringSilenceOf } from "#alert/silences/recurring-silence.ts";
-import { type Silence, type SilenceDraft, silenceStatus } from "#alert/silences/silence.ts";
-import type { SilenceBody, Silence as SilenceJson } from "#api/silences.ts";
-import { parseInfluxDuration } from "#lib/duration.ts";
-import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
+import { type Silence, silenceStatus } from "#alert/silences/silence.ts";
+import type { Silence as SilenceJson } from "#api/silences.ts";
+import { formatTime, type Time } from "#lib/time.ts";
+import { draftOf } from "#tasks/definition-bodies.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
 import { link, type Sent } from "../response.ts";
@@ -57,49 +57,6 @@ function edited(edit: SilenceEdit): Silence {
     case "full":
       throw new ApiError(503, edit.error);
   }
-}
-
-export function draftOf(body: SilenceBody, now: Time): SilenceDraft {
-  const given = timeOf("starts", body.starts);
-  const starts = given ?? now;
-  const isFor = given === undefined && (body.ends ?? "") === "";
-  return {
-    matchers: body.matchers.map(({ name, value, isRegex, isEqual }) => ({
-      name,
-      value,
-      isRegex: isRegex ?? false,
-      isEqual: isEqual ?? true,
-    })),
-    starts,
-    ends: endOf(body, starts),
-    ...(given === undefined ? { startsNow: true } : {}),
-    ...(isFor ? { endsByClock: true } : {}),
-    author: body.author ?? "",
-    comment: body.comment ?? "",
-  };
-}
-
-function endOf(body: SilenceBody, starts: Time): Time {
-  const ends = timeOf("ends", body.ends);
-  const duration = body.duration ?? "";
-  if ((ends === undefined) === (duration === "")) {
-    throw badRequest("invalid silence: set either ends or duration", "silence-end");
-  }
-  if (ends !== undefined) return ends;
-  const length = parseInfluxDuration(duration);
-  if (length === undefined)
-    throw badRequest(
-      `invalid silence: invalid duration ${JSON.stringify(duration)}; expected a value such as 4h`,
-    );
-  return addDuration(starts.ms, starts.ns, length);
-}
-
-function timeOf(key: string, given: string | null | undefined): Time | undefined {
-  if (given === undefined || given === null || given === "") return undefined;
-  const time = parseTime(given);
-  if (time === undefined)
-    throw badRequest(`invalid silence: ${key} ${JSON.stringify(given)} is not a valid time`);
-  return time;
 }
 
 function silenceJson(silence: Silence, now: Time): Sent<SilenceJson> {

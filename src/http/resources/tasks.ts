@@ -32,7 +32,7 @@ import {
 } from "../response.ts";
 import { type Call, type RouteRequest, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { withWarnings } from "../warnings.ts";
+import { taskWarning, withWarning } from "../warnings.ts";
 
 const taskId = ({ params }: WithParams<"id">): string => required(params.id, "task id");
 
@@ -131,8 +131,7 @@ async function savedResponse(
 ): Promise<JsonResponse<Task>> {
   const view: View = { user, dotView: "attributes", format: "formatted" };
   const response = await clusterAwareResponse(task, services, view);
-  const more = await services.advice(task);
-  return withWarnings(response, services, { task: `main:${task.id}` }, more);
+  return withWarning(response, await taskWarning(task, services));
 }
 
 function checkOf({ query }: Call<"POST /tasks">): StartCheck {

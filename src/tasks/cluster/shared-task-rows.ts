@@ -10,7 +10,7 @@
 import { uuid4 } from "#lib/uuid.ts";
 import { put, remove } from "#storage/store.ts";
 import type { Replicate, StartCheck, TaskServices } from "../ports.ts";
-import { failed, invalid } from "../task-error.ts";
+import { failed } from "../task-error.ts";
 import {
   type StoredTask,
   type StoredTemplate,
@@ -32,7 +32,7 @@ export interface SharedTaskRowsDeps {
   readonly services: TaskServices;
   /** Must be told about task rows that are committed together with replicated writes. */
   readonly index: Pick<TaskIndex, "written">;
-  /** Starts a stopped task. Stores and returns its start error, or "". */
+  /** Starts a task, or replaces its running version. Stores and returns its start error, or "". */
   readonly start: (task: StoredTask, check: StartCheck) => Promise<string>;
   /** Deletes the task and its topics on this member. */
   readonly forget: (id: string) => Promise<void>;
@@ -59,7 +59,8 @@ export class SharedTaskRows {
   }
 
   noteStart(task: StoredTask): void {
-    if (task.cluster !== undefined) this.#started.set(task.id, runOf(task));
+    if (task.cluster === undefined) this.#started.delete(task.id);
+    else this.#started.set(task.id, runOf(task));
   }
 
   /** Stops a local or cluster task. Does nothing if it is not running. */
@@ -142,13 +143,7 @@ export class SharedTaskRows {
    */
   #templateToShare(id: string): StoredTemplate | undefined {
     const mine = this.#services.store.table(templateKind).get(id);
-    if (mine === undefined) return undefined;
-    const theirs = this.shared().template(id);
-    if (theirs === undefined) return mine;
-    if (mine.cluster === true || mine.script === theirs.script) return undefined;
-    throw invalid(
-      `template ${id} of this member differs from the cluster's; delete one of them or use another ID`,
-    );
+    return mine !== undefined && this.shared().mustShare(mine) ? mine : undefined;
   }
 
   /** A task made from a template uses the template version that is active on this member. */
@@ -179,7 +174,6 @@ export class SharedTaskRows {
     if (this.#started.get(task.id) === runOf(task)) return "";
     if (decision === "keep" && !isRunning) return "";
     await runners.refreshStates();
-    await this.stop(task.id);
     const error = await this.#deps.start(task, check);
     if (error === "") log.info("cluster task started", { task: task.id });
     return error;

@@ -95,6 +95,19 @@ export class SharedTasks {
     );
   }
 
+  /**
+   * True if the cluster lacks this template, which a cluster task is going to use. Throws an
+   * `invalid` `TaskError` if it has another template with the ID.
+   */
+  mustShare({ id, script, cluster }: StoredTemplate): boolean {
+    const theirs = this.template(id);
+    if (theirs === undefined) return true;
+    if (cluster === true || script === theirs.script) return false;
+    throw invalid(
+      `template ${id} of this member differs from the cluster's; delete one of them or use another ID`,
+    );
+  }
+
   /** Throws an `invalid` `TaskError` if the script needs a capability that some member lacks. */
   checkCapabilities(script: string): void {
     const wrong = this.table.capabilityError(() => this.capabilitiesOf(script));

@@ -105,7 +105,12 @@ export class TaskReplication {
    * with `StorageError`, or with `Error` if a size or count limit is exceeded.
    */
   async save(edits: readonly TaskEdit[], more: readonly Write[]): Promise<Replicate> {
-    for (const edit of edits) this.#check(edit);
+    const added = edits.filter(({ key, value }) => value !== null && this.get(key) === undefined);
+    if (added.length > 0 && this.#replication.size + added.length > CLUSTER_TASKS_MAX) {
+      this.#replication.count("edits_refused_full");
+      throw new Error(`at most ${CLUSTER_TASKS_MAX} cluster tasks and templates can be kept`);
+    }
+    for (const edit of edits) this.#checkLength(edit);
     const made = await this.#replication.save(edits, more);
     return () => this.#replicate(made);
   }
@@ -141,12 +146,8 @@ export class TaskReplication {
     this.#base.log.info("cluster task changed", { definitions, acknowledged, live });
   }
 
-  #check({ key, value }: TaskEdit): void {
+  #checkLength({ value }: TaskEdit): void {
     if (value === null) return;
-    if (this.get(key) === undefined && this.#replication.size >= CLUSTER_TASKS_MAX) {
-      this.#replication.count("edits_refused_full");
-      throw new Error(`at most ${CLUSTER_TASKS_MAX} cluster tasks and templates can be kept`);
-    }
     const { length } = encodePayload(value);
     if (length > CLUSTER_TASK_LENGTH_MAX) {
       this.#replication.count("edits_refused_large");

@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
+import type { JsonRecord } from "#definitions/json.ts";
 import { type DefinitionFile, readDefinition, readHandler } from "#lib/formats/definition-file.ts";
 import { isShortened, taskState } from "#lib/formats/definition-names.ts";
-import { TASKS_AT_ONCE } from "../limits.ts";
 
 export interface LoadFile {
   /** Path below the load directory, for reports. */
@@ -46,21 +46,6 @@ export function withSettings(
   return { scripts: whole, others: others.map((file) => ({ ...file, id: idIn(file.stem, file) })) };
 }
 
-/**
- * Splits files into batches with distinct task IDs. Each batch is loaded concurrently and shares a
- * disk sync.
- */
-export function concurrentBatches(files: readonly NamedFile[]): readonly (readonly NamedFile[])[] {
-  const lists: NamedFile[][] = [];
-  for (const file of files) {
-    const last = lists.at(-1) ?? [];
-    const joins = last.length % TASKS_AT_ONCE > 0 && last.every(({ id }) => id !== file.id);
-    if (joins) last.push(file);
-    else lists.push([file]);
-  }
-  return lists;
-}
-
 /** A file that cannot be read is reported when it is loaded. */
 function definitionIn({ name, content }: LoadFile): DefinitionFile | undefined {
   try {
@@ -81,7 +66,7 @@ function idIn(stem: string, settings: LoadFile): string {
 /**
  * The task as the body of a request to the API. Throws `Error` for settings that cannot be read.
  */
-export function taskBody(file: LoadFile): unknown {
+export function taskBody(file: LoadFile): JsonRecord {
   const isScript = SCRIPT.test(file.name);
   const source = isScript ? file.settings : file;
   const settings = source === undefined ? {} : readDefinition(source.name, source.content);

@@ -14,7 +14,7 @@ import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import { FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
-import { fakeServices } from "#test/http/support/fake-services.ts";
+import { fakeServices, withTransactions } from "#test/http/support/fake-services.ts";
 import { loneTasks } from "#test/http/support/lone-parts.ts";
 import { TaskMemberSite } from "#test/tasks/task-cluster.ts";
 import { type CliOptions, type Ran, runCli } from "../support.ts";
@@ -74,7 +74,12 @@ export function definitionServices() {
   const services = { ...fakeServices(), language };
   const tasks = new TaskService(services);
   const templates = new TemplateService(services, tasks);
-  return { ...services, tasks, templates, clusterTasks: loneTasks({ ...services, tasks }) };
+  return withTransactions({
+    ...services,
+    tasks,
+    templates,
+    clusterTasks: loneTasks({ ...services, tasks }),
+  });
 }
 
 /** The same, for a member that supports cluster tasks. */
@@ -95,5 +100,5 @@ export async function clusterServices() {
       await promises();
     }
   };
-  return { ...services, tasks, templates, clusterTasks, settle };
+  return withTransactions({ ...services, shared, tasks, templates, clusterTasks, settle });
 }

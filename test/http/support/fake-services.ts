@@ -15,6 +15,7 @@ import { formatJsonLine, formatLogfmt } from "#daemon/log/log-format.ts";
 import type {
   EngineHost,
   SentChunk,
+  StartOutcome,
   TaskDefinition,
   WriteChunk,
   WriteOutcome,
@@ -31,6 +32,8 @@ import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
 import { MemoryStore } from "#storage/memory.ts";
+import { sharedIntents } from "#tasks/apply/intents.ts";
+import { Transactions } from "#tasks/apply/transactions.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
 import { MemoryTable } from "#test/alert/shared-table.ts";
@@ -65,6 +68,11 @@ export class FakeEngine implements EngineHost {
 
   async stop(id: string): Promise<void> {
     if (this.running.delete(id)) this.calls.push(`stop ${id}`);
+  }
+
+  async replace(id: string, start: () => StartOutcome): Promise<StartOutcome> {
+    void this.stop(id);
+    return start();
   }
 
   isRunning(id: string): boolean {
@@ -328,7 +336,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
   const tasks = new TaskService(taskServices);
   const membership = new FakeMembership();
   const handlers = new FakeHandlers();
-  return {
+  return withTransactions({
     ...loneParts({ ...taskServices, tasks, membership }),
     engine,
     ackLinks: new AckLinks({ clock, random, log, publicUrl: "" }),
@@ -441,7 +449,14 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
     statistics: () => [{ name: "cluster", tags: {}, values: { packets_sent: 3 } }],
     logged,
     levels,
-  };
+  });
+}
+
+/** Call it again after replacing a service whose definitions `apply` changes. */
+export function withTransactions<S extends Omit<HttpServices, "transactions">>(services: S) {
+  const intents = new MemoryTable(sharedIntents);
+  const transactions = new Transactions({ ...services, intents, syncWith: async () => true });
+  return { ...services, transactions };
 }
 
 /** Returns immediately. Requesting a 13-second profile simulates one that is already running. */

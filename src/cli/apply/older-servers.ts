@@ -1,11 +1,12 @@
 /**
- * Applies a plan to a server, and rolls back the completed steps if one fails.
+ * Applies a plan to a server of release 1.0.0, which has no route for that: one request per change,
+ * and a rollback of the completed ones if one fails.
  *
  * The server validates the whole plan first. A rollback rereads each definition, because a failed
  * change may have been partly applied: a task can be stored and then fail to start.
  */
 
-import type { DefinitionSet } from "#api/scripts.ts";
+import type { DefinitionSet } from "#api/definitions.ts";
 import { areEqual, type Definition } from "#definitions/definition.ts";
 import type { JsonRecord } from "#definitions/json.ts";
 import type { Change } from "#definitions/plan.ts";

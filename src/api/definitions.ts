@@ -1,0 +1,111 @@
+/** Sets of definitions: validating them, comparing them with the server, and applying them. */
+
+import type { Static } from "@sinclair/typebox";
+import { type Endpoints, flag, query } from "./endpoint.ts";
+import { HandlerBody } from "./handlers.ts";
+import { PersonBody, RotaBody } from "./oncall.ts";
+import { boolean, oneOf, string } from "./scalars.ts";
+import { list, named, nullable, object, optional, options, unchecked } from "./schema.ts";
+import { RecurringSilenceBody, SilenceBody } from "./silences.ts";
+import { TaskBody, TemplateBody } from "./tasks.ts";
+
+const KINDS = ["template", "task", "handler", "silence", "plan", "person", "rota"] as const;
+
+export const DefinitionSet = named("DefinitionSet", {
+  templates: optional(list(TemplateBody)),
+  tasks: optional(list(TaskBody)),
+  "deleted-tasks": optional(list(string(), "IDs of tasks that no template has to fit.")),
+  handlers: optional(list(HandlerBody)),
+  silences: optional(list(SilenceBody)),
+  plans: optional(list(unchecked(RecurringSilenceBody))),
+  people: optional(list(unchecked(PersonBody))),
+  rotas: optional(list(unchecked(RotaBody))),
+});
+export type DefinitionSet = Static<typeof DefinitionSet>;
+
+export const DefinitionProblem = named("DefinitionProblem", {
+  kind: oneOf(KINDS),
+  id: string("TOPIC/ID for a handler, and the index for a silence."),
+  error: string(),
+});
+export type DefinitionProblem = Static<typeof DefinitionProblem>;
+
+export const DeclaredDefinition = named("DeclaredDefinition", {
+  kind: oneOf(KINDS, "A plan is a recurring silence."),
+  path: string("The file that declares it, for errors and plans."),
+  rule: optional(boolean("The task was generated from a Prometheus rule.")),
+  body: options("The properties of its file, with `id`, and with `script` for a task or template."),
+});
+export type DeclaredDefinition = Static<typeof DeclaredDefinition>;
+
+export const DesiredState = named("DesiredState", {
+  definitions: list(DeclaredDefinition),
+  prune: optional(
+    list(
+      oneOf([...KINDS, "rule"]),
+      "Deletes the other definitions of these kinds. `rule` stands for the tasks of Prometheus rules.",
+    ),
+  ),
+  cluster: optional(
+    boolean("The default of `cluster` for new tasks. Default: `share-by-default`."),
+  ),
+  author: optional(string("The default author of silences.")),
+  "confirmed-deletions": optional(
+    list(
+      string(),
+      "If given, the request fails if it would delete anything else. Each is `KIND NAME`.",
+    ),
+  ),
+});
+export type DesiredState = Static<typeof DesiredState>;
+
+export const PlannedChange = named("PlannedChange", {
+  kind: oneOf(KINDS),
+  name: string(),
+  path: string("The file, without its extension."),
+  change: oneOf(["create", "change", "delete"]),
+});
+export type PlannedChange = Static<typeof PlannedChange>;
+
+export const ChangedFile = named("ChangedFile", {
+  path: string(),
+  before: nullable(string()),
+  after: nullable(string()),
+});
+export type ChangedFile = Static<typeof ChangedFile>;
+
+export const Plan = named("Plan", {
+  changes: list(PlannedChange),
+  files: list(ChangedFile, "The differences, as `kapacitor export` would write them."),
+  warnings: list(string()),
+});
+export type Plan = Static<typeof Plan>;
+
+export const Applied = named("Applied", { changes: list(PlannedChange), warnings: list(string()) });
+export type Applied = Static<typeof Applied>;
+
+export const endpoints = {
+  "POST /definitions/check": {
+    id: "checkDefinitions",
+    summary: "Validates a set of related definitions, and lists those that would be rejected.",
+    query: query({ force: flag("Accepts handlers whose services are not configured.") }),
+    body: DefinitionSet,
+    response: object({ problems: list(DefinitionProblem) }),
+    errors: [400],
+  },
+  "POST /definitions/plan": {
+    id: "planDefinitions",
+    summary: "Lists what applying a desired state would change, like `kapacitor diff`.",
+    query: query({ check: flag("Also validates the changes.") }),
+    body: DesiredState,
+    response: Plan,
+    errors: [400],
+  },
+  "POST /definitions/apply": {
+    id: "applyDefinitions",
+    summary: "Makes all changes that a desired state needs, or none, like `kapacitor apply`.",
+    body: DesiredState,
+    response: Applied,
+    errors: [400, 409, 500],
+  },
+} satisfies Endpoints;

@@ -1,0 +1,101 @@
+/** Reads a directory, and has the server plan or apply it. */
+
+import type { Applied, DesiredState, Plan } from "#api/definitions.ts";
+import type { DesiredDefinition } from "#definitions/desired.ts";
+import {
+  type Change,
+  changedFiles,
+  makePlan,
+  plannedChange,
+  planOptionsOf,
+  removedRuleWarnings,
+} from "#definitions/plan.ts";
+import { ApiError } from "../api-client/api.ts";
+import type { CommandContext } from "../command.ts";
+import { printMessage, printWarning } from "../output/messages.ts";
+import { userName } from "../user-name.ts";
+import { readDirectory } from "./from-files.ts";
+import { readServer } from "./from-server.ts";
+import { checkChanges, executePlan } from "./older-servers.ts";
+import { unreadFiles } from "./unread-files.ts";
+
+export interface StateOptions {
+  /** Delete definitions that have no file, for the kinds that have a folder. */
+  readonly prune: boolean;
+  /** The default of `cluster` for new tasks. If `undefined`, the server's default applies. */
+  readonly cluster: boolean | undefined;
+}
+
+export interface DirectoryState {
+  readonly state: DesiredState;
+  /** The definitions of `state`, normalized. */
+  readonly desired: readonly DesiredDefinition[];
+}
+
+/** Prints warnings about the files. Throws an `Error` that lists all their errors. */
+export async function readState(
+  directory: string,
+  { environment }: CommandContext,
+  { prune, cluster }: StateOptions,
+): Promise<DirectoryState> {
+  const { readRules } = await import("#daemon/offline/rule-files.ts");
+  const files = readDirectory(directory, { nowMs: environment.nowMs(), readRules });
+  if (files.errors.length > 0) throw new Error(files.errors.join("\n"));
+  for (const note of files.notes) await printMessage(environment, "warn", note);
+  for (const unread of unreadFiles(directory)) await printWarning(environment, unread);
+  const state: DesiredState = {
+    definitions: files.declared,
+    prune: prune ? [...files.kinds, ...(files.hasRules ? (["rule"] as const) : [])] : [],
+    ...(cluster === undefined ? {} : { cluster }),
+    author: userName(environment),
+  };
+  return { state, desired: files.desired };
+}
+
+/** With `check`, throws an `Error` that lists the changes that the server would reject. */
+export async function requestPlan(
+  directory: DirectoryState,
+  context: CommandContext,
+  check: boolean,
+): Promise<Plan> {
+  const { api } = context;
+  try {
+    return await api.call("POST /definitions/plan", { body: directory.state, query: { check } });
+  } catch (error) {
+    // Older servers lack the route, and read-only users may only fetch the definitions.
+    if (!(error instanceof ApiError) || ![403, 404].includes(error.status)) throw error;
+  }
+  const { changes, warnings } = await planLocally(directory, context, check);
+  return { changes: changes.map(plannedChange), files: changes.flatMap(changedFiles), warnings };
+}
+
+export async function requestApply(
+  directory: DirectoryState,
+  context: CommandContext,
+): Promise<Applied> {
+  const { api, environment } = context;
+  const applied = await api.find("POST /definitions/apply", { body: directory.state });
+  if (applied !== undefined) return applied;
+  const { changes, warnings } = await planLocally(directory, context, true);
+  await executePlan(api, changes, environment.nowMs());
+  return { changes: changes.map(plannedChange), warnings };
+}
+
+async function planLocally(
+  { state, desired }: DirectoryState,
+  { api, environment }: CommandContext,
+  check: boolean,
+): Promise<{ readonly changes: readonly Change[]; readonly warnings: readonly string[] }> {
+  const actual = await readServer(api, environment.nowMs());
+  const options = planOptionsOf(state);
+  const changes = makePlan(desired, actual, options);
+  if (check && changes.length > 0) await checkChanges(api, changes);
+  return { changes, warnings: removedRuleWarnings(desired, actual, options) };
+}
+
+export async function printWarnings(
+  { environment }: CommandContext,
+  { warnings }: Pick<Plan, "warnings">,
+): Promise<void> {
+  for (const warning of warnings) await printWarning(environment, warning);
+}

@@ -1,0 +1,34 @@
+/** Formats a plan for the terminal. */
+
+import type { Plan, PlannedChange } from "#api/definitions.ts";
+import { diffLines } from "#lib/diff-lines.ts";
+import type { CommandContext } from "../command.ts";
+import type { Colour } from "../output/messages.ts";
+import { report } from "../output/output.ts";
+
+/** Prints a line diff for each file. */
+export function reportPlan(context: CommandContext, { changes, files }: Plan): void {
+  const lines: string[] = [];
+  const colours = new Map<number, Colour>();
+  const add = (line: string, colour?: Colour): void => {
+    if (colour !== undefined) colours.set(lines.length, colour);
+    lines.push(line);
+  };
+  for (const { path, before, after } of files) {
+    const label = before === null ? "new" : after === null ? "removed" : "changed";
+    add(`${path} (${label})`, "cyan");
+    for (const line of diffLines(before ?? "", after ?? ""))
+      add(line, line.startsWith("+") ? "green" : line.startsWith("-") ? "red" : undefined);
+  }
+  add(summaryOf(changes));
+  report(context, { changes }, lines, colours);
+}
+
+export function summaryOf(changes: readonly PlannedChange[]): string {
+  if (changes.length === 0) return "no differences";
+  const counts = (["create", "change", "delete"] as const).flatMap((verb) => {
+    const count = changes.filter(({ change }) => change === verb).length;
+    return count === 0 ? [] : [`${count} to ${verb}`];
+  });
+  return counts.join(", ");
+}

@@ -1,0 +1,21 @@
+/** The services whose definitions `apply` and the load directory change. */
+
+import type { HandlerDefinitions, SilenceDefinitions } from "#alert/ports.ts";
+import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
+import type { TaskServices } from "../ports.ts";
+import type { TaskService } from "../task-service.ts";
+import type { TemplateService } from "../template-service.ts";
+
+export interface DefinitionServices
+  extends Pick<
+    TaskServices,
+    "store" | "language" | "clock" | "random" | "log" | "shared" | "sharesByDefault"
+  > {
+  readonly tasks: TaskService;
+  readonly templates: TemplateService;
+  readonly handlers: HandlerDefinitions;
+  readonly silences: SilenceDefinitions;
+  readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
+  readonly oncall: OncallService;
+}

@@ -1,0 +1,125 @@
+/**
+ * The steps of a plan. A step states a result instead of an action, so it can be stored, repeated
+ * after a kill, reversed, and carried out by another member.
+ */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { type Definition, KINDS, type Kind } from "#definitions/definition.ts";
+import { text } from "#definitions/json.ts";
+import type { Change } from "#definitions/plan.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+import { uuid4 } from "#lib/uuid.ts";
+import type { TaskSet } from "../definition-set.ts";
+import { readCurrent, selectionOf } from "./current.ts";
+import type { DefinitionServices } from "./ports.ts";
+
+/** A definition before or after a step, or `null` if it does not exist then. */
+const Version = Type.Union([
+  Type.Object({
+    body: Type.Record(Type.String(), Type.Unknown()),
+    /** True if the cluster replicates it. */
+    isShared: Type.Boolean(),
+  }),
+  Type.Null(),
+]);
+type Version = Static<typeof Version>;
+
+export const Step = Type.Object({
+  kind: Type.Unsafe<Kind>(Type.Union(KINDS.map((kind) => Type.Literal(kind)))),
+  /** The key of the definition, or the ID of a silence. */
+  key: Type.String(),
+  name: Type.String(),
+  before: Version,
+  after: Version,
+});
+export type Step = Static<typeof Step>;
+
+/** `sharesTemplates` makes new templates cluster templates, even if no cluster task uses them. */
+export function stepsOf(
+  changes: readonly Change[],
+  { templates, random }: DefinitionServices,
+  sharesTemplates: boolean,
+): readonly Step[] {
+  const usedByCluster = new Set(
+    changes.flatMap(({ after }) =>
+      after?.body["cluster"] === true ? text(after.body, "template-id") : [],
+    ),
+  );
+  return changes.flatMap(({ kind, key, name, before: old, after: wanted }): readonly Step[] => {
+    const [before, after] = [versionOf(old), versionOf(wanted)];
+    if (kind === "silence") {
+      // A silence cannot be changed, so a new one replaces it.
+      return [
+        ...(after === null ? [] : [{ kind, key: uuid4(random), name, before: null, after }]),
+        ...(before === null ? [] : [{ kind, key: old?.id ?? "", name, before, after: null }]),
+      ];
+    }
+    if (kind !== "template") return [{ kind, key, name, before, after }];
+    const wasShared = templates.get(key)?.cluster === true;
+    const isShared = (before === null ? sharesTemplates : wasShared) || usedByCluster.has(key);
+    const versions = {
+      before: before && { ...before, isShared: wasShared },
+      after: after && { ...after, isShared },
+    };
+    return [{ kind, key, name, ...versions }];
+  });
+}
+
+function versionOf(definition: Definition | undefined): Version {
+  if (definition === undefined) return null;
+  const { kind, body } = definition;
+  return { body, isShared: kind !== "task" || body["cluster"] === true };
+}
+
+/** The steps that take `steps` back. */
+export function reversed(steps: readonly Step[]): readonly Step[] {
+  return steps.map((step) => ({ ...step, before: step.after, after: step.before })).toReversed();
+}
+
+/** The steps as other members see them, without the definitions that only this member has. */
+export function sharedPart(steps: readonly Step[]): readonly Step[] {
+  const shared = (version: Version): Version => (version?.isShared === true ? version : null);
+  return steps
+    .map((step) => ({ ...step, before: shared(step.before), after: shared(step.after) }))
+    .filter(({ before, after }) => before !== null || after !== null);
+}
+
+/** The steps that no other member can carry out. */
+export function localPart(steps: readonly Step[]): readonly Step[] {
+  return steps.filter(
+    ({ before, after }) => before?.isShared === false || after?.isShared === false,
+  );
+}
+
+/**
+ * Returns the steps that remain after an interruption. Going forward, a definition that somebody has
+ * changed since is left alone. A rollback restores everything that is not restored yet.
+ */
+export async function remainingSteps(
+  steps: readonly Step[],
+  isRollback: boolean,
+  services: DefinitionServices,
+): Promise<readonly Step[]> {
+  const current = await readCurrent(services, selectionOf(steps));
+  const bodies = new Map(current.map(({ kind, key, id = key, body }) => [`${kind} ${id}`, body]));
+  return steps.filter(({ kind, key, before, after }) => {
+    const body = encodeJson(bodies.get(`${kind} ${key}`) ?? null);
+    return isRollback
+      ? body !== encodeJson(after?.body ?? null)
+      : body === encodeJson(before?.body ?? null);
+  });
+}
+
+/** The tasks and templates that the steps save, and the tasks that they delete. */
+export function taskSetOf(steps: readonly Step[]): Required<TaskSet> {
+  const bodies = (wanted: Kind) =>
+    steps.flatMap(({ kind, after }) =>
+      kind === wanted && after !== null ? { ...after.body, cluster: after.isShared } : [],
+    );
+  const deleted = steps.filter(({ kind, after }) => kind === "task" && after === null);
+  return {
+    templates: bodies("template"),
+    tasks: bodies("task"),
+    "deleted-tasks": deleted.map(({ key }) => key),
+  };
+}

@@ -1,0 +1,75 @@
+/** Finds the definitions of a set that would be rejected. Changes nothing. */
+
+import { checkSilence } from "#alert/silences/silence.ts";
+import type { DefinitionSet } from "#api/definitions.ts";
+import { HandlerBody } from "#api/handlers.ts";
+import { SilenceBody } from "#api/silences.ts";
+import type { Kind } from "#definitions/definition.ts";
+import { checkedSpec, draftOf } from "../definition-bodies.ts";
+import { type DefinitionError, errorOf, rowsOf, tasksOfTemplates } from "../definition-set.ts";
+import { checked } from "../request-body.ts";
+import { invalid } from "../task-error.ts";
+import type { DefinitionServices } from "./ports.ts";
+import { type Step, taskSetOf } from "./steps.ts";
+
+/** A silence is identified by its index. `isForced` accepts handlers of disabled services. */
+export async function definitionErrors(
+  set: DefinitionSet,
+  services: DefinitionServices,
+  isForced = false,
+): Promise<readonly DefinitionError[]> {
+  const { handlers = [], silences = [], plans = [], people = [], rotas = [] } = set;
+  const { errors } = await rowsOf(set, await tasksOfTemplates(set, services), services);
+  const now = services.clock.now();
+  return [
+    ...errors,
+    ...handlers.flatMap((handler) => {
+      const [topic, id] = [handler.topic ?? "", handler.id ?? ""];
+      return errorOf("handler", `${topic}/${id}`, () => {
+        const old = services.handlers.get(topic, id);
+        const spec = checkedSpec(checked(HandlerBody, handler), topic, old);
+        throwIfError(services.handlers.check(spec, isForced));
+      });
+    }),
+    ...silences.flatMap((silence, index) =>
+      errorOf("silence", String(index), () =>
+        throwIfError(checkSilence(draftOf(checked(SilenceBody, silence), now), now)),
+      ),
+    ),
+    ...plans.flatMap((plan) => {
+      const id = String(Reflect.get(Object(plan), "id") ?? "");
+      return errorOf("plan", id, () => throwIfError(services.plans.check(plan)));
+    }),
+    ...services.oncall.check({ people, rotas }),
+  ];
+}
+
+/** Throws an `invalid` `TaskError` that lists all errors of the steps. */
+export async function validateSteps(
+  steps: readonly Step[],
+  services: DefinitionServices,
+): Promise<void> {
+  const saved = Map.groupBy(
+    steps.filter(({ after }) => after !== null),
+    ({ kind }) => kind,
+  );
+  // `definitionErrors` checks the shape of each body.
+  const bodies = (kind: Kind) => (saved.get(kind) ?? []).map(({ after }) => after?.body as never);
+  const set = {
+    ...taskSetOf(steps),
+    handlers: bodies("handler"),
+    silences: bodies("silence"),
+    plans: bodies("plan"),
+    people: bodies("person"),
+    rotas: bodies("rota"),
+  };
+  const lines = (await definitionErrors(set, services)).map(({ kind, id, error }) => {
+    const name = kind === "silence" ? saved.get(kind)?.[Number(id)]?.name : id;
+    return `${kind} ${name}: ${error}`;
+  });
+  if (lines.length > 0) throw invalid([...new Set(lines)].join("\n"));
+}
+
+function throwIfError(error: string | undefined): void {
+  if (error !== undefined) throw invalid(error);
+}
