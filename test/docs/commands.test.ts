@@ -43,6 +43,8 @@ const KNOWN: Readonly<Record<string, string>> = {
   "kapacitor silence": "kapacitor silence -h",
   "kapacitor test": "kapacitor test -h",
   "kapacitor vet FILE": "kapacitor vet cpu.tick",
+  "kapacitorctl member decrypt": "kapacitorctl member decrypt -dry-run",
+  "kapacitorctl member encrypt": "kapacitorctl member encrypt -dry-run",
   "kapacitord init": "kapacitord init -config another.conf -no-start",
   "kapacitord config -check FILE": "kapacitord config -check ~/.kapacitor/kapacitor.conf",
 };
