@@ -135,7 +135,9 @@ export class FormerReceivers {
     }
     for (const record of log.records.values()) {
       const { sent } = record;
-      if (sent === undefined || log.formers?.has(sent.receiver) === true) continue;
+      // A member that was down can learn of the new receiver's notifications before the edit.
+      if (sent === undefined || sent.receiver === receiverKey) continue;
+      if (log.formers?.has(sent.receiver) === true) continue;
       const { groupLevel: _, ...ungrouped } = sent;
       const state = this.#context.topics.event(log.topic, record.id);
       const isMoved = state && !former.isReachedBy([handler], eventOf(log.topic, state));

@@ -241,6 +241,7 @@ export class Reconciler {
 
   #adjust(record: LogRecord, handler: ActiveHandler): void {
     const { clock, records } = this.#context;
+    records.learnTags(record);
     this.#deps.updater.normalize(record, handler);
     if (record.escalation === undefined) return;
     if (followClock(record, clock.now().ms, 0)) records.save(record, "soon");
@@ -280,7 +281,9 @@ export class Reconciler {
     const state = record.escalation && topics.event(topic, record.id);
     const since = state ? firingSince(state) : event.time;
     const unsureAfter = record.sent?.key ?? BEFORE_ALL;
-    const resend = record.isUnsure ? { time: event.time, unsureAfter } : { time: event.time };
+    // The sending owner does not know the former receiver if it has restarted since the edit.
+    const isUnsure = record.isUnsure || reason === "receiver-changed";
+    const resend = isUnsure ? { time: event.time, unsureAfter } : { time: event.time };
     const key = isLater(progress.submitted, since) ? progress.submitted : since;
     ownership.resend({ ...event, resend }, log.id, key);
     return true;

@@ -14,7 +14,7 @@ import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
 import { haveCrossed } from "./crossed-requests.ts";
 import { HandlerLog } from "./handler-log.ts";
 import { LogStore, type LogStoreDeps } from "./log-store.ts";
-import { LogRecord } from "./record.ts";
+import { LogRecord, UNKNOWN_TAGS } from "./record.ts";
 
 export interface NotificationLogDeps extends LogStoreDeps {
   stateOf(topic: string, id: string): EventState | undefined;
@@ -36,7 +36,8 @@ export class NotificationLog {
     this.store = new LogStore(deps);
     this.store.load((topic, id) => this.open(topic, id));
     for (const record of this.allRecords()) {
-      record.tags = record.event?.tags ?? deps.stateOf(record.topic, record.id)?.tags ?? {};
+      record.tags =
+        record.event?.tags ?? deps.stateOf(record.topic, record.id)?.tags ?? UNKNOWN_TAGS;
       this.#track(record);
     }
   }
@@ -75,10 +76,17 @@ export class NotificationLog {
     if (known !== undefined) return known;
     const record = new LogRecord(log, id);
     record.decided = { time: BEFORE_ALL, level: levelBefore };
-    record.tags = this.#deps.stateOf(log.topic, id)?.tags ?? {};
+    record.tags = this.#deps.stateOf(log.topic, id)?.tags ?? UNKNOWN_TAGS;
     log.records.set(id, record);
     this.sync(record);
     return record;
+  }
+
+  /** Takes the tags from the alert's state, because they determine the record's group. */
+  learnTags(record: LogRecord): void {
+    if (record.tags !== UNKNOWN_TAGS) return;
+    record.tags = this.#deps.stateOf(record.topic, record.id)?.tags ?? UNKNOWN_TAGS;
+    if (record.tags !== UNKNOWN_TAGS) this.#track(record);
   }
 
   /** Applies the completion that this member already has. */

@@ -43,12 +43,15 @@ export interface Progress {
   retry: (Retry & { isRefused: boolean }) | undefined;
 }
 
+/** The tags of a record that was created from a completion, before its alert was known. */
+export const UNKNOWN_TAGS: AlertEvent["tags"] = {};
+
 const NOTHING_DECIDED: EventPosition = { time: BEFORE_ALL, level: OK };
 
 export class LogRecord {
   log: HandlerLog;
   readonly id: string;
-  tags: AlertEvent["tags"] = {};
+  tags: AlertEvent["tags"] = UNKNOWN_TAGS;
 
   /** The newest event that is finished: sent, left out, or rejected by `match`. */
   decided = NOTHING_DECIDED;
