@@ -10,7 +10,7 @@ import type { Time } from "#lib/time.ts";
 import { type AlertEvent, type EventState, originalOf } from "../event.ts";
 import { hadBegun, isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
-import { ACK_TEXT_MAX } from "../limits.ts";
+import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "../limits.ts";
 
 export interface Acknowledgement {
   readonly topic: string;
@@ -181,13 +181,18 @@ export class Acknowledgements {
     this.#changeListeners.push(listener);
   }
 
-  /** True for a level above the acknowledged one, and for a rise after the level had dropped. */
+  /**
+   * True for a level above the acknowledged one, and for a rise after the level had dropped. The
+   * latter is ignored at first, so that a flapping value does not page the person who is working on it.
+   */
   #isRise(event: AlertEvent, ack: Acknowledgement): boolean {
+    const { time } = event.resendTo === undefined ? event : originalOf(event);
+    // A retried or stored event can be older than the one that was acknowledged.
+    if (isLater(ack.seen, time)) return false;
     if (event.level > ack.level) return true;
     const state = this.#deps.stateOf(event.topic, event.id);
     if (state === undefined || state.level === OK || event.level <= state.level) return false;
-    const { time } = event.resendTo === undefined ? event : originalOf(event);
-    return isLater(time, state.time) && isLater(time, ack.seen);
+    return isLater(time, state.time) && this.#deps.now().ms - ack.at.ms >= INCIDENT_RETURNS_MS;
   }
 
   #changed(topic: string, id: string): void {
