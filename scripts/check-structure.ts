@@ -65,7 +65,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   definitions: [...LOWER, "tick", "type:api"],
   tasks: [...CORE, ...BASE, "cluster", "definitions", "api"],
   ingest: [...CORE, ...BASE, "tasks"],
-  health: [...CORE, ...BASE, "cluster", "tasks", "auth"],
+  health: [...CORE, ...BASE, "cluster", "definitions", "tasks", "auth"],
   migration: [...CORE, ...BASE, "cluster", "tasks", "auth"],
   // The manual uses the styles of the web UI.
   manual: ["ui"],

@@ -44,7 +44,7 @@ const change = {
   body: unchecked(ConfigAction),
   response: object({ failed: list(object({ member: string(), error: string() })) }),
   errors: [400, 403, 500],
-  statuses: { 204: "The change was made on this member, without `everywhere`." },
+  statuses: { 204: "The change was made, without `everywhere`." },
 };
 
 export const endpoints = {

@@ -74,7 +74,9 @@ export const TaskBody = named("TaskBody", {
   script: maybe(string("TICKscript.")),
   status: maybe(oneOf(["enabled", "disabled", ""])),
   vars: maybe(GivenVars),
-  cluster: maybe(boolean("Stores the task once for the whole cluster.")),
+  cluster: maybe(
+    boolean("Stores the task once for the whole cluster. Default: `share-by-default`."),
+  ),
 });
 export type TaskBody = Static<typeof TaskBody>;
 

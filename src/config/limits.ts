@@ -20,3 +20,9 @@ export const LISTENER_MS_MAX = 10_000;
 
 /** Syntax errors reported per file. A file with more is probably not TOML. */
 export const SYNTAX_ERRORS_MAX = 50;
+
+/** Maximum length of the overrides of one element that members share, as JSON. */
+export const SHARED_OVERRIDE_LENGTH_MAX = 1024 * 1024;
+
+/** Delay before a shared override is stored again after the disk has rejected it. */
+export const SHARED_OVERRIDE_RETRY_MS = 5_000;

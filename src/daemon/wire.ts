@@ -9,6 +9,7 @@ import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { clusterSettings } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
+import { SharedOverrides, sharedOverrideKind } from "#config/overrides/shared-overrides.ts";
 import type { WriteChunk } from "#engine/ports.ts";
 import { trustsLocalRequests, usersState } from "#health/doctor/api-exposure.ts";
 import { inventoryOf, sharedDefinitions } from "#health/doctor/local-inventory.ts";
@@ -65,6 +66,7 @@ export async function wire(
   let waiting: readonly string[] = [];
   let configErrors: readonly string[] = [];
   let inputs: PointInputs | undefined;
+  let sharedOverrides: SharedOverrides | undefined;
   const cluster = await openCluster({
     run: options,
     identity: base.identity,
@@ -83,6 +85,8 @@ export async function wire(
     inventory: () =>
       inventoryOf({
         tasks: tasks.tasks,
+        templates: tasks.templates,
+        sharedOverrides,
         handlers: cluster.handlers,
         overrides: base.overrides,
         waiting,
@@ -95,7 +99,7 @@ export async function wire(
         receivers: alerting.alerts.reports.receivers(HEALTH_TOPIC),
         ways: cluster.oncall.people().flatMap((person) => person.ways),
       }),
-    changeSettings: (change) => changeOwnSettings(base.overrides, change),
+    changeSettings: (change) => changeOwnSettings(base.overrides, sharedOverrides, change),
     defined: () => sharedDefinitions(cluster.handlers, tasks.shared),
   });
   closers.push(() => cluster.close());
@@ -108,6 +112,7 @@ export async function wire(
   const subscribing = openSubscriptions(base, engine, cluster, closers);
   clusterIdChanged = () => relink(base, subscribing);
 
+  sharedOverrides = await openSharedOverrides(base, cluster, closers);
   await cluster.statesTaken();
   await tasks.transactions.recover();
   await tasks.tasks.startEnabled();
@@ -144,6 +149,7 @@ export async function wire(
     engine,
     tasks,
     subscribing,
+    sharedOverrides,
     ...replaying,
     udp,
     inputs,
@@ -165,6 +171,24 @@ export async function wire(
     cluster,
     load: openLoad(base, tasks, closers),
   };
+}
+
+async function openSharedOverrides(
+  { config, overrides, run, log }: Base,
+  cluster: OpenCluster,
+  closers: Closers,
+): Promise<SharedOverrides | undefined> {
+  if (!config.cluster["share-by-default"]) return undefined;
+  const shared = new SharedOverrides({
+    config: overrides,
+    table: cluster.shared.of(sharedOverrideKind),
+    isEncrypted: () => cluster.isEncrypted(),
+    clock: run.clock,
+    log: log.with({ service: "config-override" }),
+  });
+  closers.push(() => shared.close());
+  await shared.open();
+  return shared;
 }
 
 /** Subscriptions are named after the cluster, whose ID changes when this member joins or leaves. */

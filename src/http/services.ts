@@ -22,6 +22,7 @@ import type { Membership } from "#cluster/ports.ts";
 import type { SettingsChanges } from "#cluster/replication/settings-changes.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
+import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
@@ -228,6 +229,8 @@ export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDef
   readonly setEncryption: (isEncrypted: boolean) => Promise<void>;
   readonly store: Store;
   readonly config: ConfigService;
+  /** Present with `[cluster] share-by-default`. */
+  readonly sharedOverrides?: Pick<SharedOverrides, "update" | "isReplicating"> | undefined;
   /** Forwards configuration overrides to the other members. */
   readonly settingsChanges: Pick<SettingsChanges, "forwardToOthers">;
   /**

@@ -131,7 +131,7 @@ export class TaskService {
   }
 
   /** Returns the script in the requested format, or raw if it cannot be formatted. */
-  script(task: StoredTask | StoredTemplate, format: "formatted" | "raw"): string {
+  script(task: Pick<StoredTask, "script">, format: "formatted" | "raw"): string {
     if (format === "raw") return task.script;
     try {
       return this.#services.language.format(task.script);

@@ -40,7 +40,7 @@ const ARGS = {
   "no-reload": boolean("Do not restart a running task."),
   force: boolean("Restart the task even if a service that the script uses is disabled."),
   cluster: boolean(
-    "Create a cluster task, which moves to another member when one fails. All members must receive the points. Otherwise, a new task runs on the member at -url.",
+    "Create a cluster task, which moves to another member when one fails. All members must receive the points. This is the default with [cluster] share-by-default. With -cluster=false, a new task runs on the member at -url.",
   ),
 };
 
@@ -76,8 +76,9 @@ async function defineTask(args: Parsed<typeof ARGS>, context: CommandContext): P
   const query = { ...LIST_DEFAULTS.tasks, "replay-id": "" };
   const existing = await api.find("GET /tasks/:id", { params, query });
   const save = (): Promise<Task> => {
+    const local = args.cluster === false ? { cluster: false } : {};
     if (existing === undefined)
-      return api.call("POST /tasks", { body: { id, ...definition, status: "disabled" } });
+      return api.call("POST /tasks", { body: { id, ...definition, ...local, status: "disabled" } });
     return existing.status === "enabled" && !args["no-reload"]
       ? api.restart(id, definition, args.force || undefined)
       : api.call("PATCH /tasks/:id", { params, body: definition });

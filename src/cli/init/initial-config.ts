@@ -21,10 +21,10 @@ export interface InitialSettings {
   readonly recordings?: string;
   readonly receiver?: Receiver;
   /**
-   * Sets `global-once`. Packages omit it, because an upgrade replaces their file and must not
-   * change behaviour.
+   * Sets `global-once` and `share-by-default`. Packages omit them, because an upgrade replaces their
+   * file and must not change behaviour.
    */
-  readonly isGlobalOnce?: true;
+  readonly isNewInstallation?: true;
 }
 
 /** The settings of the configuration that packages ship. */
@@ -53,7 +53,7 @@ ${dataPaths(answers)}${http(answers)}
 [logging]
   level = "INFO"
 
-${influxdb(answers)}${alert(answers)}${receiver(answers)}`;
+${influxdb(answers)}${recommended(answers)}${receiver(answers)}`;
 }
 
 type Answers = Omit<InitialSettings, "dataDir">;
@@ -89,12 +89,16 @@ function influxdb({ influxdb }: Answers): string {
     : `# Kapacitor subscribes to all writes to this InfluxDB, and batch tasks query it.\n[[influxdb]]\n  urls = [${quoted(influxdb.url)}]\n  username = ""\n  password = ""\n${influxdb.ownName === undefined ? "" : `  # The hostname that InfluxDB uses to reach this host.\n  kapacitor-hostname = ${quoted(influxdb.ownName)}\n`}`;
 }
 
-function alert({ isGlobalOnce }: Answers): string {
-  if (isGlobalOnce !== true) return "";
+function recommended({ isNewInstallation }: Answers): string {
+  if (isNewInstallation !== true) return "";
   return `
 [alert]
   # A receiver with "global = true" gets every alert, except those that another handler already sends to it.
   global-once = true
+
+[cluster]
+  # Tasks, templates and settings that are defined through the API apply to all members of a cluster.
+  share-by-default = true
 `;
 }
 

@@ -15,7 +15,10 @@ export interface PartialAnswers {
   readonly isShared: boolean | undefined;
 }
 
-export type Answers = Pick<InitialSettings, "influxdb" | "isGlobalOnce" | "isShared" | "receiver">;
+export type Answers = Pick<
+  InitialSettings,
+  "influxdb" | "isNewInstallation" | "isShared" | "receiver"
+>;
 
 /** The user interrupted a prompt. */
 export class Interrupted extends Error {
@@ -91,7 +94,7 @@ export function answersOf({
   return {
     // A remote InfluxDB must be able to connect to this host.
     isShared: isShared === true || source?.ownName !== undefined,
-    isGlobalOnce: true,
+    isNewInstallation: true,
     ...(source === undefined ? {} : { influxdb: source }),
     ...(notify === "" ? {} : { receiver: readReceiver(notify, mailServer) }),
   };

@@ -1,10 +1,11 @@
 /**
- * Forwards a configuration change to all members. Each member keeps its own configuration. Members
+ * Forwards a configuration change to all members, also to those that do not share overrides. Members
  * that fail to apply the change are reported to the caller and are not retried.
  */
 
 import { errorMessage } from "#lib/errors.ts";
 import { changeSettings, type SettingsChange } from "../calls/change-settings.ts";
+import { isAway } from "../placement/task-placement.ts";
 import type { ClusterView, MemberView, Rpc } from "../ports.ts";
 import { isUnknownCall } from "../rpc/rpc-error.ts";
 import { callPeer, serve } from "../rpc/typed-calls.ts";
@@ -39,22 +40,36 @@ export class SettingsChanges {
     serve(rpc, changeSettings, async (_from, request) => ({ error: await change(request) }));
   }
 
-  /** Sends the change to the other members and returns those that did not apply it. */
-  async forwardToOthers(change: SettingsChange): Promise<readonly FailedChange[]> {
+  /**
+   * Sends the change to the other members and returns those that did not apply it. With `isShared`, an
+   * unreachable member is not reported, because it gets the change by replication.
+   */
+  async forwardToOthers(
+    change: SettingsChange,
+    isShared = false,
+  ): Promise<readonly FailedChange[]> {
     const { members, localId } = this.#deps.membership.view();
-    const others = members.filter(({ id, status }) => id !== localId && status !== "left");
-    const results = await Promise.all(others.map((member) => this.#forward(member, change)));
+    const others = members.filter(
+      ({ id, status }) => id !== localId && (isShared ? !isAway(status) : status !== "left"),
+    );
+    const results = await Promise.all(
+      others.map((member) => this.#forward(member, change, isShared)),
+    );
     return results.filter(({ error }) => error !== "");
   }
 
-  async #forward({ id, apiAddress }: MemberView, payload: SettingsChange): Promise<FailedChange> {
+  async #forward(
+    { id, apiAddress }: MemberView,
+    payload: SettingsChange,
+    isShared: boolean,
+  ): Promise<FailedChange> {
     const options = { payload, timeoutMs: SETTINGS_TIMEOUT_MS };
     const { error } = await callPeer(this.#deps.rpc, changeSettings, id, options).catch(
-      (reason) => ({
-        error: isUnknownCall(reason)
-          ? "it is of an earlier release: change its configuration itself"
-          : errorMessage(reason),
-      }),
+      (reason) => {
+        if (isUnknownCall(reason))
+          return { error: "it is of an earlier release: change its configuration itself" };
+        return { error: isShared ? "" : errorMessage(reason) };
+      },
     );
     return { member: apiAddress, error };
   }

@@ -55,6 +55,11 @@ export class OverrideSet {
     return this.#stored.get(key);
   }
 
+  /** All keys, each with whether its override is in effect. */
+  keys(): ReadonlyMap<string, boolean> {
+    return new Map([...this.#stored.keys()].map((key) => [key, !this.#inactive.has(key)]));
+  }
+
   /** The active overrides of a section, with `changes` applied. */
   effective(section: string, changes: OverrideChanges = new Map()): readonly StoredOverride[] {
     const overrides = new Map<string, StoredOverride>();
@@ -127,7 +132,7 @@ export class OverrideSet {
   }
 
   /** Records that a result of `findApplicable` is now in effect. */
-  activate({ taken, left }: ApplicableOverrides): void {
+  activate({ taken, left }: Omit<ApplicableOverrides, "value">): void {
     for (const key of taken) this.#inactive.delete(key);
     for (const [key, problem] of left) {
       this.#inactive.add(key);

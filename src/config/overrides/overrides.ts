@@ -37,6 +37,7 @@ import { type SectionListener, SectionListeners } from "./section-listeners.ts";
 import {
   deleteOverride,
   type OverrideStore,
+  type OverrideWrite,
   overrideKey,
   putOverride,
   type StoredOverride,
@@ -167,21 +168,40 @@ export class ConfigService {
 
   /**
    * Stores and applies a change. Rejects only on a storage error, in which case nothing has
-   * changed.
+   * changed. `stored` gets the resulting overrides of the elements that the action concerns.
    */
-  async update(target: Target, action: UpdateAction): Promise<UpdateOutcome> {
+  async update(
+    target: Target,
+    action: UpdateAction,
+    stored?: (changes: OverrideChanges) => void,
+  ): Promise<UpdateOutcome> {
     if (this.#waiting >= UPDATES_WAITING_MAX) {
       const error = `failed to update configuration ${pathOf(target)}: too many changes are queued, the limit is ${UPDATES_WAITING_MAX}`;
       return { kind: "failed", error };
     }
     this.#waiting++;
-    const mine = this.#tail.then(() => this.#update(target, action));
+    const mine = this.#tail.then(() => this.#update(target, action, stored));
     this.#tail = mine.catch(() => undefined);
     try {
       return await mine;
     } finally {
       this.#waiting--;
     }
+  }
+
+  /**
+   * Stores overrides that another member has accepted. One that does not fit this member's file stays
+   * inactive. `read` is called when earlier changes are done. Rejects on a storage error.
+   */
+  adopt(read: () => OverrideChanges): Promise<void> {
+    const mine = this.#tail.then(() => this.#adopt(read()));
+    this.#tail = mine.catch(() => undefined);
+    return mine;
+  }
+
+  /** The keys of the stored overrides, each with whether it is in effect. */
+  storedKeys(): ReadonlyMap<string, boolean> {
+    return this.#overrides.keys();
   }
 
   /**
@@ -219,7 +239,11 @@ export class ConfigService {
     return { kind: "done", changed: changed.map(({ name }) => name) };
   }
 
-  async #update(target: Target, action: UpdateAction): Promise<UpdateOutcome> {
+  async #update(
+    target: Target,
+    action: UpdateAction,
+    stored?: (changes: OverrideChanges) => void,
+  ): Promise<UpdateOutcome> {
     const path = pathOf(target);
     let changes: OverrideChanges;
     let section: Section;
@@ -241,14 +265,48 @@ export class ConfigService {
         };
       throw error;
     }
-    if (this.#overrides.isNoOp(changes)) return DONE;
+    if (this.#overrides.isNoOp(changes)) {
+      stored?.(changes);
+      return DONE;
+    }
     const problem = await this.#push(section.name, value);
     if (problem !== undefined)
       return { kind: "failed", error: `failed to update configuration ${path}: ${problem}` };
     await this.#persist(section.name, changes);
     this.#overrides.commit(changes);
     this.#makeCurrent({ [section.name]: value });
+    stored?.(changes);
     return DONE;
+  }
+
+  async #adopt(wanted: OverrideChanges): Promise<void> {
+    const changes = [...wanted].filter(
+      ([key, one]) => !Bun.deepEquals(this.#overrides.get(key), one),
+    );
+    if (changes.length === 0) return;
+    await this.#store.commit(writesOf(new Map(changes)));
+    this.#overrides.commit(new Map(changes));
+    for (const [name, some] of Map.groupBy(changes, ([key]) => key.slice(0, key.indexOf("/")))) {
+      const problem = await this.#reapply(name);
+      if (problem === undefined) continue;
+      const keys = some.flatMap(([key, override]) => (override === undefined ? [] : key));
+      this.#overrides.activate({ taken: [], left: new Map(keys.map((key) => [key, problem])) });
+    }
+  }
+
+  /** Puts a section's stored overrides into effect. Returns why that is not possible. */
+  async #reapply(name: string): Promise<string | undefined> {
+    const section = this.#sections.get(name);
+    if (section === undefined) return "unknown section";
+    if (this.#isSkipping) return "this member ignores overrides";
+    const applicable = this.#applicable(section, this.#base);
+    if (!Bun.deepEquals(Reflect.get(this.#current, name), applicable.value)) {
+      const problem = await this.#push(name, applicable.value);
+      if (problem !== undefined) return problem;
+      this.#makeCurrent({ [name]: applicable.value });
+    }
+    this.#overrides.activate(applicable);
+    return undefined;
   }
 
   /** Restores the secrets that a client sent back in masked form. Throws `ActionError`. */
@@ -339,11 +397,8 @@ export class ConfigService {
 
   /** Stores the changes. If that fails, the listeners get the old value back. */
   async #persist(section: string, changes: OverrideChanges): Promise<void> {
-    const writes = [...changes].map(([key, override]) =>
-      override === undefined ? deleteOverride(key) : putOverride(override),
-    );
     try {
-      await this.#store.commit(writes);
+      await this.#store.commit(writesOf(changes));
     } catch (error) {
       await this.#rollBack(section);
       throw error;
@@ -392,6 +447,12 @@ function tinyDurationError(
   if (name === undefined) return undefined;
   const value = String(options[name]);
   return `option ${name} is ${value} nanoseconds; did you mean "${value}s"?`;
+}
+
+function writesOf(changes: OverrideChanges): readonly OverrideWrite[] {
+  return [...changes].map(([key, override]) =>
+    override === undefined ? deleteOverride(key) : putOverride(override),
+  );
 }
 
 function pathOf({ section, element = "" }: Target): string {

@@ -3,15 +3,19 @@
 import type { SettingsChange } from "#cluster/calls/change-settings.ts";
 import { readAction } from "#config/overrides/override-action.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
+import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 
 /** Resolves with the error, or "" on success. */
 export async function changeOwnSettings(
   overrides: ConfigService,
+  shared: SharedOverrides | undefined,
   { section, element, action: given }: SettingsChange,
 ): Promise<string> {
   if (!overrides.isEnabled) return "[config-override] is not enabled there";
   const action = readAction(given);
   if (typeof action === "string") return action;
-  const outcome = await overrides.update({ section, element }, action);
+  // While overrides replicate, the sender's record follows. Otherwise this member needs its own.
+  const service = shared === undefined || shared.isReplicating ? overrides : shared;
+  const outcome = await service.update({ section, element }, action);
   return outcome.kind === "done" ? "" : outcome.error;
 }

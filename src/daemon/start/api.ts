@@ -47,6 +47,7 @@ export interface ApiDeps {
   readonly engine: Engine;
   readonly tasks: Tasks;
   readonly subscribing: Subscribing;
+  readonly sharedOverrides: HttpServices["sharedOverrides"];
   readonly recordings: RecordingService;
   readonly replays: ReplayService;
   readonly backtests: BacktestService;
@@ -155,6 +156,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     keyReport: () => cluster.keyReport(),
     store,
     config: overrides,
+    sharedOverrides: parts.sharedOverrides,
     settingsChanges: cluster.settingsChanges,
     users:
       usersState(config, store) !== "off"

@@ -15,6 +15,21 @@ const Names = listOf(Text, INVENTORY_MAX);
 export const Inventory = Type.Object({
   /** Enabled local tasks. Absent if there are too many to compare. */
   tasks: Type.Optional(Names),
+  /** A checksum of the definition of each of `tasks`. Older releases omit this. */
+  taskSums: Type.Optional(mapOf(Text)),
+  /** The local templates, each with a checksum of its script. Absent if there are too many. */
+  templates: Type.Optional(mapOf(Text)),
+  /** Set with `[cluster] share-by-default`. */
+  sharing: Type.Optional(
+    Type.Object({
+      /** False while cluster traffic is not encrypted. */
+      isReplicating: Type.Boolean(),
+      /** `SECTION/ELEMENT` of the overrides that only this member has. */
+      local: Names,
+      /** The same for shared overrides that are not in effect on this member. */
+      inactive: Names,
+    }),
+  ),
   /** `TOPIC/ID` of topic handlers; absent where there are too many. */
   handlers: Type.Optional(Names),
   /** The enabled service sections, each with a checksum of its settings without secrets. */
@@ -64,9 +79,18 @@ interface Member {
 export function inventoryProblems(members: readonly Member[]): readonly Problem[] {
   return [
     ...missing(members, "task", ({ tasks }) => tasks, TASK_HINT),
+    ...differing(members, "task", ({ taskSums }) => taskSums, DEFINITION_HINT),
+    ...missing(
+      members,
+      "template",
+      ({ templates }) => templates && Object.keys(templates),
+      TEMPLATE_HINT,
+    ),
+    ...differing(members, "template", ({ templates }) => templates, DEFINITION_HINT),
     ...missing(members, "handler", ({ handlers }) => handlers, HANDLER_HINT),
     ...missing(members, "section", ({ sections }) => Object.keys(sections), SECTION_HINT),
-    ...differing(members),
+    ...differing(members, "section", ({ sections }) => sections, SECTION_SAME_HINT),
+    ...sharingProblems(members),
     ...(members.some(({ inventory }) => inventory.oneReceiver === true) ? [ONE_RECEIVER] : []),
     ...members.flatMap(({ name, inventory }) =>
       inventory.waiting.length === 0
@@ -200,6 +224,11 @@ const SILENT_HINT =
   "have Telegraf write to this member, too, or use batch tasks; disable-subscriptions = true removes this finding";
 const TASK_HINT =
   "define them with -cluster, or on all members; a task on a single member raises no alerts while that member is down";
+const TEMPLATE_HINT =
+  "define them on all members, or use them in a cluster task, which shares them";
+const DEFINITION_HINT = "define them alike on all members, or replace them with cluster tasks";
+const SECTION_SAME_HINT =
+  "make it the same everywhere, then SIGHUP; kapacitord config -check validates a file";
 const HANDLER_HINT = "wait for the next sync (5m) and run doctor again";
 const SECTION_HINT =
   "enable it in the configuration of all members, then SIGHUP: any of them may have to send an alert";
@@ -230,21 +259,69 @@ function missing(
   });
 }
 
-function differing(members: readonly Member[]): readonly Problem[] {
-  const names = new Set(members.flatMap(({ inventory }) => Object.keys(inventory.sections)));
-  return [...names].flatMap((section) => {
-    const digests = new Map<string, string[]>();
-    for (const { name, inventory } of members) {
-      const digest = inventory.sections[section];
-      if (digest !== undefined) digests.set(digest, [...(digests.get(digest) ?? []), name]);
-    }
-    if (digests.size < 2) return [];
-    const groups = [...digests.values()].map((group) => group.join(", "));
-    const problem = `section [${section}] differs between ${groups.join(" and ")}`;
-    const advice =
-      "make it the same everywhere, then SIGHUP; kapacitord config -check validates a file";
-    return [{ from: "all", to: "all", check: "section", problem, advice }];
+/** Reports items whose checksums differ, with one finding per division of the members. */
+function differing(
+  members: readonly Member[],
+  check: string,
+  sumsIn: (inventory: Inventory) => Readonly<Record<string, string>> | undefined,
+  advice: string,
+): readonly Problem[] {
+  const known = members.map(({ name, inventory }) => ({
+    name,
+    sums: new Map(Object.entries(sumsIn(inventory) ?? {})),
+  }));
+  const items = [...new Set(known.flatMap(({ sums }) => [...sums.keys()]))].flatMap((item) => {
+    const having = known.filter(({ sums }) => sums.has(item));
+    const groups = [...Map.groupBy(having, ({ sums }) => sums.get(item)).values()];
+    const between = groups.map((group) => group.map(({ name }) => name).join(", ")).join(" and ");
+    return groups.length < 2 ? [] : { between, name: check === "section" ? `[${item}]` : item };
   });
+  return [...Map.groupBy(items, ({ between }) => between)].map(([between, some]) => {
+    const names = few(some.map(({ name }) => name));
+    const what = some.length > 1 ? `${check}s ${names} differ` : `${check} ${names} differs`;
+    return { from: "all", to: "all", check, problem: `${what} between ${between}`, advice };
+  });
+}
+
+/** Reports what keeps `[cluster] share-by-default` from making settings cluster-wide. */
+function sharingProblems(members: readonly Member[]): readonly Problem[] {
+  const sharing = members.flatMap(({ name, inventory }) =>
+    inventory.sharing ? { name, ...inventory.sharing } : [],
+  );
+  if (members.length < 2 || sharing.length === 0) return [];
+  const problems: Problem[] = [];
+  const add = (member: string, problem: string, advice: string): void =>
+    void problems.push({ from: member, to: member, check: "settings", problem, advice });
+  for (const { name, inventory } of members) {
+    if (inventory.sharing !== undefined) continue;
+    const problem =
+      "[cluster] share-by-default is not set, so it does not get the configuration changes of other members";
+    add(
+      name,
+      problem,
+      "set it on all members and restart them; a member of release 1.0.0 needs an upgrade first",
+    );
+  }
+  if (sharing.some(({ isReplicating }) => !isReplicating)) {
+    const problem =
+      "configuration changes stay on one member, because cluster traffic is not encrypted";
+    add("all", problem, "run kapacitorctl member encrypt");
+  }
+  for (const { name, local, inactive } of sharing) {
+    if (local.length > 0)
+      add(
+        name,
+        `its overrides of ${few(local)} are not shared`,
+        "to share one, set one of its options again with kapacitor config set",
+      );
+    if (inactive.length > 0)
+      add(
+        name,
+        `the cluster's overrides of ${few(inactive)} are not in effect`,
+        'its log has the reason, under "stored override is not applied"',
+      );
+  }
+  return problems;
 }
 
 /** The first names of a list, and how many more there are. */

@@ -10,19 +10,26 @@ import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementView } from "#config/overrides/redact.ts";
+import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 import { PROMETHEUS_URL } from "#config/sections/prometheus.ts";
 import { protocolMismatches } from "#config/subscription-protocol.ts";
+import { sortedDeep } from "#definitions/definition.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { formatDbrp } from "#model/dbrp.ts";
 import type { ContactMethodDefinition } from "#oncall/person.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import type { TaskService } from "#tasks/task-service.ts";
+import type { TemplateService } from "#tasks/template-service.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Defined } from "./missing-capabilities.ts";
 
 export interface InventoryDeps {
   readonly tasks: TaskService;
+  readonly templates: TemplateService;
   readonly handlers: HandlerDefinitions;
   readonly overrides: ConfigService;
+  /** Present with `[cluster] share-by-default`. */
+  readonly sharedOverrides: SharedOverrides | undefined;
   /** Changed settings that take effect only after a restart. */
   readonly waiting: readonly string[];
   /** The errors for which the last reload rejected the configuration file. */
@@ -47,8 +54,10 @@ const ALL = { pattern: "", offset: 0, limit: -1 } as const;
 
 export function inventoryOf({
   tasks,
+  templates,
   handlers,
   overrides,
+  sharedOverrides,
   waiting,
   configErrors,
   silent,
@@ -61,16 +70,30 @@ export function inventoryOf({
 }: InventoryDeps): Inventory {
   // Avoid reading all tasks if there are too many to compare.
   const isLong = tasks.counts().enabled - tasks.sharedIds().length > INVENTORY_MAX;
-  const own = (isLong ? [] : tasks.list(ALL))
-    .filter(({ cluster, status }) => cluster === undefined && status === "enabled")
-    .map(({ id }) => id);
+  const own = (isLong ? [] : tasks.list(ALL)).filter(
+    ({ cluster, status }) => cluster === undefined && status === "enabled",
+  );
+  const ownTemplates = templates.list(ALL).filter(({ cluster }) => cluster === undefined);
   const specs = handlers.topics().flatMap((topic) => handlers.list(topic));
   const { http } = overrides.current();
   const mismatches = protocolMismatches(overrides.current());
   const names = specs.map(({ topic, id }) => `${topic}/${id}`);
   const keyless = [...specs, ...ways].some(isCall) ? missingForKeys(overrides) : undefined;
   return {
-    ...(isLong || own.length > INVENTORY_MAX ? {} : { tasks: own }),
+    ...(isLong || own.length > INVENTORY_MAX
+      ? {}
+      : {
+          tasks: own.map(({ id }) => id),
+          taskSums: checksums(own, ({ script, vars, dbrps }) => [
+            tasks.script({ script }, "formatted"),
+            sortedDeep(vars),
+            dbrps.map(formatDbrp).sort(),
+          ]),
+        }),
+    ...(ownTemplates.length > INVENTORY_MAX
+      ? {}
+      : { templates: checksums(ownTemplates, (one) => tasks.script(one, "formatted")) }),
+    ...(sharedOverrides === undefined ? {} : { sharing: sharingOf(sharedOverrides, overrides) }),
     ...(names.length > INVENTORY_MAX ? {} : { handlers: names }),
     sections: enabledServices(overrides),
     waiting: waiting.slice(0, INVENTORY_MAX),
@@ -85,6 +108,30 @@ export function inventoryOf({
     ...(behind.length === 0 ? {} : { behind: behind.slice(0, INVENTORY_MAX) }),
     ...(keyless === undefined ? {} : { keyless }),
   };
+}
+
+function checksum(value: unknown): string {
+  return createHash("sha256").update(encodeJson(value)).digest("hex").slice(0, 16);
+}
+
+function checksums<T extends { readonly id: string }>(
+  all: readonly T[],
+  compared: (one: T) => unknown,
+): Readonly<Record<string, string>> {
+  return Object.fromEntries(all.map((one) => [one.id, checksum(compared(one))]));
+}
+
+function sharingOf(
+  shared: SharedOverrides,
+  overrides: ConfigService,
+): NonNullable<Inventory["sharing"]> {
+  const local = new Set(shared.localKeys());
+  const inactive = [...overrides.storedKeys()].flatMap(([key, isActive]) =>
+    isActive || local.has(key) ? [] : key,
+  );
+  const shown = (keys: Iterable<string>): readonly string[] =>
+    [...keys].slice(0, INVENTORY_MAX).map((key) => key.replace(/\/$/, ""));
+  return { isReplicating: shared.isReplicating, local: shown(local), inactive: shown(inactive) };
 }
 
 const isCall = ({ kind, options }: HandlerSpec | ContactMethodDefinition): boolean =>
@@ -108,8 +155,7 @@ function enabledServices(overrides: ConfigService): Readonly<Record<string, stri
     if (enabled.length === 0 || isUnset) return [];
     const isDatabase = name === "influxdb" || name === "prometheus";
     const compared = enabled.map(({ element, options }) => (isDatabase ? element : options));
-    const digest = createHash("sha256").update(encodeJson(compared)).digest("hex").slice(0, 16);
-    return [[name, digest] as const];
+    return [[name, checksum(compared)] as const];
   });
   return Object.fromEntries(services);
 }

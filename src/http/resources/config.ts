@@ -6,6 +6,7 @@
  */
 
 import { ConfigAction, type ConfigElement, type ConfigSection } from "#api/config.ts";
+import type { FailedChange } from "#cluster/replication/settings-changes.ts";
 import { readAction, type Target } from "#config/overrides/override-action.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementChange, ElementView } from "#config/overrides/redact.ts";
@@ -48,17 +49,20 @@ export const config = [
       const target = targetOf(call);
       const action = readAction(withSchemaNames(ConfigAction, call.body));
       if (typeof action === "string") throw badRequest(INVALID + action);
-      const outcome = await service.update(target, action);
+      const { sharedOverrides: shared, settingsChanges } = services;
+      const isEverywhere = call.query.everywhere === true;
+      let failed: readonly FailedChange[] = [];
+      const forward = async (): Promise<void> => {
+        const change = { ...target, action: { ...action } };
+        if (isEverywhere)
+          failed = await settingsChanges.forwardToOthers(change, shared?.isReplicating);
+      };
+      const outcome = await (shared?.update(target, action, forward) ??
+        service.update(target, action));
       switch (outcome.kind) {
         case "done":
-          return call.query.everywhere === true
-            ? jsonLineResponse({
-                failed: await services.settingsChanges.forwardToOthers({
-                  ...target,
-                  action: { ...action },
-                }),
-              })
-            : undefined;
+          if (shared === undefined) await forward();
+          return isEverywhere ? jsonLineResponse({ failed }) : undefined;
         case "refused":
           throw badRequest(outcome.error);
         case "failed":

@@ -76,8 +76,8 @@ export interface Choices {
   readonly runs: boolean;
   /** The dbrp, such as `telegraf.autogen`. Empty if the script declares it. */
   readonly source: string;
-  /** Run on the whole cluster instead of only this member. */
-  readonly isShared: boolean;
+  /** Run on the whole cluster instead of only this member. `undefined` leaves it to the server. */
+  readonly isShared: boolean | undefined;
 }
 
 /** Splits at the last dot, because database names contain dots more often than policy names do. */
@@ -100,7 +100,7 @@ export function saveRequest(
   const status = runs ? "enabled" : "disabled";
   if (saved === undefined) {
     const dbrps = source === "" ? {} : { dbrps: [dbrpOf(source)] };
-    const cluster = isShared ? { cluster: true } : {};
+    const cluster = isShared === undefined ? {} : { cluster: isShared };
     return { params: { id }, body: { id, script, vars, status, ...dbrps, ...cluster } };
   }
   const changed = saved["template-id"] ? { vars } : { script, vars };

@@ -53,7 +53,12 @@ export function SaveForm(props: Props) {
   useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field, .primary"));
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const choices = { id, runs, source: isPlaced ? "" : source, isShared: hasOthers && isShared };
+    const choices = {
+      id,
+      runs,
+      source: isPlaced ? "" : source,
+      isShared: hasOthers ? isShared : undefined,
+    };
     const request = saveRequest(saved, written, choices);
     try {
       const key = saved === undefined ? "POST /tasks" : "PATCH /tasks/:id";

@@ -28,9 +28,22 @@ export class DefinitionWorld<Services extends HttpServices = ReturnType<typeof d
   readonly services: Services;
   readonly #server: Listening;
 
+  /** The method and path of each request. */
+  readonly requests: string[] = [];
+  /** The status with which the routes that plan and apply are refused, if any. */
+  refusal: 403 | 404 | undefined;
+
   private constructor(services: Services) {
     this.services = services;
-    this.#server = listen(createApp(services), { host: "127.0.0.1", port: 0 });
+    const app = createApp(services);
+    const handle: typeof app.handle = async (request, peer) => {
+      const path = new URL(request.url).pathname.replace("/kapacitor/v1", "");
+      this.requests.push(`${request.method} ${path}`);
+      if (this.refusal === undefined || !/^\/definitions\/(plan|apply)/.test(path))
+        return app.handle(request, peer);
+      return Response.json({ error: "refused" }, { status: this.refusal });
+    };
+    this.#server = listen({ handle }, { host: "127.0.0.1", port: 0 });
   }
 
   static lone(): DefinitionWorld {

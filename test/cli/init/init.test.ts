@@ -98,11 +98,13 @@ test.each([
   expect([config.data_dir, notes]).toEqual(['/a "b"', []]);
   expect(config.http["bind-address"]).toBe("influxdb" in given ? ":9092" : "127.0.0.1:9092");
   expect(config.alert["global-once"]).toBe(true);
+  expect(config.cluster["share-by-default"]).toBe(true);
 });
 
 test("a packaged file keeps receivers that are duplicated on purpose", () => {
   const { config } = loadConfig({ file: { path: "k.conf", text: initialConfig(PACKAGED) } });
   expect(config.alert["global-once"]).toBe(false);
+  expect(config.cluster["share-by-default"]).toBe(false);
 });
 
 describe("the file", () => {

@@ -102,3 +102,28 @@ test("phone calls that cannot be acknowledged by keypress", () => {
     "a→a calls: alerts cannot be acknowledged by keypress in a phone call: [http] public-url is not set",
   ]);
 });
+
+test("local tasks and templates with the same ID and another definition", () => {
+  const one = { taskSums: { cpu: "1", mem: "2" }, templates: { t: "1", only: "1" } };
+  const other = { taskSums: { cpu: "8", mem: "9" }, templates: { t: "2" } };
+  expect(told(one, other, one)).toEqual([
+    "all→all task: tasks cpu, mem differ between a, c and b",
+    "all→a, c template: only a, c have the template only",
+    "all→all template: template t differs between a, c and b",
+  ]);
+  // An older release reports neither.
+  expect(told(one, {})).toEqual([]);
+});
+
+test("what keeps settings from being shared", () => {
+  const sharing = { isReplicating: true, local: [], inactive: [] };
+  expect(told({ sharing }, { sharing })).toEqual([]);
+  expect(told({ sharing: { ...sharing, isReplicating: false, local: ["smtp"] } })).toEqual([]);
+  const troubled = { isReplicating: false, local: ["smtp"], inactive: ["slack/ops"] };
+  expect(told({ sharing: troubled }, {})).toEqual([
+    "b→b settings: [cluster] share-by-default is not set, so it does not get the configuration changes of other members",
+    "all→all settings: configuration changes stay on one member, because cluster traffic is not encrypted",
+    "a→a settings: its overrides of smtp are not shared",
+    "a→a settings: the cluster's overrides of slack/ops are not in effect",
+  ]);
+});

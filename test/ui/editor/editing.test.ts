@@ -70,7 +70,11 @@ describe("the save request", () => {
     const { body } = saveRequest(undefined, written("s"), choices);
     expect(body).toMatchObject({ cluster: true, status: "enabled" });
     expect(body["dbrps"]).toEqual([{ db: "my.db", rp: "autogen" }]);
-    const alone = saveRequest(undefined, written("s"), { ...choices, isShared: false, source: "" });
+    const alone = saveRequest(undefined, written("s"), {
+      ...choices,
+      isShared: undefined,
+      source: "",
+    });
     expect(alone.body).toEqual({ id: "cpu", script: "s", vars: {}, status: "enabled" });
   });
 

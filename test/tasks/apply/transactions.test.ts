@@ -1,0 +1,251 @@
+/** An apply leaves the old or the new definitions, all running, wherever it is interrupted. */
+
+import { describe, expect, test } from "bun:test";
+import type { DesiredState } from "#api/definitions.ts";
+import { KINDS } from "#definitions/definition.ts";
+import { APPLY_RETRY_MS } from "#tasks/limits.ts";
+import { parseTaskChange, parseTemplateChange } from "#tasks/task-change.ts";
+import { sized } from "#test/support/full.ts";
+import { ApplyCluster, type ApplySite } from "./apply-cluster.ts";
+
+const script = (measurement: string) =>
+  `dbrp "d"."r"\nstream|from().measurement('${measurement}')\n`;
+
+/** Every kind is created, changed or deleted between two versions. The template needs new vars. */
+function stateOf(version: number, more: Record<string, object> = {}): DesiredState {
+  const person = `p${version}`;
+  const bodies: Record<string, object> = {
+    "template t": { script: `var v${version} int\n${script("t")}` },
+    "task of-t": {
+      "template-id": "t",
+      vars: { [`v${version}`]: { type: "int", value: 1 } },
+      cluster: true,
+    },
+    "task shared": { script: script(`m${version}`), cluster: true },
+    [`task shared-${version}`]: { script: script("m"), cluster: true },
+    "task local": { script: script(`m${version}`), cluster: false },
+    [`task local-${version}`]: { script: script("m"), cluster: false },
+    "handler h": { topic: "cpu", kind: "log", options: { path: `/${version}` } },
+    [`handler h${version}`]: { topic: "cpu", kind: "log" },
+    [`person ${person}`]: { zone: "UTC" },
+    "rota web": { zone: "UTC", people: [person], turn: "weekly" },
+    "silence s": { matchers: ["topic=cpu"], ends: "2030-01-01T00:00:00Z", comment: `${version}` },
+    [`plan w${version}`]: { matchers: ["topic=disk"], zone: "UTC", hours: "sun 02:00-04:00" },
+    ...more,
+  };
+  const definitions = Object.entries(bodies).map(([name, body]) => {
+    const [kind, id] = name.split(" ") as [(typeof KINDS)[number], string];
+    return { kind, path: `${kind}/${id}.yaml`, body: { id, ...body } };
+  });
+  return { definitions, prune: KINDS, author: "ann" };
+}
+
+/** The fake engine refuses to start the last task. */
+const REFUSED = stateOf(2, { "task z": { script: script("REFUSE"), cluster: true } });
+const [OLD, NEW] = [stateOf(1), stateOf(2)];
+
+/** Members other than the first have no local tasks. */
+function differences(cluster: ApplyCluster, n: number, state: DesiredState) {
+  const definitions = state.definitions.filter(({ body }) => n === 1 || body["cluster"] !== false);
+  return cluster.at(n).differences({ ...state, definitions });
+}
+
+/** "old" or "new" if all these members have that version, and otherwise what differs from the new. */
+async function versionOn(cluster: ApplyCluster, members: readonly number[]): Promise<string> {
+  const from = async (state: DesiredState) =>
+    (await Promise.all(members.map((n) => differences(cluster, n, state)))).flat();
+  if ((await from(OLD)).length === 0) return "old";
+  return (await from(NEW)).join(", ") || "new";
+}
+
+async function withOld(members: number): Promise<{ cluster: ApplyCluster; site: ApplySite }> {
+  const cluster = await ApplyCluster.open(members);
+  const site = cluster.at(1);
+  expect(await cluster.run(site.apply(OLD))).toMatchObject({ warnings: [] });
+  site.operations = 0;
+  return { cluster, site };
+}
+
+/** Kills the first member at every `step`-th operation of an apply, and collects what `after` says. */
+async function killEverywhere(
+  { members, state, step }: { members: number; state: DesiredState; step: number },
+  after: (cluster: ApplyCluster) => Promise<string>,
+): Promise<readonly string[]> {
+  const results: string[] = [];
+  for (let at = 1; ; at += step) {
+    const { cluster, site } = await withOld(members);
+    site.killAt = at;
+    await cluster.run(site.apply(state), site);
+    if (!site.isKilled) return results;
+    results.push(await after(cluster));
+  }
+}
+
+/** Consecutive equal results count once. */
+const phases = (results: readonly string[]) => results.filter((one, i) => one !== results[i - 1]);
+
+describe("one server", () => {
+  const restart = async (cluster: ApplyCluster): Promise<string> => {
+    const { engine } = await cluster.restart(1);
+    const version = await versionOn(cluster, [1]);
+    // The apply is finished before tasks run, so the old version of a task never starts first.
+    if (version === "new")
+      expect(engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
+    return version;
+  };
+
+  test("killed at any storage operation, it has the new definitions once the intent is stored", async () => {
+    const results = await killEverywhere({ members: 1, state: NEW, step: 1 }, restart);
+    expect(results.length).toBeGreaterThan(25);
+    expect(phases(results)).toEqual(["old", "new"]);
+  });
+
+  test("killed during an apply that fails, or during its rollback, it has the old definitions", async () => {
+    const results = await killEverywhere(
+      { members: 1, state: REFUSED, step: sized(3, 1) },
+      restart,
+    );
+    expect(phases(results)).toEqual(["old"]);
+  });
+
+  test("a disk that fills up at any storage operation leaves one version when it has space again", async () => {
+    for (let at = 1; ; at += sized(6, 2)) {
+      const { cluster, site } = await withOld(1);
+      site.failFrom = at;
+      if (!((await cluster.run(site.apply(NEW))) instanceof Error))
+        return expect(at).toBeGreaterThan(25);
+      site.failFrom = Number.POSITIVE_INFINITY;
+      await cluster.wait(2 * APPLY_RETRY_MS);
+      const version = await versionOn(cluster, [1]);
+      expect(`${at}: ${version}`).toMatch(/: (old|new)$/);
+      await cluster.restart(1);
+      expect(await versionOn(cluster, [1])).toBe(version);
+    }
+  });
+
+  test("the number of commits and of calls to other members does not grow with the changed tasks", async () => {
+    const costs = [];
+    for (const count of [2, 40]) {
+      const cluster = await ApplyCluster.open(2);
+      const site = cluster.at(1);
+      const tasks = (version: string): DesiredState => ({
+        cluster: true,
+        definitions: Array.from({ length: count }, (_, i) => ({
+          kind: "task",
+          path: `tasks/t${i}.tick`,
+          body: { id: `t${i}`, script: script(version) },
+        })),
+      });
+      await cluster.run(site.apply(tasks("a")));
+      await cluster.wait(100);
+      const before = site.operations + site.member.calls;
+      await cluster.run(site.apply(tasks("b")));
+      costs.push(site.operations + site.member.calls - before);
+    }
+    expect(costs[1]).toBe(costs[0] as number);
+  });
+});
+
+describe("three members", () => {
+  const step = sized(7, 1);
+  const takeOverAndReturn = async (cluster: ApplyCluster): Promise<string> => {
+    cluster.detect();
+    await cluster.wait(20_000);
+    const survivors = await versionOn(cluster, [2, 3]);
+    await cluster.restart(1);
+    await cluster.wait(1_000);
+    return `${survivors}, then ${await versionOn(cluster, [1, 2, 3])}`;
+  };
+
+  test("all have the change when it is acknowledged", async () => {
+    const { cluster, site } = await withOld(3);
+    expect(await cluster.run(site.apply(NEW))).toMatchObject({ warnings: [] });
+    site.kill();
+    expect(await versionOn(cluster, [2, 3])).toBe("new");
+  });
+
+  test("the others finish the apply of a member that dies, and it agrees when it returns", async () => {
+    const results = await killEverywhere({ members: 3, state: NEW, step }, takeOverAndReturn);
+    // Between the two, only the dead member's disk has the intent.
+    const whole = results.filter((one) => one !== "old, then new");
+    expect(phases(whole)).toEqual(["old, then old", "new, then new"]);
+  });
+
+  test("the others roll back an apply that fails, and so does the member when it returns", async () => {
+    const results = await killEverywhere({ members: 3, state: REFUSED, step }, takeOverAndReturn);
+    expect(phases(results)).toEqual(["old, then old"]);
+  });
+
+  test("a member that returns does not repeat what users have taken back meanwhile", async () => {
+    const { cluster, site } = await withOld(3);
+    site.killAt = 12;
+    await cluster.run(site.apply(NEW), site);
+    cluster.detect();
+    await cluster.wait(20_000);
+    expect(await versionOn(cluster, [2, 3])).toBe("new");
+    const definitions = OLD.definitions.filter(({ body }) => body["cluster"] !== false);
+    await cluster.run(cluster.at(2).apply({ ...OLD, definitions }));
+    await cluster.restart(1);
+    await cluster.wait(1_000);
+    expect(await versionOn(cluster, [2, 3])).toBe("old");
+    expect(await differences(cluster, 1, OLD)).toEqual([
+      "task local",
+      "task local-1",
+      "task local-2",
+    ]);
+  });
+
+  test("a member that does not respond is named, and catches up", async () => {
+    const { cluster, site } = await withOld(3);
+    cluster.at(3).kill();
+    expect(await cluster.run(site.apply(NEW))).toMatchObject({
+      warnings: ["host3:9092 has not confirmed the change, and gets it later"],
+    });
+    await cluster.restart(3);
+    await cluster.wait(1_000);
+    expect(await versionOn(cluster, [1, 2, 3])).toBe("new");
+  });
+
+  test("a task moves between the cluster and one member", async () => {
+    const { cluster, site } = await withOld(3);
+    const moved = stateOf(1, {
+      "task shared": { script: script("m1"), cluster: false },
+      "task local": { script: script("m1"), cluster: true },
+    });
+    await cluster.run(site.apply(moved));
+    await cluster.wait(100);
+    for (const n of [1, 2, 3]) expect(await differences(cluster, n, moved)).toEqual([]);
+  });
+});
+
+describe("share-by-default", () => {
+  test("tasks and templates belong to the cluster unless they opt out, and a member that was down gets them", async () => {
+    const cluster = await ApplyCluster.open(3, true);
+    cluster.at(3).kill();
+    cluster.detect();
+    const { tasks, templates, language } = cluster.at(1).services;
+    const define = (body: object) =>
+      cluster.run(
+        tasks.create(
+          parseTaskChange({ script: script("m"), status: "enabled", ...body }, language),
+        ),
+      );
+    await define({ id: "api" });
+    await define({ id: "own", cluster: false });
+    await cluster.run(templates.create(parseTemplateChange({ id: "unused", script: script("m") })));
+    await cluster.run(templates.update("unused", parseTemplateChange({ id: "renamed" })));
+    const file = (kind: "task" | "template") => ({
+      kind,
+      path: "f.tick",
+      body: { id: "file", script: script("m") },
+    });
+    await cluster.run(cluster.at(1).apply({ definitions: [file("task"), file("template")] }));
+    await cluster.restart(3);
+    await cluster.wait(1_000);
+    for (const { engine, services } of cluster.all.slice(1)) {
+      expect([...engine.running.keys()].sort()).toEqual(["api", "file"]);
+      const all = services.templates.list({ pattern: "", offset: 0, limit: -1 });
+      expect(all.map(({ id }) => id)).toEqual(["file", "renamed"]);
+    }
+  });
+});
