@@ -208,6 +208,15 @@ export const ONCALL_VERSIONS_MAX = 100;
 /** How far ahead shifts are computed, both for display and to find the next person on call. */
 export const ONCALL_AHEAD_MAX_MS = 100 * DAY_MS;
 
+/** A swap ends at most this far ahead, so that one can begin a full year ahead. */
+export const SWAP_AHEAD_MAX_MS = 400 * DAY_MS;
+
+/** Maximum swaps in the definition of a rota. */
+export const FILE_SWAPS_MAX = 1_000;
+
+/** People are told of an edit that moves one of their shifts within this time. */
+export const MOVED_SHIFTS_MS = 28 * DAY_MS;
+
 /** Coverage gaps and unreachable people are reported this long in advance. */
 export const ONCALL_WARNED_MS = 7 * DAY_MS;
 
@@ -220,7 +229,7 @@ export const ROTAS_AT_ONCE = 4;
 export const SHIFT_REMINDERS_TICK_MS = 10_000;
 export const SHIFT_REMINDERS_PLAN_MS = 10 * 60 * 1000;
 
-/** People are notified of a swap only if it was changed within this time. */
+/** A swap, an edit of a rota or a handoff is announced only within this time. */
 export const SWAP_NOTIFICATION_MS = HOUR_MS;
 
 /** How often on-call records older than `ONCALL_PAST_KEPT_MS` are deleted. */

@@ -43,6 +43,9 @@ export const isInlineTopicId = (topic: string): boolean => /^main:[^:]+:[^:]+\d$
 /** The topic for health alerts. */
 export const HEALTH_TOPIC = "kapacitor";
 
+/** The topic for the alerts with which people page each other. */
+export const PAGES_TOPIC = "kapacitor-pages";
+
 export class TopicTable {
   readonly #store: TopicStore;
   readonly #log: Log;

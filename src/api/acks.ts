@@ -30,7 +30,7 @@ export const AckBody = named("AckBody", {
       "Default: ack. take, give back and hand are older names of ack, unack and reassign.",
     ),
   ),
-  handler: maybe(string("The handler to which the alerts are reassigned.")),
+  handler: maybe(string("The handler or the person to whom the alerts are reassigned.")),
   duration: maybe(duration()),
   comment: maybe(string()),
   user: maybe(string("Ignored if authentication is enabled.")),

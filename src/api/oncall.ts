@@ -4,6 +4,7 @@ import type { Static } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
 import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import {
+  Level,
   list,
   maybe,
   named,
@@ -18,6 +19,7 @@ import {
 export const ContactMethod = named("ContactMethod", {
   kind: string("A handler kind."),
   after: optional(duration("The delay before this method is tried.")),
+  levels: optional(list(Level, "The alert levels for which it is used. Default: all.")),
   options: optional(options()),
 });
 export type ContactMethod = Static<typeof ContactMethod>;
@@ -40,13 +42,30 @@ export const Rota = named("Rota", {
   id: string(),
   zone,
   people: list(string(), "Person IDs in rotation order."),
-  turn: string("The handoff time."),
+  turn: string("The shift length and the handoff time."),
+  start: optional(string("A day on which the first person's shift begins.")),
   hours: optional(string("When the rota applies. Default: around the clock.")),
   rest: optional(string("The ID of the off-hours rota.")),
+  announce: optional(
+    object({
+      kind: string("The handler kind that announces handoffs."),
+      options: optional(options()),
+    }),
+  ),
 });
 export type Rota = Static<typeof Rota>;
 
-export const RotaBody = named("RotaBody", { ...Rota.properties, id: optional(string()) });
+const fileSwaps = optional(
+  list(
+    object({ who: string(), from: time(), until: time() }),
+    "Swaps to create if they are missing.",
+  ),
+);
+
+export const ExportedRota = named("ExportedRota", { ...Rota.properties, swaps: fileSwaps });
+export type ExportedRota = Static<typeof ExportedRota>;
+
+export const RotaBody = named("RotaBody", { ...ExportedRota.properties, id: optional(string()) });
 export type RotaBody = Static<typeof RotaBody>;
 
 export const Shift = named("Shift", {
@@ -73,12 +92,32 @@ export const Swap = named("Swap", {
 });
 export type Swap = Static<typeof Swap>;
 
+export const SwapResult = named("SwapResult", {
+  ...Swap.properties,
+  warning: optional(string("Present if the person has time off during the swap.")),
+  alerts: optional(
+    list(
+      object({ topic: string(), event: string() }),
+      "Acknowledged alerts that moved with the shift.",
+    ),
+  ),
+});
+export type SwapResult = Static<typeof SwapResult>;
+
+export const PageBody = named("PageBody", {
+  person: string("ID of the person to page."),
+  message: string(),
+  user: maybe(string("Ignored if authentication is enabled.")),
+});
+export type PageBody = Static<typeof PageBody>;
+
 export const SwapBody = named("SwapBody", {
   rota: string(),
   who: string("ID of the person who covers the shift."),
   from: maybe(time("Default: now.")),
   until: maybe(time("Default: the end of the shift.")),
   duration: maybe(duration()),
+  "keep-alerts": maybe(boolean("Leaves acknowledged alerts with the previous person on call.")),
   user: maybe(string("Ignored if authentication is enabled.")),
 });
 export type SwapBody = Static<typeof SwapBody>;
@@ -118,6 +157,10 @@ export const TestNotification = named("TestNotification", {
 });
 export type TestNotification = Static<typeof TestNotification>;
 
+const exported = query({
+  export: boolean("Adds the start and the swaps that reproduce the schedule."),
+});
+
 const range = { from: time("Default: now."), until: time("Default: four weeks after from.") };
 
 export const endpoints = {
@@ -133,19 +176,26 @@ export const endpoints = {
     id: "createSwap",
     summary: "Assigns all or part of a shift to a person, who must accept a current shift.",
     body: SwapBody,
-    response: Swap,
+    response: SwapResult,
     errors: [400, 404, 503],
   },
   "POST /oncall/swaps/:id/accept": {
     id: "acceptSwap",
     summary: "Accepts a swap that a colleague has requested.",
-    response: Swap,
+    response: SwapResult,
     errors: [404],
   },
   "DELETE /oncall/swaps/:id": {
     id: "cancelSwap",
     summary: "Cancels a swap.",
     errors: [404],
+  },
+  "POST /oncall/pages": {
+    id: "pagePerson",
+    summary: "Pages a person through all of their contact methods, by raising a critical alert.",
+    body: PageBody,
+    response: object({ topic: string(), event: string("The ID of the new alert.") }),
+    errors: [400, 404, 503],
   },
   "GET /people": {
     id: "listPeople",
@@ -174,17 +224,20 @@ export const endpoints = {
   "GET /rotas": {
     id: "listRotas",
     summary: "Lists rotas (on-call schedules) by ID.",
-    response: object({ rotas: list(Rota) }),
+    query: exported,
+    response: object({ rotas: list(ExportedRota) }),
   },
   "GET /rotas/:id": {
     id: "getRota",
     summary: "Shows a rota.",
-    response: Rota,
+    query: exported,
+    response: ExportedRota,
     errors: [404],
   },
   "PUT /rotas/:id": {
     id: "saveRota",
-    summary: "Creates or replaces a rota. The person on call keeps the current shift.",
+    summary:
+      "Creates or replaces a rota. Without start, the person on call keeps the current shift.",
     body: unchecked(RotaBody),
     response: Rota,
     errors: [400, 503],

@@ -13,7 +13,7 @@ import {
   templateOf,
 } from "./definition.ts";
 import { type JsonRecord, record, text } from "./json.ts";
-import { oncallOf } from "./oncall.ts";
+import { oncallOf, rotaOf } from "./oncall.ts";
 import { authorOf, planDefinition } from "./silence-plans.ts";
 import { silenceOf, withDefaults } from "./silences.ts";
 
@@ -99,8 +99,11 @@ function read(kind: Kind, body: JsonRecord, nowMs: number): Completion | undefin
         complete: (actual, { author }) => planDefinition(body, authorOf(actual, author)),
       };
     case "person":
-    case "rota":
       return constant(oncallOf(kind, body));
+    case "rota": {
+      const file = oncallOf(kind, body);
+      return { key: file.key, complete: (actual) => rotaOf(file, actual, nowMs) };
+    }
   }
 }
 

@@ -1,10 +1,11 @@
 /** People and rotas as files. */
 
 import { readOncall } from "#lib/formats/definition-file.ts";
+import { isRecord } from "#lib/is-record.ts";
+import { parseTime } from "#lib/time.ts";
 import { type Definition, sortedDeep } from "./definition.ts";
 import { storedHours } from "./hours.ts";
 import type { JsonRecord } from "./json.ts";
-import { record } from "./json.ts";
 import { settingsText } from "./settings-text.ts";
 
 /** Accepts the API's JSON, or a file with the same properties. Default values are omitted. */
@@ -18,6 +19,7 @@ export function oncallOf(kind: "person" | "rota", given: JsonRecord): Definition
     id,
     ...("hours" in nonDefault ? { hours: storedHours(nonDefault["hours"]) } : {}),
     ...(Array.isArray(nonDefault["ways"]) ? { ways: contactMethodsOf(nonDefault["ways"]) } : {}),
+    ...(isRecord(nonDefault["announce"]) ? { announce: receiverOf(nonDefault["announce"]) } : {}),
   };
   const order = (key: string): number =>
     KEY_ORDER.indexOf(key) + (KEY_ORDER.includes(key) ? 0 : KEY_ORDER.length + 1);
@@ -26,20 +28,59 @@ export function oncallOf(kind: "person" | "rota", given: JsonRecord): Definition
   return { kind, key: id, name: id, body, texts: { ".yaml": text } };
 }
 
-const KEY_ORDER = ["id", "name", "zone", "people", "turn", "hours", "rest", "ways", "away"];
+const KEY_ORDER = [
+  "id",
+  "name",
+  "zone",
+  "people",
+  "turn",
+  "start",
+  "hours",
+  "rest",
+  "announce",
+  "swaps",
+  "ways",
+  "away",
+];
 
 function isDefault(key: string, value: unknown, id: string): boolean {
   if (value === null || value === undefined) return true;
   const isEmpty = Array.isArray(value) && value.length === 0;
-  return (key === "name" && value === id) || (isEmpty && (key === "ways" || key === "away"));
+  return (key === "name" && value === id) || (isEmpty && ["ways", "away", "swaps"].includes(key));
 }
 
 function contactMethodsOf(methods: readonly unknown[]): readonly unknown[] {
-  return methods.map((method) => {
-    if (typeof method !== "object" || method === null) return method;
-    const { options, ...plain } = record(method);
-    return { ...plain, ...(options == null ? {} : { options: sortedDeep(options) }) };
-  });
+  return methods.map((method) => (isRecord(method) ? receiverOf(method) : method));
+}
+
+/** Puts the keys in the order in which the API returns them. */
+function receiverOf({ kind, after, levels, options, ...others }: JsonRecord): JsonRecord {
+  const known = { kind, after, levels, options: options == null ? null : sortedDeep(options) };
+  const given = Object.entries(known).filter(([, value]) => value != null);
+  return { ...Object.fromEntries(given), ...others };
+}
+
+/**
+ * Compares a rota's file with the server's rota. A file without `start` accepts any rotation, and
+ * its swaps only add to those of the server, because people make swaps without editing files.
+ */
+export function rotaOf(
+  file: Definition,
+  actual: Definition | undefined,
+  nowMs: number,
+): Definition {
+  const { swaps = [], start = actual?.body["start"] } = file.body;
+  if (actual === undefined || !Array.isArray(swaps)) return file;
+  const known = Array.isArray(actual.body["swaps"]) ? actual.body["swaps"] : [];
+  const keyOf = (swap: unknown): string | undefined => {
+    const { who, from, until } = isRecord(swap) ? swap : ({} as JsonRecord);
+    const [begins, ends] = [from, until].map((time) => parseTime(String(time))?.ms ?? Number.NaN);
+    if (Number(ends) <= nowMs) return undefined;
+    return `${String(who)} ${Math.max(nowMs, Number(begins))} ${ends}`;
+  };
+  const keys = new Set([undefined, ...known.map(keyOf)]);
+  const all = [...known, ...swaps.filter((swap) => !keys.has(keyOf(swap)))];
+  return { ...oncallOf("rota", { ...file.body, start, swaps: all }), body: file.body };
 }
 
 /** Sorts each off-hours rota (`rest`) before the rotas that refer to it. */

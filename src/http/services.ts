@@ -5,6 +5,8 @@
  */
 
 import type { AckDefinitions } from "#alert/acks/ack-service.ts";
+import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
+import type { AlertEvent } from "#alert/event.ts";
 import type { HistoryReads, MarkDefinitions } from "#alert/history/ports.ts";
 import type {
   DeliveryReports,
@@ -180,6 +182,13 @@ export interface MetricNames {
   ): Promise<readonly string[]>;
 }
 
+/** What people and receivers report to delivery, other than acknowledgements. */
+export interface Paging {
+  /** Publishes the event of a manual page. Resolves when it is durable. */
+  raise(event: AlertEvent): Promise<void>;
+  reportFailure(failure: DeliveryFailure): Promise<void>;
+}
+
 export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDefault"> {
   readonly engine: EngineHost;
   readonly tasks: TaskService;
@@ -208,6 +217,7 @@ export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDef
   /** Receives alerts from Alertmanager clients. */
   readonly receivedAlerts: Pick<ReceivedAlerts, "hasCapacity" | "take">;
   readonly oncall: OncallService;
+  readonly paging: Paging;
   /** Creates and verifies acknowledgement links. */
   readonly ackLinks: Pick<AckLinks, "open" | "urlOf">;
   /** Reads the history of all members. */

@@ -26,7 +26,7 @@ export interface Refused {
 export interface Saving<T> {
   readonly kind: "saving";
   readonly value: T;
-  readonly saved: Promise<Saved> | undefined;
+  readonly saved: Promise<Saved | undefined> | undefined;
 }
 
 /** Runs edits sequentially, because each builds on the result of the previous one. */
@@ -62,7 +62,7 @@ export class Edits {
   }
 }
 
-export function saving<T>(value: T, saved?: Promise<Saved>): Saving<T> {
+export function saving<T>(value: T, saved?: Promise<Saved | undefined>): Saving<T> {
   return { kind: "saving", value, saved };
 }
 

@@ -3,6 +3,7 @@
 import { ACK_DURING_TIME_OFF_MS } from "#alert/limits.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import type { CurrentDuty, Directory, Person } from "./directory.ts";
+import { channelId } from "./notifications/shift-notification-event.ts";
 import { contactMethodOf } from "./person.ts";
 import {
   type PersonRecord,
@@ -94,6 +95,16 @@ export class DirectoryService implements Directory, ScheduleRecords {
     for (const { rota, who } of this.#tables.swaps.list())
       if (rotas.has(rota)) participants.add(who);
     return participants;
+  }
+
+  channels(): readonly Person[] {
+    return this.#tables.rotas
+      .list()
+      .flatMap(({ definition: { announce, id }, isGone }) =>
+        isGone || !announce
+          ? []
+          : { id: channelId(id), name: id, ways: [contactMethodOf(announce)] },
+      );
   }
 
   has(rota: string): boolean {

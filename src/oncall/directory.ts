@@ -47,6 +47,8 @@ export interface CurrentDuty {
 export interface Directory {
   /** Returns all people, or those who can be on call for a rota, sorted by ID. */
   people(rota?: string): readonly Person[];
+  /** Returns the channels in which rotas announce handoffs, each like a person with one method. */
+  channels(): readonly Person[];
   has(rota: string): boolean;
   duty(rota: string, atMs: number): CurrentDuty;
   /** See `AvailableUntil`. */

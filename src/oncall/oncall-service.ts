@@ -4,8 +4,14 @@
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
-import { ONCALL_PAST_KEPT_MS, ONCALL_SWEEP_MS, ONCALL_WARNED_MS } from "#alert/limits.ts";
+import {
+  ONCALL_PAST_KEPT_MS,
+  ONCALL_SWEEP_MS,
+  ONCALL_WARNED_MS,
+  SWAP_AHEAD_MAX_MS,
+} from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
+import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { type EditResult, Edits, type Refused, refused, saving } from "#lib/edits.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -14,9 +20,11 @@ import type { Read } from "#lib/input/validation.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import { type CoverageGap, CoverageGapFinder } from "./coverage-gaps.ts";
 import type { RotaUse } from "./directory.ts";
 import { DirectoryService, type OncallTables } from "./directory-service.ts";
+import { isDailyOrWeekly } from "./handoff-rule.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
 import { contactMethodId, PEOPLE_TOPIC } from "./notifications/shift-notification-event.ts";
 import {
@@ -38,7 +46,8 @@ import {
   rotaRevisions,
 } from "./records.ts";
 import { type Rota, readRota } from "./rota.ts";
-import { rotaError, startOf } from "./rota-edits.ts";
+import { type KnownDefinitions, rotaError, startOf } from "./rota-edits.ts";
+import { type ExportedRota, exportedRota, type RotaFile, readRotaFile } from "./rota-files.ts";
 import type { ScheduleRecords } from "./schedule.ts";
 import { type Shift, shiftsBetween, withYields } from "./shifts.ts";
 import { Swaps } from "./swaps.ts";
@@ -114,14 +123,34 @@ export class OncallService {
     });
   }
 
+  /** Returns the rotas with the start and the swaps that reproduce their schedules elsewhere. */
+  exportedRotas(): readonly ExportedRota[] {
+    const { clock, people, rotas, swaps } = this.#deps;
+    const about = {
+      nowMs: clock.now().ms,
+      isPerson: (id: string) => people.get(id)?.isGone === false,
+    };
+    const byRota = Map.groupBy(swaps.list(), ({ rota }) => rota);
+    return rotas
+      .list()
+      .filter(({ isGone }) => !isGone)
+      .map((record) => exportedRota(record, byRota.get(record.definition.id) ?? [], about));
+  }
+
+  /** Also creates the swaps that the definition lists. It never removes one. */
   saveRota(given: unknown): Promise<EditResult<Rota>> {
-    return this.#edits.edit(readRota(given), (definition, nowMs) => {
+    return this.#edits.edit(readRotaFile(given), (file, nowMs) => {
       const { rotas } = this.#deps;
-      const known = rotas.get(definition.id);
-      if (isSame(known, definition)) return saving(definition);
-      const problem = rotaError(definition, this);
+      const { rota: definition, swaps } = file;
+      const isKnown = isSame(rotas.get(definition.id), definition);
+      if (isKnown && swaps.length === 0) return saving(definition);
+      const problem = this.#rotaError(file, this);
       if (problem !== undefined) return refused("invalid", problem);
-      return saving(definition, rotas.put(this.#recordOf(definition, nowMs)));
+      const save = async () => {
+        const saved = isKnown ? undefined : await rotas.put(this.#recordOf(definition, nowMs));
+        return (await this.swaps.restore(definition.id, swaps, nowMs)) ?? saved;
+      };
+      return saving(definition, save());
     });
   }
 
@@ -130,16 +159,16 @@ export class OncallService {
     readonly people: readonly unknown[];
     readonly rotas: readonly unknown[];
   }): readonly OncallProblem[] {
-    const [people, rotas] = [set.people.map(readPerson), set.rotas.map(readRota)];
+    const [people, rotas] = [set.people.map(readPerson), set.rotas.map(readRotaFile)];
     const valid = <T>(reads: readonly Read<T>[]): readonly T[] =>
       reads.flatMap((read) => (read.ok ? [read.value] : []));
     const others = {
       people: () => [...valid(people), ...this.people()],
-      rotas: () => [...valid(rotas), ...this.rotas()],
+      rotas: () => [...valid(rotas).map(({ rota }) => rota), ...this.rotas()],
     };
     return [
       ...problemsOf("person", set.people, people, (person) => this.#contactMethodsError(person)),
-      ...problemsOf("rota", set.rotas, rotas, (rota) => rotaError(rota, others)),
+      ...problemsOf("rota", set.rotas, rotas, (file) => this.#rotaError(file, others)),
     ];
   }
 
@@ -258,6 +287,24 @@ export class OncallService {
     return whys.includes(undefined) ? undefined : [...new Set(whys)].join("; ");
   }
 
+  #rotaError({ rota, swaps }: RotaFile, known: KnownDefinitions): string | undefined {
+    const { announce, turn } = rota;
+    const channelError = announce && this.#contactMethodError(announce);
+    if (channelError !== undefined) return `announce: ${channelError}`;
+    const nowMs = this.#deps.clock.now().ms;
+    const people = new Set(swaps.length === 0 ? [] : known.people().map(({ id }) => id));
+    for (const [i, { until, who }] of swaps.entries()) {
+      if (until > nowMs && !people.has(who)) return `swaps[${i}].who: there is no person ${who}`;
+      if (until <= nowMs + SWAP_AHEAD_MAX_MS) continue;
+      return `swaps[${i}]: it ends in more than ${SWAP_AHEAD_MAX_MS / DAY_MS} days`;
+    }
+    const capabilities = [
+      ...(isDailyOrWeekly(turn) ? [] : ["shifts in hours, days or months"]),
+      ...(announce === undefined ? [] : ["handoff announcements"]),
+    ];
+    return rotaError(rota, known) ?? this.#deps.unsupported(capabilities);
+  }
+
   /** Returns the first error in a person's contact methods, or `undefined`. */
   #contactMethodsError({ ways }: PersonDefinition): string | undefined {
     const problems = ways.map((method) => this.#contactMethodError(method));
@@ -272,6 +319,9 @@ export class OncallService {
     const handler = handlerOf(method);
     const problem = this.#deps.check(handler);
     if (problem !== undefined) return problem;
+    const levels = method.levels === undefined ? [] : ["levels of contact methods"];
+    const unsupported = this.#deps.unsupported([...handlerCapabilities(handler), ...levels]);
+    if (unsupported !== undefined) return unsupported;
     // Detect internal handler kinds by validating with `after`, which only they reject.
     const isInside = this.#deps.check({ ...handler, after: "1m" }) !== undefined;
     return isInside

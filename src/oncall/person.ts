@@ -1,5 +1,6 @@
 /** Parses and validates the definition of a person who can be on call. */
 
+import { LEVEL_NAMES, type Level, type LevelName } from "#alert/level.ts";
 import {
   CONTACT_AFTER_MAX_MS,
   CONTACT_METHODS_MAX,
@@ -36,6 +37,8 @@ export interface ContactMethodDefinition {
   readonly kind: string;
   /** A delay such as `3m`. If absent, the method is used immediately. */
   readonly after?: string;
+  /** The alert levels for which the method is used. If absent, it is used for all. */
+  readonly levels?: readonly LevelName[];
   readonly options?: Readonly<Record<string, unknown>>;
 }
 
@@ -71,9 +74,11 @@ export function absencesOf({ zone, away }: Pick<PersonDefinition, "zone" | "away
   });
 }
 
-export function contactMethodOf({ kind, after, options }: ContactMethodDefinition): ContactMethod {
+export function contactMethodOf(method: ContactMethodDefinition): ContactMethod {
+  const { kind, after, options } = method;
+  const levels = method.levels?.map((name) => LEVEL_NAMES.indexOf(name) as Level);
   const afterMs = after === undefined ? 0 : Number(parseInfluxDuration(after) ?? 0n) / 1e6;
-  return { kind, options: options ?? null, afterMs };
+  return { kind, options: options ?? null, afterMs, ...(levels && { levels }) };
 }
 
 function readName(given: unknown): string {
@@ -88,19 +93,43 @@ function readContactMethods(given: unknown): readonly ContactMethodDefinition[] 
   const right = "write ways: [{kind: ntfy, after: 3m, options: {topic: anna}}]";
   return readList("ways", given, { max: CONTACT_METHODS_MAX, right }).map((one, i) => {
     const place = `ways[${i}]`;
-    const { kind, after, options } = readMap(one, ["kind", "after", "options"], { place, right });
-    if (typeof kind !== "string" || kind === "") {
-      const why = kind == null ? "is missing" : `${quoteValue(kind)} is not a handler kind`;
-      throw new ValidationError(`${place}.kind: ${why}; write kind: ntfy`);
-    }
-    if (options != null && (typeof options !== "object" || Array.isArray(options))) {
-      throw new ValidationError(`${place}.options: ${quoteValue(options)} is not a map; ${right}`);
-    }
+    const method = readMap(one, ["kind", "after", "levels", "options"], { place, right });
+    const { kind, ...options } = readReceiver(method, { place, right });
+    const { after, levels } = method;
     return {
       kind,
       ...(after == null ? {} : { after: readAfter(`${place}.after`, after) }),
-      ...(options == null ? {} : { options: { ...options } }),
+      ...(levels == null ? {} : { levels: readLevels(`${place}.levels`, levels) }),
+      ...options,
     };
+  });
+}
+
+/** Reads a handler kind with its options. Throws `ValidationError`. */
+export function readReceiver(
+  { kind, options }: { readonly kind?: unknown; readonly options?: unknown },
+  { place, right }: { readonly place: string; readonly right: string },
+): Pick<ContactMethodDefinition, "kind" | "options"> {
+  if (typeof kind !== "string" || kind === "") {
+    const why = kind == null ? "is missing" : `${quoteValue(kind)} is not a handler kind`;
+    throw new ValidationError(`${place}.kind: ${why}; write kind: ntfy`);
+  }
+  if (options != null && (typeof options !== "object" || Array.isArray(options))) {
+    throw new ValidationError(`${place}.options: ${quoteValue(options)} is not a map; ${right}`);
+  }
+  return { kind, ...(options == null ? {} : { options: { ...options } }) };
+}
+
+function readLevels(key: string, given: unknown): readonly LevelName[] {
+  const right = "write levels: [CRITICAL]";
+  const [, ...firing] = LEVEL_NAMES;
+  const names = readList(key, given, { max: firing.length, right });
+  if (names.length === 0) throw new ValidationError(`${key}: the list is empty; ${right}`);
+  return names.map((one, i) => {
+    const name = firing.find((level) => level === one);
+    if (name !== undefined) return name;
+    const why = `${quoteValue(one)} is not one of ${firing.join(", ")}`;
+    throw new ValidationError(`${key}[${i}]: ${why}; ${right}`);
   });
 }
 

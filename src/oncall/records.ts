@@ -12,6 +12,7 @@ import {
   Marker,
   nullable,
   Text,
+  Unknown,
   withDefault,
 } from "#lib/decoder.ts";
 import type { Read } from "#lib/input/validation.ts";
@@ -21,6 +22,7 @@ import { absencesOf, type PersonDefinition, readPerson, type Span } from "./pers
 import { nextRevisionTime, pastAt, type Revisions } from "./revisions.ts";
 import { type Rota, readRota, ruleOf } from "./rota.ts";
 import type { PersonState, RotaState, Swapped } from "./schedule.ts";
+import { restoredMethods, restoredTurn, storedMethods, storedTurn } from "./stored-forms.ts";
 
 export interface Edited<T> {
   /** The time of the last edit, in ms. */
@@ -46,7 +48,7 @@ export interface RotaStart {
   readonly place: number;
 }
 
-type RotaPast = Omit<Rota, "id"> & RotaStart;
+type RotaPast = Omit<Rota, "id" | "start" | "announce"> & RotaStart;
 
 export interface RotaRecord extends Edited<RotaPast> {
   readonly definition: Rota;
@@ -79,9 +81,13 @@ export const people = sharedRecord<PersonRecord>({
   name: "person",
   idOf: ({ definition }) => definition.id,
   countMax: PEOPLE_MAX,
-  encode: ({ definition, ...edited }) => ({ ...definition, ...edited }),
-  schema: convert(AnyObject, ({ id, name, zone, ways, away, ...edited }) => ({
-    definition: accepted(readPerson({ id, name, zone, ways, away })),
+  encode: ({ definition, ...edited }) => ({
+    ...definition,
+    ...storedMethods(definition.ways),
+    ...edited,
+  }),
+  schema: convert(AnyObject, ({ id, name, zone, ways, levels, away, ...edited }) => ({
+    definition: accepted(readPerson({ id, name, zone, ways: restoredMethods(ways, levels), away })),
     ...readEdited(edited, (past) => {
       const { zone: before, away: days } = accepted(readPerson({ id, ...past }));
       return { zone: before, away: days };
@@ -94,22 +100,37 @@ export const rotas = sharedRecord<RotaRecord>({
   idOf: ({ definition }) => definition.id,
   countMax: ROTAS_MAX,
   lengthMax: ROTA_LENGTH_MAX,
-  encode: ({ definition, start, ...edited }) => ({ ...definition, ...start, ...edited }),
-  schema: convert(
-    AnyObject,
-    ({ id, zone, people: line, turn, hours, rest, day, place, ...edited }) => ({
-      definition: accepted(
-        readRota({ id, zone, people: line, turn, hours: upgradeStoredHours(hours), rest }),
-      ),
+  encode: ({ definition, start, past, ...edited }) => ({
+    ...definition,
+    ...storedTurn(definition.turn),
+    ...start,
+    ...edited,
+    past: past.map(({ since, value }) => {
+      if (value === undefined) return { since };
+      const { shift, turn } = storedTurn(value.turn);
+      return { since, value: { ...value, turn }, shift };
+    }),
+  }),
+  schema: convert(AnyObject, (fields) => {
+    const { id, zone, people: line, start, rest, announce, day, place } = fields;
+    const turn = restoredTurn(fields["turn"], fields["shift"]);
+    const hours = upgradeStoredHours(fields["hours"]);
+    const plain = { id, zone, people: line, turn, hours, rest, announce };
+    const whole = readRota({ ...plain, start });
+    return {
+      // An older release may have changed `turn` so that `start` no longer fits it.
+      definition: whole.ok ? whole.value : accepted(readRota(plain)),
       start: readStart({ day, place }),
-      ...readEdited(edited, ({ day: first, place: at, hours: pastHours, ...past }) => {
-        const { id: _, ...before } = accepted(
-          readRota({ id, ...past, hours: upgradeStoredHours(pastHours) }),
-        );
+      ...readEdited(fields, ({ day: first, place: at, ...past }, shift) => {
+        const restored = {
+          turn: restoredTurn(past["turn"], shift),
+          hours: upgradeStoredHours(past["hours"]),
+        };
+        const { id: _, ...before } = accepted(readRota({ id, ...past, ...restored }));
         return { ...before, ...readStart({ day: first, place: at }) };
       }),
-    }),
-  ),
+    };
+  }),
 });
 
 export const swaps = sharedRecord<Swap>({
@@ -137,7 +158,7 @@ export function personEdit(known: PersonRecord | undefined, nowMs: number): Edit
 
 export function rotaEdit(known: RotaRecord | undefined, nowMs: number): Edited<RotaPast> {
   if (known === undefined) return { since: nowMs, isGone: false, past: [] };
-  const { id: _, ...held } = known.definition;
+  const { id: _, start: _start, announce: _announce, ...held } = known.definition;
   return editedAt(known, { ...held, ...known.start }, nowMs);
 }
 
@@ -174,18 +195,22 @@ function revisionsOf<T, State>(
 
 const readStart = decoder(Type.Object({ day: Integer, place: Integer }));
 
-const StoredRevision = Type.Object({ since: Integer, value: Type.Optional(nullable(AnyObject)) });
+const StoredRevision = Type.Object({
+  since: Integer,
+  value: Type.Optional(nullable(AnyObject)),
+  shift: Type.Optional(Unknown),
+});
 
 const readEdits = decoder(
   Type.Object({ since: Integer, isGone: Flag, past: withDefault(listOf(StoredRevision), []) }),
 );
 
-function readEdited<T>(fields: Fields, read: (value: Fields) => T): Edited<T> {
+function readEdited<T>(fields: Fields, read: (value: Fields, shift: unknown) => T): Edited<T> {
   const { past, ...edited } = readEdits(fields);
   return {
     ...edited,
-    past: past.map(({ since, value }) =>
-      value == null ? { since } : { since, value: read(value) },
+    past: past.map(({ since, value, shift }) =>
+      value == null ? { since } : { since, value: read(value, shift) },
     ),
   };
 }

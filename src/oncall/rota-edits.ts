@@ -1,10 +1,12 @@
 /** Validates the references in an edited rota, and keeps its rotation continuous. */
 
+import { remainder } from "#lib/zones/wall-time.ts";
 import { isSameHandoffRule, lastHandoffDay, slotAt } from "./handoff-rule.ts";
 import type { PersonDefinition } from "./person.ts";
 import { type RotaRecord, type RotaStart, rotaRevisions } from "./records.ts";
 import { revisionAt } from "./revisions.ts";
 import { type Rota, ruleOf } from "./rota.ts";
+import { anchorOf } from "./rota-start.ts";
 import { orderAt } from "./schedule.ts";
 
 export interface KnownDefinitions {
@@ -39,19 +41,24 @@ export function rotaError(rota: Rota, known: KnownDefinitions): string | undefin
 }
 
 /**
- * Returns the anchor of an edited rota's rotation. The person on call keeps the current shift, or
- * the next person gets it if they were removed.
+ * Returns the anchor of an edited rota's rotation. Unless the rota has `start`, the person on call
+ * keeps the current shift, or the next person gets it if they were removed.
  */
 export function startOf(rota: Rota, known: RotaRecord | undefined, nowMs: number): RotaStart {
   const rule = ruleOf(rota);
+  if (rota.start !== undefined) return anchorOf(rota.start, rule, nowMs);
+  const { people, turn, zone } = rule;
   const before = known === undefined ? undefined : revisionAt(rotaRevisions(known), nowMs).value;
-  if (before === undefined) return { day: lastHandoffDay(rule.turn, rule.zone, nowMs), place: 0 };
-  const day = Math.max(before.day, slotAt(before.turn, before.zone, before.day, nowMs).day);
-  const places = orderAt(before, day).map((id) => rota.people.indexOf(id));
-  const place = places.find((one) => one >= 0) ?? 0;
-  if (!isSameHandoffRule(before.turn, rule.turn)) {
-    return { day: lastHandoffDay(rule.turn, rule.zone, nowMs), place };
+  const slot = before && slotAt(before.turn, before.zone, before.day, nowMs);
+  const order = before && slot ? orderAt(before, slot) : people;
+  const place = order.map((id) => people.indexOf(id)).find((one) => one >= 0) ?? 0;
+  const isSameRule = before !== undefined && isSameHandoffRule(before.turn, turn);
+  if (turn.unit === "hours") {
+    const day = isSameRule ? before.day : lastHandoffDay(turn, zone, nowMs);
+    return { day, place: remainder(place - slotAt(turn, zone, day, nowMs).turns, people.length) };
   }
+  if (!isSameRule || slot === undefined) return { day: lastHandoffDay(turn, zone, nowMs), place };
+  const day = Math.max(before.day, slot.day);
   // In a new time zone, the next shift may already have begun.
-  return { day: Math.max(day, slotAt(rule.turn, rule.zone, day, nowMs).day), place };
+  return { day: Math.max(day, slotAt(turn, zone, day, nowMs).day), place };
 }

@@ -14,7 +14,9 @@ import {
 import { normalizeHours, parseWeeklyHours, type WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
 import { type HandoffRule, readHandoffRule } from "./handoff-rule.ts";
+import { type ContactMethodDefinition, readReceiver } from "./person.ts";
 import { daysWithHours } from "./rota-hours.ts";
+import { readStart } from "./rota-start.ts";
 
 /** The content of a file such as `rotas/storage.yaml`. */
 export interface Rota {
@@ -24,10 +26,14 @@ export interface Rota {
   /** Person IDs in rotation order. */
   readonly people: readonly string[];
   readonly turn: string;
+  /** A day on which the first person's shift begins. If absent, edits keep the person on call. */
+  readonly start?: string;
   /** If absent, the rota applies around the clock. */
   readonly hours?: string;
   /** The ID of the off-hours rota. */
   readonly rest?: string;
+  /** The channel in which each handoff is announced. */
+  readonly announce?: Pick<ContactMethodDefinition, "kind" | "options">;
 }
 
 export interface RotaRule {
@@ -43,13 +49,13 @@ export interface RotaRule {
   readonly countedDays: readonly boolean[];
 }
 
-const KEYS = ["id", "zone", "people", "turn", "hours", "rest"] as const;
+const KEYS = ["id", "zone", "people", "turn", "start", "hours", "rest", "announce"] as const;
 const EXAMPLE =
   "write {id: storage, zone: Europe/Berlin, people: [anna, ben], turn: weekly, monday 09:00}";
 
 export function readRota(given: unknown): Read<Rota> {
   return validating(() => {
-    const { id, zone, people, turn, hours, rest } = readMap(given, KEYS, {
+    const { id, zone, people, turn, start, hours, rest, announce } = readMap(given, KEYS, {
       place: "",
       right: EXAMPLE,
     });
@@ -58,10 +64,13 @@ export function readRota(given: unknown): Read<Rota> {
       zone: readZone(zone),
       people: readPeople(people),
       turn: textOf(turn).trim(),
+      ...(start == null ? {} : { start: textOf(start).trim() }),
       ...(hours == null ? {} : { hours: normalizeHours(hours) }),
       ...(rest == null ? {} : { rest: readId("rest", rest, "web") }),
+      ...(announce == null ? {} : { announce: readChannel(announce) }),
     };
-    readHandoffRule(turn);
+    const rule = readHandoffRule(turn);
+    if (start != null) readStart(start, rule, rota.zone);
     if (rest == null) return rota;
     if (hours == null) {
       throw new ValidationError(
@@ -80,6 +89,14 @@ export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
   const countedDays =
     hours === undefined ? Array<boolean>(7).fill(true) : daysWithHours(hours, turn);
   return { zone: rota.zone, people: rota.people, turn, hours, rest: rota.rest, countedDays };
+}
+
+function readChannel(given: unknown): NonNullable<Rota["announce"]> {
+  const about = {
+    place: "announce",
+    right: "write announce: {kind: slack, options: {channel: ops}}",
+  };
+  return readReceiver(readMap(given, ["kind", "options"], about), about);
 }
 
 function readPeople(given: unknown): readonly string[] {

@@ -7,8 +7,8 @@
  * shifts. People who have time off or were deleted are skipped.
  */
 
-import { weekday } from "#lib/zones/wall-time.ts";
-import { slotAt } from "./handoff-rule.ts";
+import { remainder, weekday } from "#lib/zones/wall-time.ts";
+import { type Slot, slotAt } from "./handoff-rule.ts";
 import type { Span } from "./person.ts";
 import { type Revisions, revisionAt } from "./revisions.ts";
 import type { RotaRule } from "./rota.ts";
@@ -101,7 +101,7 @@ function inHours(
   ms: number,
 ): Duty {
   const slot = slotAt(state.turn, state.zone, state.day, ms);
-  const order = orderAt(state, slot.day);
+  const order = orderAt(state, slot);
   const [turnOf = ""] = order;
   let until = Math.min(ends, slot.until);
   let swap: Swapped | undefined;
@@ -133,16 +133,23 @@ function inHours(
   };
 }
 
-/**
- * Returns the rotation, starting with the person whose shift begins on day `begin`. Shifts without
- * hours are skipped. After a change to a time zone that is behind, the first shift is longer.
- */
-export function orderAt(state: RotaState, begin: number): readonly string[] {
+/** Returns the rotation, starting with the person who has the shift. */
+export function orderAt(state: RotaState, slot: Slot): readonly string[] {
   const { people, place, turn } = state;
-  const day = Math.max(begin, state.day);
-  const turns = turn.days > 1 ? (day - state.day) / turn.days : countedDays(state, day);
-  const at = (((place + turns) % people.length) + people.length) % people.length;
+  const turns = turnsAt(state, slot);
+  // After a change to a time zone that is behind, the first shift is longer. The anchor of shifts in
+  // hours is not moved by edits, and may be in the future.
+  const at = remainder(place + (turn.unit === "hours" ? turns : Math.max(0, turns)), people.length);
   return [...people.slice(at), ...people.slice(0, at)];
+}
+
+/** Returns how often the rotation has advanced since the anchor. It skips days without hours. */
+export function turnsAt(state: RotaState, { day, turns }: Pick<Slot, "day" | "turns">): number {
+  return isDaily(state) ? countedDays(state, day) : turns;
+}
+
+export function isDaily({ turn }: RotaRule): boolean {
+  return turn.unit === "days" && turn.count === 1;
 }
 
 /** Counts the daily shifts that have hours, from the anchor day up to `day`. */

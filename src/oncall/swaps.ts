@@ -6,16 +6,17 @@
  * asleep.
  */
 
-import { ONCALL_AHEAD_MAX_MS } from "#alert/limits.ts";
+import { SWAP_AHEAD_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 import { type EditResult, type Edits, type Refused, refused, saving } from "#lib/edits.ts";
 import type { Random } from "#lib/random.ts";
-import type { SharedTable } from "#lib/shared-records.ts";
+import type { Saved, SharedTable } from "#lib/shared-records.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { slotAt } from "./handoff-rule.ts";
 import type { Swap } from "./records.ts";
 import { revisionAt } from "./revisions.ts";
-import type { ScheduleRecords } from "./schedule.ts";
+import type { FileSwap } from "./rota-files.ts";
+import { presence, type ScheduleRecords } from "./schedule.ts";
 import { shiftsBetween } from "./shifts.ts";
 
 export interface SwapDraft {
@@ -83,6 +84,49 @@ export class Swaps {
     });
   }
 
+  get(id: string): Swap | undefined {
+    return this.#deps.table.get(id);
+  }
+
+  /** Returns a warning if the person has time off during the swap, in which they are skipped. */
+  warningOf({ from, until, who }: Swap): string | undefined {
+    const revisions = this.#deps.records.person(who);
+    for (let at = from; at < until; ) {
+      const { until: next, why } = presence(revisions, at);
+      if (why === "away") {
+        return `${who} has time off during this swap; the next person in the rota is notified then`;
+      }
+      at = next;
+    }
+    return undefined;
+  }
+
+  /**
+   * Creates those swaps of a rota's file that are not over and do not exist yet. Call it within an
+   * edit.
+   */
+  async restore(
+    rota: string,
+    swaps: readonly FileSwap[],
+    nowMs: number,
+  ): Promise<Saved | undefined> {
+    const { random, table } = this.#deps;
+    const known = this.of(rota).filter(({ isAsked }) => isAsked !== true);
+    const missing = swaps
+      .map((swap) => ({ ...swap, from: Math.max(nowMs, swap.from) }))
+      .filter(({ from, until, who }) => {
+        const isSame = (one: Swap): boolean =>
+          one.who === who && one.until === until && Math.max(nowMs, one.from) === from;
+        return until > nowMs && !known.some(isSame);
+      });
+    let saved: Saved | undefined;
+    for (const [i, swap] of missing.entries()) {
+      // Of two overlapping swaps the later one wins, so each needs its own time.
+      saved = await table.put({ ...swap, id: uuid4(random), rota, at: nowMs + i, by: "" });
+    }
+    return saved;
+  }
+
   /** Accepts a requested takeover. */
   accept(id: string): Promise<EditResult<Swap>> {
     const { edits, table } = this.#deps;
@@ -124,8 +168,8 @@ export class Swaps {
   ): Refused | undefined {
     if (until <= from)
       return refused("invalid", "the swap ends before it begins, or is in the past");
-    if (until > nowMs + ONCALL_AHEAD_MAX_MS) {
-      const days = ONCALL_AHEAD_MAX_MS / (24 * 60 * 60 * 1000);
+    if (until > nowMs + SWAP_AHEAD_MAX_MS) {
+      const days = SWAP_AHEAD_MAX_MS / (24 * 60 * 60 * 1000);
       return refused("invalid", `it ends in more than ${days} days`);
     }
     const shifts = shiftsBetween(this.#deps.records, rota, { from, until });

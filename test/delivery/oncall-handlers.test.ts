@@ -19,6 +19,7 @@ test("the acknowledgement URL identifies the person notified", async () => {
     people: () => [person("anna", 0)],
     has: () => true,
     duty: () => ({ line: ["anna"], since: 0, until: Number.POSITIVE_INFINITY }),
+    channels: () => [],
     availableUntil: () => Number.POSITIVE_INFINITY,
     onChange() {},
   });

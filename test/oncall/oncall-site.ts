@@ -34,13 +34,13 @@ export const WELL = {
 };
 
 /** `at`: as clocks in UTC show it, `2027-03-16T02:12`. */
-export function oncallSite(at: string, store = new MemoryStore()) {
+export function oncallSite(at: string, store = new MemoryStore(), more: Partial<OncallDeps> = {}) {
   const clock = new VirtualClock({ ms: Date.parse(`${at}Z`), ns: 0 });
   const member = new FakeNetwork().add(1);
   const base = { clock, random: new SeededRandom(1), log: silentLog, store, rpc: member };
   const shared = new SharedRecords({ ...base, membership: member }, { fullSyncMs: 60_000 });
   const tables = tablesOf(shared);
-  const parts = { ...base, ...tables, ...WELL };
+  const parts = { ...base, ...tables, ...WELL, ...more };
   const service = new OncallService(parts);
   return {
     clock,

@@ -68,6 +68,7 @@ export function begin(
       since: directory.since,
       until: Number.POSITIVE_INFINITY,
     }),
+    channels: () => [],
     availableUntil: () => Number.POSITIVE_INFINITY,
     onChange: (listener) => void listeners.push(listener),
   };

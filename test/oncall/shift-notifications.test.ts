@@ -164,7 +164,7 @@ describe("a swap", () => {
     const made = await service.swaps.make({ rota: "a", who: "ben", by: "anna", until });
     if (made.kind !== "done") throw new Error(made.error);
     const now = "from Mon 15 March, 10:00, until Wed 17 March, 13:00 (Europe/Berlin)";
-    const how = "accept it on the on-call page, or with: kapacitor oncall take a";
+    const how = "accept it on the on-call page or with: kapacitor oncall take a";
     expect(await pass(1)).toEqual([`03-15T09:05 ben: Anna asks you to take over a ${now}; ${how}`]);
     await service.swaps.accept(made.value.id);
     const later = "from Mon 15 March, 11:00, until Wed 17 March, 13:00 (Europe/Berlin)";
@@ -188,6 +188,7 @@ describe("delivery", () => {
       people: () => [{ id: "anna", name: "Anna", ways }],
       has: () => true,
       duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
+      channels: () => [],
       availableUntil: () => Number.POSITIVE_INFINITY,
       onChange() {},
     });

@@ -59,8 +59,11 @@ test("each contact method of each person is tested once, with its error", async 
     },
   ]);
   expect(await second).toBe(await first);
-  const says = "this is a test notification for the rota storage. No action is needed.";
-  const link = "- https://kapacitor.example/#oncall";
+  const says =
+    "this is a test notification for the rota storage. Acknowledge it to test the return path.";
+  // These kinds have no button, so the link is also in the message.
+  const ackUrl = "https://kapacitor.example/ack/token";
+  const link = `${ackUrl} ${ackUrl} https://kapacitor.example/#oncall`;
   expect(sent.sort()).toEqual([
     // This service tracks incidents, so the test incident is resolved immediately.
     ` ${OK} TEST for Anna: ${says} This is contact method 2 of 2. ${link}`,
@@ -103,6 +106,7 @@ test("thousands of handlers are attached in slices, and one that is needed immed
     people: () => people,
     has: () => true,
     duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
+    channels: () => [],
     availableUntil: () => Number.POSITIVE_INFINITY,
     onChange() {},
   });

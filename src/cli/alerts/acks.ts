@@ -21,7 +21,11 @@ export const ACK_ARGS = {
   for: string("DURATION", "Let the acknowledgement expire after this time, such as 4h."),
   ...AUTHOR_ARGS,
 };
-export const REASSIGN_ARGS = { ...ALERT_ARGS, handler: positional("HANDLER_ID"), ...AUTHOR_ARGS };
+export const REASSIGN_ARGS = {
+  ...ALERT_ARGS,
+  handler: positional("PERSON_OR_HANDLER_ID"),
+  ...AUTHOR_ARGS,
+};
 export const NOTE_ARGS = { ...ALERT_ARGS, note: positional("TEXT"), user: USER_FLAG };
 
 export async function acknowledgeAlerts(
@@ -46,7 +50,7 @@ export async function reassignAlert(
 ): Promise<void> {
   const [topic, event, handler, ...more] = args.rest;
   if (topic === undefined || event === undefined || handler === undefined || more.length > 0) {
-    throw new UsageError("Must provide a topic ID, an event ID and a handler ID.");
+    throw new UsageError("Must provide a topic ID, an event ID, and a person or a handler ID.");
   }
   const body = { ...userAndComment(args, context), action: "hand", handler } as const;
   const formatResult = (user: string) =>

@@ -19,7 +19,7 @@ export async function readServer(api: ApiClient, nowMs: number): Promise<readonl
   const silences = await api.call("GET /alerts/silences");
   // Older servers do not have these routes.
   const people = await api.find("GET /people", {});
-  const rotas = await api.find("GET /rotas", {});
+  const rotas = await api.find("GET /rotas", { query: { export: true } });
   const plans = await api.find("GET /silences/plans", {});
   const found = definitionsOf(
     {
@@ -56,7 +56,12 @@ export async function readOne(
   nowMs: number,
 ): Promise<Definition | undefined> {
   const { kind, body } = definition;
-  const query = kind === "template" || kind === "task" ? { "script-format": "raw" } : {};
+  const query =
+    kind === "template" || kind === "task"
+      ? { "script-format": "raw" }
+      : kind === "rota"
+        ? { export: true }
+        : {};
   const found = await api.find(`GET ${ROUTES[kind]}`, { params: paramsOf(definition), query });
   if (found === undefined) return undefined;
   const row = kind === "handler" ? { ...found, topic: body["topic"] } : found;

@@ -35,8 +35,12 @@ export function planFiles(
     actual,
     existing.desired.map(({ path }) => path),
   );
+  // A rota's file is up to date only if it has the server's start and swaps itself.
+  const local = existing.desired.map((one): typeof one =>
+    one.kind === "rota" ? { ...one, complete: (_, defaults) => one.complete(undefined, defaults) } : one,
+  );
   // `after` is the local definition, and is missing if there is no file yet.
-  const differences = makePlan(existing.desired, actual, {
+  const differences = makePlan(local, actual, {
     author: "",
     isShared: false,
     isPruned: () => true,

@@ -91,7 +91,7 @@ marks: {"marks": [as mark]}`,
     ),
     unack: verb("Unacknowledges alerts.", ALERT_ARGS, unacknowledgeAlerts),
     hand: verb(
-      "Reassigns an alert by notifying another handler of the topic. You remain the assignee until someone else acknowledges the alert.",
+      "Reassigns an alert to a person, or to another handler of the topic, who is notified now. You remain the assignee until someone else acknowledges the alert.",
       REASSIGN_ARGS,
       reassignAlert,
     ),

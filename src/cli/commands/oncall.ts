@@ -1,6 +1,6 @@
 /** `oncall`: shows who is on call, and manages shift swaps. Not in upstream. */
 
-import type { CoverageProblem, RotaSchedule, Shift, Swap, SwapBody } from "#api/oncall.ts";
+import type { CoverageProblem, RotaSchedule, Shift, SwapBody, SwapResult } from "#api/oncall.ts";
 import { parseClock } from "#lib/input/day-and-clock.ts";
 import { REPORT_ARGS, showOncallReport } from "../alerts/oncall-report.ts";
 import type { Parsed } from "../arguments/definitions.ts";
@@ -23,6 +23,17 @@ const SWAP_ARGS = {
   user: string("PERSON", "Your name. Default: the USER environment variable.", "people"),
 };
 
+const TAKE_ARGS = {
+  ...SWAP_ARGS,
+  "keep-alerts": boolean("Leave acknowledged alerts with the previous person on call."),
+};
+
+const PAGE_ARGS = {
+  person: positional("PERSON", "people"),
+  message: positional("MESSAGE"),
+  user: SWAP_ARGS.user,
+};
+
 const CALENDAR_ARGS = {
   ...ROTA,
   renew: boolean("Replace the calendar URL."),
@@ -31,7 +42,7 @@ const CALENDAR_ARGS = {
 
 export const oncall: Command = command({
   name: "oncall",
-  summary: "Show who is on call, and swap shifts.",
+  summary: "Show who is on call, swap shifts, and page people.",
   description: `A rota is an on-call schedule. People and rotas are defined in files: see kapacitor help apply.
 
 TIME is friday, 18:00, "friday 18:00", "2027-04-02 18:00" or 2027-04-02T18:00:00Z. A day without a time starts at the
@@ -42,11 +53,13 @@ The exit code of rehearse is 1 if a test notification failed.`,
     "kapacitor oncall",
     "kapacitor oncall take storage -for 4h",
     "kapacitor oncall give storage ben -from friday -until monday",
+    'kapacitor oncall page ben "The database is down, please join the call"',
     "kapacitor oncall rehearse storage",
     "kapacitor oncall report storage -past 1d",
   ],
   json: `no arguments, swaps: the response of GET /kapacitor/v1/oncall
-take, give: {"id", "rota", "who", "from", "until", "by", "asked"}
+take, give: {"id", "rota", "who", "from", "until", "by", "asked", "warning", "alerts"}
+page: {"topic", "event"}
 calendar: {"path", "url"}
 report: the response of GET /kapacitor/v1/oncall/report
 rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
@@ -59,14 +72,19 @@ rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
       listRotas,
     ),
     take: verb(
-      "Covers a shift yourself, from now until its end or for the given time. Also accepts a swap that a colleague has requested.",
-      SWAP_ARGS,
+      "Covers a shift yourself, from now until its end or for the given time. Also accepts a swap that a colleague has requested. The firing alerts of a current shift move to you.",
+      TAKE_ARGS,
       takeShift,
     ),
     give: verb(
       "Assigns a shift to another person. For the current shift, you stay on call until they accept.",
       { ...SWAP_ARGS, person: positional("PERSON", "people") },
       giveShift,
+    ),
+    page: verb(
+      "Pages a person through all of their contact methods, until they acknowledge.",
+      PAGE_ARGS,
+      pagePerson,
     ),
     swaps: verb("Lists shift swaps.", {}, listSwaps),
     calendar: verb(
@@ -122,18 +140,21 @@ function noteOn({ gap, instead, missing }: Shift): string {
   return `${missing.who} ${why}, and nobody covers the shift`;
 }
 
-async function takeShift(args: Parsed<typeof SWAP_ARGS>, context: CommandContext): Promise<void> {
+async function takeShift(args: Parsed<typeof TAKE_ARGS>, context: CommandContext): Promise<void> {
   const [rota, ...more] = args.rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
   const user = args.user ?? userName(context.environment);
   const known = await rotaOf(rota, context);
   const isAccepting = (args.for ?? args.from ?? args.until) === undefined;
   const requested = known.swaps.find((swap) => swap.asked === true && swap.who === user);
+  const keepsAlerts = args["keep-alerts"] ? { "keep-alerts": true } : {};
   if (isAccepting && requested !== undefined) {
+    if (args["keep-alerts"])
+      throw new UsageError("-keep-alerts cannot be used to accept a request.");
     const params = { id: requested.id };
     return reportSwap(await context.api.call("POST /oncall/swaps/:id/accept", { params }), context);
   }
-  await swap({ rota, who: user, user }, known, args, context);
+  await swap({ rota, who: user, user, ...keepsAlerts }, known, args, context);
 }
 
 async function giveShift(args: Parsed<typeof SWAP_ARGS>, context: CommandContext): Promise<void> {
@@ -171,7 +192,7 @@ async function swap(
   reportSwap(await context.api.call("POST /oncall/swaps", { body }), context);
 }
 
-function reportSwap(created: Swap, context: CommandContext): void {
+function reportSwap(created: SwapResult, context: CommandContext): void {
   const { timeZone } = context.environment;
   const [from, until] = [created.from, created.until].map((time) =>
     formatLocalTime(time, timeZone),
@@ -181,7 +202,20 @@ function reportSwap(created: Swap, context: CommandContext): void {
     created.asked === true
       ? `${user} has been asked to cover ${rota} until ${until}, and can accept with: kapacitor oncall take ${rota}`
       : `${user} is on call for ${rota} from ${from} until ${until}`;
-  report(context, created, [line]);
+  const { alerts = [], warning } = created;
+  const moved = alerts.map(({ topic, event }) => `${topic}/${event}: now acknowledged by ${user}`);
+  report(context, created, [line, ...moved, ...(warning ? [`Warning: ${warning}`] : [])]);
+}
+
+async function pagePerson(args: Parsed<typeof PAGE_ARGS>, context: CommandContext): Promise<void> {
+  const [person, message, ...more] = args.rest;
+  if (person === undefined || message === undefined || more.length > 0) {
+    throw new UsageError("Must provide the ID of a person and a message in quotes.");
+  }
+  const body = { person, message, user: args.user ?? userName(context.environment) };
+  const page = await context.api.call("POST /oncall/pages", { body });
+  const end = `To resolve the page, run: kapacitor alert end ${page.topic} ${page.event}`;
+  report(context, page, [`${person} is being paged. ${end}`]);
 }
 
 async function listSwaps({ rest }: Parsed, context: CommandContext): Promise<void> {

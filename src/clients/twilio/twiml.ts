@@ -1,4 +1,4 @@
-/** Builds the TwiML documents that control a Twilio voice call. */
+/** Builds the TwiML documents that control a Twilio voice call or answer a text message. */
 
 /** Maximum length of the inline TwiML in a call request. */
 export const CALL_LENGTH_MAX = 4_000;
@@ -25,6 +25,11 @@ export function sayTwice(text: string, keys: Keys | undefined): string {
   // `finishOnKey=""` makes # count as a normal key.
   const gather = `<Gather numDigits="1" finishOnKey="" timeout="10" action="${Bun.escapeHTML(keys.url)}">`;
   return response(`${gather}${twice}</Gather>${say(keys.otherwise)}`);
+}
+
+/** Answers a text message. An empty text sends no answer. */
+export function replyWith(text: string): string {
+  return response(text === "" ? "" : `<Message>${Bun.escapeHTML(text)}</Message>`);
 }
 
 const response = (verbs: string): string =>

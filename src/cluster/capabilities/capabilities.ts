@@ -60,6 +60,11 @@ export const CAPABILITIES: readonly string[] = [
   "notification log",
   "handler oncall ack-timeout",
   "paging by name",
+  "levels of contact methods",
+  "shifts in hours, days or months",
+  "handoff announcements",
+  "handler pushover emergency",
+  "handler twilio link",
 ];
 
 /**

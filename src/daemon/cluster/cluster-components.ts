@@ -17,7 +17,10 @@ import {
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { type AckLinks, ackKeys } from "#auth/ack-links.ts";
-import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
+import {
+  firstMissingCapability,
+  missingCapabilityError,
+} from "#cluster/capabilities/peer-capabilities.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import type { TopicOwners } from "#cluster/placement/ranking.ts";
 import type { ClusterView, EncryptionStatus } from "#cluster/ports.ts";
@@ -130,8 +133,12 @@ export function createComponents(
   closers.push(() => shared.close());
   services.ackLinks.share(shared.of(ackKeys));
   alerts.failures.share(shared.of(deliveryFailures));
-  const unsupported = (capabilities: readonly string[]): string | undefined =>
-    missingCapabilityError(services.membership.view().members, () => capabilities);
+  const unsupported = (capabilities: readonly string[], among?: string): string | undefined => {
+    const members = services.membership
+      .view()
+      .members.filter((one) => among === undefined || !firstMissingCapability(one, [among]));
+    return missingCapabilityError(members, () => capabilities);
+  };
   const acks = new AckService({
     ...services,
     acks: alerts.acks,
@@ -160,7 +167,8 @@ export function createComponents(
     check: (handler) => alerts.handlers.check(handler),
     send: (...args) => alerts.people.try(...args),
     uses: () => alerts.handlers.onCall.uses(),
-    unsupported,
+    // A release without on-call handlers stores people and rotas without reading them.
+    unsupported: (capabilities) => unsupported(capabilities, "handler oncall"),
     whyMute(spec) {
       const [section] = alerts.reports.disabledServices({ spec });
       return section === undefined ? undefined : `[${section}] is not enabled`;

@@ -14,7 +14,8 @@ import { handlerDefinitions } from "#delivery/replication/tables.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
 import type { SharedRecord } from "#lib/shared-records.ts";
-import { people, rotas } from "#oncall/records.ts";
+import { people, rotas, swaps } from "#oncall/records.ts";
+import { exportedRota } from "#oncall/rota-files.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { Store } from "#storage/store.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
@@ -65,6 +66,9 @@ function definitionsIn(store: Store): BackupDefinitions {
   const defined = <T>(
     records: readonly { readonly definition: T; readonly isGone: boolean }[],
   ): readonly T[] => records.flatMap(({ definition, isGone }) => (isGone ? [] : [definition]));
+  const [persons, allSwaps] = [defined(shared(people)), shared(swaps)];
+  const isPerson = (id: string): boolean => persons.some((person) => person.id === id);
+  const nowMs = systemClock.now().ms;
   return {
     templates: store
       .table(templateKind)
@@ -83,7 +87,9 @@ function definitionsIn(store: Store): BackupDefinitions {
       .entries()
       .flatMap(([, { value }]) => (value === null ? [] : [{ ...value }])),
     plans: shared(silencePlans).map((plan) => ({ ...plan })),
-    people: defined(shared(people)).map((person) => ({ ...person })),
-    rotas: defined(shared(rotas)).map((rota) => ({ ...rota })),
+    people: persons.map((person) => ({ ...person })),
+    rotas: shared(rotas)
+      .filter(({ isGone }) => !isGone)
+      .map((record) => ({ ...exportedRota(record, allSwaps, { nowMs, isPerson }) })),
   };
 }

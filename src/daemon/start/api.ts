@@ -131,6 +131,13 @@ function apiServices(parts: ApiDeps): HttpServices {
     orphans: tasks.orphans,
     receivedAlerts: tasks.receivedAlerts,
     oncall: cluster.oncall,
+    paging: {
+      raise(event) {
+        alerts.publish(event, "cluster");
+        return alerts.settled();
+      },
+      reportFailure: (failure) => alerts.failures.report(failure),
+    },
     plans: cluster.plans,
     ackLinks: alerting.ackLinks,
     marks,

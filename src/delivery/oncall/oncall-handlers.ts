@@ -8,7 +8,7 @@
 
 import type { EscalationPolicy, StepMethod } from "#alert/escalation-policy.ts";
 import { withRecoveries } from "#alert/escalation-properties.ts";
-import { type EventState, eventOf } from "#alert/event.ts";
+import { type AlertEvent, type EventState, eventOf } from "#alert/event.ts";
 import { type GroupPolicy, readGroup } from "#alert/group-policy.ts";
 import type { Delivery, Handler, HandlerKind, HandlerSpec, OnCall } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
@@ -304,19 +304,20 @@ export class OnCallHandlers {
   }
 
   /**
-   * A person who joins while an alert is firing gets the event from the topic's state, which has no
-   * fields. If `match` fails on it, the event that another person's record holds decides.
+   * A person who joins while an alert is firing, or to whom it is reassigned, gets the event from
+   * the topic's state, which has no fields. If `match` fails on it, the complete event in another
+   * person's record decides. Without such a record, the alert has not matched.
    */
   #matchOf(defined: Defined): EventMatch {
     const { match } = defined.checked;
     return (event, previousLevel) => {
       const verdict = match(event, previousLevel);
-      if (verdict.kind !== "error" || event.series !== null) return verdict;
+      if (verdict.kind !== "error" || hasFields(event)) return verdict;
       for (const id of defined.parts.keys()) {
         const held = this.#deps.records.logOf(event.topic, id)?.records.get(event.id)?.event;
-        if (held?.level === event.level && held.series !== null) return match(held, previousLevel);
+        if (held?.level === event.level && hasFields(held)) return match(held, previousLevel);
       }
-      return verdict;
+      return { kind: "differs", why: verdict.error };
     };
   }
 
@@ -365,6 +366,10 @@ function personByName(handler: string): string | undefined {
   return handler.startsWith(`${BY_NAME}:`) ? handler.split(":")[1] : undefined;
 }
 
+function hasFields({ fields }: AlertEvent): boolean {
+  return Object.keys(fields).length > 0;
+}
+
 const PHONE_BUNDLE = {
   wait: `${PHONE_BUNDLE_WAIT_MS}ms`,
   interval: `${PHONE_BUNDLE_INTERVAL_MS}ms`,
@@ -373,6 +378,7 @@ const PHONE_BUNDLE = {
 
 const NOBODY: Directory = {
   people: () => [],
+  channels: () => [],
   has: () => false,
   duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
   availableUntil: () => Number.POSITIVE_INFINITY,

@@ -1,6 +1,6 @@
 /**
- * The internal handlers for shift reminders and test notifications: one per contact method, on a
- * dedicated topic.
+ * The internal handlers for shift reminders, test notifications and handoff announcements: one per
+ * contact method and channel, on a dedicated topic.
  *
  * They are generated from the people records. Each sends only the notifications that are addressed
  * to it.
@@ -19,10 +19,13 @@ import { parseTime } from "#lib/time.ts";
 import type { ContactMethod, Directory } from "#oncall/directory.ts";
 import {
   contactMethodId,
+  isTestEvent,
   ONCALL_PAGE,
   PEOPLE_TOPIC,
+  requestedSwap,
 } from "#oncall/notifications/shift-notification-event.ts";
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
+import { escapeHtml } from "#template/html/escapes.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import { sendOnce } from "../reports/handler-tests.ts";
 
@@ -37,13 +40,16 @@ export interface PeopleHandlersDeps {
   isSilenced(event: AlertEvent): boolean;
 }
 
+/** A contact method with its person, or a channel. */
+type Recipient = ContactMethod & { readonly person?: string };
+
 export class PeopleHandlers implements ShiftNotificationSender {
   readonly #deps: PeopleHandlersDeps;
-  #directory: Pick<Directory, "people"> = { people: () => [] };
+  #directory: Pick<Directory, "people" | "channels"> = { people: () => [], channels: () => [] };
   /** Each handler's serialized definition by ID, to detect changes. */
   #texts: ReadonlyMap<string, string> = new Map();
   /** The contact methods whose handlers are not attached yet, by handler ID. */
-  readonly #waiting = new Map<string, ContactMethod>();
+  readonly #waiting = new Map<string, Recipient>();
   #isInSync = true;
   #isOpen = false;
 
@@ -51,7 +57,7 @@ export class PeopleHandlers implements ShiftNotificationSender {
     this.#deps = deps;
   }
 
-  setDirectory(directory: Pick<Directory, "people" | "onChange">): void {
+  setDirectory(directory: Pick<Directory, "people" | "channels" | "onChange">): void {
     this.#directory = directory;
     const changed = (): void => {
       if (!this.#isInSync) return;
@@ -104,14 +110,16 @@ export class PeopleHandlers implements ShiftNotificationSender {
     this.#isInSync = true;
     const before = this.#texts;
     const texts = new Map<string, string>();
-    for (const { id: person, ways } of this.#directory.people()) {
+    const channels = this.#directory.channels();
+    for (const one of [...this.#directory.people(), ...channels]) {
+      const { id: person, ways } = one;
       for (const [at, method] of ways.entries()) {
         const id = contactMethodId(person, at);
         const text = encodeJson([method.kind, method.options]);
         texts.set(id, text);
         if (before.get(id) === text) continue;
         if (before.has(id)) this.#detach(id);
-        this.#waiting.set(id, method);
+        this.#waiting.set(id, channels.includes(one) ? method : { ...method, person });
       }
     }
     this.#texts = texts;
@@ -125,13 +133,13 @@ export class PeopleHandlers implements ShiftNotificationSender {
     if (this.#waiting.size > 0) this.#deps.clock.after(0, () => this.#attachSome());
   }
 
-  #attach(id: string, { kind, options }: ContactMethod): void {
+  #attach(id: string, { kind, options, person }: Recipient): void {
     this.#waiting.delete(id);
     const spec = { id, topic: PEOPLE_TOPIC, kind, match: "", options };
     const checked = this.#deps.check(spec);
     this.#deps.attach(
       spec,
-      checked.ok ? { ok: true, handler: forShiftNotifications(checked.handler) } : checked,
+      checked.ok ? { ok: true, handler: forShiftNotifications(checked.handler, person) } : checked,
     );
   }
 
@@ -144,9 +152,10 @@ export class PeopleHandlers implements ShiftNotificationSender {
 const AT_ONCE = 50;
 
 /** Restricts a handler to shift notifications. */
-function forShiftNotifications(handler: CheckedHandler): CheckedHandler {
+function forShiftNotifications(handler: CheckedHandler, person?: string): CheckedHandler {
   return {
     ...handler,
+    ...(person === undefined ? {} : { person }),
     kind: shiftNotificationKind(handler.kind),
     keepsAll: false,
     match: ({ name }) => ({ kind: name === PEOPLE_TOPIC ? "matches" : "differs" }),
@@ -164,16 +173,12 @@ function shiftNotificationKind(kind: HandlerKind): HandlerKind {
       const handler = kind.open(options, services);
       const { publicUrl = "" } = services.server;
       const send: Handler["send"] = async (delivery, signal) => {
-        const { ackUrl: _, ...event } = delivery.event;
+        const { event } = delivery;
         const expiry = parseTime(event.tags["until"] ?? "");
         if (expiry !== undefined && expiry.ms <= services.clock.now().ms) {
           return { kind: "sent", note: "skipped: the notification has expired" };
         }
-        const url = oncallPageUrl(publicUrl);
-        const [message = "", details = ""] = [event.message, event.details].map((text) =>
-          url === "" ? text : text.replace(ONCALL_PAGE, url),
-        );
-        const notification = { ...event, url, message, details };
+        const notification = withLinks(event, kind, publicUrl);
         const outcome = await handler.send({ ...delivery, event: notification }, signal);
         if (outcome.kind === "sent" && kind.forwardsAcks === true) {
           const over = { ...notification, level: OK };
@@ -187,4 +192,23 @@ function shiftNotificationKind(kind: HandlerKind): HandlerKind {
       return { send, receiver: () => handler.receiver?.() ?? "", close: () => handler.close?.() };
     },
   };
+}
+
+/**
+ * A test keeps its acknowledgement link, so that the return path is tested too. A request to take
+ * over shows the link in its text, because a button would read "Acknowledge".
+ */
+function withLinks(given: AlertEvent, kind: HandlerKind, publicUrl: string): AlertEvent {
+  const { ackUrl, ...event } = given;
+  const { details, id, message } = event;
+  const url = oncallPageUrl(publicUrl);
+  if (ackUrl !== undefined && isTestEvent(id)) {
+    if (kind.hasAckButton) return { ...given, url };
+    const link = `<p><a href="${escapeHtml(ackUrl)}">Confirm the test</a></p>`;
+    return { ...given, url, message: `${message} ${ackUrl}`, details: details + link };
+  }
+  if (url === "" || !message.includes(ONCALL_PAGE)) return { ...event, url };
+  const link = (requestedSwap(id) && ackUrl) || url;
+  const [text = "", html = ""] = [message, details].map((one) => one.replace(ONCALL_PAGE, link));
+  return { ...event, url: link, message: text, details: html };
 }

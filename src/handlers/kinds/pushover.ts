@@ -1,11 +1,19 @@
-/** `pushover`: a push message; its priority follows the level. */
+/**
+ * `pushover`: a push message; its priority follows the level.
+ *
+ * An emergency notification repeats until it is acknowledged in the app, which Pushover reports to a
+ * callback. It has a tag, by which any member cancels it when the alert is acknowledged or resolved.
+ */
 
 import type { Static } from "@sinclair/typebox";
+import type { AlertEvent } from "#alert/event.ts";
 import { defineHandler } from "#alert/handler.ts";
-import type { Level } from "#alert/level.ts";
-import { optionsSchema, textOption } from "#alert/options.ts";
+import { CRITICAL, INFO, type Level, OK } from "#alert/level.ts";
+import { flagOption, optionsSchema, textOption } from "#alert/options.ts";
+import { RECEIPT_PATH } from "#lib/http/ack-path.ts";
 import { isSuccess } from "../http/http-outcome.ts";
 import { valueAt } from "../http/response.ts";
+import type { SectionReader } from "../options/section-reader.ts";
 import {
   handlerProperty,
   type TextProperties,
@@ -13,7 +21,12 @@ import {
   textProperties,
 } from "../options/tick-options.ts";
 import { sendsEvent, testLevel } from "../self-test.ts";
-import { type Contract, firstText, serviceHandler } from "../service-handler.ts";
+import {
+  type Contract,
+  firstText,
+  type ServiceRequest,
+  serviceHandler,
+} from "../service-handler.ts";
 import { truncate } from "../text/truncate.ts";
 
 /** Pushover rejects texts that are too long. `status` in the response is 1 on success. */
@@ -34,7 +47,12 @@ const options = optionsSchema({
   url: textOption("URL to include in the notification."),
   "url-title": textOption("Label for the URL."),
   sound: textOption("Name of the notification sound."),
+  emergency: flagOption("Repeat critical alerts every minute until they are acknowledged."),
 });
+type Options = Static<typeof options>;
+
+/** In seconds. Pushover requires at least 30 between repeats, and stops after 50 of them. */
+const EMERGENCY = { priority: "2", retry: "60", expire: "3000" } as const;
 
 const PROPERTIES: TextProperties = {
   userKey: ["user-key", "Key of the user or group to notify."],
@@ -45,7 +63,7 @@ const PROPERTIES: TextProperties = {
   sound: ["sound", "Name of the notification sound."],
 };
 
-export const pushover = defineHandler<Static<typeof options>>({
+export const pushover = defineHandler<Options>({
   kind: "pushover",
   doc: "Sends a Pushover message.",
   options,
@@ -82,41 +100,76 @@ export const pushover = defineHandler<Static<typeof options>>({
     ),
     optionsOf: (call) => textOptions(call, PROPERTIES),
   },
-  open: (given, services) =>
-    serviceHandler(
+  open(given, services) {
+    const handler = serviceHandler(
       services,
       { contract: CONTRACT, section: "pushover", given },
       (section, { event }) => {
-        const { maxLengths } = CONTRACT;
-        const token = section.text("token");
-        const user = firstText(given["user-key"], section.text("user-key"));
-        const form = new URLSearchParams({
-          token,
-          user,
-          message: truncate(event.message, maxLengths.message),
-          priority: PRIORITIES[event.level],
-        });
-        const extras = {
-          device: given.device,
-          title: truncate(given.title ?? "", maxLengths.title),
-          // Omit an overlong URL, because a truncated one is useless.
-          url: (given.url ?? "").length > maxLengths.url ? "" : given.url,
-          url_title: truncate(given["url-title"] ?? "", maxLengths.url_title),
-          sound: given.sound,
-        };
-        for (const [key, text] of Object.entries(extras)) {
-          if (text !== undefined && text !== "") form.set(key, text);
-        }
-        form.sort();
-        return {
-          url: section.text("url"),
-          headers: { "Content-Type": "application/x-www-form-urlencoded" },
-          body: form.toString(),
-          secrets: [token, user],
-        };
+        const message = messageRequest(given, section, event);
+        if (given.emergency !== true) return message;
+        const cancel = cancelRequest(given, section, event);
+        if (event.level === OK) return { ...message, onSuccess: () => cancel };
+        if (event.takenBy === undefined) return message;
+        // Only a person is told of an acknowledgement, and only of someone else's.
+        const isNews =
+          event.level === INFO &&
+          services.person !== undefined &&
+          services.person !== event.takenBy;
+        return isNews ? { ...cancel, onSuccess: () => message } : cancel;
       },
-    ),
+    );
+    return { ...handler, forwardsAcks: given.emergency === true };
+  },
 });
+
+const FORM_HEADERS = { "Content-Type": "application/x-www-form-urlencoded" } as const;
+
+function messageRequest(given: Options, section: SectionReader, event: AlertEvent): ServiceRequest {
+  const { maxLengths } = CONTRACT;
+  const token = section.text("token");
+  const user = userOf(given, section);
+  const isEmergency = given.emergency === true && event.level === CRITICAL;
+  const form = new URLSearchParams({
+    token,
+    user,
+    message: truncate(event.message, maxLengths.message),
+    priority: PRIORITIES[event.level],
+    ...(isEmergency && { ...EMERGENCY, tags: tagOf(user, event) }),
+  });
+  const extras = {
+    callback: isEmergency && event.ackUrl !== undefined ? event.ackUrl + RECEIPT_PATH : "",
+    device: given.device,
+    title: truncate(given.title ?? "", maxLengths.title),
+    // Omit an overlong URL, because a truncated one is useless.
+    url: (given.url ?? "").length > maxLengths.url ? "" : given.url,
+    url_title: truncate(given["url-title"] ?? "", maxLengths.url_title),
+    sound: given.sound,
+  };
+  for (const [key, text] of Object.entries(extras)) {
+    if (text !== undefined && text !== "") form.set(key, text);
+  }
+  form.sort();
+  const body = form.toString();
+  return { url: section.text("url"), headers: FORM_HEADERS, body, secrets: [token, user] };
+}
+
+/** The receipts API is next to the configured URL, which ends in `messages.json`. */
+function cancelRequest(given: Options, section: SectionReader, event: AlertEvent): ServiceRequest {
+  const token = section.text("token");
+  const path = `receipts/cancel_by_tag/${tagOf(userOf(given, section), event)}.json`;
+  const url = URL.parse(path, section.text("url"))?.href ?? section.text("url");
+  const body = new URLSearchParams({ token }).toString();
+  return { url, headers: FORM_HEADERS, body, secrets: [token] };
+}
+
+function userOf(given: Options, section: SectionReader): string {
+  return firstText(given["user-key"], section.text("user-key"));
+}
+
+function tagOf(user: string, { id, topic }: AlertEvent): string {
+  const hash = new Bun.CryptoHasher("sha256").update(JSON.stringify([user, topic, id]));
+  return `kapacitor-${hash.digest("hex").slice(0, 24)}`;
+}
 
 /** Pushover priorities by level: silent, quiet, normal and high. */
 const PRIORITIES: Readonly<Record<Level, string>> = { 0: "-2", 1: "-1", 2: "0", 3: "1" };

@@ -130,11 +130,17 @@ export const slack = defineHandler<Static<typeof options>>({
         const color = colorOf(event.level);
         const link = event.ackUrl === undefined ? "" : `<${event.ackUrl}|${ACK_LABEL}>`;
         const style = { text, color, link };
+        // A webhook ignores `channel`, so only a mention reaches the person.
+        const isPage = event.level !== OK && event.takenBy === undefined;
+        const { person } = services;
+        const mention =
+          token === "" && isPage && person !== undefined ? [mentionOf(given.channel, person)] : [];
         const message: Message = {
           attachments: [attachment(text, color, isSlack(url), link)],
           channel: firstText(given.channel, section.text("channel")),
           icon_emoji: firstText(given["icon-emoji"], section.text("icon-emoji")),
-          text: mentionsIn(event.message, event, MENTION).join(" "),
+          ...(mention.length === 0 ? {} : { link_names: true }),
+          text: [...mention, ...mentionsIn(event.message, event, MENTION)].join(" "),
           username: firstText(given.username, section.text("username")),
         };
         const common = {
@@ -162,6 +168,16 @@ export const slack = defineHandler<Static<typeof options>>({
     );
   },
 });
+
+/**
+ * Slack resolves a member ID reliably. A name works only if it is the person's username, which is
+ * also what Mattermost and Rocket.Chat expect.
+ */
+function mentionOf(channel = "", person: string): string {
+  const [, memberId] = /^@?([UW][A-Z0-9]{8,})$/.exec(channel) ?? [];
+  if (memberId !== undefined) return `<@${memberId}>`;
+  return /^@[\w.-]+$/.test(channel) ? channel : `@${person}`;
+}
 
 type Message = Readonly<Record<string, unknown>>;
 

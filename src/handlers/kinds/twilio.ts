@@ -2,16 +2,18 @@
  * `twilio`: sends a text message, or makes a call that reads out the alert and lets a key press
  * acknowledge it.
  *
- * A recovery is always a text message, because it is not worth waking anyone for.
+ * A recovery or another person's acknowledgement is always a text message, because it is not worth
+ * waking anyone for. Twilio's response only means that it has queued the request, so it is asked to
+ * report the outcome to `http/ack/twilio-routes.ts`.
  */
 
 import type { Static } from "@sinclair/typebox";
 import type { AlertEvent } from "#alert/event.ts";
 import { defineHandler } from "#alert/handler.ts";
 import { levelName, OK } from "#alert/level.ts";
-import { optionsSchema, textOption } from "#alert/options.ts";
+import { flagOption, optionsSchema, textOption } from "#alert/options.ts";
 import { CALL_LENGTH_MAX, sayTwice } from "#clients/twilio/twiml.ts";
-import { keyAddress } from "#lib/http/ack-path.ts";
+import { keyAddress, STATUS_PATH } from "#lib/http/ack-path.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import { valueAt } from "../http/response.ts";
 import { SPOKEN_TEXT_MAX } from "../limits.ts";
@@ -50,6 +52,9 @@ const CONTRACT = {
 const options = optionsSchema({
   text: textOption("Phone number to send a text message to. Default: from the configuration."),
   call: textOption("Phone number to call instead of sending a text message."),
+  link: flagOption(
+    "Include links in text messages. Set it to false if a carrier filters them. Default: true.",
+  ),
 });
 type Options = Static<typeof options>;
 
@@ -64,7 +69,8 @@ export const twilio = defineHandler<Options>({
   options,
   external: true,
   hasAckButton: true,
-  check(given) {
+  isPhone: true,
+  check({ link: _, ...given }) {
     const numbers = Object.entries(given).filter(([, number]) => number !== "");
     const [first, second] = numbers;
     if (first === undefined) return undefined;
@@ -110,8 +116,19 @@ export const twilio = defineHandler<Options>({
         const problem = numberProblem("to", number);
         if (problem !== undefined) return { kind: "rejected", error: problem };
         const To = plainNumber(number);
-        if (!isCall || event.level === OK) {
-          const form = { To, ...senderOf(section), Body: messageText(event) };
+        const needsAnswer = (event.parts?.map((part) => part.event) ?? [event]).some(
+          ({ level, takenBy }) => level !== OK && takenBy === undefined,
+        );
+        const canCallBack =
+          needsAnswer && event.ackUrl !== undefined && section.text("auth-token") !== "";
+        const status = canCallBack && {
+          StatusCallback: `${event.ackUrl}${STATUS_PATH}?at=${Math.floor(services.clock.now().ms)}`,
+        };
+        if (!isCall || !needsAnswer) {
+          const takesReply = canCallBack && services.person !== undefined;
+          const Body =
+            given.link === false ? textWithoutLinks(event, takesReply) : messageText(event);
+          const form = { To, ...senderOf(section), Body, ...status };
           const request = requestOf(section, "Messages", form);
           // A landline cannot receive the recovery of a call as a text message. That is not a failure.
           return isCall ? { ...request, toleratedStatus: 400 } : request;
@@ -120,6 +137,7 @@ export const twilio = defineHandler<Options>({
           To,
           From: plainNumber(section.text("from")),
           Twiml: callText(event, section),
+          ...(status && { ...status, MachineDetection: "Enable" }),
         };
         return requestOf(section, "Calls", form);
       },
@@ -173,6 +191,14 @@ function messageText({ message, ackUrl }: AlertEvent): string {
   const { Body: max } = CONTRACT.maxLengths;
   if (ackUrl === undefined || message.includes(ackUrl)) return truncate(message, max);
   return withAckText({ message: truncate(message, max - ackUrl.length - 1), ackUrl });
+}
+
+const REPLY_PROMPT = "\nReply ACK to acknowledge.";
+
+function textWithoutLinks({ id, message }: AlertEvent, takesReply: boolean): string {
+  const prompt = takesReply ? REPLY_PROMPT : "";
+  const text = firstText(message.replace(/[ \n]?https?:\/\/\S+/g, "").trim(), id);
+  return truncate(text, CONTRACT.maxLengths.Body - prompt.length) + prompt;
 }
 
 const PRESS_KEY_PROMPT = "Press any key to acknowledge.";

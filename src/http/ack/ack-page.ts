@@ -199,6 +199,9 @@ function answer(alert: FiringAlertView, context: AckPageContext): string {
       secondaryActions(alert, context.now),
     );
     parts.push(`<p class="foot ways">${link}${button("give back", "Unacknowledge", "link")}</p>`);
+  } else if (ack.asked !== undefined) {
+    const note = `${nameOf(ack)} has reassigned this alert to ${nameFor(ack.asked.handler)}.`;
+    parts.push(button("take", "Acknowledge", "primary huge"), `<p class="foot">${note}</p>`);
   } else {
     const assignee = nameOf(ack);
     parts.push(

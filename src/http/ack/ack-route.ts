@@ -2,25 +2,34 @@
  * `/ack/<token>`: the acknowledgement page, linked from notifications. The token replaces a login.
  *
  * Only POST changes anything, because mail scanners and chat previews fetch links. A token gives
- * access only to its own alerts. `/ack/<token>/key` receives key presses from voice calls, and
+ * access only to its own alerts. Twilio and Pushover call back at paths below the token, and
  * `/ack/calendar/<token>.ics` serves a rota's calendar.
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
-import { ACK_PATH, CALENDAR_PATH, KEY_PATH } from "#lib/http/ack-path.ts";
+import {
+  ACK_PATH,
+  CALENDAR_PATH,
+  KEY_PATH,
+  RECEIPT_PATH,
+  REPLY_PATH,
+  STATUS_PATH,
+} from "#lib/http/ack-path.ts";
 import { notFound } from "../errors.ts";
 import { ACK_FORM_BYTES_MAX, ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
 import type { HttpServices } from "../services.ts";
 import { renderAckPage } from "./ack-page.ts";
 import { loadAckView, type Visitor } from "./ack-view.ts";
+import { acknowledgeClaim, type CallbackRequest, readCallbackForm } from "./callbacks.ts";
 import { type ActionResult, applyAction } from "./changes.ts";
 import { applyGroupAction, loadGroupAlerts } from "./group.ts";
 import { renderGroupPage } from "./group-page.ts";
 import { SCRIPT, STYLE } from "./html.ts";
 import { calendarResponse } from "./ical-route.ts";
+import { renderPeoplePage } from "./people-pages.ts";
 import { InvalidTokenLimiter } from "./token-rate-limit.ts";
-import { handleVoiceKey } from "./voice-route.ts";
+import { handleReply, handleStatus, handleVoiceKey } from "./twilio-routes.ts";
 
 const hashOf = (text: string): string =>
   `'sha256-${new Bun.CryptoHasher("sha256").update(text).digest("base64")}'`;
@@ -48,18 +57,37 @@ export function createAckHandler(services: HttpServices): AckRouteHandler {
       const calendar = calendarResponse(method, path, services);
       if (calendar !== undefined) return calendar;
     }
-    const isKey = method === "POST" && path.endsWith(KEY_PATH);
-    const token = path.slice(ACK_PATH.length, isKey ? -KEY_PATH.length : undefined);
-    const claim = services.ackLinks.open(token);
+    if (method === "POST" && path === REPLY_PATH) return handleReply({ request, path }, services);
+    const [suffix = "", callback] =
+      CALLBACKS.find(([end]) => method === "POST" && path.endsWith(end)) ?? [];
+    const claim = services.ackLinks.open(path.slice(ACK_PATH.length, path.length - suffix.length));
     if (claim !== undefined && !isRevoked(claim, services)) {
-      return isKey
-        ? handleVoiceKey(request, { token, claim }, services)
-        : respondToClaim(request, claim, services);
+      return (
+        callback?.({ request, path }, claim, services) ?? respondToClaim(request, claim, services)
+      );
     }
     if (invalidTokens.tryAcquire(source))
       return page(request, 404, renderAckPage({ kind: "nothing" }, undefined));
     return page(request, 429, "Too many invalid links. Try again in a minute.\n");
   };
+}
+
+const CALLBACKS = [
+  [KEY_PATH, handleVoiceKey],
+  [STATUS_PATH, handleStatus],
+  [RECEIPT_PATH, handleReceipt],
+] as const;
+
+/** Pushover does not sign its callback. The token permits no more here than on its page. */
+async function handleReceipt(
+  { request }: CallbackRequest,
+  claim: AckClaim,
+  services: HttpServices,
+): Promise<Response> {
+  const form = await readCallbackForm(request);
+  const receipt = { id: form.get("receipt") ?? "", isConfirmed: form.get("acknowledged") === "1" };
+  await acknowledgeClaim(claim, receipt, services);
+  return new Response("OK\n");
 }
 
 /** A personal link stops working when its person is deleted. */
@@ -73,6 +101,8 @@ async function respondToClaim(
   services: HttpServices,
 ): Promise<Response> {
   const form = request.method === "POST" ? await readForm(request) : undefined;
+  const other = await renderPeoplePage(claim, form?.get("do") ?? "", services);
+  if (other !== undefined) return page(request, 200, other);
   const visitor = visitorOf(request, form, services);
   if (claim.tags !== undefined) {
     let alerts = await loadGroupAlerts(claim, visitor, services);

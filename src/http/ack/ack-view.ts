@@ -7,6 +7,7 @@ import type { HandlerEnd, PlannedStep } from "#alert/history/timeline.ts";
 import { hadBegun } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
+import { receiverNames } from "#alert/receiver-name.ts";
 import { coverageOf, type Silence, silenceStatus } from "#alert/silences/silence.ts";
 import type { Time } from "#lib/time.ts";
 import { ACK_RESOLVED_MS, ACK_SILENCE_MS } from "../limits.ts";
@@ -104,6 +105,12 @@ async function loadFiringAlert(
     next: (ack === undefined ? timeline?.next : timeline?.spared) ?? [],
     silence: silenceOf(claim, { state, since }, services),
   };
+}
+
+/** True if the alert is unacknowledged, or has been reassigned, unless by the link's own person. */
+export function isOpenToAnswer(ack: Acknowledgement | undefined, { person }: AckClaim): boolean {
+  if (ack?.asked === undefined) return ack === undefined;
+  return ack.who !== person || receiverNames([ack.asked.handler]).includes(person);
 }
 
 /** True if the visitor made this acknowledgement. */

@@ -9,6 +9,7 @@ import { topicPageUrl } from "#alert/page-url.ts";
 import { ACK_PATH } from "#lib/http/ack-path.ts";
 import { ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
+import { isOpenToAnswer } from "./ack-view.ts";
 import { type ActionResult, ANONYMOUS_USER } from "./changes.ts";
 import type { GroupAlert } from "./group.ts";
 import {
@@ -68,7 +69,7 @@ export function renderGroupPage(
 
 function answer(alerts: readonly GroupAlert[], context: GroupPageContext): string {
   const { browser, changed, claim } = context;
-  const unacknowledged = alerts.filter(({ ack }) => ack === undefined).length;
+  const unacknowledged = alerts.filter(({ ack }) => isOpenToAnswer(ack, claim)).length;
   const yours = alerts.filter(({ isYours }) => isYours);
   const notes = [
     ...(changed?.problem ? [text(changed.problem)] : []),

@@ -6,7 +6,7 @@ import type { EventState } from "#alert/event.ts";
 import { hadBegun } from "#alert/incident.ts";
 import { INFO } from "#alert/level.ts";
 import type { HttpServices } from "../services.ts";
-import { isAssignee, type Visitor } from "./ack-view.ts";
+import { isAssignee, isOpenToAnswer, type Visitor } from "./ack-view.ts";
 import { type ActionResult, draftOf } from "./changes.ts";
 
 export interface GroupAlert {
@@ -27,7 +27,10 @@ export async function loadGroupAlerts(
   const timelines = await topicReads.timelines(topic);
   const wasSent = (id: string): boolean => {
     const { handlers = [] } = timelines?.get(id) ?? delivery.timeline(topic, id) ?? {};
-    return handlers.some((end) => end.handler === handler && end.outcome === "told");
+    // A later notification may have failed after the person had received this one.
+    return handlers.some(
+      (end) => end.handler === handler && ["told", "failed"].includes(end.outcome),
+    );
   };
   return states
     .filter((state) => {
@@ -53,7 +56,7 @@ export async function applyGroupAction(
   const changed = { problem: "", isPartial: false };
   for (const alert of alerts) {
     const name = { topic: claim.topic, id: alert.state.id };
-    const isWanted = action === "take" ? alert.ack === undefined : alert.isYours;
+    const isWanted = action === "take" ? isOpenToAnswer(alert.ack, claim) : alert.isYours;
     if (!isWanted) continue;
     const edit =
       action === "give back"

@@ -1,4 +1,4 @@
-/** `/oncall`: who is on call, and shift swaps. An extension. */
+/** `/oncall`: who is on call, shift swaps and manual pages. An extension. */
 
 import type {
   CoverageProblem,
@@ -6,7 +6,9 @@ import type {
   Shift as ShiftJson,
   SwapBody,
   Swap as SwapJson,
+  SwapResult,
 } from "#api/oncall.ts";
+import type { Principal } from "#auth/permissions.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
@@ -18,13 +20,17 @@ import type { Rota } from "#oncall/rota.ts";
 import { nowAndNext, type Shift, shiftsBetween, withYields } from "#oncall/shifts.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { ONCALL_DAYS_MAX } from "../limits.ts";
+import { optionsFor } from "../middleware/redact.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { pagePerson } from "../oncall/pages.ts";
+import { moveAlerts } from "../oncall/takeover.ts";
 import type { Sent } from "../response.ts";
 import { route } from "../route.ts";
+import type { HttpServices } from "../services.ts";
 import { unwrapEdit } from "./people.ts";
 
 export const oncall = [
-  route("GET /oncall", async ({ query }, services) => {
+  route("GET /oncall", async ({ query, user }, services) => {
     const { clock, oncall: service } = services;
     const nowMs = service.directory.now(clock.now().ms);
     const span = spanOf(query, nowMs);
@@ -37,7 +43,8 @@ export const oncall = [
     for await (const rota of withYields(withOffHoursRotas(service, selected), clock)) {
       const turns = shiftsBetween(service.directory, rota.id, span);
       problems.push(...finder.find(rota, turns, nowMs));
-      if (selected.includes(rota)) shown.push(rotaJson(service, rota, turns, nowMs));
+      if (selected.includes(rota))
+        shown.push(rotaJson(service, redacted(user, rota), turns, nowMs));
     }
     if (wanted === undefined) problems.push(...service.missingRotas(span));
     return {
@@ -53,18 +60,53 @@ export const oncall = [
       const { rota, who, user } = call.body;
       const by = services.settings.authEnabled ? call.user.name : (user ?? "");
       const times = timesOf(call.body, services.clock.now().ms);
-      return swapJson(unwrapEdit(await services.oncall.swaps.make({ rota, who, by, ...times })));
+      const swap = unwrapEdit(await services.oncall.swaps.make({ rota, who, by, ...times }));
+      return resultOf(swap, services, call.body["keep-alerts"] === true);
     },
     bodyOf("swap"),
   ),
   route("POST /oncall/swaps/:id/accept", async ({ params }, services) =>
-    swapJson(unwrapEdit(await services.oncall.swaps.accept(params.id))),
+    resultOf(unwrapEdit(await services.oncall.swaps.accept(params.id)), services),
   ),
   route("DELETE /oncall/swaps/:id", async ({ params, user }, services) => {
     const by = services.settings.authEnabled ? user.name : "";
     unwrapEdit(await services.oncall.swaps.end(params.id, by));
   }),
+  route(
+    "POST /oncall/pages",
+    ({ body, user }, services) => {
+      const { authEnabled } = services.settings;
+      const by = {
+        who: authEnabled ? user.name : body.user || "somebody",
+        isVerified: authEnabled,
+      };
+      return pagePerson(body, by, services);
+    },
+    bodyOf("page"),
+  ),
 ];
+
+/** Completes a swap that was made or accepted. */
+async function resultOf(
+  swap: Swap,
+  services: HttpServices,
+  keepsAlerts = false,
+): Promise<Sent<SwapResult>> {
+  const moved = keepsAlerts ? [] : await moveAlerts(swap, services);
+  return {
+    ...swapJson(swap),
+    warning: services.oncall.swaps.warningOf(swap),
+    alerts: moved.length === 0 ? undefined : moved.map(({ topic, id }) => ({ topic, event: id })),
+  };
+}
+
+/** Returns the rota without the secrets of its channel, if the user may not see them. */
+export function redacted<T extends Rota>(user: Principal, rota: T): T {
+  const { announce } = rota;
+  if (announce?.options === undefined) return rota;
+  const options = optionsFor(user, announce.kind, announce.options);
+  return { ...rota, announce: { ...announce, options } };
+}
 
 /** Adds the off-hours rotas that these rotas refer to, recursively. */
 function withOffHoursRotas(service: OncallService, rotas: readonly Rota[]): readonly Rota[] {

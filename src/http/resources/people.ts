@@ -57,9 +57,10 @@ export function unwrapEdit<T>(edit: EditResult<T>): T {
 function personJson(user: Principal, person: PersonDefinition): Sent<Person> {
   const { id, name, zone, ways, away } = person;
   const shown = ways.map(
-    ({ kind, after, options }): Sent<ContactMethod> => ({
+    ({ kind, after, levels, options }): Sent<ContactMethod> => ({
       kind,
       after,
+      levels,
       options: options && sortedDeep(optionsFor(user, kind, options)),
     }),
   );

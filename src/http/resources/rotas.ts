@@ -7,14 +7,22 @@ import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { type Call, route } from "../route.ts";
+import { type Call, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { shiftJson, spanOf } from "./oncall.ts";
+import { redacted, shiftJson, spanOf } from "./oncall.ts";
 import { definitionOf, unwrapEdit } from "./people.ts";
 
 export const rotas = [
-  route("GET /rotas", (_, { oncall }) => ({ rotas: oncall.rotas() })),
-  route("GET /rotas/:id", (call, services) => rotaOf(call, services)),
+  route("GET /rotas", ({ query, user }, { oncall }) => ({
+    rotas: (query.export ? oncall.exportedRotas() : oncall.rotas()).map((rota) =>
+      redacted(user, rota),
+    ),
+  })),
+  route("GET /rotas/:id", (call, services) => {
+    const rota = rotaOf(call, services);
+    const exported = call.query.export ? services.oncall.exportedRotas() : [];
+    return redacted(call.user, exported.find(({ id }) => id === rota.id) ?? rota);
+  }),
   route(
     "PUT /rotas/:id",
     async (call, { oncall }) => unwrapEdit(await oncall.saveRota(definitionOf(call))),
@@ -52,14 +60,14 @@ export const rotas = [
   }),
 ];
 
-function rotaOf({ params }: Call<"GET /rotas/:id">, { oncall }: HttpServices): Rota {
+function rotaOf({ params }: WithParams<"id">, { oncall }: HttpServices): Rota {
   const rota = oncall.rotas().find(({ id }) => id === params.id);
   if (rota === undefined) throw unknown(`there is no rota ${params.id}`, "unknown-rota");
   return rota;
 }
 
 async function renewCalendarToken(
-  call: Call<"GET /rotas/:id">,
+  call: Call<"POST /rotas/:id/calendar">,
   services: HttpServices,
 ): Promise<string> {
   const { id } = rotaOf(call, services);

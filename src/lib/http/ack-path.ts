@@ -8,6 +8,15 @@ export const KEY_PATH = "/key";
 /** Returns the key press webhook for an acknowledgement URL. */
 export const keyAddress = (ackUrl: string): string => `${ackUrl}${KEY_PATH}`;
 
+/** Appended for Twilio's report on a call or text message, followed by `?at=` and the send time. */
+export const STATUS_PATH = "/status";
+
+/** Appended for Pushover's report that an emergency notification was acknowledged. */
+export const RECEIPT_PATH = "/receipt";
+
+/** The webhook for text messages to the Twilio number. No token is this short. */
+export const REPLY_PATH = `${ACK_PATH}twilio`;
+
 /** Rota calendars are served at this path, followed by a token and `CALENDAR_END`. */
 export const CALENDAR_PATH = `${ACK_PATH}calendar/`;
 export const CALENDAR_END = ".ics";

@@ -1,5 +1,5 @@
 /**
- * Creates the events for shift notifications. They are not alerts: they cannot be acknowledged and
+ * Creates the events for shift notifications. They are not alerts: they have no acknowledgement and
  * are never listed as firing.
  */
 
@@ -14,8 +14,24 @@ export function contactMethodId(person: string, at: number): string {
   return at === 0 ? person : `${person}:${at + 1}`;
 }
 
+/** The handler ID of a rota's channel. No person's ID can begin with this character. */
+export function channelId(rota: string): string {
+  return `#${rota}`;
+}
+
+/** Returns the swap's ID if the event ID is that of a request to take over. */
+export function requestedSwap(eventId: string): string | undefined {
+  return /^swap:([^:]+):/.exec(eventId)?.[1];
+}
+
+/** True for the event ID of a test notification, whether of a rota or of a single handler. */
+export function isTestEvent(eventId: string): boolean {
+  return /^(rehearsal|kapacitor-test):/.test(eventId);
+}
+
 /**
- * A placeholder in messages, replaced by the URL of the on-call page if a public URL is configured.
+ * A placeholder in requests to take over. If a public URL is configured, it is replaced by the link
+ * with which the person accepts.
  */
 export const ONCALL_PAGE = "the on-call page";
 

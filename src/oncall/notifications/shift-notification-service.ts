@@ -1,12 +1,12 @@
 /**
- * Sends shift reminders and swap notifications, each once.
+ * Sends shift reminders, and notifications about swaps, edits and handoffs, each once.
  *
  * Every owner of the notification topic submits each one when it is due, and `Ownership` ensures
  * that only one member sends it, as for alerts. A late notification is still sent until it expires.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { INFO } from "#alert/level.ts";
+import { INFO, WARNING } from "#alert/level.ts";
 import {
   SHIFT_REMINDERS_PLAN_MS,
   SHIFT_REMINDERS_TICK_MS,
@@ -22,6 +22,8 @@ import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
 import { withYields } from "../shifts.ts";
 import {
+  editNotifications,
+  handoffAnnouncements,
   type PersonLookup,
   type ShiftNotification,
   shiftReminders,
@@ -109,17 +111,26 @@ export class ShiftNotificationService {
       .changedSwaps(nowMs - SWAP_NOTIFICATION_MS)
       .flatMap((swap) => swapNotifications(directory, swap, named));
     const span = { from: nowMs, until: nowMs + DAY_MS + 2 * SHIFT_REMINDERS_PLAN_MS };
-    for await (const { id } of withYields(oncall.rotas(), clock)) {
-      notifications.push(...shiftReminders(directory, id, span, named));
+    const announcements: ShiftNotification[] = [];
+    const recent = { ...span, from: nowMs - SWAP_NOTIFICATION_MS };
+    for await (const rota of withYields(oncall.rotas(), clock)) {
+      notifications.push(
+        ...shiftReminders(directory, rota.id, span, named),
+        ...editNotifications(directory, rota.id, nowMs, named),
+      );
+      if (rota.announce)
+        announcements.push(...handoffAnnouncements(directory, rota, recent, named));
     }
     const known = new Set(people.map(({ id }) => id));
-    return notifications.filter(({ who }) => known.has(who));
+    return [...notifications.filter(({ who }) => known.has(who)), ...announcements];
   }
 }
 
-function eventOf({ id, rota, who, at, until, message }: ShiftNotification): AlertEvent {
+function eventOf(notification: ShiftNotification): AlertEvent {
+  const { id, rota, who, at, until, message } = notification;
+  const level = notification.isUrgent === true ? WARNING : INFO;
   const tags = { rota, person: who, until: formatTime(until, 0) };
-  return shiftNotificationEvent({ id, time: { ms: at, ns: 0 }, level: INFO, message, tags });
+  return shiftNotificationEvent({ id, time: { ms: at, ns: 0 }, level, message, tags });
 }
 
 function namesOf(people: readonly PersonDefinition[]): PersonLookup {

@@ -1,5 +1,5 @@
 /**
- * Computes shift reminders and swap notifications.
+ * Computes shift reminders, and notifications about swaps, edits and handoffs.
  *
  * They depend only on replicated records, so all members produce the same notifications with the
  * same IDs.
@@ -7,23 +7,26 @@
  * Daily shifts get no reminder a day ahead, because people ignore messages that arrive every day.
  */
 
+import { MOVED_SHIFTS_MS, SWAP_NOTIFICATION_MS } from "#alert/limits.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { Span } from "../person.ts";
 import type { Swap } from "../records.ts";
 import type { ScheduleRecords } from "../schedule.ts";
-import { type Stint, shiftsBetween, stintsFrom } from "../shifts.ts";
-import { ONCALL_PAGE } from "./shift-notification-event.ts";
+import { isLeftOut, nowAndNext, type Stint, shiftsBetween, stintsFrom } from "../shifts.ts";
+import { channelId, ONCALL_PAGE } from "./shift-notification-event.ts";
 
 export interface ShiftNotification extends Span {
   /** Unique per notification, and the same on all members. */
   readonly id: string;
   readonly rota: string;
-  /** ID of the person. */
+  /** ID of the person or channel. */
   readonly who: string;
   /** The event's timestamp, in ms. It may be sent between `from` and `until`. */
   readonly at: number;
   readonly message: string;
+  /** True for a request that waits for an answer, and so should make a sound. */
+  readonly isUrgent?: boolean;
 }
 
 interface SwapRecords extends ScheduleRecords {
@@ -108,6 +111,7 @@ export function swapNotifications(
       who: person,
       at,
       message: textFor(person),
+      isUrgent: undone === undefined && isAsked === true,
       // Send immediately, even if this member's clock is behind.
       from: 0,
       until,
@@ -121,7 +125,7 @@ function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup):
     return `${nameOf(who)} no longer covers ${rota} ${times}: the swap was undone. The regular schedule applies.`;
   }
   if (isAsked === true) {
-    const how = `accept it on ${ONCALL_PAGE}, or with: kapacitor oncall take ${rota}`;
+    const how = `accept it on ${ONCALL_PAGE} or with: kapacitor oncall take ${rota}`;
     return `${nameOf(by)} asks you to take over ${rota} ${times}; ${how}`;
   }
   if (person === who) return `${nameOf(by)} has put you on call for ${rota} ${times}.`;
@@ -146,7 +150,85 @@ function othersOf(records: ScheduleRecords, { id, rota, who, undone, ...swap }: 
   return shifts.flatMap((shift) => (shift.who === undefined || shift.who === who ? [] : shift.who));
 }
 
+/** Tells everyone whose shifts were moved by the rota's last edit, if that was recent. */
+export function editNotifications(
+  records: ScheduleRecords,
+  rota: string,
+  nowMs: number,
+  { zoneOf }: PersonLookup,
+): readonly ShiftNotification[] {
+  const revisions = records.rota(rota);
+  const at = revisions.at(-1)?.since ?? 0;
+  if (revisions.at(-2)?.value === undefined || at < nowMs - SWAP_NOTIFICATION_MS) return [];
+  const unedited: ScheduleRecords = {
+    rota: (id) => (id === rota ? revisions.slice(0, -1) : records.rota(id)),
+    person: (id) => records.person(id),
+    swaps: (id) => records.swaps(id),
+  };
+  const span = { from: at, until: at + MOVED_SHIFTS_MS };
+  const [before, after] = [spansByPerson(unedited, rota, span), spansByPerson(records, rota, span)];
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .filter((who) => JSON.stringify(before.get(who)) !== JSON.stringify(after.get(who)))
+    .map((who) => {
+      const [next] = after.get(who) ?? [];
+      const shown = next && { ...next, until: next.until < span.until ? next.until : NEVER };
+      const then =
+        shown === undefined
+          ? "You have no shift in the next four weeks."
+          : `You are next on call ${timesText(shown, zoneOf(who))}.`;
+      const message = `The rota ${rota} was edited, which changes your shifts. ${then}`;
+      const until = at + SWAP_NOTIFICATION_MS;
+      return { id: `edit:${rota}:${at}:${who}`, rota, who, at, message, from: 0, until };
+    });
+}
+
+/** Returns the periods in which each person is on call, with adjacent ones joined. */
+function spansByPerson(records: ScheduleRecords, rota: string, span: Span): Map<string, Span[]> {
+  const spans = new Map<string, Span[]>();
+  for (const { from, until, who } of shiftsBetween(records, rota, span)) {
+    if (who === undefined) continue;
+    const own = spans.get(who) ?? [];
+    const joined = own.at(-1)?.until === from ? own.pop() : undefined;
+    spans.set(who, [...own, { from: joined?.from ?? from, until }]);
+  }
+  return spans;
+}
+
+/** Returns the announcements of a rota's handoffs within `span`, with times in `zone`. */
+export function handoffAnnouncements(
+  records: ScheduleRecords,
+  { id: rota, zone }: { readonly id: string; readonly zone: string },
+  span: Span,
+  { nameOf }: PersonLookup,
+): readonly ShiftNotification[] {
+  const from = Math.max(span.from, records.rota(rota)[0]?.since ?? span.from);
+  const shifts = shiftsBetween(records, rota, { from, until: span.until });
+  return shifts.flatMap((shift, i) => {
+    const before = shifts[i - 1];
+    if (before === undefined || before.who === shift.who || isLeftOut(rota, shift)) return [];
+    const { from: at, gap, who } = shift;
+    const times = timesText(nowAndNext(records, rota, at).now, zone);
+    const instead = before.who === undefined ? "" : `, after ${nameOf(before.who)}`;
+    const message =
+      who === undefined
+        ? `Nobody is on call for ${rota} ${times}: ${gap}.`
+        : `${nameOf(who)} is on call for ${rota} ${times}${instead}.`;
+    const until = Math.min(shift.until, at + SWAP_NOTIFICATION_MS);
+    return {
+      id: `handoff:${rota}:${at}`,
+      rota,
+      who: channelId(rota),
+      at,
+      message,
+      from: at,
+      until,
+    };
+  });
+}
+
+const NEVER = Number.POSITIVE_INFINITY;
+
 function timesText({ from, until }: Span, zone: string): string {
-  const end = until === Number.POSITIVE_INFINITY ? "" : `, until ${formatLocalTime(zone, until)}`;
+  const end = until === NEVER ? "" : `, until ${formatLocalTime(zone, until)}`;
   return `from ${formatLocalTime(zone, from)}${end} (${zone})`;
 }

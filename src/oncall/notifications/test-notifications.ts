@@ -66,7 +66,7 @@ export class TestNotifier {
         time: this.#deps.clock.now(),
         level: CRITICAL,
         tags: { rota, person: who },
-        message: `TEST for ${name}: this is a test notification for the rota ${rota}. No action is needed.${place}`,
+        message: `TEST for ${name}: this is a test notification for the rota ${rota}. Acknowledge it to test the return path.${place}`,
       });
       const error = await this.#deps.send(who, at, event);
       return { who, way: at + 1, kind, ...(error === "" ? {} : { error }) };

@@ -67,7 +67,7 @@ function* rowsOf(
     case "person":
       return yield* selected(oncall.people()).map(plain);
     case "rota":
-      return yield* selected(oncall.rotas()).map(plain);
+      return yield* selected(oncall.exportedRotas()).map(plain);
   }
 }
 

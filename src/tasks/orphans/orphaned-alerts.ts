@@ -8,7 +8,7 @@
  */
 
 import type { HandlerDefinitions } from "#alert/ports.ts";
-import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC, isInlineTopicId, PAGES_TOPIC } from "#alert/topic-table.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -81,6 +81,7 @@ export class OrphanedAlerts {
    */
   why(alert: OpenAlert): string {
     const { task = "" } = alert.state;
+    if (alert.topic === PAGES_TOPIC && task === "") return "this is a manual page";
     const silent = this.#deps.received.silentSender(alert);
     if (silent !== undefined) return `${silent} has stopped sending alerts`;
     const reason = this.#reason(alert);

@@ -1,9 +1,10 @@
 /** The Reassign button. The current assignee keeps the alert until someone else acknowledges it. */
 
 import { useEffect, useId, useRef, useState } from "preact/hooks";
-import { receiverName } from "#alert/receiver-name.ts";
+import { receiverName, receiverNames } from "#alert/receiver-name.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
 import type { Alert } from "../alerts/alert.ts";
+import { call } from "../api/api.ts";
 import { Name } from "../components/name.tsx";
 import { type ReassignTarget, reassignTargets } from "./reassign-targets.ts";
 
@@ -17,17 +18,26 @@ interface Props {
 /** Renders the button and its collapsible list of handlers inside a row of buttons. */
 export function ReassignButton({ alerts, health, now, hand }: Props) {
   const [isOpen, setOpen] = useState(false);
+  const [people, setPeople] = useState<readonly string[]>([]);
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const list = useRef<HTMLFieldSetElement>(null);
   useEffect(() => {
-    if (isOpen) list.current?.querySelector("button")?.focus();
+    if (!isOpen) return;
+    list.current?.querySelector("button")?.focus();
+    // If this fails, the topic's handlers can still be chosen.
+    call("GET /people").then(
+      (found) => setPeople(found.people.flatMap((one) => (one.ways.length > 0 ? one.id : []))),
+      () => setPeople([]),
+    );
   }, [isOpen]);
   const close = (): void => {
     setOpen(false);
     button.current?.focus();
   };
   const receivers = isOpen ? reassignTargets(alerts, health, now) : [];
+  const listed = receiverNames(receivers.map(({ handler }) => handler));
+  const others = isOpen ? people.filter((person) => !listed.includes(person)) : [];
   return (
     <>
       <button
@@ -61,7 +71,23 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
             <Name>{receiverName(handler)}</Name> {hint !== "" && <small>{hint}</small>}
           </button>
         ))}
-        {isOpen && receivers.length === 0 && (
+        {others.length > 0 && (
+          <select
+            class="field"
+            aria-label="Reassign to someone else"
+            value=""
+            onChange={({ currentTarget: { value } }) => {
+              close();
+              hand(value);
+            }}
+          >
+            <option value="">Someone else…</option>
+            {others.map((person) => (
+              <option key={person}>{person}</option>
+            ))}
+          </select>
+        )}
+        {isOpen && receivers.length + others.length === 0 && (
           <p class="aside">
             {alerts.length === 1
               ? "This topic has no handler to reassign the alert to."

@@ -179,7 +179,7 @@ export function HandlersPage({ route: { query } }: { route: Route }) {
 /** Returns the initial values of a new handler. */
 function proposed(rota: string | null): Pick<Definition, "kind" | "options"> {
   if (rota === null) return { kind: "", options: null };
-  return { kind: "oncall", options: { rota, next: "15m" } };
+  return { kind: "oncall", options: { rota, next: "15m", "ack-timeout": "4h" } };
 }
 
 interface LineProps {

@@ -1,7 +1,7 @@
 /** The On call page: the shifts of each rota for four weeks, and swaps. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { CoverageProblem, Swap } from "#api/oncall.ts";
+import type { CoverageProblem, SwapResult } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit, useCanRespond } from "../api/user.ts";
@@ -83,7 +83,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
     const [rota, from] = [route.query.get("rota"), route.query.get("from")];
     return rota === null || from === null || !canSwap ? undefined : shiftAt(rotas, rota, from);
   });
-  const [made, setMade] = useState<Swap & { readonly in: string }>();
+  const [made, setMade] = useState<SwapResult & { readonly in: string }>();
   const { errorText, runAction } = useActionRunner(refresh);
   const fill = ({ rota, from }: CoverageProblem): void => open(shiftAt(rotas, rota, from));
   const undo = (id: string): void => {

@@ -1,7 +1,7 @@
 /** The row of a rota: who is on call now and next, its shifts, and pending swap requests. */
 
 import { useMemo } from "preact/hooks";
-import type { Person, Swap } from "#api/oncall.ts";
+import type { Person, SwapResult } from "#api/oncall.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
@@ -30,8 +30,8 @@ interface Props {
   readonly opened: Opened | undefined;
   readonly open: (opened: Opened | undefined) => void;
   /** The swap that was just created. */
-  readonly made: Swap | undefined;
-  readonly onCreated: (made: Swap) => void;
+  readonly made: SwapResult | undefined;
+  readonly onCreated: (made: SwapResult) => void;
   readonly onUndo: (id: string) => void;
 }
 
@@ -112,6 +112,7 @@ export function RotaRow(props: Props) {
             {Date.parse(made.from) > calendar.now &&
               `from ${longTime(zone, Date.parse(made.from))} `}
             until {longTime(zone, Date.parse(made.until))}.
+            {made.warning !== undefined && ` ${escapeHidden(made.warning)}.`}
           </span>
           <button type="button" class="link" onClick={() => props.onUndo(made.id)}>
             Undo

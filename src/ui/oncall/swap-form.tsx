@@ -14,13 +14,7 @@ import type { Schedule } from "./schedule.ts";
 import { nameOf } from "./schedule.ts";
 import type { Self } from "./self.tsx";
 import { PersonPicker } from "./self.tsx";
-import {
-  acknowledgeAlerts,
-  createSwap,
-  loadAckedAlerts,
-  type SwapPeriod,
-  swapPeriods,
-} from "./swapping.ts";
+import { createSwap, loadAckedAlerts, type SwapPeriod, swapPeriods } from "./swapping.ts";
 import { isAwayIn } from "./time-off.ts";
 import { fieldText, longTime } from "./zone.ts";
 
@@ -78,10 +72,8 @@ export function SwapForm(props: Props) {
     const begins = chosen.from <= Date.now();
     try {
       const user = me?.id ?? self.name;
-      const made = await createSwap({ ...chosen, rota: rota.id, who, user, isNow: begins });
-      if (who === me?.id && begins && reassignment.isOn)
-        await acknowledgeAlerts(reassignment.alerts, self.name);
-      onDone(made);
+      const keepsAlerts = !reassignment.isOn;
+      onDone(await createSwap({ ...chosen, rota: rota.id, who, user, isNow: begins, keepsAlerts }));
     } catch (error) {
       setErrorText((error as ApiError).message);
       setSending(false);

@@ -1,6 +1,6 @@
 /** Shows the swap requests that the current user can accept or decline. */
 
-import type { Person, Swap } from "#api/oncall.ts";
+import type { Person } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
@@ -8,7 +8,7 @@ import type { Calendar } from "./calendar.ts";
 import type { Schedule } from "./schedule.ts";
 import { findPerson, nameOf } from "./schedule.ts";
 import type { Self } from "./self.tsx";
-import { accept, acknowledgeAlerts, loadAckedAlerts } from "./swapping.ts";
+import { accept } from "./swapping.ts";
 import { longTime } from "./zone.ts";
 
 interface Props {
@@ -22,19 +22,12 @@ interface Props {
 export function SwapRequests({ rotas, people, self, calendar, runAction }: Props) {
   const me = self.person;
   if (me === undefined) return null;
-  const asked = rotas.flatMap(({ swaps, now }) =>
-    swaps.filter((swap) => swap.asked && swap.who === me.id).map((swap) => ({ swap, now })),
+  const asked = rotas.flatMap(({ swaps }) =>
+    swaps.filter((swap) => swap.asked && swap.who === me.id),
   );
-  const acceptSwap = async ({ id, rota }: Swap, onCallPerson: string): Promise<void> => {
-    const known = people.find((one) => one.id === onCallPerson);
-    // The new person also takes over the alerts that the previous one acknowledged.
-    const alerts = known === undefined ? [] : await loadAckedAlerts(known, rota);
-    await accept(id);
-    await acknowledgeAlerts(alerts, self.name);
-  };
   return (
     <>
-      {asked.map(({ swap, now }) => (
+      {asked.map((swap) => (
         <div key={swap.id} class="error-message asked" role="status">
           <StatusIcon name="waiting" />
           <span>
@@ -50,9 +43,7 @@ export function SwapRequests({ rotas, people, self, calendar, runAction }: Props
             <button
               type="button"
               class="primary"
-              onClick={() =>
-                runAction("Could not accept the swap", () => acceptSwap(swap, now.who))
-              }
+              onClick={() => runAction("Could not accept the swap", () => accept(swap.id))}
             >
               Accept
             </button>

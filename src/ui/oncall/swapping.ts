@@ -65,16 +65,19 @@ export interface SwapRequest {
   readonly until?: number | undefined;
   readonly duration?: string | undefined;
   readonly isNow: boolean;
+  /** Acknowledged alerts stay with the previous person on call. */
+  readonly keepsAlerts: boolean;
 }
 
 export async function createSwap(given: SwapRequest): Promise<Swap> {
-  const { rota, who, user, from, until, duration, isNow } = given;
+  const { rota, who, user, from, until, duration, isNow, keepsAlerts } = given;
   const end = until === undefined ? {} : { until: new Date(until).toISOString() };
   const made = await call("POST /oncall/swaps", {
     body: {
       rota,
       who,
       user,
+      ...(keepsAlerts ? { "keep-alerts": true } : {}),
       ...(isNow ? {} : { from: new Date(from).toISOString() }),
       ...(duration === undefined ? end : { duration }),
     },
@@ -100,10 +103,4 @@ export async function loadAckedAlerts(person: Person, rota: string): Promise<rea
     kind === "oncall" && called.has(String(options?.["rota"]));
   const topics = new Set(handlers.filter(isOf).map(({ topic }) => topic));
   return acks.filter(({ user, topic }) => names.has(user.toLowerCase()) && topics.has(topic));
-}
-
-export async function acknowledgeAlerts(alerts: readonly Ack[], user: string): Promise<void> {
-  if (alerts.length === 0) return;
-  const named = alerts.map(({ topic, event }) => ({ topic, event }));
-  await call("POST /alerts/acks", { body: { alerts: named, action: "take", user } });
 }

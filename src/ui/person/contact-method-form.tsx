@@ -34,6 +34,7 @@ export function ContactMethodForm({ method, kind, change, close }: Props) {
   return (
     <div class="silence handler contact-method-form">
       <Options kind={kind} typed={typed} onType={type} />
+      <LevelsField {...{ method, change }} />
       {errorText !== "" && (
         <p class="covers failure" role="alert">
           {escapeHidden(errorText)}
@@ -45,5 +46,32 @@ export function ContactMethodForm({ method, kind, change, close }: Props) {
         </button>
       </p>
     </div>
+  );
+}
+
+const LEVELS = ["CRITICAL", "WARNING", "INFO"] as const;
+
+/** At least one level stays selected. With all of them, the method has no `levels`. */
+function LevelsField({ method, change }: Pick<Props, "method" | "change">) {
+  const { levels = LEVELS, ...unlimited } = method;
+  const toggle = (level: (typeof LEVELS)[number]): void => {
+    const next = LEVELS.filter((one) => levels.includes(one) !== (one === level));
+    change(next.length === LEVELS.length ? unlimited : { ...unlimited, levels: next });
+  };
+  return (
+    <fieldset class="choice">
+      <legend>Use for</legend>
+      {LEVELS.map((level) => (
+        <label key={level}>
+          <input
+            type="checkbox"
+            checked={levels.includes(level)}
+            disabled={levels.length === 1 && levels.includes(level)}
+            onChange={() => toggle(level)}
+          />
+          <span>{level.toLowerCase()}</span>
+        </label>
+      ))}
+    </fieldset>
   );
 }

@@ -84,6 +84,7 @@ function ContactMethodRow(props: LineProps) {
   const isKnown = DELAYS.some(([value]) => value === after);
   const { after: _, ...atOnce } = method;
   const replace = (next: ContactMethod): void => change(ways.with(at, next));
+  const levels = method.levels ? [`${method.levels.join(" and ").toLowerCase()} alerts only`] : [];
   const values = Object.values(Object(redactValue(options ?? {})) as Record<string, unknown>);
   return (
     <li onKeyDown={({ key }) => key === "Escape" && isOpen && open()}>
@@ -108,7 +109,7 @@ function ContactMethodRow(props: LineProps) {
         <b>{escapeHidden(methodTitle(method))}</b>
         <small>
           {escapeHidden(
-            [method.kind, ...values.map(optionText)]
+            [method.kind, ...values.map(optionText), ...levels]
               .filter((one) => one !== word.toLowerCase())
               .join(", "),
           )}

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Person } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useCanEdit } from "../api/user.ts";
+import { useCanEdit, useCanRespond } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { durationMs } from "../components/format.ts";
@@ -34,6 +34,7 @@ import {
   shiftsOf,
 } from "./draft.ts";
 import { NotificationTimeline } from "./notification-timeline.tsx";
+import { PageForm } from "./page-form.tsx";
 import { TimeOff } from "./time-off.tsx";
 import { UpcomingShifts } from "./upcoming-shifts.tsx";
 import { useTests } from "./use-tests.ts";
@@ -55,6 +56,7 @@ export function PersonPage({ route }: { route: Route }) {
   const saved =
     data?.people.find((one) => one.id === id) ?? (made?.id === id && id !== "" ? made : undefined);
   const canEdit = useCanEdit();
+  const canPage = useCanRespond();
   const title = saved?.name ?? "New person";
   useEffect(() => {
     setTitle(title);
@@ -70,6 +72,9 @@ export function PersonPage({ route }: { route: Route }) {
         </p>
       ) : (
         <PersonForm key={id} {...{ id, saved, data, at, refresh }} onCreated={setMade} />
+      )}
+      {canPage && saved !== undefined && saved.ways.length > 0 && (
+        <PageForm key={`page ${id}`} person={saved} />
       )}
     </section>
   );

@@ -2,7 +2,7 @@
 
 import type { Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { readHandoffRule } from "#oncall/handoff-rule.ts";
+import { formatMinute, readHandoffRule, type ShiftUnit } from "#oncall/handoff-rule.ts";
 import type { Shift } from "../oncall/schedule.ts";
 import { browserZone } from "../oncall/zone.ts";
 
@@ -10,9 +10,13 @@ export interface Draft {
   readonly id: string;
   readonly zone: string;
   readonly people: readonly string[];
-  /** The shift length in weeks, or 0 for daily shifts. */
-  readonly weeks: number;
+  /** The shift length is `count` times `unit`. */
+  readonly unit: ShiftUnit;
+  readonly count: number;
   readonly weekday: number;
+  readonly monthDay: number;
+  /** The day on which the first person's shift begins, or an empty string. */
+  readonly start: string;
   /** The handoff time, such as "09:00". */
   readonly time: string;
   /** The active hours. Empty for 24/7. */
@@ -25,34 +29,40 @@ export const WORK_HOURS = "mon-fri 08:00-18:00";
 
 export function draftOf(known: Rota | undefined): Draft {
   if (known === undefined) {
-    const usual = { weeks: 1, weekday: 0, time: "09:00", hours: "", rest: "" };
-    return { id: "", zone: browserZone(), people: [], ...usual };
+    const shifts = { unit: "weeks", count: 1, weekday: 0, monthDay: 1, time: "09:00" } as const;
+    return { id: "", zone: browserZone(), people: [], ...shifts, start: "", hours: "", rest: "" };
   }
-  const { id, zone, people, turn, hours = "", rest = "" } = known;
-  const { days, weekday, minute } = readHandoffRule(turn);
-  const time = [Math.floor(minute / 60), minute % 60]
-    .map((part) => String(part).padStart(2, "0"))
-    .join(":");
-  return { id, zone, people, weeks: days === 1 ? 0 : days / 7, weekday, time, hours, rest };
+  const { id, zone, people, turn, start = "", hours = "", rest = "" } = known;
+  const { count, day, minute, unit } = readHandoffRule(turn);
+  const days = { weekday: unit === "weeks" ? day : 0, monthDay: unit === "months" ? day : 1 };
+  return { id, zone, people, unit, count, ...days, time: formatMinute(minute), start, hours, rest };
 }
 
-export function formatHandoff({ weeks, weekday, time }: Draft): string {
-  if (weeks === 0) return `daily ${time}`;
-  const length = weeks === 1 ? "weekly" : `every ${weeks} weeks`;
-  return `${length}, ${WEEKDAYS[weekday]} ${time}`;
+const ONCE = { hours: "hourly", days: "daily", weeks: "weekly", months: "monthly" } as const;
+
+export function formatHandoff({ count, monthDay, time, unit, weekday }: Draft): string {
+  const length = count === 1 ? ONCE[unit] : `every ${count} ${unit}`;
+  if (unit === "weeks") return `${length}, ${WEEKDAYS[weekday]} ${time}`;
+  if (unit === "months") return `${length}, day ${monthDay} ${time}`;
+  return count === 1 ? `${length} ${time}` : `${length}, ${time}`;
 }
 
-/** Builds the definition to save. An unchanged handoff rule keeps its spelling from `known`. */
+/**
+ * Builds the definition to save. It keeps the channel of `known`, and the spelling of an unchanged
+ * handoff rule.
+ */
 export function definitionOf(draft: Draft, known?: Rota): Rota {
-  const { id, zone, people, hours, rest } = draft;
+  const { id, zone, people, start, hours, rest } = draft;
   const isUnchanged = known !== undefined && formatHandoff(draftOf(known)) === formatHandoff(draft);
   return {
     id,
     zone,
     people,
     turn: isUnchanged ? known.turn : formatHandoff(draft),
+    ...(start === "" ? {} : { start }),
     ...(hours === "" ? {} : { hours }),
     ...(hours === "" || rest === "" ? {} : { rest }),
+    ...(known?.announce === undefined ? {} : { announce: known.announce }),
   };
 }
 

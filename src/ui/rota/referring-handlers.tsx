@@ -62,10 +62,12 @@ export function ReferringHandlers({ rota, canEdit }: { rota: string; canEdit: bo
 
 function formatHandler(one: Definition): string {
   const [next, otherwise] = [optionOf(one, "next"), optionOf(one, "otherwise")];
+  const timeout = optionOf(one, "ack-timeout");
   const steps = formatEscalation(one);
   return [
     `Notifies the person on call ${steps === "" ? "immediately" : steps}`,
     next === "" ? "no escalation" : `escalates to the next person every ${next}`,
     ...(otherwise === "" ? [] : [`falls back to ${otherwise}`]),
+    ...(timeout === "" ? [] : [`acknowledgements expire after ${timeout}`]),
   ].join("; ");
 }

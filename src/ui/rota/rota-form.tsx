@@ -1,8 +1,10 @@
 /** The fields of the rota form. */
 
 import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import type { Person, Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
+import { LAST_MONTH_DAY, SHIFT_LENGTHS, type ShiftUnit } from "#oncall/handoff-rule.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
 import { nameOf } from "../oncall/schedule.ts";
@@ -149,29 +151,66 @@ function Order({ draft, change, people, validationError }: Props) {
 }
 
 const LENGTHS = [
-  [0, "1 day"],
-  [1, "1 week"],
-  [2, "2 weeks"],
+  ["days", 1, "1 day"],
+  ["weeks", 1, "1 week"],
+  ["weeks", 2, "2 weeks"],
 ] as const;
 
 function ShiftFields({ draft, change, rotas, validationError }: Props) {
-  const known = LENGTHS.some(([weeks]) => weeks === draft.weeks);
-  const lengths = known ? LENGTHS : [...LENGTHS, [draft.weeks, `${draft.weeks} weeks`] as const];
+  const listed = LENGTHS.find(([unit, count]) => unit === draft.unit && count === draft.count);
+  const [wantsCustom, setCustom] = useState(false);
+  const isCustom = wantsCustom || listed === undefined;
   return (
     <div>
       <Choice name="length" legend="Shift length">
-        {lengths.map(([weeks, words]) => (
+        {LENGTHS.map(([unit, count, words]) => (
           <Option
-            key={weeks}
+            key={words}
             name="length"
-            isChosen={draft.weeks === weeks}
-            choose={() => change({ weeks })}
+            isChosen={!isCustom && listed?.[2] === words}
+            choose={() => {
+              setCustom(false);
+              change({ unit, count });
+            }}
           >
             {words}
           </Option>
         ))}
+        <Option name="length" isChosen={isCustom} choose={() => setCustom(true)}>
+          other
+        </Option>
       </Choice>
-      {draft.weeks > 0 && (
+      {isCustom && (
+        <span>
+          <NumberField
+            value={draft.count}
+            max={SHIFT_LENGTHS[draft.unit]}
+            choose={(count) => change({ count })}
+          >
+            Length
+          </NumberField>{" "}
+          <select
+            class="field"
+            aria-label="Unit of the shift length"
+            value={draft.unit}
+            onChange={({ currentTarget }) => change({ unit: currentTarget.value as ShiftUnit })}
+          >
+            {Object.keys(SHIFT_LENGTHS).map((unit) => (
+              <option key={unit}>{unit}</option>
+            ))}
+          </select>
+        </span>
+      )}
+      {draft.unit === "months" && (
+        <NumberField
+          value={draft.monthDay}
+          max={LAST_MONTH_DAY}
+          choose={(monthDay) => change({ monthDay })}
+        >
+          Day of the month
+        </NumberField>
+      )}
+      {draft.unit === "weeks" && (
         <label>
           Handoff day{" "}
           <select
@@ -205,8 +244,43 @@ function ShiftFields({ draft, change, rotas, validationError }: Props) {
       >
         Time zone{" "}
       </ZoneField>
-      <FieldError validationError={validationError} of={["turn", "zone"]} />
+      <label title="The day on which the first participant's shift begins. Optional.">
+        Start date{" "}
+        <input
+          class="field"
+          type="date"
+          value={draft.start.slice(0, 10)}
+          onChange={({ currentTarget }) => change({ start: currentTarget.value })}
+        />
+      </label>
+      <FieldError validationError={validationError} of={["turn", "zone", "start"]} />
     </div>
+  );
+}
+
+interface NumberProps {
+  readonly value: number;
+  readonly max: number;
+  readonly choose: (value: number) => void;
+  readonly children: ComponentChildren;
+}
+
+function NumberField({ value, max, choose, children }: NumberProps) {
+  return (
+    <label>
+      {children}{" "}
+      <input
+        class="field"
+        type="number"
+        min={1}
+        max={max}
+        value={value}
+        required
+        onInput={({ currentTarget }) =>
+          currentTarget.value !== "" && choose(Number(currentTarget.value))
+        }
+      />
+    </label>
   );
 }
 

@@ -35,7 +35,10 @@ test("apply creates people first, then rotas in dependency order; a second run c
     code: 0,
   });
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
+  // The first export adds the start date to each rota.
+  expect((await world.run("export DIR")).out).toEndWith("4 definitions, 2 files written\n");
   expect((await world.run("export DIR")).out).toBe("4 definitions, 0 files written\n");
+  expect((await world.run("diff DIR")).out).toBe("no differences\n");
 });
 
 test("export writes files that apply reads", async () => {
@@ -66,12 +69,12 @@ test("all errors are reported before anything is changed", async () => {
   world.write({
     ...FILES,
     "people/ben.yaml": "zone: Berlin\n",
-    "rotas/web.yaml": "zone: UTC\npeople: [hana]\nturn: monthly\n",
+    "rotas/web.yaml": "zone: UTC\npeople: [hana]\nturn: yearly\n",
   });
   const { err, code } = await world.run("apply DIR");
   expect(code).not.toBe(0);
   expect(err).toContain('person ben: zone: "Berlin" is no time zone');
-  expect(err).toContain('rota web: turn: "monthly" is not a valid shift schedule');
+  expect(err).toContain('rota web: turn: "yearly" is not a valid shift schedule');
   expect((await world.run("oncall")).out).toContain("No rotas are defined");
 });
 
@@ -105,4 +108,33 @@ test("shows who is on call and adds an override", async () => {
   expect((await world.run("oncall take web -for 4h -user hana")).err).toContain(
     "there is no person hana; say who you are, or define that person",
   );
+});
+
+test("export and apply reproduce the rotation and the swaps on another server", async () => {
+  await using first = DefinitionWorld.lone();
+  const rota = (people: string) => `zone: Europe/Berlin\npeople: [${people}]\nturn: weekly\n`;
+  const people = ["ann", "ben", "chris"].map((id) => [`people/${id}.yaml`, "zone: UTC\n"]);
+  first.write({ ...Object.fromEntries(people), "rotas/web.yaml": rota("ben, ann, chris") });
+  await first.run("apply DIR");
+  // Ben keeps the current shift, although he is no longer first in the list.
+  first.write({ "rotas/web.yaml": rota("chris, ann, ben") });
+  await first.run("apply DIR");
+  await first.run("oncall give web ann -from 2027-07-26 -until 2027-08-02");
+  await first.run("oncall take web -for 4h -user chris");
+  expect((await first.run("diff DIR")).out).toBe("no differences\n");
+  await first.run("export DIR");
+
+  await using second = DefinitionWorld.lone();
+  const exported = readFileSync(join(first.directory, "rotas/web.yaml"), "utf8");
+  second.write({ ...Object.fromEntries(people), "rotas/web.yaml": exported });
+  expect((await second.run("apply DIR")).err).toBe("");
+  const shown = async (world: DefinitionWorld) => [
+    (await world.run("oncall")).out,
+    (await world.run("oncall swaps")).out.replaceAll(/^\S+/gm, ""),
+  ];
+  expect(await shown(second)).toEqual(await shown(first));
+  expect((await second.run("oncall")).out).toMatch(/web +chris .* ben +covering for ben/);
+  expect((await second.run("diff DIR")).out).toBe("no differences\n");
+  await second.run("apply DIR");
+  expect(await shown(second)).toEqual(await shown(first));
 });

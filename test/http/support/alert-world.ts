@@ -2,14 +2,18 @@
 
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import { claimOf } from "#alert/acks/ack-url.ts";
+import { deliveryFailures } from "#alert/acks/delivery-failures.ts";
+import type { HandlerKind } from "#alert/handler.ts";
 import type { HistoryReads } from "#alert/history/ports.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { SilenceService } from "#alert/silences/silence-service.ts";
 import { AckLinks, ackKeys } from "#auth/ack-links.ts";
-import type { OncallService } from "#oncall/oncall-service.ts";
+import type { Paging } from "#http/services.ts";
+import { OncallService } from "#oncall/oncall-service.ts";
 import { silences as silenceKind } from "#storage/kinds/silences.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import { MemoryTable } from "#test/alert/shared-table.ts";
+import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 import { openHistory } from "../../alert/history/support.ts";
 import { bench, FakeKind } from "../../alert/support.ts";
 import { type App, createApp } from "./checked-app.ts";
@@ -26,15 +30,22 @@ export interface AlertWorld {
   readonly oncall: OncallService;
 }
 
+/** Handler kinds besides the fake one, and their configuration sections. */
+export interface MoreHandlers {
+  readonly kinds?: readonly HandlerKind[];
+  readonly sections?: Readonly<Record<string, unknown>>;
+}
+
 /** Starts at 2020-09-13T12:26:40Z. `publicUrl` is the base URL of links in notifications. */
-export function alertWorld(publicUrl = ""): AlertWorld {
+export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld {
   const fake = new FakeKind();
   const fakes = fakeServices();
   let { history }: { history: HistoryReads } = fakes;
   let recorder: HistoryRecorder | undefined;
   const ackLinks = new AckLinks({ ...fakes, publicUrl });
   ackLinks.share(new MemoryTable(ackKeys));
-  const alerts = bench([fake.kind()], {
+  const alerts = bench([fake.kind(), ...(more.kinds ?? [])], {
+    sections: more.sections ?? {},
     publicUrl,
     ackUrl: (...alert) => ackLinks.urlOf(claimOf(...alert)),
     history: (clock) => {
@@ -67,6 +78,21 @@ export function alertWorld(publicUrl = ""): AlertWorld {
     taken: (ack) => service.taken(ack),
     held: (ack) => recorder?.recordAck(ack),
   });
+  const oncall = new OncallService({
+    ...fakes,
+    ...WELL,
+    ...tablesOf({ of: (kind) => new MemoryTable(kind) }),
+    clock,
+    check: (handler) => service.handlers.check(handler),
+    send: (...test) => service.people.try(...test),
+    uses: () => service.handlers.onCall.uses(),
+  });
+  service.setDirectory(oncall.directory);
+  service.failures.share(new MemoryTable(deliveryFailures));
+  const paging: Paging = {
+    raise: async (event) => service.publish(event, "cluster"),
+    reportFailure: (failure) => service.failures.report(failure),
+  };
   const services = {
     ...fakes,
     clock,
@@ -77,8 +103,10 @@ export function alertWorld(publicUrl = ""): AlertWorld {
     silences,
     acks,
     ackLinks,
+    oncall,
+    paging,
     history,
     settings: { ...fakes.settings, publicUrl },
   };
-  return { app: createApp(services), fake, alerts, silences, ackLinks, oncall: fakes.oncall };
+  return { app: createApp(services), fake, alerts, silences, ackLinks, oncall };
 }

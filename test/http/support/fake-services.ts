@@ -357,6 +357,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       taken() {},
       held() {},
     }),
+    paging: { raise: async () => {}, reportFailure: async () => {} },
     oncall: new OncallService({
       clock,
       random,

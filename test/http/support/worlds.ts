@@ -26,6 +26,7 @@ const WORLDS: Readonly<Record<string, () => Promise<App>>> = {
   "debug-open.txt": async () => createApp(fakeServices({ ...GUARDED, pprofEnabled: true })),
   "ends.txt": alerts,
   "marks.txt": async () => alertWorld().app,
+  "pages.txt": async () => alertWorld().app,
   "users.txt": guarded,
 };
 
@@ -78,6 +79,7 @@ async function broken(): Promise<HttpServices> {
       list: () => [],
       of: () => undefined,
       take: async () => ({ kind: "refused", reason: "full", error: "there are too many" }),
+      reassign: async () => ({ kind: "refused", reason: "full", error: "there are too many" }),
     },
     oncall: await fullOncall(fakes),
     silences: {

@@ -25,6 +25,7 @@ import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
+import { oncall } from "#handlers/kinds/oncall.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -85,7 +86,7 @@ export class Server implements Program {
 
     const alerts = new AlertService({
       ...common,
-      kinds: [receivers.kindFor(member, clock)],
+      kinds: [receivers.kindFor(member, clock), oncall],
       services: { clock, log, server, section: () => undefined },
       store: new StoredTopics(store, clock),
       database: store,

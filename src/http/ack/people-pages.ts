@@ -1,0 +1,77 @@
+/** The pages behind links that are not about an alert: tests, and requests to take over a shift. */
+
+import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { formatLocalTime } from "#lib/zones/wall-time.ts";
+import {
+  isTestEvent,
+  PEOPLE_TOPIC,
+  requestedSwap,
+} from "#oncall/notifications/shift-notification-event.ts";
+import { ACK_RESOLVED_MS } from "../limits.ts";
+import { moveAlerts } from "../oncall/takeover.ts";
+import type { HttpServices } from "../services.ts";
+import { button, footer, htmlDocument, reply, text } from "./html.ts";
+
+/**
+ * Returns `undefined` if the link is for something else, or has expired. `action` is the button that
+ * was pressed, or an empty string.
+ */
+export async function renderPeoplePage(
+  claim: AckClaim,
+  action: string,
+  services: HttpServices,
+): Promise<string | undefined> {
+  if (isTestEvent(claim.id)) return testPage(claim, action, services);
+  const swap = claim.topic === PEOPLE_TOPIC ? requestedSwap(claim.id) : undefined;
+  return swap === undefined ? undefined : requestPage(swap, claim, action, services);
+}
+
+export function confirmTest({ handler, person }: AckClaim, { log }: HttpServices): void {
+  log.info("a test notification was acknowledged", { handler, person: person ?? "" });
+}
+
+function testPage(claim: AckClaim, action: string, services: HttpServices): string | undefined {
+  if (services.clock.now().ms - claim.time.ms > ACK_RESOLVED_MS) return undefined;
+  if (action !== "take") {
+    const buttons = button("take", "Acknowledge", "primary huge");
+    return page("Test notification", "Acknowledge it as you would an alert.", buttons);
+  }
+  confirmTest(claim, services);
+  return page("The test was successful", "You can acknowledge alerts from this device.");
+}
+
+async function requestPage(
+  id: string,
+  { person }: AckClaim,
+  action: string,
+  services: HttpServices,
+): Promise<string | undefined> {
+  const { clock, oncall } = services;
+  const asked = oncall.swaps.get(id);
+  if (asked === undefined || asked.who !== person) return undefined;
+  const zone = oncall.people().find((one) => one.id === person)?.zone ?? "UTC";
+  const shift = `${asked.rota} until ${formatLocalTime(zone, asked.until)} (${zone})`;
+  if (asked.undone !== undefined || asked.until <= clock.now().ms) {
+    return page("This request is no longer open", "Nothing was changed.");
+  }
+  if (asked.isAsked !== true) return page("You are on call", `You cover ${shift}.`);
+  if (action !== "accept" && action !== "decline") {
+    const buttons = button("accept", "Accept", "primary huge") + button("decline", "Decline");
+    return page(
+      `${asked.by || "Someone"} asks you to take over`,
+      `You would cover ${shift}.`,
+      buttons,
+    );
+  }
+  const edit = await (action === "accept" ? oncall.swaps.accept(id) : oncall.swaps.end(id, person));
+  if (edit.kind !== "done") return page("Nothing was changed", edit.error);
+  if (action === "decline") return page("You have declined", "The schedule is unchanged.");
+  const { length } = await moveAlerts(edit.value, services);
+  const moved = length === 0 ? "" : ` Acknowledged alerts that moved to you: ${length}.`;
+  return page("You are on call", `You cover ${shift}.${moved}`);
+}
+
+function page(title: string, explanation: string, buttons = ""): string {
+  const main = reply(`<h1>${text(title)}</h1><p class="big">${text(explanation)}</p>`);
+  return htmlDocument(title, main + (buttons && footer(`<form method="post">${buttons}</form>`)));
+}

@@ -1,0 +1,49 @@
+/**
+ * Stores what release 1.0.0 cannot read next to what it can, so that it still has people on call
+ * after a rollback. That release keeps the extra fields when it edits a record, so each of them names
+ * the value that it extends, and is ignored if that value has changed.
+ */
+
+import { Type } from "@sinclair/typebox";
+import { decoder, Integer, listOf, Text, withDefault } from "#lib/decoder.ts";
+import { encodeJson, sorted } from "#lib/formats/json.ts";
+import { isRecord } from "#lib/is-record.ts";
+import { formatMinute, isDailyOrWeekly, readHandoffRule } from "./handoff-rule.ts";
+import type { ContactMethodDefinition } from "./person.ts";
+
+/** Contact methods without their levels, which release 1.0.0 then uses for all levels. */
+export function storedMethods(methods: readonly ContactMethodDefinition[]) {
+  const limited = methods.flatMap(({ levels, ...method }, at) =>
+    levels === undefined ? [] : [{ at, of: receiverText(method), levels }],
+  );
+  const ways = methods.map(({ levels: _, ...method }) => method);
+  return { ways, levels: limited.length === 0 ? undefined : limited };
+}
+
+const readLimited = decoder(
+  withDefault(listOf(Type.Object({ at: Integer, of: Text, levels: listOf(Text) })), []),
+);
+
+export function restoredMethods(ways: unknown, stored: unknown): unknown {
+  if (!Array.isArray(ways) || stored == null) return ways;
+  const limited = readLimited(stored);
+  return ways.map((method: ContactMethodDefinition, i) => {
+    const { levels } = limited.find(({ at, of }) => at === i && of === receiverText(method)) ?? {};
+    return levels === undefined ? method : { ...method, levels };
+  });
+}
+
+function receiverText({ kind, options = {} }: ContactMethodDefinition): string {
+  return encodeJson([kind, sorted(options)]);
+}
+
+/** Release 1.0.0 gets daily shifts in place of a length that it does not know. */
+export function storedTurn(turn: string) {
+  if (isDailyOrWeekly(turn)) return { turn, shift: undefined };
+  const daily = `daily ${formatMinute(readHandoffRule(turn).minute)}`;
+  return { turn: daily, shift: { of: daily, turn } };
+}
+
+export function restoredTurn(turn: unknown, shift: unknown): unknown {
+  return isRecord(shift) && shift["of"] === turn ? shift["turn"] : turn;
+}

@@ -1,0 +1,334 @@
+/** How a person is reached, and how they answer: by call, text message, Pushover and Slack. */
+
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { spec } from "../alert/support.ts";
+import { until } from "../support/until.ts";
+import { call, keyUrl, PUBLIC_URL, push, type Sent, team } from "./team.ts";
+
+const ANNA = "+15005550101";
+const BEN = "+15005550102";
+const MINUTE = 60;
+
+describe("calls", () => {
+  test("a storm makes one call, whose key press acknowledges all of its alerts", async () => {
+    using t = await team({ anna: [call(ANNA)], ben: [push("ben")] });
+    for (let i = 0; i < 60; i++) await t.raise(`db${i}`);
+    await t.pass(3);
+    const [first, ...more] = t.sent();
+    expect([first?.what, more]).toEqual(["Calls", []]);
+    await t.raise("late");
+    const { text } = await t.twilio(keyUrl(first as Sent), { CallSid: "CA1", Digits: "1" });
+    expect(text).toContain("Alerts acknowledged");
+    expect([t.assignee("db0"), t.assignee("db59"), t.assignee("late")]).toEqual([
+      "anna",
+      "anna",
+      undefined,
+    ]);
+    await t.pass(50);
+    expect(t.sent()).toEqual([]);
+    await t.pass(12);
+    expect(t.heard()).toEqual([ANNA]);
+  });
+
+  test("the limit of one call a minute holds across handlers", async () => {
+    using t = await team({ anna: [call(ANNA)] });
+    t.handler("other", {});
+    await t.raise();
+    await t.pass(55);
+    expect(t.heard()).toEqual([ANNA]);
+    await t.pass(10);
+    expect(t.heard()).toEqual([ANNA]);
+  });
+
+  test("an acknowledgement cancels a call that is waiting", async () => {
+    using t = await team({ anna: [call(ANNA)] });
+    await t.raise();
+    await t.ack("anna");
+    await t.pass(5);
+    expect(t.sent()).toEqual([]);
+  });
+
+  test("a recovery is a text message, even while other alerts of the bundle are firing", async () => {
+    using t = await team({ anna: [call(ANNA)] });
+    await t.raise("db1");
+    await t.raise("db2");
+    await t.pass(3);
+    await t.raise("db1", OK);
+    await t.pass(65);
+    expect(t.sent().map(({ what }) => what)).toEqual(["Calls", "Messages"]);
+  });
+
+  test.each([
+    [{ CallStatus: "no-answer" }, "the call was not answered"],
+    [{ CallStatus: "failed", ErrorCode: "13224" }, "the call failed (error 13224)"],
+    [{ CallStatus: "completed", AnsweredBy: "machine_start" }, "a machine answered the call"],
+  ])("%j passes the alert on at once, and the call is made again later", async (fields, reason) => {
+    using t = await team({ anna: [call(ANNA)], ben: [push("ben")], chris: [push("chris")] });
+    await t.raise();
+    await t.pass(30);
+    const [{ body }] = t.sent() as [Sent];
+    expect(body["MachineDetection"]).toBe("Enable");
+    const status = body["StatusCallback"] ?? "";
+    expect((await t.twilio(status, { CallSid: "CA1", ...fields }, "wrong")).status).toBe(403);
+    expect(t.heard()).toEqual([]);
+    expect((await t.twilio(status, { CallSid: "CA1", ...fields })).status).toBe(204);
+    expect(t.heard()).toEqual(["ben"]);
+    const ends = t.service.reports.timeline("t", "db1")?.handlers ?? [];
+    const own = ends.find(({ handler }) => handler === "night:anna");
+    expect(own).toMatchObject({ outcome: "failed", reason: `Twilio: ${reason}` });
+    await t.pass(5 * MINUTE);
+    expect(t.heard()).toEqual([ANNA]);
+    // A repeated report is about the first call, and does not affect the second.
+    await t.twilio(status, { CallSid: "CA1", ...fields });
+    await t.pass(6 * MINUTE);
+    expect(t.heard()).toEqual([]);
+  });
+
+  test("a call that a person has answered counts as a notification", async () => {
+    using t = await team({ anna: [call(ANNA)], ben: [push("ben")] });
+    await t.raise();
+    await t.pass(3);
+    const [{ body }] = t.sent() as [Sent];
+    await t.twilio(body["StatusCallback"] ?? "", {
+      CallSid: "CA1",
+      CallStatus: "completed",
+      AnsweredBy: "human",
+    });
+    await t.pass(6 * MINUTE);
+    expect(t.heard()).toEqual([]);
+  });
+});
+
+describe("text messages", () => {
+  const text = { kind: "twilio", options: { text: "+1 500 555 0101", link: false } };
+  const REPLY_URL = `${PUBLIC_URL}/ack/twilio`;
+
+  test("without links, a reply acknowledges the alerts that the sender has received", async () => {
+    using t = await team({ anna: [text], ben: [call(BEN)] });
+    await t.raise("db1");
+    await t.raise("db2");
+    await t.pass(3);
+    const [{ body }] = t.sent() as [Sent];
+    expect(body["Body"]).toBe(
+      "t is CRITICAL: 2 new\nCRITICAL db1 is full\nCRITICAL db2 is full\nReply ACK to acknowledge.",
+    );
+    await t.raise("unsent");
+    const reply = async (From: string, Body: string, token?: string) => {
+      const { status, text } = await t.twilio(REPLY_URL, { MessageSid: "SM1", From, Body }, token);
+      return /<Message>(.*)<\/Message>/.exec(text)?.[1] ?? status;
+    };
+    expect(await reply(ANNA, "ack", "wrong")).toBe(403);
+    expect(await reply("+15005550199", "ack")).toBe(200);
+    expect(await reply(BEN, "ack")).toBe("You have no unacknowledged alerts.");
+    expect(await reply(ANNA, "what?")).toBe("Reply ACK to acknowledge your alerts.");
+    expect(t.assignee("db1")).toBeUndefined();
+    expect(await reply(ANNA, " Ack ")).toBe("You have acknowledged 2 alerts.");
+    expect(["db1", "db2", "unsent"].map((id) => t.assignee(id))).toEqual([
+      "anna",
+      "anna",
+      undefined,
+    ]);
+  });
+
+  test("one that the carrier has filtered passes its turn to the next contact method", async () => {
+    using t = await team({ anna: [text, push("anna", { after: "10m" })], ben: [push("ben")] });
+    await t.raise();
+    await t.pass(3);
+    const [{ body }] = t.sent() as [Sent];
+    const fields = { MessageSid: "SM1", MessageStatus: "undelivered", ErrorCode: "30007" };
+    await t.twilio(body["StatusCallback"] ?? "", fields);
+    expect(t.heard()).toEqual(["anna"]);
+  });
+});
+
+describe("Pushover's emergency priority", () => {
+  const alarm = (user: string) => ({
+    kind: "pushover",
+    options: { "user-key": user, emergency: true },
+  });
+
+  test("is used for critical alerts, and its receipt acknowledges them", async () => {
+    using t = await team({ anna: [alarm("anna")] });
+    await t.raise("db2", WARNING);
+    await t.raise();
+    const [warning, critical] = t.sent() as [Sent, Sent];
+    expect([warning.body["priority"], warning.body["callback"]]).toEqual(["0", undefined]);
+    expect(critical.body).toMatchObject({ priority: "2", retry: "60", expire: "3000" });
+    const body = new URLSearchParams({ receipt: "r1", acknowledged: "1" });
+    expect(
+      (await t.request(critical.body["callback"] ?? "", { method: "POST", body })).status,
+    ).toBe(200);
+    expect([t.assignee(), t.assignee("db2")]).toEqual(["anna", undefined]);
+  });
+
+  test("stops when the alert is acknowledged elsewhere, or is resolved", async () => {
+    using t = await team({ anna: [alarm("anna")] });
+    await t.raise();
+    const tag = t.sent()[0]?.body["tags"];
+    const paths = () => t.receiver.received.map(({ path }) => path);
+    await t.ack("anna");
+    expect(paths()).toEqual([`/1/receipts/cancel_by_tag/${tag}.json`]);
+    t.sent();
+    await t.raise("db1", OK);
+    await until("the repeats are cancelled", () => paths().length === 2);
+    expect(paths()).toEqual(["/1/messages.json", `/1/receipts/cancel_by_tag/${tag}.json`]);
+  });
+});
+
+test("a contact method is used only for its levels, and the next one does not wait for it", async () => {
+  const critical = { levels: ["CRITICAL"] };
+  using t = await team({
+    anna: [push("loud", critical), push("quiet", { after: "5m" })],
+    ben: [push("ben")],
+  });
+  await t.raise("db1", WARNING);
+  expect(t.heard()).toEqual(["quiet"]);
+  await t.raise("db1", CRITICAL);
+  expect(t.heard()).toContain("loud");
+  const { body } = await t.api("PUT", "/people/ben", {
+    zone: "UTC",
+    ways: [push("ben", { levels: ["OK"] })],
+  });
+  expect(body.error).toStartWith('ways[0].levels[0]: "OK" is not one of INFO, WARNING, CRITICAL');
+});
+
+test("a person without a working contact method is skipped at once, even without next", async () => {
+  using t = await team(
+    { anna: [], ben: [push("ben")], chris: [push("chris")], dana: [push("dana")] },
+    {},
+  );
+  t.receiver.answer = ({ body }) =>
+    new Response("{}", { status: body.includes('"ben"') ? 403 : 200 });
+  await t.raise();
+  await t.pass(1);
+  expect(new Set(t.heard())).toEqual(new Set(["ben", "chris"]));
+});
+
+test.each([
+  ["U0123ABCDE", "<@U0123ABCDE>"],
+  ["@anna.b", "@anna.b"],
+  ["#ops", "@anna"],
+])("behind a Slack webhook, the channel %s becomes the mention %s", async (channel, mention) => {
+  using t = await team({ anna: [{ kind: "slack", options: { channel } }] });
+  t.service.handlers.set(spec({ id: "plain", kind: "slack", options: { channel } }));
+  await t.raise();
+  expect(
+    t
+      .sent()
+      .map(({ body }) => body["text"])
+      .sort(),
+  ).toEqual(["", mention]);
+});
+
+test("those who were paged are told once who has acknowledged, and so is the trace", async () => {
+  using t = await team(
+    {
+      anna: [push("anna"), push("anna2")],
+      ben: [call(BEN)],
+      chris: [push("chris")],
+      dana: [push("dana")],
+    },
+    { next: "1m" },
+  );
+  await t.raise();
+  await t.pass(2 * MINUTE + 10);
+  expect(t.heard().sort()).toEqual([BEN, "anna", "anna2", "chris"]);
+  await t.ack("chris");
+  await t.pass(3);
+  const [anna, ben, ...more] = t.sent();
+  expect(anna).toMatchObject({
+    to: "anna",
+    body: { message: "chris has acknowledged: db1 is full", priority: 2 },
+  });
+  expect(ben).toMatchObject({
+    what: "Messages",
+    body: { Body: "chris has acknowledged: db1 is full" },
+  });
+  expect(more).toEqual([]);
+  const steps = t.service.reports.trace("t", "db1").flatMap((one) => one.steps);
+  expect(steps).toContainEqual(
+    expect.objectContaining({ handler: "", reason: "acknowledged by chris" }),
+  );
+});
+
+describe("reassignment by name", () => {
+  const ways = {
+    anna: [push("anna")],
+    ben: [push("ben"), call(BEN, { after: "1m" })],
+    chris: [push("chris")],
+  };
+
+  test.each([
+    ["of the rota", {}, "night:ben"],
+    ["outside the rota", { people: ["anna", "chris"] }, "@:ben"],
+  ])(
+    "reaches a person %s through each contact method, until they answer",
+    async (_, rota, handler) => {
+      using t = await team(ways, { next: "15m" }, rota);
+      await t.raise();
+      await t.ack("anna");
+      t.sent();
+      expect((await t.ack("anna", { action: "reassign", handler: "ben" })).asked.handler).toBe(
+        handler,
+      );
+      expect(t.heard()).toEqual(["ben"]);
+      await t.pass(MINUTE + 5);
+      const [phoned, ...more] = t.sent() as [Sent];
+      expect([phoned.to, more]).toEqual([BEN, []]);
+      await t.twilio(keyUrl(phoned), { CallSid: "CA1", Digits: "1" });
+      expect(t.assignee()).toBe("ben");
+      t.sent();
+      await t.raise("db1", OK);
+      expect(t.heard().sort()).toEqual(["anna", "ben"]);
+    },
+  );
+
+  test("goes on to the next person if none of the contact methods works", async () => {
+    using t = await team({ ...ways, ben: [push("ben")] });
+    await t.raise();
+    t.receiver.answer = ({ body }) =>
+      new Response("{}", { status: body.includes('"ben"') ? 403 : 200 });
+    t.sent();
+    await t.ack("anna", { action: "reassign", handler: "ben" });
+    await t.pass(1);
+    expect(new Set(t.heard())).toEqual(new Set(["ben", "chris"]));
+  });
+});
+
+test("a manual page reaches the person, who acknowledges it from its link", async () => {
+  using t = await team({ anna: [push("anna")], ben: [push("ben")], chris: [] });
+  const page = await t.must("POST", "/oncall/pages", {
+    person: "ben",
+    message: "Please join",
+    user: "anna",
+  });
+  await t.drain();
+  const [{ body, to }] = t.sent() as [Sent];
+  expect([to, body["message"]]).toEqual(["ben", "anna is paging ben: Please join"]);
+  const [link = ""] = /https:[^"]+\/ack\/\w+/.exec(JSON.stringify(body)) ?? [];
+  const seen = /name="seen" value="(\d+)"/.exec(await (await t.request(link)).text())?.[1] ?? "";
+  await t.request(link, { method: "POST", body: new URLSearchParams({ do: "take", seen }) });
+  expect(t.assignee(page.event, page.topic)).toBe("ben");
+
+  const refused = await t.api("POST", "/oncall/pages", { person: "chris", message: "Hello" });
+  expect(refused.body.error).toBe(
+    "cannot page chris: chris has no contact method for CRITICAL alerts",
+  );
+  expect(t.service.events(page.topic, WARNING)?.map(({ id }) => id)).toEqual([page.event]);
+});
+
+test("a test notification can be acknowledged by its link and by a key press", async () => {
+  using t = await team({ anna: [push("anna"), call(ANNA)] });
+  await t.must("POST", "/rotas/storage/rehearse");
+  const sent = t.sent();
+  const [link = ""] =
+    /https:[^"]+\/ack\/\w+/.exec(JSON.stringify(sent.find(({ to }) => to === "anna"))) ?? [];
+  expect(await (await t.request(link)).text()).toContain("Acknowledge it as you would an alert.");
+  const done = await t.request(link, { method: "POST", body: new URLSearchParams({ do: "take" }) });
+  expect(await done.text()).toContain("The test was successful");
+  const key = keyUrl(sent.find(({ to }) => to === ANNA) as Sent);
+  expect((await t.twilio(key, { CallSid: "CA1", Digits: "1" })).text).toContain(
+    "The test was successful",
+  );
+});

@@ -1,0 +1,22 @@
+/** Random months of a team. `run.ts` replays a seed, and prints what happened. */
+
+import { expect, test } from "bun:test";
+import { sized } from "#test/support/full.ts";
+import { playMonth } from "./month.ts";
+import { randomPlan } from "./plan.ts";
+
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
+
+test.each(seeds(sized(12, 1_000)))("the rule holds on one member with seed %i", (seed) => {
+  expect(playMonth(randomPlan(seed, 1)).violations).toEqual([]);
+});
+
+test.each(seeds(sized(2, 1_000)))("the rule holds on three members with seed %i", (seed) => {
+  expect(playMonth(randomPlan(seed, 3)).violations).toEqual([]);
+});
+
+test("a handler that reaches nobody breaks the rule", () => {
+  const plan = randomPlan(1, 1);
+  const { violations } = playMonth({ ...plan, handler: { ...plan.handler, match: "FALSE" } });
+  expect(violations.join("\n")).toContain("who is not paged");
+});
