@@ -7,6 +7,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
+import { FakeTwilio } from "#test/handlers/fake-twilio.ts";
 import { SmtpSink } from "#test/support/smtp-sink.ts";
 import { BINARY, freePort, Member } from "../../scripts/lab/lab.ts";
 import { runPage } from "./session.ts";
@@ -18,7 +19,10 @@ curl -s "$url/write?db=telegraf" --data-binary 'cpu,cpu=cpu0,host=web1 usage_idl
 cpu,cpu=cpu-total,host=web1 usage_idle=90.4,usage_user=8.1'
 `;
 
-/** Starts recording chat and mail servers, and a Prometheus with a target that is down. */
+/**
+ * Starts recording chat and mail servers, a Twilio whose calls are answered with a key press, and a
+ * Prometheus with a target that is down.
+ */
 async function receivers() {
   const told: string[] = [];
   const mail = await SmtpSink.open();
@@ -30,15 +34,25 @@ async function receivers() {
       return new Response("ok");
     },
   });
+  const twilio = new FakeTwilio();
+  twilio.onSent = (call) => {
+    if (call.resource !== "Calls") return;
+    // The page may have ended, and stopped its server, before the last call is answered.
+    void twilio.press(call, String).then(
+      (heard) => told.push(`${call.form.get("To")} ${heard}`),
+      () => {},
+    );
+  };
   const prometheus = new PrometheusMock();
   const down = { __name__: "up", job: "node", instance: "web1:9100" };
   prometheus.series = [{ metric: down, value: "0" }];
   const close = async (): Promise<void> => {
     mail.close();
     await prometheus.close();
+    await twilio.close();
     await chat.stop(true);
   };
-  return { told, mail, chat, prometheus, close };
+  return { told, mail, chat, twilio, prometheus, close };
 }
 
 /**
@@ -59,7 +73,7 @@ export async function runs(
   // As in a terminal, where curl shows no progress.
   await Bun.write(join(directory, ".curlrc"), "silent\nshow-error\n");
   chmodSync(join(bin, "telegraf"), 0o755);
-  const { told, mail, chat, prometheus, close } = await receivers();
+  const { told, mail, chat, twilio, prometheus, close } = await receivers();
   const startsOwn = /^ *\$ kapacitord (?:-config|init|2>)/m.test(text);
   const cluster = ["a", "b", "c", "a@1", "a@2"];
   const names = path.endsWith("cluster.md") ? cluster : startsOwn ? [] : ["localhost"];
@@ -98,12 +112,18 @@ export async function runs(
         KAPACITOR_CLUSTER_BIND_ADDRESS: `127.0.0.1:${gossip}`,
         KAPACITOR_RPC_BIND_ADDRESS: `127.0.0.1:${rpc}`,
         KAPACITOR_PAGERDUTY2_URL: `http://127.0.0.1:${chat.port}/`,
+        KAPACITOR_TWILIO_URL: twilio.url,
         KAPACITOR_SMTP_PORT: String(mail.port),
         // Otherwise a page without an InfluxDB section would contact one on this machine.
         KAPACITOR_INFLUXDB_0_ENABLED: "false",
         ...more,
       },
       addresses: [
+        ...(path.endsWith("on-call.md")
+          ? [["https://kapacitor.example.com", `http://127.0.0.1:${port}`] as const]
+          : []),
+        ["ACxxxxxxxx", twilio.account],
+        ["your-auth-token", twilio.authToken],
         ...members.flatMap(({ name, apiPort, rpcPort }): [string, string][] => {
           const [host, instance = ""] = name.split("@");
           const hundreds = 90 + Number(instance);

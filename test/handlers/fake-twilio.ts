@@ -14,6 +14,8 @@ export class FakeTwilio {
   readonly account = "AC0123456789";
   readonly authToken = "fake-token";
   readonly sent: Sent[] = [];
+  /** Called after a call or message was accepted. */
+  onSent: (sent: Sent) => void = () => {};
   readonly #server;
 
   constructor() {
@@ -29,17 +31,23 @@ export class FakeTwilio {
         if (request.headers.get("authorization") !== credentials) return failure(401, 20_003);
         const form = new URLSearchParams(await request.text());
         if (!form.has("To") || !form.has("From")) return failure(400, 21_211);
-        this.sent.push({ resource, form });
+        const sent: Sent = { resource, form };
+        this.sent.push(sent);
+        this.onSent(sent);
         return Response.json({ sid: `CA${this.sent.length}`, status: "queued" }, { status: 201 });
       },
     });
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.#server.port}`;
   }
 
   /** Configuration lines that point to this fake. */
   get config(): string {
     return `[twilio]
   enabled = true
-  url = "http://127.0.0.1:${this.#server.port}"
+  url = "${this.url}"
   account-sid = "${this.account}"
   auth-token = "${this.authToken}"
   from = "+4930123456"

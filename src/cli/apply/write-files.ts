@@ -37,7 +37,9 @@ export function planFiles(
   );
   // A rota's file is up to date only if it has the server's start and swaps itself.
   const local = existing.desired.map((one): typeof one =>
-    one.kind === "rota" ? { ...one, complete: (_, defaults) => one.complete(undefined, defaults) } : one,
+    one.kind === "rota"
+      ? { ...one, complete: (_, defaults) => one.complete(undefined, defaults) }
+      : one,
   );
   // `after` is the local definition, and is missing if there is no file yet.
   const differences = makePlan(local, actual, {

@@ -135,7 +135,7 @@ export class Server implements Program {
     );
     closers.push(() => this.engine.close());
     this.tasks = openTasks(
-      { run: { clock, random }, store } as unknown as Base,
+      { run: { clock, random }, store, config: { cluster: {} } } as unknown as Base,
       { alerts } as Alerting,
       { engine: this.engine, options, snapshots, services: { log } } as unknown as Engine,
       faceOf(this.cluster),
