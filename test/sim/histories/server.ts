@@ -187,6 +187,7 @@ export class Server implements Program {
 function faceOf(parts: ClusterComponents): OpenCluster {
   const face: Partial<OpenCluster> = {
     ownership: parts.ownership,
+    shared: parts.shared,
     handlers: parts.replication,
     topics: replicatedTopics(parts.alerts, parts.replication),
     topicReads: parts.topicReads,
