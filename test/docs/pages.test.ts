@@ -16,7 +16,7 @@ const NOTIFICATIONS: Readonly<Record<string, readonly string[]>> = {
   "docs/getting-started.md": ["web1 is 4% idle", "web1 is 81% idle"],
   "docs/migrate-from-prometheus.md": ["CRITICAL: web1:9100 of node is down"],
   "docs/on-call.md": [
-    "<@U01ANNA0001>",
+    "@U01ANNA0001",
     ...[1, 2, 3, 4, 5, 6].map(
       (n) =>
         `+1202555010${n} <?xml version="1.0" encoding="UTF-8"?><Response><Say>The test was successful`,
