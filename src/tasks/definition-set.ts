@@ -99,9 +99,11 @@ class RowBuilder {
     }
     const misfits = new Set<string>();
     for (const id of associated) {
-      const task = redefined.has(id) ? undefined : this.#deps.tasks.get(id);
+      const task = this.#deps.tasks.get(id);
       if (task === undefined || misfits.has(task.templateId)) continue;
-      const found = errorOf("template", task.templateId, () => this.#followTemplate(task));
+      const found = errorOf("template", task.templateId, () =>
+        redefined.has(id) ? this.#checkOlderMembers(task) : this.#followTemplate(task),
+      );
       if (found.length > 0) misfits.add(task.templateId);
       errors.push(...found);
       await slice.yieldIfDue();
@@ -145,6 +147,22 @@ class RowBuilder {
     } catch (error) {
       throw invalid(`its task ${task.id}: ${errorMessage(error)}`);
     }
+  }
+
+  /** Older members try a template's new script with the old vars of its tasks, and stop at an error. */
+  #checkOlderMembers({ id, cluster, templateId, vars }: StoredTask): void {
+    const { language, shared } = this.#deps;
+    const template = this.#templates.get(templateId);
+    if (cluster === undefined || template === undefined) return;
+    const error = shared?.table.capabilityError(() => {
+      try {
+        language.evaluate(template.script, language.parseVars(vars));
+        return [];
+      } catch {
+        return ["changing a template with the vars of its tasks"];
+      }
+    });
+    if (error !== undefined) throw invalid(`its task ${id}: ${error}`);
   }
 
   #namesDbrps({ script }: StoredTask): boolean {

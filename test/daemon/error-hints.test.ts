@@ -46,3 +46,7 @@ test("the line is right in scripts that differ in a text alone", () => {
     expect(advice(script)[0]).toStartWith(`task t, line ${line}: `);
   }
 });
+
+test("a var may be an integer beyond 2^53", () => {
+  expect(advice("var n int\nstream|from()", { n: { type: "int", value: 2n ** 60n } })).toEqual([]);
+});

@@ -65,6 +65,7 @@ export const CAPABILITIES: readonly string[] = [
   "handoff announcements",
   "handler pushover emergency",
   "handler twilio link",
+  "changing a template with the vars of its tasks",
 ];
 
 /**

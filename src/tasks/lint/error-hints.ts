@@ -6,6 +6,7 @@
 import { Calls } from "#engine/calls.ts";
 import type { PostEndpoint } from "#engine/io-ports.ts";
 import { rowTemplateErrors } from "#engine/nodes/http-post.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { lintNodes } from "#tick/lint/errors.ts";
@@ -25,7 +26,7 @@ export function errorHints(
   { id, script, type, vars }: Script,
   endpoint: (name: string) => PostEndpoint | undefined,
 ): readonly string[] {
-  if (!MAY_HAVE_ANY.test(script) && !JSON.stringify(vars).includes("{{")) return [];
+  if (!MAY_HAVE_ANY.test(script) && !encodeJson(vars).includes("{{")) return [];
   try {
     // Only line numbers are reported, so a cached syntax tree can be used.
     const given = { environment, type, vars: varValues(parseVars(vars)), isToRun: true };

@@ -1,16 +1,17 @@
 /** `apply` on real processes, with `--full`: kills, a failover, and writes during the change. */
 
-import { afterAll, describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { afterAll, expect, test } from "bun:test";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { getJson, TestCluster, writeTo } from "#scripts/lab/cluster-lab.ts";
 import { BINARY, cli, Member, mustRun, until } from "#scripts/lab/lab.ts";
+import { describeFull } from "#test/packages/describe-full.ts";
 import { FULL } from "#test/support/full.ts";
 
 const TASKS = 60;
 const HANDLERS = 30;
-const folder = mkdtempSync(join(tmpdir(), "kapacitor-interrupted-apply-"));
+const folder = join(tmpdir(), `kapacitor-interrupted-apply-${process.pid}`);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** A directory in which every definition differs from all other versions. Each reads its own field. */
@@ -57,7 +58,7 @@ async function has(member: Member, version: number): Promise<true | string> {
   return (code === 0 && running === TASKS) || `${running} run, ${stdout.slice(-200)}`;
 }
 
-describe.if(FULL)("an interrupted apply", () => {
+describeFull("an interrupted apply", undefined, () => {
   test("is finished after the client or the server is killed", async () => {
     const member = await Member.create({
       name: "apply",
@@ -126,32 +127,33 @@ describe.if(FULL)("an interrupted apply", () => {
   });
 });
 
-test.if(FULL)("every point that is written during an apply is evaluated once", async () => {
-  const member = await Member.create({
-    name: "gap",
-    host: "127.0.0.1",
-    directory: join(folder, "gap"),
-  });
-  try {
-    expect(await startApply(member, 200).exited).toBe(0);
-    let written = 0;
-    for (const version of [201, 202, 203]) {
-      const client = startApply(member, version);
-      while (client.exitCode === null) {
-        const lines = Array.from(
-          { length: 5 * TASKS },
-          (_, i) => `m${i % TASKS} f0=1,f1=1 ${written * 1_000 + i}\n`,
-        );
-        await writeTo(member, lines.join(""));
-        written += 5;
+if (FULL)
+  test("every point that is written during an apply is evaluated once", async () => {
+    const member = await Member.create({
+      name: "gap",
+      host: "127.0.0.1",
+      directory: join(folder, "gap"),
+    });
+    try {
+      expect(await startApply(member, 200).exited).toBe(0);
+      let written = 0;
+      for (const version of [201, 202, 203]) {
+        const client = startApply(member, version);
+        while (client.exitCode === null) {
+          const lines = Array.from(
+            { length: 5 * TASKS },
+            (_, i) => `m${i % TASKS} f0=1,f1=1 ${written * 1_000 + i}\n`,
+          );
+          await writeTo(member, lines.join(""));
+          written += 5;
+        }
+        expect(client.exitCode).toBe(0);
       }
-      expect(client.exitCode).toBe(0);
+      const { topics } = (await getJson(member, "alerts/topics?pattern=t*")) as {
+        topics: { collected: number }[];
+      };
+      expect(topics.map(({ collected }) => collected)).toEqual(Array(TASKS).fill(written));
+    } finally {
+      await member.kill();
     }
-    const { topics } = (await getJson(member, "alerts/topics?pattern=t*")) as {
-      topics: { collected: number }[];
-    };
-    expect(topics.map(({ collected }) => collected)).toEqual(Array(TASKS).fill(written));
-  } finally {
-    await member.kill();
-  }
-});
+  });
