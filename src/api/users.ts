@@ -1,17 +1,23 @@
-/** Users, and the sessions of the web UI. */
+/** Users, API tokens, and the sessions of the web UI. */
 
 import type { Static } from "@sinclair/typebox";
-import { type Endpoints, PAGING, query } from "./endpoint.ts";
-import { boolean, oneOf, string } from "./scalars.ts";
-import { Link, list, maybe, named, object, optionals } from "./schema.ts";
+import { type Endpoints, flag, PAGING, query } from "./endpoint.ts";
+import { boolean, oneOf, string, time } from "./scalars.ts";
+import { Link, list, maybe, named, object, optional, optionals } from "./schema.ts";
 
 const rights = { type: oneOf(["admin", "normal"]), permissions: list(string()) };
 const identity = { link: Link, name: string() };
+const scope = optional(
+  oneOf(
+    ["cluster", "local", "conflict"],
+    "Whether the user is valid on all members or only on this one. conflict: this member also has a local user of that name. Absent on a standalone server.",
+  ),
+);
 
-export const User = named("User", { ...identity, ...rights });
+export const User = named("User", { ...identity, ...rights, scope });
 export type User = Static<typeof User>;
 
-export const ListedUser = named("ListedUser", { ...identity, ...optionals(rights) });
+export const ListedUser = named("ListedUser", { ...identity, ...optionals(rights), scope });
 export type ListedUser = Static<typeof ListedUser>;
 
 export const UserBody = named("UserBody", {
@@ -28,6 +34,40 @@ export const Session = named("Session", {
   authentication: boolean("The server requires credentials."),
 });
 export type Session = Static<typeof Session>;
+
+const token = {
+  id: string(),
+  name: string(),
+  permissions: list(string()),
+  "created-by": string(
+    "The administrator who owns the token. Empty if authentication was disabled.",
+  ),
+  created: time(),
+  expires: optional(time("Absent if the token never expires.")),
+  expired: boolean(),
+  scope: optional(
+    oneOf(
+      ["cluster", "local"],
+      "Whether the token is valid on all members or only on this one. Absent on a standalone server.",
+    ),
+  ),
+};
+
+export const ApiToken = named("ApiToken", token);
+export type ApiToken = Static<typeof ApiToken>;
+
+export const NewApiToken = named("NewApiToken", {
+  ...token,
+  token: string("The secret. It cannot be retrieved later."),
+});
+export type NewApiToken = Static<typeof NewApiToken>;
+
+export const ApiTokenBody = named("ApiTokenBody", {
+  name: string(),
+  permissions: list(string()),
+  expires: maybe(string("A duration such as 90d, or an RFC 3339 time. Default: never.")),
+});
+export type ApiTokenBody = Static<typeof ApiTokenBody>;
 
 export const endpoints = {
   "GET /users": {
@@ -57,13 +97,39 @@ export const endpoints = {
     pattern: "/users/*",
     body: UserBody,
     response: User,
-    errors: [400, 500],
+    errors: [400, 403, 500],
   },
   "DELETE /users/:name": {
     id: "deleteUser",
-    summary: "Deletes a user, if it exists.",
+    summary: "Deletes a user, if it exists, and revokes its API tokens.",
     pattern: "/users/*",
+    query: query({ local: flag("Delete only this member's local user of that name.") }),
+    errors: [400, 403],
+  },
+  "POST /users/share": {
+    id: "shareUsers",
+    summary:
+      "Makes local users of this member, and their API tokens, valid on all members. They replace other users of the same name.",
+    body: object({ names: list(string()) }),
+    response: object({ users: list(User) }),
+    errors: [400, 403],
+  },
+  "GET /tokens": {
+    id: "listTokens",
+    summary: "Lists API tokens by name. Only administrators can manage tokens.",
+    response: object({ tokens: list(ApiToken) }),
+  },
+  "POST /tokens": {
+    id: "createToken",
+    summary: "Creates an API token.",
+    body: ApiTokenBody,
+    response: NewApiToken,
     errors: [400],
+  },
+  "DELETE /tokens/:id": {
+    id: "revokeToken",
+    summary: "Revokes an API token.",
+    errors: [403, 404],
   },
   "GET /sessions": {
     id: "getSession",

@@ -1,10 +1,13 @@
 /**
  * Extracts a request's credentials: a bearer token, Basic authentication, or the `u` and `p` query
- * parameters, in that order.
+ * parameters, in that order. An API token can take the place of the bearer token or the password.
  */
+
+import { isApiToken } from "./api-tokens.ts";
 
 export type Credentials =
   | { readonly kind: "bearer"; readonly token: string }
+  | { readonly kind: "api-token"; readonly token: string }
   | { readonly kind: "password"; readonly name: string; readonly password: string }
   | { readonly kind: "subscription"; readonly token: string }
   | { readonly kind: "none" };
@@ -21,6 +24,8 @@ export interface CredentialSources {
 export function readCredentials({ authorization, query }: CredentialSources): Credentials {
   const [scheme, value, ...more] = (authorization ?? "").split(" ");
   if (value !== undefined && more.length === 0) {
+    if ((scheme === "Bearer" || scheme === "Token") && isApiToken(value))
+      return { kind: "api-token", token: value };
     if (scheme === "Bearer") return { kind: "bearer", token: value };
     if (scheme === "Basic") {
       const basic = readBasic(value);
@@ -29,6 +34,7 @@ export function readCredentials({ authorization, query }: CredentialSources): Cr
   }
   const name = query.get("u") ?? "";
   const password = query.get("p") ?? "";
+  if (isApiToken(password)) return { kind: "api-token", token: password };
   return name === "" || password === "" ? { kind: "none" } : { kind: "password", name, password };
 }
 
@@ -39,5 +45,6 @@ function readBasic(encoded: string): Credentials | undefined {
   const name = decoded.slice(0, colon);
   const password = decoded.slice(colon + 1);
   if (name === SUBSCRIBER) return { kind: "subscription", token: password };
+  if (isApiToken(password)) return { kind: "api-token", token: password };
   return { kind: "password", name, password };
 }

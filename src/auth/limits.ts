@@ -1,6 +1,8 @@
 /** The limits of users and credentials. */
 
-/** Local users. */
+import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+
+/** Users that are valid on one member, including the cluster's. */
 export const USERS_MAX = 10_000;
 
 /** Longest user name, UTF-16 units. */
@@ -46,7 +48,22 @@ export const SUBSCRIPTION_TOKEN_LENGTH_MAX = 4096;
 export const SUBSCRIPTION_TOKENS_MAX = 20_000;
 
 /** The idle timeout of a web UI session. */
-export const SESSION_IDLE_MS = 12 * 3_600_000;
+export const SESSION_IDLE_MS = 12 * HOUR_MS;
+
+/** The last use of a session is replicated at most this often. */
+export const SESSION_USE_STEP_MS = 10 * MINUTE_MS;
+
+/**
+ * Replicated sign-ins per user, member and hour. Each leaves a tombstone for a week, so further
+ * sessions are kept only in memory.
+ */
+export const SIGN_INS_PER_HOUR_MAX = 120;
+
+/** API tokens, including expired ones. */
+export const API_TOKENS_MAX = 10_000;
+
+/** The size of a user, session or token as JSON. It allows for the longest list of permissions. */
+export const AUTH_RECORD_LENGTH_MAX = 2 * USER_PERMISSIONS_MAX * PERMISSION_LENGTH_MAX;
 
 /** Concurrent web UI sessions. The least recently used one is evicted. */
 export const SESSIONS_MAX = 10_000;

@@ -8,8 +8,8 @@
  * - `config_api`: the configuration.
  * - `write_points`: writes to any database. `write_points:DB` (an extension) allows only one.
  *
- * Each of them allows ping. Unlike in upstream, only administrators can change users, which
- * prevents privilege escalation.
+ * Each of them allows ping. Unlike in upstream, only administrators can manage users and API
+ * tokens, which prevents privilege escalation.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -39,6 +39,8 @@ export interface Principal {
   readonly name: string;
   readonly isAdmin: boolean;
   readonly permissions: readonly Permission[];
+  /** Set if the member shares users with others, but this account is valid only here. */
+  readonly isLocal?: true;
 }
 
 export function isPermission(word: string): word is Permission {
@@ -113,6 +115,7 @@ export function isAllowed(user: Principal, privilege: Privilege, path: string): 
   const [, part = ""] = path.split("/");
   // Every user may see their own session and sign out.
   if (part === "sessions") return true;
+  if (part === "tokens") return false;
   if (part === "users" && privilege !== "read") return false;
   const given = new Set(user.permissions);
   if (given.has("all")) return true;

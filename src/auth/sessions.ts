@@ -1,59 +1,163 @@
 /**
- * Web UI sessions, identified by random tokens.
+ * Web UI sessions, identified by random tokens of which only a hash is kept.
  *
- * They are kept only in memory, so users sign in again after a restart. A session ends when it is
- * idle, when its user is deleted, or when the password changes.
+ * A cluster session is a shared record, so it is valid on every member and survives a restart. A
+ * local session is kept in memory. It serves local users, and everyone if the record cannot be
+ * stored: a full disk must not prevent people from signing in.
  */
 
 import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import { SESSION_IDLE_MS, SESSIONS_MAX } from "./limits.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
+import type { AuthCluster } from "./auth-cluster.ts";
+import {
+  SESSION_IDLE_MS,
+  SESSION_USE_STEP_MS,
+  SESSIONS_MAX,
+  SIGN_INS_PER_HOUR_MAX,
+} from "./limits.ts";
+import type { StoredSession, Subject } from "./records.ts";
+import type { Scope } from "./scoped-table.ts";
+import { hashOf, randomToken } from "./secret-token.ts";
 
-const TOKEN_BYTES = 32;
-
-interface Session {
-  readonly name: string;
-  /** The password hash at sign-in, to detect a password change. */
-  readonly hash: string;
-  untilMs: number;
+export interface SessionsDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly cluster?: AuthCluster | undefined;
 }
 
-export class Sessions {
-  readonly #clock: Clock;
-  readonly #random: Random;
-  /** By token, least recently used first. */
-  readonly #sessions = new Map<string, Session>();
+export interface OpenedSession {
+  readonly token: string;
+  readonly scope: Scope;
+}
 
-  constructor({ clock, random }: { readonly clock: Clock; readonly random: Random }) {
-    this.#clock = clock;
-    this.#random = random;
+type Tables = AuthCluster["tables"];
+
+export class Sessions {
+  readonly #deps: SessionsDeps;
+  /** Local sessions by ID, least recently used first. `usedMs` is monotonic. */
+  readonly #local = new Map<string, { readonly subject: Subject; readonly usedMs: number }>();
+  /** The cluster sessions whose use this member has tried to record in the current step. */
+  readonly #recorded = new WindowCounter(SESSION_USE_STEP_MS);
+  readonly #signIns = new WindowCounter(HOUR_MS);
+
+  constructor(deps: SessionsDeps) {
+    this.#deps = deps;
   }
 
-  /** Returns a new token, evicting the least recently used session if necessary. */
-  open(name: string, hash: string): string {
-    const [oldest] = this.#sessions.keys();
-    if (this.#sessions.size >= SESSIONS_MAX && oldest !== undefined) this.#sessions.delete(oldest);
-    const token = Buffer.from(this.#random.bytes(TOKEN_BYTES)).toString("base64url");
-    this.#sessions.set(token, { name, hash, untilMs: this.#expiry() });
-    return token;
+  /** A cluster session has reached all live members when the promise resolves. Never rejects. */
+  async open(subject: Subject, scope: Scope): Promise<OpenedSession> {
+    const { cluster, clock, random, log } = this.#deps;
+    const token = randomToken(random);
+    const id = hashOf(token);
+    if (scope === "cluster" && cluster !== undefined) {
+      try {
+        await this.#replicate(cluster.tables, { id, subject, openedMs: clock.now().ms });
+        return { token, scope };
+      } catch (error) {
+        const fields = { user: subject.name, err: errorMessage(error) };
+        log.warn("a new session is valid only on this member", fields);
+      }
+    }
+    const [oldest] = this.#local.keys();
+    if (this.#local.size >= SESSIONS_MAX && oldest !== undefined) this.#local.delete(oldest);
+    this.#local.set(id, { subject, usedMs: clock.monoMs() });
+    return { token, scope: "local" };
   }
 
   /** Looks up a session and extends it. Returns `undefined` if it is unknown or expired. */
-  use(token: string): Omit<Session, "untilMs"> | undefined {
-    const session = this.#sessions.get(token);
+  use(token: string): Subject | undefined {
+    const id = hashOf(token);
+    return this.#useLocal(id) ?? this.#useShared(id);
+  }
+
+  /** Rejects with `StorageError`. */
+  async close(token: string): Promise<void> {
+    const id = hashOf(token);
+    const tables = this.#deps.cluster?.tables;
+    if (!this.#local.delete(id) && tables !== undefined) await deleteSessions(tables, [id]);
+  }
+
+  #useLocal(id: string): Subject | undefined {
+    const session = this.#local.get(id);
     if (session === undefined) return undefined;
-    this.#sessions.delete(token);
-    if (session.untilMs < this.#clock.monoMs()) return undefined;
-    session.untilMs = this.#expiry();
-    this.#sessions.set(token, session);
-    return session;
+    const usedMs = this.#deps.clock.monoMs();
+    this.#local.delete(id);
+    if (usedMs - session.usedMs > SESSION_IDLE_MS) return undefined;
+    this.#local.set(id, { subject: session.subject, usedMs });
+    return session.subject;
   }
 
-  close(token: string): void {
-    this.#sessions.delete(token);
+  #useShared(id: string): Subject | undefined {
+    const { cluster, clock, log } = this.#deps;
+    const session = cluster?.tables.sessions.get(id);
+    if (cluster === undefined || session === undefined) return undefined;
+    const usedMs = clock.now().ms;
+    const idleMs = usedMs - lastUseMs(cluster.tables, session);
+    if (idleMs > SESSION_IDLE_MS) return undefined;
+    if (idleMs > SESSION_USE_STEP_MS && this.#recorded.add(id, clock.monoMs()) === 1) {
+      cluster.tables.sessionUses.put({ id, usedMs }).catch((error: unknown) => {
+        log.warn("failed to extend a session", { err: errorMessage(error) });
+      });
+    }
+    return session.subject;
   }
 
-  #expiry(): number {
-    return this.#clock.monoMs() + SESSION_IDLE_MS;
+  async #replicate(tables: Tables, session: StoredSession): Promise<void> {
+    if (this.#signIns.add(session.subject.name, this.#deps.clock.monoMs()) > SIGN_INS_PER_HOUR_MAX)
+      throw new Error(`the user signed in more than ${SIGN_INS_PER_HOUR_MAX} times in an hour`);
+    await deleteSessions(tables, obsoleteSessions(tables, session.openedMs));
+    await (await tables.sessions.put(session)).everywhere();
+  }
+}
+
+function lastUseMs({ sessionUses }: Tables, { id, openedMs }: StoredSession): number {
+  return sessionUses.get(id)?.usedMs ?? openedMs;
+}
+
+/** Expired sessions, uses without a session, and enough sessions to make room for a new one. */
+function obsoleteSessions(tables: Tables, nowMs: number): readonly string[] {
+  const newestFirst = tables.sessions
+    .list()
+    .map((session) => ({ id: session.id, usedMs: lastUseMs(tables, session) }))
+    .sort((a, b) => b.usedMs - a.usedMs);
+  return [
+    ...newestFirst.filter(
+      ({ usedMs }, index) => index >= SESSIONS_MAX - 1 || nowMs - usedMs > SESSION_IDLE_MS,
+    ),
+    ...tables.sessionUses.list().filter(({ id }) => tables.sessions.get(id) === undefined),
+  ].map(({ id }) => id);
+}
+
+async function deleteSessions(tables: Tables, ids: readonly string[]): Promise<void> {
+  const deletions = ids.flatMap((id) => [
+    tables.sessions.delete(id),
+    tables.sessionUses.delete(id),
+  ]);
+  await Promise.all(deletions.map(async (deletion) => (await deletion).everywhere()));
+}
+
+/** Counts keys in fixed windows of time. */
+class WindowCounter {
+  readonly #windowMs: number;
+  readonly #counts = new Map<string, number>();
+  #endMs = Number.NEGATIVE_INFINITY;
+
+  constructor(windowMs: number) {
+    this.#windowMs = windowMs;
+  }
+
+  /** Returns the key's count in the current window, including this call. */
+  add(key: string, nowMs: number): number {
+    if (nowMs >= this.#endMs) {
+      this.#counts.clear();
+      this.#endMs = nowMs + this.#windowMs;
+    }
+    const count = (this.#counts.get(key) ?? 0) + 1;
+    this.#counts.set(key, count);
+    return count;
   }
 }

@@ -1,84 +1,30 @@
 /**
- * Stores users with bcrypt hashes, and verifies passwords.
+ * Manages users, and authenticates passwords, sessions and API tokens.
  *
- * Clients send their password with every request and bcrypt is slow, so a correct password is
- * cached in memory for an hour as a salted SHA-256. Changing the user invalidates the entry.
- * Identical concurrent checks are coalesced, failures are cached for a minute, and the rest are
- * queued (`password-check-queue.ts`).
+ * A cluster user is valid on every member, and a local user only on its own (`scoped-table.ts`).
+ * Users of older releases and of a joining member are local until an administrator shares them.
+ * Once the cluster has an administrator, local administrators cannot change what belongs to it.
  *
  * The last administrator cannot be deleted or demoted. While there is none, a local request may
  * create a user without credentials (`http/middleware/authenticate.ts`).
  */
 
-import { createHash, timingSafeEqual } from "node:crypto";
-import { type Static, Type } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
-import { openObject } from "#lib/decoder.ts";
-import { suggest } from "#lib/did-you-mean.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { type Log, silentLog } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import { jsonCodec, put, remove, type Store } from "#storage/store.ts";
-import {
-  FAILED_LOGIN_CACHE_MS,
-  FAILED_LOGINS_MAX,
-  PERMISSION_LENGTH_MAX,
-  USER_CHANGES_WAITING_MAX,
-  USER_NAME_LENGTH_MAX,
-  USER_PERMISSIONS_MAX,
-  USERS_MAX,
-} from "./limits.ts";
-import { PasswordCheckQueue } from "./password-check-queue.ts";
-import {
-  collapse,
-  isPermission,
-  PERMISSIONS,
-  type Permission,
-  type Principal,
-} from "./permissions.ts";
-import { Sessions } from "./sessions.ts";
-
-/** The lifetime and size of the cache of verified passwords. */
-export const PASSWORD_CACHE_MS = 60 * 60 * 1000;
-export const PASSWORD_CACHE_USERS_MAX = 10_000;
-
-/** bcrypt's limit. A longer password is rejected rather than truncated. */
-export const PASSWORD_BYTES_MAX = 72;
-
-const SALT_BYTES = 16;
-
-const NAME = /^[-._\p{L}0-9@]+$/u;
-
-const StoredUserSchema = openObject({
-  name: Type.String(),
-  isAdmin: Type.Boolean(),
-  permissions: Type.Array(Type.String()),
-  hash: Type.String(),
-});
-
-/** The hash never leaves this module. */
-type StoredUser = Readonly<Static<typeof StoredUserSchema>>;
-
-export const userKind = jsonCodec("users", StoredUserSchema);
-
-export function hasAdministrator(store: Store): boolean {
-  return store
-    .table(userKind)
-    .entries()
-    .some(([, user]) => user.isAdmin);
-}
-
-/**
- * A rejected request, which changed nothing. `missing`: no such user. `invalid`: a client error.
- * `busy`: a queue is full.
- */
-export class UserError extends Error {
-  override name = "UserError";
-  readonly reason: "invalid" | "missing" | "busy";
-
-  constructor(reason: "invalid" | "missing" | "busy", message: string) {
-    super(message);
-    this.reason = reason;
-  }
-}
+import type { Store } from "#storage/store.ts";
+import { ApiTokens, type TokenDraft, tokenUserName } from "./api-tokens.ts";
+import { type AuthCluster, type Sharing, sharingOf } from "./auth-cluster.ts";
+import { USER_CHANGES_WAITING_MAX, USERS_MAX } from "./limits.ts";
+import { LocalUsers } from "./local-users.ts";
+import { Passwords } from "./passwords.ts";
+import { administrator, isPermission, type Principal } from "./permissions.ts";
+import { type StoredToken, type StoredUser, userKind } from "./records.ts";
+import { type Scope, type Scoped, ScopedTable } from "./scoped-table.ts";
+import { hashOf } from "./secret-token.ts";
+import { type OpenedSession, Sessions } from "./sessions.ts";
+import { checkName, invalid, readPermissions, UserError } from "./user-error.ts";
 
 /** Omitted properties are left unchanged. */
 export interface UserChange {
@@ -91,185 +37,363 @@ export interface UserServiceDeps {
   readonly store: Store;
   readonly clock: Clock;
   readonly random: Random;
+  readonly log?: Log;
+  /** Without it, nothing is replicated and every user is local. */
+  readonly cluster?: AuthCluster | undefined;
 }
 
-interface CachedLogin {
-  readonly hash: string;
-  readonly salt: Uint8Array;
-  readonly digest: Buffer;
-  readonly untilMs: number;
-}
+/** The actor of changes that need no credentials. */
+const SYSTEM = administrator("-");
 
 export class UserService {
-  readonly #services: UserServiceDeps;
-  readonly #cost: number;
-  readonly #cache = new Map<string, CachedLogin>();
-  readonly #checks = new Map<string, Promise<boolean>>();
-  /** Failed checks, with their expiry times. */
-  readonly #failures = new Map<string, number>();
-  readonly #checkQueue: PasswordCheckQueue;
-  readonly #sessions: Sessions;
-  /** Salts the digests that identify identical checks, so that no password is kept in memory. */
-  readonly #salt: Uint8Array;
+  readonly sessions: Sessions;
+  readonly tokens: ApiTokens;
+  readonly #cluster: AuthCluster | undefined;
+  readonly #log: Log;
+  readonly #users: ScopedTable<StoredUser>;
+  readonly #localUsers: LocalUsers | undefined;
+  readonly #passwords: Passwords;
   #tail: Promise<unknown> = Promise.resolve();
   #waiting = 0;
+  #hadUsers: boolean;
 
   /** `bcryptCost` 4 … 31. */
-  constructor(services: UserServiceDeps, bcryptCost: number) {
-    this.#services = services;
-    this.#cost = bcryptCost;
-    this.#salt = services.random.bytes(SALT_BYTES);
-    this.#checkQueue = new PasswordCheckQueue(services.clock);
-    this.#sessions = new Sessions(services);
+  constructor({ store, clock, random, log, cluster }: UserServiceDeps, bcryptCost: number) {
+    this.#cluster = cluster;
+    this.#log = (log ?? silentLog).with({ service: "auth" });
+    this.#users = new ScopedTable<StoredUser>({
+      store,
+      kind: userKind,
+      keyOf: ({ name }) => name,
+      cluster,
+      records: cluster?.tables.users,
+    });
+    this.#hadUsers = this.#users.size > 0;
+    this.#localUsers = cluster && new LocalUsers(cluster, this.#users);
+    this.#passwords = new Passwords({ clock, random }, bcryptCost);
+    this.sessions = new Sessions({ clock, random, log: this.#log, cluster });
+    const isAdmin = (name: string): boolean =>
+      this.#users.get("cluster", name)?.isAdmin === true ||
+      this.#users.get("local", name)?.isAdmin === true;
+    this.tokens = new ApiTokens({ store, clock, random, cluster, isAdmin });
   }
 
-  /** False until the first administrator was created. */
+  /** Starts to follow the cluster's changes. Never rejects. */
+  async open(): Promise<void> {
+    if (this.#cluster === undefined) return;
+    const { membership, tables } = this.#cluster;
+    const both = [this.#users, this.tokens.table];
+    let { clusterId } = membership.view();
+    membership.onChange(() => {
+      if (clusterId === membership.view().clusterId) return;
+      ({ clusterId } = membership.view());
+      void this.#settle(...both.map((table) => table.copyAll()));
+    });
+    tables.users.onChange(() => this.#settle());
+    tables.removals.onChange((changes) =>
+      changes.some(({ now }) => now !== undefined) ? this.#settle() : undefined,
+    );
+    await this.#settle(...both.map((table) => table.open()));
+  }
+
+  get sharing(): Sharing {
+    return sharingOf(this.#cluster);
+  }
+
+  /** True until the first user exists. Cheap enough to be asked on every request. */
+  get isUnused(): boolean {
+    this.#hadUsers ||= (this.#cluster?.tables.users.size ?? 0) > 0;
+    return !this.#hadUsers;
+  }
+
+  /** Fetches the other members' latest changes. Resolves to false unless all of them respond. */
+  async refresh(): Promise<boolean> {
+    return this.sharing !== "shared" || (await this.#cluster?.refresh()) === true;
+  }
+
+  /** False until an administrator can sign in on this member. */
   hasAdmin(): boolean {
-    return hasAdministrator(this.#services.store);
+    return this.#hasAdmin("cluster") || this.#hasAdmin("local");
   }
 
-  get(name: string): Principal | undefined {
-    const user = this.#stored(name);
-    return user === undefined ? undefined : principalOf(user);
+  /** True if another member has a local administrator who could be shared. */
+  get isAdminElsewhere(): boolean {
+    if (this.sharing !== "shared" || this.#cluster?.outdatedMember() !== undefined) return false;
+    return this.#localUsers?.isAdminElsewhere === true;
   }
 
-  /** Sorted by name. */
+  /** Whether a first administrator may be created. `unknown`: a member that may have one is down. */
+  async firstAdminStep(): Promise<"open" | "closed" | "elsewhere" | "unknown"> {
+    if (this.hasAdmin()) return "closed";
+    const isComplete = await this.refresh();
+    if (this.hasAdmin()) return "closed";
+    if (this.isAdminElsewhere) return "elsewhere";
+    return isComplete || this.#cluster?.outdatedMember() !== undefined ? "open" : "unknown";
+  }
+
+  /** Of two users with this name, returns the one of the preferred scope. */
+  get(name: string, preferred: Scope = "cluster"): Principal | undefined {
+    const user = prefer(this.#users.find(name), preferred);
+    return user && this.#principalOf(user);
+  }
+
+  /** Sorted by name. A cluster user hides a local user of the same name. */
   list(): readonly Principal[] {
-    return this.#services.store
-      .table(userKind)
-      .entries()
-      .map(([, user]) => principalOf(user));
+    return this.#users
+      .all()
+      .filter(({ value }, index, all) => value.name !== all[index - 1]?.value.name)
+      .map((user) => this.#principalOf(user));
+  }
+
+  stored(scope: Scope): readonly StoredUser[] {
+    return this.#users.list(scope);
+  }
+
+  /** True if both the cluster and this member have a user of this name. */
+  hasConflict(name: string): boolean {
+    return this.#users.find(name).length > 1;
   }
 
   /** Throws `UserError` if the name is taken or the request is invalid. */
-  create(name: string, change: UserChange): Promise<Principal> {
-    return this.#change(async () => {
-      checkName(name);
+  create(name: string, change: UserChange, actor = SYSTEM): Promise<Principal> {
+    return this.#change(async (isComplete) => {
+      checkName(name, "username");
       const { password = "", type = "normal" } = change;
       if (password === "") throw invalid("password is required");
       const permissions = readPermissions(change.permissions ?? []);
-      if (this.#stored(name) !== undefined) throw invalid(`user ${name} already exists`);
-      if (this.#services.store.table(userKind).count() >= USERS_MAX)
-        throw invalid(`too many users, the limit is ${USERS_MAX}`);
+      if (this.#users.find(name).length > 0) throw invalid(`user ${name} already exists`);
+      if (this.#users.size >= USERS_MAX) throw invalid(`too many users, the limit is ${USERS_MAX}`);
       const isAdmin = type === "admin";
-      const hash = await this.#hash(password);
-      return this.#save({ name, isAdmin, permissions: isAdmin ? [] : [...permissions], hash });
+      const hash = await this.#passwords.hash(password);
+      const value = { name, isAdmin, permissions: isAdmin ? [] : permissions, hash };
+      const scope = this.#scopeOfNew(actor, isComplete);
+      await this.#users.put(scope, value);
+      return this.#principalOf({ scope, value });
     });
   }
 
-  /** Throws `UserError`. */
-  update(name: string, change: UserChange): Promise<Principal> {
+  /** Changing a cluster user replaces the local users of that name. Throws `UserError`. */
+  update(name: string, change: UserChange, actor = SYSTEM): Promise<Principal> {
     return this.#change(async () => {
       const { password = "", type } = change;
-      const old = this.#stored(name);
-      if (old === undefined) throw new UserError("missing", "no user exists");
+      const newHash = password === "" ? undefined : await this.#passwords.hash(password);
+      const target = this.#target(name, actor);
+      if (target === undefined) throw new UserError("missing", "no user exists");
+      const { scope, value: old } = target;
       const isAdmin = type === undefined ? old.isAdmin : type === "admin";
-      if (!isAdmin) this.#assertNotLastAdmin(old, "made a normal user");
+      const affected = scope === "cluster" ? this.#users.find(name) : [target];
+      if (!isAdmin) this.#assertAdminRemains(affected, "made a normal user");
       const permissions =
         change.permissions === undefined ? old.permissions : readPermissions(change.permissions);
-      const hash = password === "" ? old.hash : await this.#hash(password);
-      return this.#save({ name, isAdmin, permissions: isAdmin ? [] : [...permissions], hash });
-    });
-  }
-
-  /** Deleting an unknown user succeeds. Throws `UserError` for the last administrator. */
-  delete(name: string): Promise<void> {
-    return this.#change(async () => {
-      const old = this.#stored(name);
-      if (old === undefined) return;
-      this.#assertNotLastAdmin(old, "deleted");
-      this.#cache.delete(name);
-      await this.#services.store.commit([remove(userKind, name)]);
+      const hash = newHash ?? old.hash;
+      const value = { name, isAdmin, permissions: isAdmin ? [] : permissions, hash };
+      await this.#users.put(scope, value);
+      if (scope === "cluster") await this.#removeLocalUsers(name);
+      await this.tokens.revokeOrphans(name);
+      return this.#principalOf({ scope, value });
     });
   }
 
   /**
-   * Returns the user if the password is correct. It takes equally long for unknown names, to
-   * prevent user enumeration. Throws `UserError` if too many checks from `address` are queued.
+   * Deletes the user and its API tokens. A cluster administrator deletes the name on all members,
+   * unless `only` is `local`. Deleting an unknown user succeeds. Returns the names of the principals
+   * that no longer exist. Throws `UserError`.
    */
+  delete(name: string, actor = SYSTEM, only?: "local"): Promise<readonly string[]> {
+    return this.#change(async () => {
+      const scope = only ?? this.#target(name, actor)?.scope;
+      const doomed = this.#users
+        .find(name)
+        .filter((user) => scope !== "local" || user.scope === scope);
+      this.#assertAdminRemains(doomed, "deleted");
+      const isClusterAdmin = this.#hasAdmin("cluster") && actor.isLocal !== true;
+      for (const user of doomed) await this.#users.delete(user.scope, name);
+      if (only === undefined && isClusterAdmin) await this.#removeLocalUsers(name);
+      const tokens = (await this.tokens.revokeOrphans(name)).map(tokenUserName);
+      return this.#users.find(name).length === 0 ? [name, ...tokens] : tokens;
+    });
+  }
+
+  /**
+   * Makes local users and their API tokens valid on all members, where they replace the users of the
+   * same name. Sharing a cluster user only does the latter. Throws `UserError`.
+   */
+  share(names: readonly string[], actor = SYSTEM): Promise<readonly Principal[]> {
+    return this.#change(async () => {
+      const obstacle = this.sharing === "separate" ? UNENCRYPTED : this.#cluster?.outdatedMember();
+      if (obstacle !== undefined) throw invalid(`users cannot be shared: ${obstacle}`);
+      this.#assertManagesCluster(actor, "share users");
+      const users = [...new Set(names)].map((name) => {
+        const user = prefer(this.#users.find(name), "local");
+        if (user === undefined) throw invalid(`user ${name} does not exist on this member`);
+        return user.value;
+      });
+      if (!users.some(({ isAdmin }) => isAdmin)) {
+        const replaced = users.flatMap(({ name }) => this.#users.find(name));
+        this.#assertAdminRemains(replaced, "replaced by a normal user");
+      }
+      for (const user of users) {
+        await this.#users.put("cluster", user);
+        await this.tokens.shareOwnedBy(user.name);
+        await this.#removeLocalUsers(user.name);
+      }
+      return users.map((value) => this.#principalOf({ scope: "cluster", value }));
+    });
+  }
+
+  /**
+   * Adding a member gives the cluster's users rights there and hands it their password hashes, so
+   * it needs the consent of someone who may manage them. Throws `UserError`.
+   */
+  assertMayAddMember(actor: Principal): void {
+    if ((this.#cluster?.tables.users.size ?? 0) === 0) return;
+    this.#assertManagesCluster(actor, "add a member, because it receives the cluster's users");
+  }
+
+  /** Throws `UserError`. */
+  createToken(draft: TokenDraft, actor = SYSTEM): ReturnType<ApiTokens["create"]> {
+    return this.#change((isComplete) => {
+      const owner = prefer(this.#users.find(actor.name), actor.isLocal ? "local" : "cluster");
+      const isOwned = owner?.value.isAdmin === true;
+      const scope = isOwned ? owner.scope : this.#scopeOfNew(actor, isComplete);
+      return this.tokens.create(draft, isOwned ? actor.name : "", scope);
+    });
+  }
+
+  /** Returns the revoked token, or `undefined` if there is none. Throws `UserError`. */
+  revokeToken(id: string, actor = SYSTEM): Promise<StoredToken | undefined> {
+    return this.#change(async () => {
+      const found = this.tokens.table.find(id);
+      if (found[0]?.scope === "cluster") this.#assertManagesCluster(actor, "revoke this token");
+      for (const { scope } of found) await this.tokens.table.delete(scope, id);
+      return found[0]?.value;
+    });
+  }
+
+  /** Returns the user if the password is correct. Throws `UserError` if too many checks wait. */
   async verify(name: string, password: string, address = ""): Promise<Principal | undefined> {
-    const user = this.#stored(name);
-    if (password === "" || Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return undefined;
-    if (user !== undefined && this.#isCached(user, password)) return principalOf(user);
-    const isValid = await this.#checkCoalesced(name, password, address);
-    const now = this.#stored(name);
-    // The user may have been changed or deleted while the password was checked.
-    if (!isValid || user === undefined || now?.hash !== user.hash) return undefined;
-    this.#cacheLogin(now, password);
-    return principalOf(now);
+    const user = await this.#match(name, password, address);
+    return user && this.#principalOf(user);
   }
 
-  /** Opens a session for a user that was verified just now. */
-  openSession(name: string): string {
-    return this.#sessions.open(name, this.#stored(name)?.hash ?? "");
+  /** Like `verify`, and opens a session. */
+  async signIn(
+    name: string,
+    password: string,
+    address = "",
+  ): Promise<(OpenedSession & { readonly user: Principal }) | undefined> {
+    const user = await this.#match(name, password, address);
+    if (user === undefined) return undefined;
+    const subject = { name, credential: hashOf(user.value.hash) };
+    return { ...(await this.sessions.open(subject, user.scope)), user: this.#principalOf(user) };
   }
 
-  /** The user of a session. The session ends when the user is deleted or gets another password. */
+  /** The session of a stored user ends when the user is deleted or gets another password. */
   sessionUser(token: string): Principal | undefined {
-    const session = this.#sessions.use(token);
-    const user = session === undefined ? undefined : this.#stored(session.name);
-    return user === undefined || user.hash !== session?.hash ? undefined : principalOf(user);
+    const subject = this.sessions.use(token);
+    if (subject === undefined) return undefined;
+    if ("provider" in subject) return rightsOf(subject);
+    const { name, credential } = subject;
+    const user = this.#users.find(name).find(({ value }) => hashOf(value.hash) === credential);
+    return user && this.#principalOf(user);
   }
 
-  closeSession(token: string): void {
-    this.#sessions.close(token);
+  async #match(name: string, password: string, address: string) {
+    const hashes = this.#users.find(name).map(({ value }) => value.hash);
+    const hash = await this.#passwords.match({ name, password, address }, hashes);
+    // The user may have been changed or deleted while the password was checked.
+    return this.#users.find(name).find(({ value }) => value.hash === hash);
   }
 
-  #checkCoalesced(name: string, password: string, address: string): Promise<boolean> {
-    const hash = this.#stored(name)?.hash;
-    const given = digest(this.#salt, password).toString("hex");
-    const key = JSON.stringify([hash === undefined ? name : hash, given]);
-    if ((this.#failures.get(key) ?? 0) > this.#services.clock.monoMs())
-      return Promise.resolve(false);
-    const running = this.#checks.get(key);
-    if (running !== undefined) return running;
-    const queued = this.#checkQueue.check(address, name, () => this.#check(password, hash));
-    if (queued === undefined)
-      throw new UserError("busy", "too many passwords are being verified, try again later");
-    const check = queued
-      .then((isValid) => {
-        if (!isValid) this.#cacheFailure(key);
-        return isValid;
-      })
-      .finally(() => this.#checks.delete(key));
-    this.#checks.set(key, check);
-    return check;
+  #principalOf({ scope, value }: Scoped<StoredUser>): Principal {
+    const isLocal = scope === "local" && this.sharing === "shared";
+    return isLocal ? { ...rightsOf(value), isLocal } : rightsOf(value);
   }
 
-  #cacheFailure(key: string): void {
-    if (this.#failures.size >= FAILED_LOGINS_MAX) this.#failures.clear();
-    this.#failures.set(key, this.#services.clock.monoMs() + FAILED_LOGIN_CACHE_MS);
+  #hasAdmin(scope: Scope): boolean {
+    return this.#users.list(scope).some(({ isAdmin }) => isAdmin);
   }
 
-  async #check(password: string, hash: string | undefined): Promise<boolean> {
-    const wanted = hash ?? (await this.#decoy());
+  #managesCluster({ isAdmin, isLocal }: Principal): boolean {
+    return isAdmin && !(isLocal === true && this.#hasAdmin("cluster"));
+  }
+
+  #assertManagesCluster(actor: Principal, what: string): void {
+    if (this.#managesCluster(actor)) return;
+    const who = actor.isAdmin
+      ? `${actor.name} is an administrator of this member only: a cluster`
+      : "an";
+    throw new UserError("forbidden", `${who} administrator is needed to ${what}`);
+  }
+
+  /**
+   * A cluster whose members have their own administrators keeps separate users until one of them is
+   * shared. `isComplete` is false if a member's state is unknown.
+   */
+  #scopeOfNew(actor: Principal, isComplete: boolean): Scope {
+    if (this.#cluster === undefined) return "local";
+    if (this.sharing === "standalone") return "cluster";
+    if (this.sharing === "separate" || !this.#managesCluster(actor)) return "local";
+    if (this.#hasAdmin("cluster")) return "cluster";
+    const isKnown = isComplete && this.#cluster.outdatedMember() === undefined;
+    return isKnown && !this.#hasAdmin("local") && !this.isAdminElsewhere ? "cluster" : "local";
+  }
+
+  /** The user that `actor` means by this name. Throws `UserError` if the actor may not change it. */
+  #target(name: string, actor: Principal): Scoped<StoredUser> | undefined {
+    const user = prefer(this.#users.find(name), this.#managesCluster(actor) ? "cluster" : "local");
+    if (user?.scope === "cluster") this.#assertManagesCluster(actor, `change the user ${name}`);
+    return user;
+  }
+
+  /** Local administrators cannot stand in for the cluster's, because other members lack them. */
+  #assertAdminRemains(affected: readonly Scoped<StoredUser>[], what: string): void {
+    const lost = affected.filter(({ value }) => value.isAdmin);
+    if (lost.length === 0) return;
+    const needsClusterAdmin =
+      this.sharing === "shared" && lost.some(({ scope }) => scope === "cluster");
+    const remains = this.#users.all().some(({ scope, value }) => {
+      const isLost = lost.some((user) => user.scope === scope && user.value.name === value.name);
+      return value.isAdmin && !isLost && (scope === "cluster" || !needsClusterAdmin);
+    });
+    if (!remains) throw invalid(`the last admin cannot be ${what}`);
+  }
+
+  async #removeLocalUsers(name: string): Promise<void> {
+    await this.#users.delete("local", name);
+    if (this.sharing === "shared") await this.#localUsers?.removeElsewhere(name);
+  }
+
+  /** After `before`, applies removals from other members and announces the result. Never rejects. */
+  async #settle(...before: readonly Promise<void>[]): Promise<void> {
     try {
-      return await Bun.password.verify(password, wanted, "bcrypt");
-    } catch {
-      // An invalid stored hash never matches.
-      return false;
+      await Promise.all(before);
+      for (const user of (await this.#localUsers?.applyRemovals()) ?? []) {
+        this.#log.info("deleted a local user that was replaced or deleted in the cluster", {
+          user,
+        });
+        await this.tokens.revokeOrphans(user);
+      }
+      await this.#localUsers?.announce();
+    } catch (error) {
+      this.#log.error("failed to update this member's users", { err: errorMessage(error) });
     }
   }
 
-  #admins(): readonly StoredUser[] {
-    const rows = this.#services.store.table(userKind).entries();
-    return rows.map(([, user]) => user).filter((user) => user.isAdmin);
-  }
-
-  #assertNotLastAdmin(user: StoredUser, what: string): void {
-    if (user.isAdmin && this.#admins().length === 1)
-      throw invalid(`the last admin cannot be ${what}`);
-  }
-
-  /** Serializes changes, so that validation and storing are atomic. */
-  async #change<T>(work: () => Promise<T>): Promise<T> {
+  /** Serializes changes, and bases each on the latest state of all members that respond. */
+  async #change<T>(work: (isComplete: boolean) => Promise<T>): Promise<T> {
     if (this.#waiting >= USER_CHANGES_WAITING_MAX)
       throw new UserError(
         "busy",
         `too many user changes are queued, the limit is ${USER_CHANGES_WAITING_MAX}`,
       );
     this.#waiting++;
-    const mine = this.#tail.then(work);
+    const refreshed = this.refresh();
+    const mine = this.#tail.then(async () => {
+      const result = await work(await refreshed);
+      await this.#settle();
+      return result;
+    });
     this.#tail = mine.catch(() => undefined);
     try {
       return await mine;
@@ -277,79 +401,14 @@ export class UserService {
       this.#waiting--;
     }
   }
-
-  #stored(name: string): StoredUser | undefined {
-    return this.#services.store.table(userKind).get(name);
-  }
-
-  async #save(user: StoredUser): Promise<Principal> {
-    this.#cache.delete(user.name);
-    await this.#services.store.commit([put(userKind, user.name, user)]);
-    return principalOf(user);
-  }
-
-  #hash(password: string): Promise<string> {
-    if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
-      throw invalid(`password must not exceed ${PASSWORD_BYTES_MAX} bytes`);
-    }
-    return Bun.password.hash(password, { algorithm: "bcrypt", cost: this.#cost });
-  }
-
-  #decoyHash: Promise<string> | undefined;
-
-  #decoy(): Promise<string> {
-    this.#decoyHash ??= Bun.password.hash("nobody", { algorithm: "bcrypt", cost: this.#cost });
-    return this.#decoyHash;
-  }
-
-  #isCached(user: StoredUser, password: string): boolean {
-    const known = this.#cache.get(user.name);
-    if (known === undefined || known.hash !== user.hash) return false;
-    if (known.untilMs < this.#services.clock.monoMs()) return false;
-    return timingSafeEqual(digest(known.salt, password), known.digest);
-  }
-
-  #cacheLogin(user: StoredUser, password: string): void {
-    if (this.#cache.size >= PASSWORD_CACHE_USERS_MAX) this.#cache.clear();
-    const salt = this.#services.random.bytes(SALT_BYTES);
-    this.#cache.set(user.name, {
-      hash: user.hash,
-      salt,
-      digest: digest(salt, password),
-      untilMs: this.#services.clock.monoMs() + PASSWORD_CACHE_MS,
-    });
-  }
 }
 
-function digest(salt: Uint8Array, password: string): Buffer {
-  return createHash("sha256").update(salt).update(password).digest();
+const UNENCRYPTED = "traffic between the members is not encrypted; see kapacitorctl doctor";
+
+function prefer<T>(found: readonly Scoped<T>[], scope: Scope): Scoped<T> | undefined {
+  return found.find((entry) => entry.scope === scope) ?? found[0];
 }
 
-function checkName(name: string): void {
-  if (name === "") throw invalid("username is required");
-  if (name.length > USER_NAME_LENGTH_MAX)
-    throw invalid(`username must not be longer than ${USER_NAME_LENGTH_MAX} characters`);
-  if (NAME.test(name)) return;
-  const rule = "username must contain only letters, numbers, '-', '.', '@' and '_'.";
-  throw invalid(`${rule} ${JSON.stringify(name)}`);
-}
-
-function invalid(message: string): UserError {
-  return new UserError("invalid", message);
-}
-
-function readPermissions(words: readonly string[]): readonly Permission[] {
-  if (words.length > USER_PERMISSIONS_MAX)
-    throw invalid(`invalid permissions: at most ${USER_PERMISSIONS_MAX} may be given`);
-  const permissions = words.map((word) => {
-    if (isPermission(word) && word.length <= PERMISSION_LENGTH_MAX) return word;
-    const shown = word.slice(0, PERMISSION_LENGTH_MAX);
-    throw invalid(`invalid permissions: ${shown}; ${suggest(shown, PERMISSIONS)}`);
-  });
-  return collapse(permissions);
-}
-
-function principalOf(user: StoredUser): Principal {
-  const { name, isAdmin } = user;
-  return { name, isAdmin, permissions: user.permissions.filter(isPermission) };
+function rightsOf({ name, isAdmin, permissions }: Omit<StoredUser, "hash">): Principal {
+  return { name, isAdmin, permissions: permissions.filter(isPermission) };
 }

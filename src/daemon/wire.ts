@@ -13,6 +13,7 @@ import { SharedOverrides, sharedOverrideKind } from "#config/overrides/shared-ov
 import type { WriteChunk } from "#engine/ports.ts";
 import { trustsLocalRequests, usersState } from "#health/doctor/api-exposure.ts";
 import { inventoryOf, sharedDefinitions } from "#health/doctor/local-inventory.ts";
+import { userInventory } from "#health/doctor/user-findings.ts";
 import type { HttpServices } from "#http/services.ts";
 import { serverTls } from "#http/tls.ts";
 import { dataAddresses } from "#ingest/subscriptions/config.ts";
@@ -36,6 +37,7 @@ import { loadUserFunctions, openEngine } from "./start/engine.ts";
 import { openSelfMonitoring } from "./start/self-monitoring.ts";
 import { openSubscriptions, ownAddress, type Subscribing } from "./start/subscriptions.ts";
 import { openTasks, type Tasks } from "./start/tasks.ts";
+import { openUsers } from "./start/users.ts";
 
 /** The components that `daemon.ts` uses. */
 export interface Wired {
@@ -82,8 +84,9 @@ export async function wire(
     apiTls: tls !== undefined,
     apiAuth: config.http["auth-enabled"],
     onClusterId: () => clusterIdChanged(),
-    inventory: () =>
-      inventoryOf({
+    inventory: () => ({
+      users: userInventory(users.service, config.http["auth-enabled"]),
+      ...inventoryOf({
         tasks: tasks.tasks,
         templates: tasks.templates,
         sharedOverrides,
@@ -92,17 +95,19 @@ export async function wire(
         waiting,
         configErrors,
         silent: subscribing.subscriptions.silent,
-        lacksAdmin: trustsLocalRequests(config, usersState(config, base.store)),
+        lacksAdmin: trustsLocalRequests(config, usersState(config, users.service)),
         isSuspended: cluster.suspension.isSuspended,
         contested: subscribing.subscriptions.contested,
         behind: inputs?.behind?.() ?? [],
         receivers: alerting.alerts.reports.receivers(HEALTH_TOPIC),
         ways: cluster.oncall.people().flatMap((person) => person.ways),
       }),
+    }),
     changeSettings: (change) => changeOwnSettings(base.overrides, sharedOverrides, change),
     defined: () => sharedDefinitions(cluster.handlers, tasks.shared),
   });
   closers.push(() => cluster.close());
+  const users = await openUsers(base, cluster.auth);
   logEndpointTemplates(base.overrides, base.log);
   closers.push(() => alerting.alerts.ending());
   const taskFailed = (task: string, error: string): void =>
@@ -154,7 +159,9 @@ export async function wire(
     udp,
     inputs,
     scrapers,
+    users: users.service,
   };
+  await users.caughtUp;
   await openApi(parts, tls, closers);
   openSelfMonitoring(parts, closers);
   closers.push(watchDescriptors({ clock: options.clock, log }));

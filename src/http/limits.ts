@@ -164,3 +164,9 @@ export const LIST_TIME_SLICE_MS = 5;
 
 /** With more tasks than this, defining a handler does not check its topic for typos. */
 export const TOPIC_HINT_TASKS_MAX = 2_000;
+
+/** The names that one audit entry lists. The rest are counted. */
+export const AUDIT_NAMES_MAX = 100;
+
+/** The length of one name or path in an audit entry. */
+export const AUDIT_TEXT_LENGTH_MAX = 1_000;

@@ -7,6 +7,7 @@ import { Elysia, ParseError } from "elysia";
 import { type Operation, operationOf } from "#api/operations.ts";
 import { errorResponse, isUnexpected, notFound } from "./errors.ts";
 import { checkAccess, type Visit } from "./middleware/access.ts";
+import { auditRequest, isAudited } from "./middleware/audit.ts";
 import { readJson } from "./middleware/body.ts";
 import { ListThrottle } from "./middleware/list-throttle.ts";
 import { pathParams, requestPath, restParts, stableUri } from "./middleware/request-path.ts";
@@ -129,11 +130,22 @@ async function respond(
   const isList = operation.method === "GET" && !/\/[:*][^/]*$/.test(operation.pattern);
   const turn = isList ? throttle.acquire() : undefined;
   if (turn !== undefined) await turn;
-  const run = async (): Promise<Response> => {
+  const run = async (): Promise<Response> =>
+    responseOf(await route.handler(call, services), operation);
+  if (!isAudited(operation)) return operation.cacheable ? cache.respond(call, run) : run();
+  try {
     const reply = await route.handler(call, services);
-    if (reply instanceof Response) return reply;
-    if (reply !== undefined) return jsonResponse(reply, operation.status);
-    return new Response(null, { status: operation.response ? 204 : operation.status });
-  };
-  return operation.cacheable ? cache.respond(call, run) : run();
+    const response = responseOf(reply, operation);
+    auditRequest(services.log, call, operation, { status: response.status, reply });
+    return response;
+  } catch (error) {
+    auditRequest(services.log, call, operation, errorResponse(error));
+    throw error;
+  }
+}
+
+function responseOf(reply: unknown, operation: Operation): Response {
+  if (reply instanceof Response) return reply;
+  if (reply !== undefined) return jsonResponse(reply, operation.status);
+  return new Response(null, { status: operation.response ? 204 : operation.status });
 }

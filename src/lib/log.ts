@@ -8,6 +8,9 @@
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
+/** Entries with this `service` in their context are written whatever the log level. */
+export const AUDIT_SERVICE = "audit";
+
 /** Field values are printed with String(); `undefined` fields are left out. */
 export type LogFields = Readonly<Record<string, unknown>>;
 

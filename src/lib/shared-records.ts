@@ -37,6 +37,11 @@ export interface SharedRecord<T extends object> {
    * change.
    */
   readonly isSecret: boolean;
+  /**
+   * A member drops these records when it joins or leaves a cluster, instead of bringing them along.
+   * For secret records that grant access. Open such a kind in `cluster-components.ts`.
+   */
+  readonly isClusterBound: boolean;
 }
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -52,6 +57,7 @@ export function sharedRecord<T extends object>(spec: Spec<T>): SharedRecord<T> {
     countMax: SHARED_RECORDS_MAX,
     lengthMax: SHARED_RECORD_LENGTH_MAX,
     isSecret: false,
+    isClusterBound: false,
     ...spec,
     decode: decoder(spec.schema),
   };

@@ -10,7 +10,7 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import { parseLevel } from "#alert/level.ts";
 import { collapse, type Permission } from "#auth/permissions.ts";
-import { userKind } from "#auth/user-service.ts";
+import { userKind } from "#auth/records.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { handlerKey } from "#delivery/replication/calls/handler-payloads.ts";

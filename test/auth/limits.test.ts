@@ -2,8 +2,9 @@
 
 import { expect, test } from "bun:test";
 import { SUBSCRIPTION_TOKENS_MAX, USERS_MAX } from "#auth/limits.ts";
+import { userKind } from "#auth/records.ts";
 import { SubscriptionTokenStore } from "#auth/subscription-tokens.ts";
-import { UserService, userKind } from "#auth/user-service.ts";
+import { UserService } from "#auth/user-service.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { MemoryStore } from "#storage/memory.ts";

@@ -7,7 +7,9 @@ import {
   USER_CHANGES_WAITING_MAX,
   USER_NAME_LENGTH_MAX,
 } from "#auth/limits.ts";
-import { PASSWORD_CACHE_MS, UserService, userKind } from "#auth/user-service.ts";
+import { PASSWORD_CACHE_MS } from "#auth/passwords.ts";
+import { userKind } from "#auth/records.ts";
+import { UserService } from "#auth/user-service.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { MemoryStore } from "#storage/memory.ts";

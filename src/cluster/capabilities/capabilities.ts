@@ -66,6 +66,7 @@ export const CAPABILITIES: readonly string[] = [
   "handler pushover emergency",
   "handler twilio link",
   "changing a template with the vars of its tasks",
+  "cluster users",
 ];
 
 /**

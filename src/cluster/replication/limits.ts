@@ -31,6 +31,8 @@ export const WRITE_RETRY_MS = 1000;
 export const CONTACT_EVERY_MS = 60 * 60 * 1000;
 /** How long an edit of a cluster task or shared record waits for all live members to apply it. */
 export const REPLICATE_WAIT_MS = 2000;
+/** How long a member waits for the others when it needs their latest shared records. */
+export const REFRESH_WAIT_MS = 2000;
 /**
  * Maximum number of shared records of all kinds, including tombstones. A sync transfers the whole
  * table if any record differs, which is tens of megabytes at this limit.

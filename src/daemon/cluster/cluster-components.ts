@@ -17,6 +17,7 @@ import {
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { type AckLinks, ackKeys } from "#auth/ack-links.ts";
+import { type AuthCluster, authTables } from "#auth/auth-cluster.ts";
 import {
   firstMissingCapability,
   missingCapabilityError,
@@ -84,6 +85,7 @@ export interface ClusterComponents extends Omit<ClusterDeps, "silences" | "marks
   readonly taskTable: TaskReplication;
   readonly runners: TaskRunners;
   readonly shared: SharedRecords;
+  readonly auth: AuthCluster;
   readonly acks: AckService;
   readonly oncall: OncallService;
   readonly shiftNotifications: ShiftNotificationService;
@@ -211,6 +213,7 @@ export function createComponents(
     taskTable,
     runners,
     shared,
+    auth: makeAuthCluster(services, shared),
     acks,
     oncall,
     shiftNotifications,
@@ -237,6 +240,20 @@ function shiftNotificationSender({
       return handlers.isOwner && isKnownToAll(membership, "handler oncall");
     },
     send: (...args) => handlers.send(...args),
+  };
+}
+
+function makeAuthCluster(
+  { membership, encryption }: Pick<ClusterDeps, "membership" | "encryption">,
+  shared: SharedRecords,
+): AuthCluster {
+  return {
+    tables: authTables(shared),
+    membership,
+    isEncrypted: () => encryption.isEncrypted(),
+    outdatedMember: () =>
+      missingCapabilityError(membership.view().members, () => ["cluster users"]),
+    refresh: () => shared.refreshSecrets(),
   };
 }
 

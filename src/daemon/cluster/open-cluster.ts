@@ -17,6 +17,7 @@ import type {
 } from "#alert/silences/recurring-silence-service.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
+import type { AuthCluster } from "#auth/auth-cluster.ts";
 import { Cluster } from "#cluster/cluster.ts";
 import { JoinTokens, TOKEN_REJECTED } from "#cluster/join-tokens.ts";
 import type { MemberId, Membership } from "#cluster/ports.ts";
@@ -140,6 +141,8 @@ export interface OpenCluster {
   readonly tasks: { readonly table: TaskReplication; readonly runners: TaskRunners };
   /** Replicated records. `of(kind)` returns the table for a record kind. */
   readonly shared: Pick<SharedRecords, "of">;
+  /** Replicates users, sessions and API tokens. */
+  readonly auth: AuthCluster;
   /** Alert acknowledgements. */
   readonly acks: AckDefinitions;
   readonly oncall: OncallService;
@@ -425,6 +428,7 @@ function facadeOf(
     history: parts.history,
     tasks: { table: taskTable, runners },
     shared: parts.shared,
+    auth: parts.auth,
     acks: parts.acks,
     oncall: parts.oncall,
     plans: parts.plans,

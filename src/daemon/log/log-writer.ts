@@ -10,7 +10,7 @@
 import { closeSync, mkdirSync, openSync, write, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Cancel, Clock } from "#lib/clock.ts";
-import { type Log, type LogEntry, type LogLevel, logTo } from "#lib/log.ts";
+import { AUDIT_SERVICE, type Log, type LogEntry, type LogLevel, logTo } from "#lib/log.ts";
 import {
   LOG_BUFFER_BYTES_MAX,
   LOG_CHUNK_BYTES_MAX,
@@ -145,7 +145,8 @@ export class LogWriter {
 
   #take(entry: LogEntry): void {
     if (this.#closed) return;
-    const passes = levelAtLeast(entry.level, this.#threshold);
+    const passes =
+      levelAtLeast(entry.level, this.#threshold) || entry.context["service"] === AUDIT_SERVICE;
     if (!passes && this.#sessions.size === 0) return;
     const stamped: StampedEntry = { ...entry, time: this.#clock.now() };
     for (const session of this.#sessions) session(stamped);

@@ -1,12 +1,12 @@
 /** Opens the HTTP API and the internal statistics. */
 
-import { UserService } from "#auth/user-service.ts";
+import type { UserService } from "#auth/user-service.ts";
 import { advertisedApiAddress, milliseconds } from "#config/cluster-settings.ts";
 import { splitAddress } from "#config/sections/shared.ts";
 import type { EdgeCount } from "#engine/runtime/stats.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { withAlertFindings } from "#health/doctor/alert-findings.ts";
-import { apiWarnings, usersState } from "#health/doctor/api-exposure.ts";
+import { apiWarnings, checksUsers, usersState } from "#health/doctor/api-exposure.ts";
 import { createApp } from "#http/app.ts";
 import { statisticsOf } from "#http/metrics/statistics.ts";
 import { listen } from "#http/server.ts";
@@ -54,6 +54,7 @@ export interface ApiDeps {
   readonly udp: UdpInputs;
   readonly inputs: PointInputs;
   readonly scrapers: PointInputs;
+  readonly users: UserService;
 }
 
 export async function openApi(
@@ -78,7 +79,7 @@ export async function openApi(
     addr: `${address.host}:${listening.port}`,
     protocol: tls === undefined ? "http" : "https",
   });
-  for (const warning of apiWarnings(config, listening.port, usersState(config, parts.base.store)))
+  for (const warning of apiWarnings(config, listening.port, usersState(config, parts.users)))
     log.warn(warning, { service: "http" });
 }
 
@@ -165,10 +166,9 @@ function apiServices(parts: ApiDeps): HttpServices {
     config: overrides,
     sharedOverrides: parts.sharedOverrides,
     settingsChanges: cluster.settingsChanges,
-    users:
-      usersState(config, store) !== "off"
-        ? new UserService({ store, clock, random }, config.auth["bcrypt-cost"])
-        : undefined,
+    get users() {
+      return checksUsers(config, parts.users) ? parts.users : undefined;
+    },
     subscriptions: {
       count: () => subscriptions.count,
       relink: () => subscriptions.relink(),

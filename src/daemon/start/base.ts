@@ -4,8 +4,8 @@
  */
 
 import { existsSync, rmSync, statSync } from "node:fs";
+import { apiTokenKind, userKind } from "#auth/records.ts";
 import { subscriptionTokenKind } from "#auth/subscription-tokens.ts";
-import { userKind } from "#auth/user-service.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { joinAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -35,6 +35,7 @@ import type { RunOptions } from "../run-options.ts";
 
 /** The tables of user definitions. `KINDS` and `CLUSTER_KINDS` are those of the lower modules. */
 const DEFINITION_KINDS: readonly AnyTableCodec[] = [
+  apiTokenKind,
   configOverrides,
   deletedTaskKind,
   deletedRuleKind,

@@ -2,8 +2,8 @@
 
 import type { OpenAlert, OpenAlerts } from "#tasks/orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import { few } from "./few.ts";
 import { healthFindings } from "./health-findings.ts";
-import { few } from "./inventory.ts";
 import type { ClusterDoctor, Problem } from "./report.ts";
 
 export interface AlertFindingsDeps {

@@ -1,18 +1,21 @@
 /** Finds settings that leave the API open, for the startup log and for `doctor`. */
 
-import { hasAdministrator, userKind } from "#auth/user-service.ts";
+import type { UserService } from "#auth/user-service.ts";
 import { isLoopback } from "#cluster/messages/ip.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { splitAddress } from "#config/sections/shared.ts";
-import type { Store } from "#storage/store.ts";
 
 /** `off`: user management is disabled. `no-admin`: it is enabled, but there is no administrator. */
 export type UsersState = "off" | "no-admin" | "ready";
 
-export function usersState({ auth, http }: DaemonConfig, store: Store): UsersState {
-  const keepsUsers = auth.enabled || (http["auth-enabled"] && store.table(userKind).count() > 0);
-  if (!keepsUsers) return "off";
-  return hasAdministrator(store) ? "ready" : "no-admin";
+export function usersState(config: DaemonConfig, users: UserService): UsersState {
+  if (!checksUsers(config, users)) return "off";
+  return users.hasAdmin() || users.isAdminElsewhere ? "ready" : "no-admin";
+}
+
+/** Users count even without `[auth] enabled`, as soon as a member with authentication has any. */
+export function checksUsers({ auth, http }: DaemonConfig, users: UserService): boolean {
+  return auth.enabled || (http["auth-enabled"] && !users.isUnused);
 }
 
 /**

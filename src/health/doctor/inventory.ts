@@ -7,7 +7,9 @@ import { type Static, Type } from "@sinclair/typebox";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import { listOf, Marker, mapOf, Text } from "#lib/decoder.ts";
+import { few } from "./few.ts";
 import type { Problem } from "./report.ts";
+import { UserInventory, userProblems } from "./user-findings.ts";
 
 const Names = listOf(Text, INVENTORY_MAX);
 
@@ -61,13 +63,12 @@ export const Inventory = Type.Object({
   protocolMismatches: Type.Optional(Names),
   /** Authentication is on, and there is no administrator yet; absent otherwise. */
   lacksAdmin: Marker,
+  /** Older releases omit this. */
+  users: Type.Optional(UserInventory),
   /** The missing setting that prevents acknowledging by keypress in a phone call. */
   keyless: Type.Optional(Text),
 });
 export type Inventory = Static<typeof Inventory>;
-
-/** Maximum names listed in a finding. The rest are only counted. */
-const NAMED_MAX = 5;
 
 interface Member {
   /** The member's display name, its API address. */
@@ -91,6 +92,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
     ...missing(members, "section", ({ sections }) => Object.keys(sections), SECTION_HINT),
     ...differing(members, "section", ({ sections }) => sections, SECTION_SAME_HINT),
     ...sharingProblems(members),
+    ...userProblems(members),
     ...(members.some(({ inventory }) => inventory.oneReceiver === true) ? [ONE_RECEIVER] : []),
     ...members.flatMap(({ name, inventory }) =>
       inventory.waiting.length === 0
@@ -322,10 +324,4 @@ function sharingProblems(members: readonly Member[]): readonly Problem[] {
       );
   }
   return problems;
-}
-
-/** The first names of a list, and how many more there are. */
-export function few(names: readonly string[]): string {
-  const more = names.length - NAMED_MAX;
-  return names.slice(0, NAMED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }

@@ -43,7 +43,7 @@ export async function checkAccess(
   // The web UI calls `/sessions` without credentials to find out whether it must sign in, and to
   // sign in.
   if (path === "/sessions" && authorization === null)
-    return pageUser(request, services) ?? ANONYMOUS;
+    return (await pageUser(request, services)) ?? ANONYMOUS;
   const isV2 = path === V2_WRITE;
   const isWrite = DATA_WRITES.has(path);
   const offered = {

@@ -1,8 +1,9 @@
 /**
  * Authenticates and authorizes requests.
  *
- * With a user store, every request needs credentials. The exception is creating a user from this
- * host while there is no administrator, so that enabling authentication locks nobody out.
+ * With a user store, every request needs credentials. The exception is creating a user or a join
+ * token from this host while there is no administrator, so that enabling authentication locks
+ * nobody out.
  *
  * Without a user store (`[auth]` is disabled), a username cannot be verified. It may write points,
  * so that agents keep working. Other requests must come from this host, and are rejected if a
@@ -18,7 +19,8 @@ import {
   type Principal,
   privilegeOf,
 } from "#auth/permissions.ts";
-import { UserError } from "#auth/user-service.ts";
+import { UserError } from "#auth/user-error.ts";
+import type { UserService } from "#auth/user-service.ts";
 import { ApiError, unauthorized } from "../errors.ts";
 import type { HttpServices } from "../services.ts";
 import { pageUser } from "./page-session.ts";
@@ -41,10 +43,14 @@ export async function authenticate(
   requester: Requester,
   services: HttpServices,
 ): Promise<Principal> {
-  if (isFirstUser(request, requester, services)) return administrator("-");
+  const { users } = services;
+  const mayBeSetup = users !== undefined && request.method === "POST" && !requester.isWrite;
+  if (mayBeSetup && (await isSetup(request, requester, users))) return SETUP_USER;
   // Writes are exempt from CSRF checks, so they must not be authorized by the session cookie.
   const sessionUser =
-    offered.authorization === null && !requester.isWrite ? pageUser(request, services) : undefined;
+    offered.authorization === null && !requester.isWrite
+      ? await pageUser(request, services)
+      : undefined;
   if (sessionUser !== undefined) return sessionUser;
   const credentials = readCredentials(offered);
   switch (credentials.kind) {
@@ -52,6 +58,8 @@ export async function authenticate(
       throw unauthorized("unable to parse authentication credentials");
     case "bearer":
       return bearer(credentials.token, services);
+    case "api-token":
+      return apiToken(credentials.token, services);
     case "subscription":
       return subscriber(credentials.token, requester, services);
     case "password":
@@ -104,17 +112,41 @@ export function authorizeWrite(user: Principal, database: string): void {
   throw unauthorized(`${name} user is not authorized to write to database ${db}`);
 }
 
-/** True for the request that creates the first administrator. `resources/users.ts` logs it. */
-function isFirstUser(request: Request, requester: Requester, { users }: HttpServices): boolean {
-  const { method, url } = request;
-  if (users === undefined || method !== "POST") return false;
-  const isUsers = /^\/kapacitor\/v1(preview)?\/users$/.test(requestPath(url).path);
-  if (!isUsers || users.hasAdmin()) return false;
+/** The requests that set up a new server: its first user, and the token that lets it join a cluster. */
+const SETUP_PATH = /^\/kapacitor\/v1(?:preview)?\/(users|cluster\/tokens)$/;
+
+/** It counts as local, so that it gains no rights if the member joins a cluster meanwhile. */
+const SETUP_USER: Principal = { ...administrator("-"), isLocal: true };
+
+/** True if a setup request needs no credentials. `resources/users.ts` logs the first user. */
+async function isSetup(
+  request: Request,
+  requester: Requester,
+  users: UserService,
+): Promise<boolean> {
+  const target = SETUP_PATH.exec(requestPath(request.url).path)?.[1];
+  if (target === undefined || users.hasAdmin()) return false;
+  if (target !== "users") return requester.isLocal() && users.sharing === "standalone";
+  const step = await users.firstAdminStep();
+  if (step === "closed") return false;
+  if (step === "elsewhere")
+    throw unauthorized(
+      "the administrators of this cluster are local to other members; run there: kapacitor user share NAME",
+    );
   if (!requester.isLocal())
     throw unauthorized(
       "there is no administrator yet; create the first one on the daemon's host: kapacitor user add NAME -admin",
     );
-  return true;
+  if (step === "open") return true;
+  const message = "the first administrator can be created only while all members are reachable";
+  throw new ApiError(503, message, "compact");
+}
+
+function apiToken(token: string, { users }: HttpServices): Principal {
+  const user = users?.tokens.verify(token);
+  if (user === "expired") throw unauthorized("the API token has expired");
+  if (user === undefined) throw unauthorized("invalid API token");
+  return user;
 }
 
 async function bearer(token: string, services: HttpServices): Promise<Principal> {
@@ -122,7 +154,7 @@ async function bearer(token: string, services: HttpServices): Promise<Principal>
   const read = await readBearer(token, settings.sharedSecret, clock.now().ms);
   if (!read.ok) throw unauthorized(read.error);
   if (users === undefined) return administrator(read.username);
-  const user = users.get(read.username);
+  const user = users.get(read.username, "local");
   if (user === undefined) throw unauthorized("authorization failed");
   return user;
 }
@@ -135,17 +167,29 @@ function subscriber(token: string, requester: Requester, services: HttpServices)
   throw unauthorized("invalid subscription token");
 }
 
-/** Throws 401 for a wrong name or password, and 503 if too many password checks are queued. */
-export async function login(
+async function login(
   { name, password }: { readonly name: string; readonly password: string },
   requester: Requester,
   services: HttpServices,
 ): Promise<Principal> {
+  const { users } = services;
+  if (users === undefined && name !== "") return unverifiedUser(name, requester, services);
+  return checkedLogin(name, () => users?.verify(name, password, requester.address));
+}
+
+/** Throws 401 for a wrong name or password, and 503 if too many password checks are queued. */
+export async function checkedLogin<T>(
+  name: string,
+  verify: () => Promise<T | undefined> | undefined,
+): Promise<T> {
   if (name === "") throw unauthorized("username required");
-  if (services.users === undefined) return unverifiedUser(name, requester, services);
-  const user = await verifyPassword(name, password, requester.address, services.users);
-  if (user === undefined) throw unauthorized("authorization failed");
-  return user;
+  try {
+    const result = await verify();
+    if (result !== undefined) return result;
+  } catch (error) {
+    throw error instanceof UserError ? new ApiError(503, error.message, "compact") : error;
+  }
+  throw unauthorized("authorization failed");
 }
 
 /** Handles a username that cannot be verified because there is no user store. */
@@ -158,18 +202,4 @@ function unverifiedUser(name: string, requester: Requester, services: HttpServic
   throw unauthorized(
     "no users are configured, so only requests from the daemon's host are accepted: set [auth] enabled = true and add users",
   );
-}
-
-async function verifyPassword(
-  name: string,
-  password: string,
-  address: string,
-  users: NonNullable<HttpServices["users"]>,
-): Promise<Principal | undefined> {
-  try {
-    return await users.verify(name, password, address);
-  } catch (error) {
-    if (error instanceof UserError) throw new ApiError(503, error.message, "compact");
-    throw error;
-  }
 }

@@ -11,6 +11,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { failure, required } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import { route } from "../route.ts";
+import { withUsers } from "../user-errors.ts";
 
 export const cluster = [
   route("GET /cluster", (_call, services): Sent<Cluster> => {
@@ -29,6 +30,8 @@ export const cluster = [
     "POST /cluster/members",
     async (call, services) => {
       const { "rpc-address": address, token } = call.body;
+      if (services.users !== undefined)
+        await withUsers(services, (users) => users.assertMayAddMember(call.user));
       try {
         await services.membership.add(address, token);
       } catch (error) {

@@ -46,6 +46,7 @@ import { taskErrors } from "./task-errors.ts";
 import { taskRuns } from "./task-runs.ts";
 import { tasks } from "./tasks.ts";
 import { templates } from "./templates.ts";
+import { tokens } from "./tokens.ts";
 import { topicOwners } from "./topic-owners.ts";
 import { topics } from "./topics.ts";
 import { udfs } from "./udfs.ts";
@@ -95,6 +96,7 @@ const listed = {
   taskRuns,
   tasks,
   templates,
+  tokens,
   topicOwners,
   topics,
   udfs,

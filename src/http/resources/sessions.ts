@@ -5,9 +5,10 @@
 
 import type { Session } from "#api/users.ts";
 import type { Principal } from "#auth/permissions.ts";
+import type { OpenedSession } from "#auth/sessions.ts";
 import { ApiError } from "../errors.ts";
-import { login } from "../middleware/authenticate.ts";
-import { pageToken, sessionCookie } from "../middleware/page-session.ts";
+import { checkedLogin } from "../middleware/authenticate.ts";
+import { pageSessions, sessionCookie } from "../middleware/page-session.ts";
 import { jsonResponse, noContent } from "../response.ts";
 import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
@@ -17,12 +18,17 @@ export const sessions = [
   route(
     "POST /sessions",
     async (call, services) => {
-      const { name } = call.body;
-      const requester = { address: call.sender(), isLocal: () => false, isWrite: false };
-      const user = await login(call.body, requester, services);
-      const response = jsonResponse(sessionJson(user, true));
-      const token = usersOf(services).openSession(name);
-      response.headers.append("Set-Cookie", sessionCookie(call.request, token, services));
+      const { name, password } = call.body;
+      const opened = await checkedLogin(name, () =>
+        usersOf(services).signIn(name, password, call.sender()),
+      );
+      const response = jsonResponse(sessionJson(opened.user, true));
+      // The new cookie replaces one of the same scope. One of the other scope would compete with it.
+      const others = pageSessions(call.request, services).filter(
+        ({ scope }) => scope !== opened.scope,
+      );
+      await closeSessions(others, call.request, response, services);
+      response.headers.append("Set-Cookie", sessionCookie(call.request, opened, services));
       return response;
     },
     {
@@ -32,13 +38,25 @@ export const sessions = [
       before: (_, services) => usersOf(services),
     },
   ),
-  route("DELETE /sessions", ({ request }, services) => {
-    services.users?.closeSession(pageToken(request, services) ?? "");
+  route("DELETE /sessions", async ({ request }, services) => {
     const response = noContent();
-    response.headers.append("Set-Cookie", sessionCookie(request, "", services));
+    await closeSessions(pageSessions(request, services), request, response, services);
     return response;
   }),
 ];
+
+/** Ends the sessions and deletes their cookies. */
+async function closeSessions(
+  sessions: readonly OpenedSession[],
+  request: Request,
+  { headers }: Response,
+  services: HttpServices,
+): Promise<void> {
+  for (const { scope, token } of sessions) {
+    await services.users?.sessions.close(token);
+    headers.append("Set-Cookie", sessionCookie(request, { scope, token: "" }, services));
+  }
+}
 
 function sessionJson({ name, isAdmin, permissions }: Principal, authentication: boolean): Session {
   return {

@@ -2,13 +2,14 @@
 
 import type { User, UserBody } from "#api/users.ts";
 import type { Principal } from "#auth/permissions.ts";
-import { type UserChange, UserError, type UserService } from "#auth/user-service.ts";
+import type { UserChange, UserService } from "#auth/user-service.ts";
 import { compileGlob, type Glob } from "#lib/glob.ts";
-import { ApiError, badRequest, failure, required, unknown } from "../errors.ts";
+import { required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { link, pathPart } from "../response.ts";
 import { type RouteRequest, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
+import { withUsers } from "../user-errors.ts";
 
 const nameOf = ({ params }: WithParams<"name">): string => required(params.name, "username");
 
@@ -17,62 +18,60 @@ export const users = [
     const params = listParams(call.query);
     const glob = readGlob(params.pattern);
     const start = Math.max(0, params.offset);
-    const rows = storeOf(services)
-      .list()
-      .filter((user) => glob(user.name))
-      .slice(start, params.limit < 0 ? undefined : start + params.limit);
-    return { users: rows.map(projection(params, FIELDS, ["link", "name"])) };
+    return withUsers(services, (store) => {
+      const rows = store
+        .list()
+        .filter((user) => glob(user.name))
+        .slice(start, params.limit < 0 ? undefined : start + params.limit);
+      return { users: rows.map(projection(params, fieldsOf(store), ["link", "name"])) };
+    });
   }),
-  route("POST /users", async (call, services) => {
-    const { body } = call;
-    const change = changeOf(body);
-    const store = storeOf(services);
-    const isUnauthenticated = !store.hasAdmin();
-    return editedUser(async () => {
-      const user = await store.create(body.name ?? "", change);
+  route("POST /users", (call, services) =>
+    withUsers(services, async (store) => {
+      const isUnauthenticated = !store.hasAdmin();
+      const user = await store.create(call.body.name ?? "", changeOf(call.body), call.user);
       if (isUnauthenticated) logUnauthenticatedCreation(user, call, services);
-      return user;
-    }, "");
-  }),
-  route("GET /users/:name", (call, services) => {
-    const user = storeOf(services).get(nameOf(call));
-    if (user === undefined) throw unknown("no user exists");
-    return itemOf(user, FIELDS);
-  }),
+      return itemOf(user, fieldsOf(store));
+    }),
+  ),
+  route("GET /users/:name", (call, services) =>
+    withUsers(services, (store) => {
+      const user = store.get(nameOf(call));
+      if (user === undefined) throw unknown("no user exists");
+      return itemOf(user, fieldsOf(store));
+    }),
+  ),
   route(
     "PATCH /users/:name",
-    async (call, services) => {
-      const name = nameOf(call);
-      const change = changeOf(call.body);
-      return editedUser(
-        () => storeOf(services).update(name, change),
-        "failed to create user: updating user: ",
-      );
-    },
+    (call, services) =>
+      withUsers(services, async (store) =>
+        itemOf(await store.update(nameOf(call), changeOf(call.body), call.user), fieldsOf(store)),
+      ),
     { before: nameOf },
   ),
   route("DELETE /users/:name", async (call, services) => {
     const name = nameOf(call);
-    try {
-      await storeOf(services).delete(name);
-    } catch (error) {
-      throw toApiError(error, "");
-    }
-    // Sessions and bearer tokens look up their user on every request; these do not.
-    services.joinTokens.revokeIssuedTo(name);
-    await services.oncall.calendars.endIssuedTo(name);
+    const only = call.query.local === true ? "local" : undefined;
+    const revoked = await withUsers(services, (store) => store.delete(name, call.user, only));
+    await revokeIssuedTo(revoked, services);
   }),
+  route("POST /users/share", ({ body, user }, services) =>
+    withUsers(services, async (store) => {
+      const shared = await store.share(body.names, user);
+      return { users: shared.map((one) => itemOf(one, fieldsOf(store))) };
+    }),
+  ),
 ];
 
-function storeOf(services: HttpServices): UserService {
-  if (services.users === undefined)
-    throw new ApiError(
-      501,
-      "users are not available: [auth] is not enabled",
-      "json",
-      "auth-disabled",
-    );
-  return services.users;
+/** Sessions and bearer tokens look up their user on every request. These credentials do not. */
+export async function revokeIssuedTo(
+  names: readonly string[],
+  { joinTokens, oncall }: HttpServices,
+): Promise<void> {
+  for (const name of names) {
+    joinTokens.revokeIssuedTo(name);
+    await oncall.calendars.endIssuedTo(name);
+  }
 }
 
 /** A malformed glob matches nothing, as in the other lists. */
@@ -97,29 +96,6 @@ function logUnauthenticatedCreation(
   });
 }
 
-async function editedUser(edit: () => Promise<Principal>, missingPrefix: string): Promise<User> {
-  try {
-    return itemOf(await edit(), FIELDS);
-  } catch (error) {
-    throw toApiError(error, missingPrefix);
-  }
-}
-
-/**
- * Maps a `UserError` to an `ApiError`. `missingPrefix` is upstream's prefix for an unknown user.
- */
-function toApiError(error: unknown, missingPrefix: string): unknown {
-  if (!(error instanceof UserError)) return error;
-  switch (error.reason) {
-    case "invalid":
-      return badRequest(error.message);
-    case "missing":
-      return failure(missingPrefix + error.message);
-    case "busy":
-      return new ApiError(503, error.message);
-  }
-}
-
 function changeOf(body: UserBody): UserChange {
   const { password, type, permissions } = body;
   return {
@@ -129,9 +105,17 @@ function changeOf(body: UserBody): UserChange {
   };
 }
 
-const FIELDS: Fields<Principal, User> = {
-  link: (user) => link(`/users/${pathPart(user.name)}`),
-  name: (user) => user.name,
-  type: (user) => (user.isAdmin ? "admin" : "normal"),
-  permissions: (user) => user.permissions,
-};
+function fieldsOf(store: UserService): Fields<Principal, User> {
+  const { sharing } = store;
+  return {
+    link: (user) => link(`/users/${pathPart(user.name)}`),
+    name: (user) => user.name,
+    type: (user) => (user.isAdmin ? "admin" : "normal"),
+    permissions: (user) => user.permissions,
+    scope: ({ name, isLocal }) => {
+      if (sharing !== "shared") return sharing === "separate" ? "local" : undefined;
+      if (store.hasConflict(name)) return "conflict";
+      return isLocal ? "local" : "cluster";
+    },
+  };
+}

@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { SignJWT } from "jose";
 import { PERMISSION_LENGTH_MAX, USER_PERMISSIONS_MAX } from "#auth/limits.ts";
-import { PASSWORD_BYTES_MAX, PASSWORD_CACHE_MS, UserService } from "#auth/user-service.ts";
+import { PASSWORD_BYTES_MAX, PASSWORD_CACHE_MS } from "#auth/passwords.ts";
+import { UserService } from "#auth/user-service.ts";
 import { TRACED_BYTES_MAX } from "#http/limits.ts";
 import { type App, createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
@@ -34,7 +35,8 @@ test("the log names users who were created before the first administrator", asyn
   const app = createApp({ ...fakes, users: new UserService(fakes, COST) });
   await ask(app, "", "POST", USERS, { name: "chief", password: "p", type: "admin" });
   await ask(app, "chief:p", "POST", USERS, { name: "bob", password: "p" });
-  expect(fakes.logged.map(({ message }) => message)).toEqual([
+  const warnings = fakes.logged.filter(({ level }) => level === "warn");
+  expect(warnings.map(({ message }) => message)).toEqual([
     "chief was created as the first administrator by an unauthenticated request",
   ]);
 });

@@ -24,6 +24,8 @@ export interface ReplicationOptions {
   readonly fullSyncMs: number;
   /** Source of version counters. Defaults to a Lamport counter. */
   readonly versions?: VersionClock;
+  /** True for keys that are dropped when this member joins or leaves a cluster. */
+  readonly isClusterBound?: ((key: string) => boolean) | undefined;
 }
 
 /** Callbacks that notify the table's owner of changes that it did not make. */
@@ -35,7 +37,7 @@ export interface DefinitionEffects<V> {
   merged(changes: readonly Merged<V>[]): Promise<void> | void;
   /**
    * Called when definitions are dropped without a tombstone, because this member was offline for
-   * too long or was removed from its cluster.
+   * too long, or because its cluster has changed.
    */
   dropped(definitions: readonly Definition<V>[], why: "away" | "removed"): void;
 }
@@ -59,6 +61,7 @@ export class DefinitionReplication<V> {
   readonly #table: DefinitionTable<V>;
   readonly #counters: Record<string, number> = {};
   readonly #sync: DefinitionSync<V>;
+  readonly #isClusterBound: ReplicationOptions["isClusterBound"];
   readonly #syncListeners: ((member: MemberId) => void)[] = [];
   #clusterId: string;
   /** True if the cluster has other members. */
@@ -88,11 +91,14 @@ export class DefinitionReplication<V> {
     this.#base = base;
     this.#kind = kind;
     this.#effects = effects;
+    this.#isClusterBound = options.isClusterBound;
     this.#table = new DefinitionTable(() => base.membership.view().localId, options.versions);
     const view = base.membership.view();
     const state = base.store.table(kind.state).get(REPLICATION_STATE);
     this.#clusterId = state?.clusterId ?? view.clusterId;
     this.#isShared = state?.shared ?? false;
+    // Without a stored cluster ID, a crash during a join would hide that the cluster has changed.
+    this.#isStateUnwritten = state === undefined && options.isClusterBound !== undefined;
     this.#contactAt = state?.contactAt ?? 0;
     this.#contactStoredAt = this.#contactAt;
     this.#isStale = this.#contactAt > 0 && this.wallMs() - this.#contactAt > TOMBSTONE_MS;
@@ -131,6 +137,7 @@ export class DefinitionReplication<V> {
     this.#sync.serve();
     membership.onChange((view) => this.#onViewChange(view));
     this.#onViewChange(membership.view());
+    if (this.#isStateUnwritten) this.#rewrite([], []);
     this.#sync.start();
   }
 
@@ -215,6 +222,16 @@ export class DefinitionReplication<V> {
    */
   untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
     return this.#sync.untilEqual(member, boundMs);
+  }
+
+  /** Merges the member's newer definitions now. Returns false if that fails. */
+  pull(member: MemberId): Promise<boolean> {
+    return this.#sync.pull(member);
+  }
+
+  /** Schedules a sync with a member that has missed a push. */
+  syncSoon(member: MemberId): void {
+    this.#sync.syncSoon(member);
   }
 
   counters(): Readonly<Record<string, number>> {
@@ -318,15 +335,14 @@ export class DefinitionReplication<V> {
     this.#clusterId = view.clusterId;
     this.#isStale = false;
     this.#contactAt = 0;
-    if (this.#isShared) {
-      const { changed, dropped } = this.#table.demote();
-      this.#rewrite(changed, dropped);
-    } else if (wasShared && !this.#kind.staysWhenRemoved) {
-      const gone = [...this.#table.all()];
-      for (const definition of gone) this.#table.drop(definition);
-      this.#rewrite([], gone);
-      this.#effects.dropped(gone, "removed");
-    } else this.#rewrite([], []);
+    const dropsAll = wasShared && !this.#isShared && !this.#kind.staysWhenRemoved;
+    const gone = [...this.#table.all()].filter(
+      ({ key }) => dropsAll || this.#isClusterBound?.(key) === true,
+    );
+    for (const definition of gone) this.#table.drop(definition);
+    const { changed = [], dropped = [] } = this.#isShared ? this.#table.demote() : {};
+    this.#rewrite(changed, [...dropped, ...gone]);
+    if (dropsAll || gone.length > 0) this.#effects.dropped(gone, "removed");
   }
 
   #rewrite(changed: readonly Definition<V>[], gone: readonly Definition<V>[]): void {

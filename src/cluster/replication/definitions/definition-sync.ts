@@ -121,6 +121,23 @@ export class DefinitionSync<V> {
     return false;
   }
 
+  /** Merges the member's newer definitions now. Returns false if that fails. */
+  async pull(member: MemberId): Promise<boolean> {
+    try {
+      const theirs = await this.#pullAll(member);
+      if (theirs !== "same" && !this.#closed) await this.#deps.merge(theirs, member);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Schedules a sync. A member that is not connected syncs when it reconnects. */
+  syncSoon(member: MemberId): void {
+    if (this.#connected.has(member))
+      this.#schedule(member, this.#syncing.has(member) ? SYNC_RETRY_MS : 0);
+  }
+
   #digest(): string {
     this.#deps.purgeExpired();
     return this.#deps.table.digest;

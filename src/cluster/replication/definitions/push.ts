@@ -23,12 +23,15 @@ export async function pushToLiveMembers<V>(
   const live = members.filter(
     ({ id, status }) => id !== localId && (status === "alive" || status === "suspect"),
   );
+  // A member that is restarting can be connected, and past its first sync, before it counts as live.
+  for (const member of members) if (!live.includes(member)) replication.syncSoon(member.id);
   if (live.length === 0) return { live: 0, missing: [] };
   const missing = new Set(live);
   const late = Promise.withResolvers<void>();
   const cancel = clock.after(REPLICATE_WAIT_MS, late.resolve);
   const all = live.map(async (member) => {
     if (await replication.push(member.id, definitions, 1)) missing.delete(member);
+    else replication.syncSoon(member.id);
   });
   await Promise.race([Promise.all(all), late.promise]);
   cancel();

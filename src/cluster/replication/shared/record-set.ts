@@ -19,19 +19,23 @@ import { DefinitionReplication } from "../definitions/definition-replication.ts"
 import type { VersionClock } from "../definitions/definition-table.ts";
 import { pushToLiveMembers } from "../definitions/push.ts";
 import type { ReplicatedKind, ReplicationDeps } from "../definitions/replicated-kind.ts";
-import { SHARED_ROWS_MAX } from "../limits.ts";
+import { REFRESH_WAIT_MS, SHARED_ROWS_MAX } from "../limits.ts";
 import { type SharedDeps, SharedKind } from "./shared-kind.ts";
 
 export class RecordSet {
   readonly #base: ReplicationDeps;
   readonly #replication: DefinitionReplication<Fields>;
   readonly #kinds = new Map<string, Pick<SharedKind<never>, "reload">>();
+  readonly #clusterBound = new Set<string>();
   #edits: Promise<unknown> = Promise.resolve();
+  #refreshing: Promise<unknown> = Promise.resolve();
+  #nextRefresh: Promise<boolean> | undefined;
 
   /** Reads the records from disk. Throws `StorageError`. */
   constructor(base: ReplicationDeps, table: ReplicatedKind<Fields>, fullSyncMs: number) {
     this.#base = base;
-    const options = { fullSyncMs, versions: versionsOf(base) };
+    const isClusterBound = table.isSecret && ((key: string) => this.#clusterBound.has(kindOf(key)));
+    const options = { fullSyncMs, versions: versionsOf(base), isClusterBound };
     this.#replication = new DefinitionReplication(base, table, options, {
       merged: (changes) => this.#reload(changes.map(({ now }) => now.key)),
       dropped: (definitions) => void this.#reload(definitions.map(({ key }) => key)),
@@ -55,6 +59,7 @@ export class RecordSet {
   of<T extends object>(kind: SharedRecord<T>): SharedTable<T> {
     const { name } = kind;
     if (this.#kinds.has(name)) throw new Error(`the shared records ${name} are open already`);
+    if (kind.isClusterBound) this.#clusterBound.add(name);
     const prefix = `${name}/`;
     const keys = [...this.#replication.all()].map(({ key }) => key);
     const ids = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
@@ -73,6 +78,29 @@ export class RecordSet {
    */
   untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
     return this.#replication.untilEqual(member, boundMs);
+  }
+
+  /**
+   * Fetches the edits that other members made before this call. Returns false if a member did not
+   * respond in time. Concurrent callers share one round of requests.
+   */
+  refresh(): Promise<boolean> {
+    this.#nextRefresh ??= this.#refreshing.then(() => {
+      this.#nextRefresh = undefined;
+      const round = this.#pullFromAll();
+      this.#refreshing = round;
+      return round;
+    });
+    return this.#nextRefresh;
+  }
+
+  async #pullFromAll(): Promise<boolean> {
+    const pulls = this.#replication.others().map((member) => this.#replication.pull(member));
+    const late = Promise.withResolvers<readonly boolean[]>();
+    const cancel = this.#base.clock.after(REFRESH_WAIT_MS, () => late.resolve([false]));
+    const results = await Promise.race([Promise.all(pulls), late.promise]);
+    cancel();
+    return results.every(Boolean);
   }
 
   /** Checksum of the records, for comparison with other members. */
@@ -113,13 +141,17 @@ export class RecordSet {
 
   /** Never rejects. */
   async #reload(keys: readonly string[]): Promise<void> {
-    const ids = Map.groupBy(keys, (key) => key.slice(0, key.indexOf("/")));
+    const ids = Map.groupBy(keys, kindOf);
     await Promise.all(
       [...ids].map(([kind, ofKind]) =>
         this.#kinds.get(kind)?.reload(ofKind.map((key) => key.slice(kind.length + 1))),
       ),
     );
   }
+}
+
+function kindOf(key: string): string {
+  return key.slice(0, key.indexOf("/"));
 }
 
 /**

@@ -89,6 +89,11 @@ export class SharedRecords {
     return (await Promise.all(sets.map((set) => set.untilEqual(member, boundMs)))).every(Boolean);
   }
 
+  /** See `RecordSet.refresh`. */
+  refreshSecrets(): Promise<boolean> {
+    return this.#secret.refresh();
+  }
+
   /** Checksum of the records that are not secret, for comparison with other members. */
   get digest(): string {
     return this.#ordinary.digest;

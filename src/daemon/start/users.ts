@@ -1,0 +1,26 @@
+/** Opens the users, sessions and API tokens. They are replicated even if this member ignores them. */
+
+import type { AuthCluster } from "#auth/auth-cluster.ts";
+import { UserService } from "#auth/user-service.ts";
+import type { Base } from "./base.ts";
+
+export interface Users {
+  readonly service: UserService;
+  /**
+   * Resolves, within two seconds, when the changes that this member missed have been fetched. The
+   * API must not listen earlier, or a revoked credential would work again.
+   */
+  readonly caughtUp: Promise<unknown>;
+}
+
+export async function openUsers(
+  { run: { clock, random }, store, log, config }: Base,
+  cluster: AuthCluster,
+): Promise<Users> {
+  const service = new UserService(
+    { store, clock, random, log, cluster },
+    config.auth["bcrypt-cost"],
+  );
+  await service.open();
+  return { service, caughtUp: config.http["auth-enabled"] ? service.refresh() : Promise.resolve() };
+}
