@@ -232,7 +232,7 @@ export class UserService {
         const replaced = users.flatMap(({ name }) => this.#users.find(name));
         this.#assertAdminRemains(replaced, "replaced by a normal user");
       }
-      for (const user of users) {
+      for (const user of this.#cluster === undefined ? [] : users) {
         await this.#users.put("cluster", user);
         await this.tokens.shareOwnedBy(user.name);
         await this.#removeLocalUsers(user.name);
@@ -242,12 +242,11 @@ export class UserService {
   }
 
   /**
-   * Adding a member gives the cluster's users rights there and hands it their password hashes, so
-   * it needs the consent of someone who may manage them. Throws `UserError`.
+   * For changes to the cluster that decide where its users are valid, such as adding a member. They
+   * need the consent of someone who may manage those users, if there are any. Throws `UserError`.
    */
-  assertMayAddMember(actor: Principal): void {
-    if ((this.#cluster?.tables.users.size ?? 0) === 0) return;
-    this.#assertManagesCluster(actor, "add a member, because it receives the cluster's users");
+  assertConsent(actor: Principal, what: string): void {
+    if ((this.#cluster?.tables.users.size ?? 0) > 0) this.#assertManagesCluster(actor, what);
   }
 
   /** Throws `UserError`. */

@@ -3,6 +3,7 @@
 import { UserError } from "#auth/user-error.ts";
 import type { UserService } from "#auth/user-service.ts";
 import { ApiError } from "./errors.ts";
+import type { RouteRequest } from "./route.ts";
 import type { HttpServices } from "./services.ts";
 
 const STATUS = { invalid: 400, forbidden: 403, missing: 500, busy: 503 } as const;
@@ -26,4 +27,13 @@ export async function withUsers<T>(
     const prefix = error.reason === "missing" ? MISSING_PREFIX : "";
     throw new ApiError(STATUS[error.reason], prefix + error.message);
   }
+}
+
+/** Throws 403 unless the user may decide where the cluster's users are valid. */
+export async function assertConsent(
+  { user }: Pick<RouteRequest, "user">,
+  services: Pick<HttpServices, "users">,
+  what: string,
+): Promise<void> {
+  if (services.users !== undefined) await withUsers(services, (users) => users.assertConsent(user, what));
 }

@@ -25,6 +25,7 @@ import { RecordingsPage } from "./recordings/recordings-page.tsx";
 import { SilencesPage } from "./silences/silences-page.tsx";
 import { TaskPage } from "./tasks/task-page.tsx";
 import { TasksPage } from "./tasks/tasks-page.tsx";
+import { TokensPage } from "./users/tokens-page.tsx";
 import { UsersPage } from "./users/users-page.tsx";
 
 const USER_MS = 60_000;
@@ -113,6 +114,8 @@ function pageOf(route: Route, user: Session | undefined) {
       return <ConfigPage route={route} />;
     case "users":
       return <UsersPage self={user?.name ?? ""} />;
+    case "tokens":
+      return <TokensPage />;
     case "editor":
       return <LazyPage key="editor" load={loadEditor} route={route} />;
     case "task":

@@ -304,6 +304,7 @@ describe("a joining member", () => {
       ["POST /users/share", { names: ["max"] }],
       ["PATCH /users/bob", { password: "mine" }],
       ["DELETE /users/bob"],
+      ["DELETE /cluster/key"],
       [`DELETE /tokens/${id}`],
       ["POST /cluster/members", { "rpc-address": "nodeA02:9091" }],
     ])
@@ -450,10 +451,7 @@ describe("doctor", () => {
   const shared = { hasAdmin: true, checksum: "1", local: [], conflicts: [], localTokens: [] };
   const good = { requiresLogin: true, shared };
 
-  test("reports missing encryption, an open member and a member that lags", () => {
-    expect(problems({ requiresLogin: true }, good)).toEqual([
-      expect.stringContaining("not encrypted"),
-    ]);
+  test("reports an open member and a member that lags", () => {
     expect(problems(good, { ...good, requiresLogin: false })).toEqual([
       "m2: it requires no credentials, although other members do",
     ]);

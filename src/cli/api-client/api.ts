@@ -68,6 +68,8 @@ const PAGES_MAX = 100_000;
 
 export interface ApiOptions {
   readonly url: string;
+  /** An API token, which is used if the URL has no credentials. */
+  readonly token?: string | undefined;
   readonly skipVerify: boolean;
   /** Appended to the error message when the server is unreachable. */
   readonly hint?: string;
@@ -117,9 +119,10 @@ export class ApiClient {
     this.#warn = options.warn;
     this.#requestTimeoutMs = options.requestTimeoutMs;
     this.#hint = options.hint === undefined ? "" : `; ${options.hint}`;
+    const token = url.searchParams.has("p") ? undefined : options.token;
     this.#authorization =
       url.username === ""
-        ? undefined
+        ? token && `Bearer ${token}`
         : `Basic ${btoa(`${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`)}`;
     for (const name of ["u", "p"]) {
       const value = url.searchParams.get(name);

@@ -25,6 +25,7 @@ export function connect(
   return new ApiClient({
     url: givenUrl ?? DEFAULT_URL,
     ...(givenUrl === undefined ? { hint: NO_SERVER_HINT } : {}),
+    token: variables["KAPACITOR_TOKEN"]?.trim() || undefined,
     async warn(text) {
       if (printed.has(text)) return;
       printed.add(text);

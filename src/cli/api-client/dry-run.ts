@@ -158,6 +158,9 @@ const STEPS: {
     call("GET /users/:name", { params }).then(() => `change user ${params.name}`),
   "DELETE /users/:name": ({ params }, call) =>
     call("GET /users/:name", { params }).then(() => `delete user ${params.name}`),
+  "POST /users/share": ({ body }) => `share the users ${body.names.join(", ")} with all members`,
+  "POST /tokens": ({ body }) => `create token ${body.name}`,
+  "DELETE /tokens/:id": ({ params }) => `revoke token ${params.id}`,
   "POST /config/:section": ({ params, body }) =>
     `remove ${params.section}/${body.remove?.join(", ")} from the configuration`,
   // Only option names are printed: values may be secrets, and only the server knows which are.

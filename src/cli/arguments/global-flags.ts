@@ -22,7 +22,7 @@ export const HELP_ARGS = { help: { ...boolean("Show help."), alias: "h" } };
 export const CONNECTION_ARGS = {
   url: string(
     "URL",
-    "URL of the server, http(s)://host:port. To authenticate, add user:password@ or append ?u=NAME&p=PASSWORD. Default: KAPACITOR_URL, or http://localhost:9092.",
+    "URL of the server, http(s)://host:port. To authenticate, add user:password@, append ?u=NAME&p=PASSWORD, or set KAPACITOR_TOKEN. Default: KAPACITOR_URL, or http://localhost:9092.",
   ),
   skipVerify: boolean("Do not verify the server's certificate. Default: KAPACITOR_UNSAFE_SSL."),
 };

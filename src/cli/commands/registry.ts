@@ -44,6 +44,7 @@ import { showTopicHandler } from "./show-topic-handler.ts";
 import { silence } from "./silence.ts";
 import { stats } from "./stats.ts";
 import { test } from "./test.ts";
+import { token } from "./token.ts";
 import { user } from "./user.ts";
 import { vars } from "./vars.ts";
 import { version } from "./version.ts";
@@ -60,7 +61,7 @@ export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readon
   ],
   ["Testing scripts", [backtest, test, recordCommand, replay, replayLive]],
   ["Definitions in files", [apply, diff, exportCommand]],
-  ["Server", [ping, config, user, logs, level, stats, vars, backup, restore]],
+  ["Server", [ping, config, user, token, logs, level, stats, vars, backup, restore]],
   ["Cluster", [member, doctor]],
   ["Other", [version, completion, installLinks]],
 ];

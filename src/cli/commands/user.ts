@@ -21,12 +21,24 @@ const USER_ARGS = {
   ),
 };
 
+const REMOVE_ARGS = {
+  name: USER_ARGS.name,
+  local: boolean("Delete only this member's local user, and keep the cluster's user of that name."),
+};
+
+const SHARE_ARGS = {
+  names: positional("[NAME...]", "users"),
+  all: boolean("Share all local users of this member whose names the cluster does not have."),
+};
+
 const PERMISSIONS = ["read", "respond", "api", "config_api", "write_points", "all"];
 
 export const user: Command = command({
   name: "user",
   summary: "Manage API users and their permissions.",
   description: `These commands require [auth] to be enabled. Only administrators can change users.
+
+In an encrypted cluster, users are valid on all members. Users of earlier versions, and those that a member had before it joined, are local to their member until they are shared.
 
 Permissions:
   read             View alerts, tasks, history and the web UI, but not receiver secrets, logs or the configuration.
@@ -38,8 +50,9 @@ Permissions:
   examples: [
     "kapacitor user add bob -permissions read,write_points",
     "kapacitor user grant bob api",
+    "kapacitor user share eva telegraf",
   ],
-  json: 'list: {"users": [{"link", "name", "type", "permissions"}]}',
+  json: 'list: {"users": [{"link", "name", "type", "permissions", "scope"}]}',
   changes: true,
   verbs: {
     list: verb("Lists users.", { pattern: positional("[PATTERN]", "users") }, listUsers),
@@ -49,7 +62,12 @@ Permissions:
       { ...USER_ARGS, added: positional("[PERMISSION...]", PERMISSIONS) },
       grant,
     ),
-    remove: verb("Deletes a user.", { name: USER_ARGS.name }, removeUser),
+    remove: verb("Deletes a user, and revokes the user's API tokens.", REMOVE_ARGS, removeUser),
+    share: verb(
+      "Makes local users valid on all members, where they replace users of the same name.",
+      SHARE_ARGS,
+      shareUsers,
+    ),
   },
 });
 
@@ -67,9 +85,19 @@ async function addUser(args: Parsed<typeof USER_ARGS>, context: CommandContext):
   });
 }
 
-async function removeUser(args: Parsed, { api }: CommandContext): Promise<void> {
+async function removeUser(args: Parsed<typeof REMOVE_ARGS>, { api }: CommandContext): Promise<void> {
   const [name] = requireName(args);
-  await api.call("DELETE /users/:name", { params: { name } });
+  const query = args.local === true ? { local: true } : {};
+  await api.call("DELETE /users/:name", { params: { name }, query });
+}
+
+async function shareUsers(args: Parsed<typeof SHARE_ARGS>, { api }: CommandContext): Promise<void> {
+  if ((args.all === true) === args.rest.length > 0)
+    throw new UsageError("Must provide either user names or -all.");
+  // A standalone server reports no scope, and sharing its cluster users changes nothing.
+  const listed = args.all === true ? await api.list("users", { pattern: "" }) : [];
+  const local = listed.filter(({ scope = "local" }) => scope === "local").map(({ name }) => name);
+  await api.call("POST /users/share", { body: { names: [...args.rest, ...local] } });
 }
 
 /** Adds the positionals to `-permissions`, or to the user's current permissions. */
@@ -105,8 +133,13 @@ async function listUsers(args: Parsed, context: CommandContext): Promise<void> {
     rows.map((row) => row.name),
     4,
   );
-  const line = (name: string, type: string, permissions: string): string =>
-    `${left(name, width)}${left(type, 10)}${permissions}`;
-  const table = rows.map((row) => line(row.name, row.type ?? "", row.permissions?.join(",") ?? ""));
-  report(context, { users: rows }, [line("Name", "Type", "Permissions"), ...table]);
+  // The column is shown only if it tells users apart, so that the table otherwise stays as released.
+  const hasScope = ["cluster", "conflict"].some((scope) => rows.some((row) => row.scope === scope))
+    && rows.some(({ scope }) => scope !== "cluster");
+  const line = (name: string, type: string, scope: string, permissions: string): string =>
+    `${left(name, width)}${left(type, 10)}${hasScope ? left(scope, 10) : ""}${permissions}`;
+  const table = rows.map(({ name, type = "", scope = "", permissions }) =>
+    line(name, type, scope, permissions?.join(",") ?? ""),
+  );
+  report(context, { users: rows }, [line("Name", "Type", "Scope", "Permissions"), ...table]);
 }

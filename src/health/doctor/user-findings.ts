@@ -60,17 +60,15 @@ export function userProblems(members: readonly Member[]): readonly Problem[] {
   const sharing = known.flatMap(({ name, shared }) => (shared ? { name, ...shared } : []));
   return [
     ...(open.length > 0 ? [problem(open.join(", "), OPEN, OPEN_HINT)] : []),
+    // `encryption-findings.ts` reports a cluster that cannot share users.
     ...(sharing.length < known.length
-      ? [problem("all", UNENCRYPTED, UNENCRYPTED_HINT)]
+      ? []
       : [...differing(sharing), ...localUsers(sharing), ...sharing.flatMap(memberProblems)]),
   ];
 }
 
 const OPEN = "it requires no credentials, although other members do";
 const OPEN_HINT = "set [http] auth-enabled = true and [auth] enabled = true, and restart it";
-const UNENCRYPTED =
-  "users, sessions and API tokens are not shared, because traffic between the members is not encrypted";
-const UNENCRYPTED_HINT = "turn encryption on (kapacitor help cluster), then run doctor again";
 
 function problem(to: string, text: string, advice: string): Problem {
   return { from: "all", to, check: "users", problem: text, advice };

@@ -21,6 +21,7 @@ import { readBody } from "../middleware/body.ts";
 import type { HttpServices } from "../services.ts";
 import { renderAckPage } from "./ack-page.ts";
 import { loadAckView, type Visitor } from "./ack-view.ts";
+import { auditedServices } from "./audited.ts";
 import { acknowledgeClaim, type CallbackRequest, readCallbackForm } from "./callbacks.ts";
 import { type ActionResult, applyAction } from "./changes.ts";
 import { applyGroupAction, loadGroupAlerts } from "./group.ts";
@@ -57,14 +58,15 @@ export function createAckHandler(services: HttpServices): AckRouteHandler {
       const calendar = calendarResponse(method, path, services);
       if (calendar !== undefined) return calendar;
     }
-    if (method === "POST" && path === REPLY_PATH) return handleReply({ request, path }, services);
+    const audited = (person?: string): HttpServices =>
+      method === "POST" ? auditedServices(services, { request, sender: () => source }, person) : services;
+    if (method === "POST" && path === REPLY_PATH) return handleReply({ request, path }, audited());
     const [suffix = "", callback] =
       CALLBACKS.find(([end]) => method === "POST" && path.endsWith(end)) ?? [];
     const claim = services.ackLinks.open(path.slice(ACK_PATH.length, path.length - suffix.length));
     if (claim !== undefined && !isRevoked(claim, services)) {
-      return (
-        callback?.({ request, path }, claim, services) ?? respondToClaim(request, claim, services)
-      );
+      const own = audited(claim.person);
+      return callback?.({ request, path }, claim, own) ?? respondToClaim(request, claim, own);
     }
     if (invalidTokens.tryAcquire(source))
       return page(request, 404, renderAckPage({ kind: "nothing" }, undefined));

@@ -5,11 +5,9 @@
  * than GET is audited unless it is listed here, so a new one cannot be forgotten.
  */
 
-import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { Operation } from "#api/operations.ts";
 import { AUDIT_SERVICE, type Log, type LogFields } from "#lib/log.ts";
 import { AUDIT_NAMES_MAX, AUDIT_TEXT_LENGTH_MAX } from "../limits.ts";
-import { pathPart } from "../response.ts";
 import { DATA_WRITES, type RouteRequest } from "../route.ts";
 import { belowRoot } from "./request-path.ts";
 
@@ -42,19 +40,6 @@ export function audit(log: Log, origin: Origin, { user, action, object, more }: 
     object: shown(object),
     ...more,
   });
-}
-
-/** Logs the use of an acknowledgement link, without the token in its URL. */
-export function auditLink(
-  log: Log,
-  origin: Origin,
-  { topic, id, tags, handler }: AckClaim,
-  { user, verb }: { readonly user: string; readonly verb: string },
-): void {
-  const events = `/alerts/topics/${pathPart(topic)}/events`;
-  const object = tags === undefined ? `${events}/${pathPart(id)}` : events;
-  const more = { verb: shown(verb), handler, group: tags && shown(JSON.stringify(tags)) };
-  audit(log, origin, { user, action: "useAckLink", object, more });
 }
 
 export function isAudited({ method, path, id }: Operation): boolean {

@@ -11,7 +11,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { failure, required } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import { route } from "../route.ts";
-import { withUsers } from "../user-errors.ts";
+import { assertConsent } from "../user-errors.ts";
 
 export const cluster = [
   route("GET /cluster", (_call, services): Sent<Cluster> => {
@@ -30,8 +30,7 @@ export const cluster = [
     "POST /cluster/members",
     async (call, services) => {
       const { "rpc-address": address, token } = call.body;
-      if (services.users !== undefined)
-        await withUsers(services, (users) => users.assertMayAddMember(call.user));
+      await assertConsent(call, services, "add a member, because it receives the cluster's users");
       try {
         await services.membership.add(address, token);
       } catch (error) {
@@ -45,11 +44,12 @@ export const cluster = [
       throw failure(`failed to change the cluster key: ${errorMessage(error)}`);
     }),
   ),
-  route("DELETE /cluster/key", (_call, { setEncryption }) =>
-    setEncryption(false).catch((error: unknown) => {
+  route("DELETE /cluster/key", async (call, services) => {
+    await assertConsent(call, services, "turn encryption off, because users are then not replicated");
+    await services.setEncryption(false).catch((error: unknown) => {
       throw failure(`failed to turn encryption off: ${errorMessage(error)}`);
-    }),
-  ),
+    });
+  }),
   route("POST /cluster/tokens", ({ user }, { joinTokens }) => {
     const { token, validMs } = joinTokens.issue(user.name);
     return { token, valid: `${validMs / 1000}s` };

@@ -20,7 +20,9 @@ const SERVER_TABS = [
   ["recordings", "Recordings"],
   ["config", "Configuration"],
   ["users", "Users"],
+  ["tokens", "API tokens"],
 ] as const;
+const ADMIN_TABS: readonly string[] = ["users", "tokens"];
 
 /** The equivalent CLI command, for pages that do not show one themselves. */
 const CLI_COMMANDS: Readonly<Record<string, string>> = {
@@ -51,6 +53,7 @@ const MANUAL_PAGES: Readonly<Record<string, readonly [page: string, title: strin
   recordings: ["testing.md", "Testing rules"],
   config: ["configuration.md", "Configuration"],
   users: ["authentication.md", "Authentication and TLS"],
+  tokens: ["authentication.md#api-tokens", "API tokens"],
 };
 
 const KEYS: Readonly<Record<string, readonly (readonly [keys: string, does: string])[]>> = {
@@ -149,7 +152,7 @@ export function Layout({ page, user, onSignOut, children }: Props) {
       <WarningBanner />
       {(page === "log" || PARENT_PAGES[page] === "log") && (
         <nav class="inner" aria-label="Server">
-          {SERVER_TABS.filter(([name]) => name !== "users" || isAdmin(user)).map(
+          {SERVER_TABS.filter(([name]) => !ADMIN_TABS.includes(name) || isAdmin(user)).map(
             ([name, title]) => (
               <a
                 key={name}

@@ -27,6 +27,7 @@ export const PARENT_PAGES: Readonly<Record<string, string>> = {
   recordings: "log",
   config: "log",
   users: "log",
+  tokens: "log",
 };
 
 export function Navigation({ page }: { page: string }) {

@@ -94,18 +94,19 @@ export function UserForm({ user, onDone, onCancel }: Props) {
 interface PermissionFieldsProps {
   readonly draft: Draft;
   readonly setDraft: (draft: Draft) => void;
+  readonly offersAdmin?: boolean;
 }
 
-function PermissionFields({ draft, setDraft }: PermissionFieldsProps) {
+export function PermissionFields({ draft, setDraft, offersAdmin = true }: PermissionFieldsProps) {
   return (
     <>
       <fieldset class="choice rights">
         <legend>Permissions</legend>
-        <PermissionCheckbox
+        {offersAdmin && <PermissionCheckbox
           name="administrator (full access, including users)"
           isOn={draft.isAdmin}
           onChange={(isAdmin) => setDraft({ ...draft, isAdmin })}
-        />
+        />}
         {!draft.isAdmin &&
           PARTS.map(([permission, words]) => (
             <PermissionCheckbox

@@ -57,6 +57,11 @@ export function UsersPage({ self }: { self: string }) {
           <UserLine
             key={user.name}
             {...{ user, refresh, isSelf: user.name === self }}
+            onShare={() =>
+              runAction(`Could not share ${user.name}`, () =>
+                call("POST /users/share", { body: { names: [user.name] } }),
+              )
+            }
             onRemove={() =>
               runAction(`Could not remove ${user.name}`, () =>
                 call("DELETE /users/:name", { params: { name: user.name } }),
@@ -77,9 +82,10 @@ interface LineProps {
   readonly isSelf: boolean;
   readonly refresh: () => void;
   readonly onRemove: () => void;
+  readonly onShare: () => void;
 }
 
-function UserLine({ user, isSelf, refresh, onRemove }: LineProps) {
+function UserLine({ user, isSelf, refresh, onRemove, onShare }: LineProps) {
   const [isOpen, setOpen] = useState(false);
   return (
     <li>
@@ -88,12 +94,22 @@ function UserLine({ user, isSelf, refresh, onRemove }: LineProps) {
           <Name>{user.name}</Name>
         </b>
         {isSelf && <span class="aside"> (you)</span>}
+        {user.scope === "local" && <span class="aside"> (only on this member)</span>}
+        {user.scope === "conflict" && <span class="aside"> (conflicts with a local user)</span>}
       </div>
       <span class="aside">{escapeHidden(formatPermissions(user))}</span>
       <span class="go">
         <button type="button" class="act" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           Edit<span class="unseen"> {escapeHidden(user.name)}</span>
         </button>
+        {user.scope === "local" && (
+          <ConfirmButton
+            action="Share"
+            target={user.name}
+            warning="It will replace users of this name on all members."
+            onConfirm={onShare}
+          />
+        )}
         {!isSelf && <ConfirmButton action="Remove" target={user.name} onConfirm={onRemove} />}
       </span>
       {isOpen && (

@@ -201,7 +201,32 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(faults).toEqual([]);
   });
 
-  test("after a restart, the user signs in again and returns to the same page", async () => {
+  test("an administrator creates a token, sees it once, and revokes it", async () => {
+    const { page, faults } = watched;
+    await page.getByRole("link", { name: "API tokens" }).first().click();
+    await page.getByRole("button", { name: "New token" }).click();
+    await page.getByLabel("Token name").fill("grafana");
+    await page.getByLabel("Expires in").fill("90d");
+    await page.getByText("kapacitor token create grafana -permissions read -expires 90d").waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await page.getByRole("button", { name: "Create token" }).click();
+    const token = await page.locator(".new-token code").innerText();
+    const headers = { Authorization: `Bearer ${token}` };
+    const status = async () => (await fetch(`${daemon.url}/kapacitor/v1/tasks`, { headers })).status;
+    expect(await status()).toBe(200);
+    await page.reload();
+    const line = page.locator(".users li", { hasText: "grafana" });
+    await line.getByText("Can view tasks and alerts · Expires").waitFor();
+    expect(await page.content()).not.toContain(token);
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await line.getByRole("button", { name: "Revoke" }).click();
+    await line.getByRole("button", { name: "Yes, revoke" }).click();
+    await line.waitFor({ state: "detached" });
+    expect(await status()).toBe(401);
+    expect(faults).toEqual([]);
+  });
+
+  test("a session survives a restart; when it ends, the user signs in again on the same page", async () => {
     const { page } = watched;
     await page.getByRole("link", { name: "Users" }).click();
     await page.locator(".users li", { hasText: ADMIN.name }).waitFor();
@@ -209,6 +234,15 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     const others = /\/kapacitor\/v1\/(?!sessions)/;
     await page.route(others, (route) => route.abort());
     await daemon.restart();
+    const session = () =>
+      page.evaluate(async () => {
+        const headers = { "X-Kapacitor-Page": "1" };
+        return (await fetch("kapacitor/v1/sessions", { headers })).json();
+      });
+    expect((await session()).name).toBe(ADMIN.name);
+    // The new hash ends the session, although the password is the same.
+    await api("PATCH", `/users/${ADMIN.name}`, { password: ADMIN.password });
+    await page.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
     await page.getByText("Your session has expired").waitFor();
     await page.unroute(others);
     await page.getByLabel("Username").fill(ADMIN.name);

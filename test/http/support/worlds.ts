@@ -27,6 +27,7 @@ const WORLDS: Readonly<Record<string, () => Promise<App>>> = {
   "ends.txt": alerts,
   "marks.txt": async () => alertWorld().app,
   "pages.txt": async () => alertWorld().app,
+  "tokens.txt": guarded,
   "users.txt": guarded,
 };
 

@@ -1,0 +1,69 @@
+/**
+ * Writes the changes made under `/ack/` to the audit log. Pages, calls and replies all change state
+ * through the same few service methods, so those are wrapped. The URL holds a token and is not logged.
+ */
+
+import type { AlertName } from "#alert/acks/ack-service.ts";
+import { audit, type Origin } from "../middleware/audit.ts";
+import { pathPart } from "../response.ts";
+import type { HttpServices } from "../services.ts";
+
+/** `person` is the recipient of a personal link. */
+export function auditedServices(
+  services: HttpServices,
+  origin: Origin,
+  person: string | undefined,
+): HttpServices {
+  const { acks, silences, oncall, log } = services;
+  const logged = async <T extends { readonly kind: string }>(
+    editing: Promise<T>,
+    verb: string,
+    object: string | ((edit: T) => string),
+    user = person ?? "-",
+  ): Promise<T> => {
+    const edit = await editing;
+    if (edit.kind !== "done") return edit;
+    const path = typeof object === "string" ? object : object(edit);
+    audit(log, origin, { user, action: "useAckLink", object: path, more: { verb } });
+    return edit;
+  };
+  return overriding(services, {
+    acks: overriding(acks, {
+      take: (alert, draft) => logged(acks.take(alert, draft), "ack", pathOf(alert), draft.who),
+      unacknowledge: (alert) => logged(acks.unacknowledge(alert), "unack", pathOf(alert)),
+      reassign: (alert, target, draft) =>
+        logged(acks.reassign(alert, target, draft), "reassign", pathOf(alert), draft.who),
+      note: (alert, draft) => logged(acks.note(alert, draft), "note", pathOf(alert), draft.who),
+    }),
+    silences: overriding(silences, {
+      create: (draft, id) =>
+        logged(
+          silences.create(draft, id),
+          "create",
+          (edit) => `/alerts/silences/${edit.kind === "done" ? edit.silence.id : ""}`,
+          draft.author,
+        ),
+      expire: (id) => logged(silences.expire(id), "expire", `/alerts/silences/${id}`),
+    }),
+    oncall: overriding(oncall, {
+      swaps: overriding(oncall.swaps, {
+        accept: (id) => logged(oncall.swaps.accept(id), "accept", `/oncall/swaps/${id}`),
+        end: (id, by) => logged(oncall.swaps.end(id, by), "decline", `/oncall/swaps/${id}`),
+      }),
+    }),
+  });
+}
+
+function pathOf({ topic, id }: AlertName): string {
+  return `/alerts/topics/${pathPart(topic)}/events/${pathPart(id)}`;
+}
+
+/** A view of `target` with some properties replaced. Its other methods stay bound to it. */
+function overriding<T extends object>(target: T, replaced: NoInfer<Partial<T>>): T {
+  return new Proxy(target, {
+    get(_, key) {
+      const value: unknown = Reflect.get(Object.hasOwn(replaced, key) ? replaced : target, key);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
+}
