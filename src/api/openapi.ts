@@ -16,8 +16,7 @@ const SECURITY_SCHEMES = {
   bearer: {
     type: "http",
     scheme: "bearer",
-    bearerFormat: "JWT",
-    description: "A token that is signed with [http] shared-secret.",
+    description: "An API token, or a JWT that is signed with [http] shared-secret.",
   },
 };
 
