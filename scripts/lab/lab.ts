@@ -92,7 +92,10 @@ export interface MemberOptions {
   readonly influxUrl?: string;
   /** Extra `[[influxdb]]` settings, as TOML. */
   readonly influx?: string;
-  /** Extra `[cluster]` and `[rpc]` settings, as TOML. */
+  /** The certificate that signed the API's, if `http` enables HTTPS. */
+  readonly ca?: string;
+  /** Extra `[http]`, `[cluster]` and `[rpc]` settings, as TOML. */
+  readonly http?: string;
   readonly cluster?: string;
   readonly rpc?: string;
   /** More TOML, appended. */
@@ -156,7 +159,7 @@ export class Member {
   }
 
   get url(): string {
-    return `http://${this.host}:${this.apiPort}`;
+    return `${this.#options.ca === undefined ? "http" : "https"}://${this.host}:${this.apiPort}`;
   }
 
   get rpcAddress(): string {
@@ -211,8 +214,10 @@ export class Member {
 
   async #answers(): Promise<boolean> {
     try {
+      const { ca } = this.#options;
+      const init = ca === undefined ? {} : { tls: { ca } };
       // A 401 also shows that the API is up.
-      return [204, 401].includes((await fetch(`${this.url}/kapacitor/v1/ping`)).status);
+      return [204, 401].includes((await fetch(`${this.url}/kapacitor/v1/ping`, init)).status);
     } catch {
       return false;
     }
@@ -232,6 +237,7 @@ data_dir = ${at("data")}
 [http]
   bind-address = "${member.host}:${member.apiPort}"
   log-enabled = false
+  ${options.http ?? ""}
 [cluster]
   bind-address = "${member.host}:${member.gossipPort}"
   ${options.cluster ?? ""}

@@ -20,9 +20,10 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "prometheus-node-exporter": "prometheus-node-exporter",
 };
 
-/** Programs for building rpm packages and for creating the hosts on which packages are tested. */
+/** Programs that only `--full` needs: a load balancer, and those that build and test packages. */
 const HOSTS: Readonly<Record<string, string>> = {
   debootstrap: "debootstrap",
+  nginx: "nginx",
   podman: "podman",
   rpmbuild: "rpm",
   "systemd-nspawn": "systemd-container",

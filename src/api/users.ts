@@ -10,7 +10,7 @@ const identity = { link: Link, name: string() };
 const scope = optional(
   oneOf(
     ["cluster", "local", "conflict"],
-    "Whether the user is valid on all members or only on this one. conflict: this member also has a local user of that name. Absent on a standalone server.",
+    "Whether the user is valid on all members or only on this one. conflict: this member also has a local user of that name. Present only in an encrypted cluster.",
   ),
 );
 
@@ -48,7 +48,7 @@ const token = {
   scope: optional(
     oneOf(
       ["cluster", "local"],
-      "Whether the token is valid on all members or only on this one. Absent on a standalone server.",
+      "Whether the token is valid on all members or only on this one. Present only in an encrypted cluster.",
     ),
   ),
 };

@@ -37,7 +37,7 @@ export interface AuthCluster {
   isEncrypted(): boolean;
   /** Describes a member whose release cannot share users, if there is one. */
   outdatedMember(): string | undefined;
-  /** Fetches the other members' latest edits. Resolves to false unless all of them respond. */
+  /** Fetches the other members' latest edits. False if the cluster's users are still unknown. */
   refresh(): Promise<boolean>;
 }
 

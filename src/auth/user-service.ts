@@ -106,7 +106,7 @@ export class UserService {
     return !this.#hadUsers;
   }
 
-  /** Fetches the other members' latest changes. Resolves to false unless all of them respond. */
+  /** Fetches the other members' latest changes. False if the cluster's users are still unknown. */
   async refresh(): Promise<boolean> {
     return this.sharing !== "shared" || (await this.#cluster?.refresh()) === true;
   }
@@ -122,13 +122,13 @@ export class UserService {
     return this.#localUsers?.isAdminElsewhere === true;
   }
 
-  /** Whether a first administrator may be created. `unknown`: a member that may have one is down. */
+  /** Whether a first administrator may be created. `unknown`: this member has not synced yet. */
   async firstAdminStep(): Promise<"open" | "closed" | "elsewhere" | "unknown"> {
     if (this.hasAdmin()) return "closed";
-    const isComplete = await this.refresh();
+    const isKnown = await this.refresh();
     if (this.hasAdmin()) return "closed";
     if (this.isAdminElsewhere) return "elsewhere";
-    return isComplete || this.#cluster?.outdatedMember() !== undefined ? "open" : "unknown";
+    return isKnown || this.#cluster?.outdatedMember() !== undefined ? "open" : "unknown";
   }
 
   /** Of two users with this name, returns the one of the preferred scope. */
@@ -156,7 +156,7 @@ export class UserService {
 
   /** Throws `UserError` if the name is taken or the request is invalid. */
   create(name: string, change: UserChange, actor = SYSTEM): Promise<Principal> {
-    return this.#change(async (isComplete) => {
+    return this.#change(async (isKnown) => {
       checkName(name, "username");
       const { password = "", type = "normal" } = change;
       if (password === "") throw invalid("password is required");
@@ -166,7 +166,7 @@ export class UserService {
       const isAdmin = type === "admin";
       const hash = await this.#passwords.hash(password);
       const value = { name, isAdmin, permissions: isAdmin ? [] : permissions, hash };
-      const scope = this.#scopeOfNew(actor, isComplete);
+      const scope = this.#scopeOfNew(actor, isKnown);
       await this.#users.put(scope, value);
       return this.#principalOf({ scope, value });
     });
@@ -251,10 +251,10 @@ export class UserService {
 
   /** Throws `UserError`. */
   createToken(draft: TokenDraft, actor = SYSTEM): ReturnType<ApiTokens["create"]> {
-    return this.#change((isComplete) => {
+    return this.#change((isKnown) => {
       const owner = prefer(this.#users.find(actor.name), actor.isLocal ? "local" : "cluster");
       const isOwned = owner?.value.isAdmin === true;
-      const scope = isOwned ? owner.scope : this.#scopeOfNew(actor, isComplete);
+      const scope = isOwned ? owner.scope : this.#scopeOfNew(actor, isKnown);
       return this.tokens.create(draft, isOwned ? actor.name : "", scope);
     });
   }
@@ -327,15 +327,15 @@ export class UserService {
 
   /**
    * A cluster whose members have their own administrators keeps separate users until one of them is
-   * shared. `isComplete` is false if a member's state is unknown.
+   * shared. `isKnown` is the result of `refresh`.
    */
-  #scopeOfNew(actor: Principal, isComplete: boolean): Scope {
+  #scopeOfNew(actor: Principal, isKnown: boolean): Scope {
     if (this.#cluster === undefined) return "local";
     if (this.sharing === "standalone") return "cluster";
     if (this.sharing === "separate" || !this.#managesCluster(actor)) return "local";
     if (this.#hasAdmin("cluster")) return "cluster";
-    const isKnown = isComplete && this.#cluster.outdatedMember() === undefined;
-    return isKnown && !this.#hasAdmin("local") && !this.isAdminElsewhere ? "cluster" : "local";
+    const canShare = isKnown && this.#cluster.outdatedMember() === undefined;
+    return canShare && !this.#hasAdmin("local") && !this.isAdminElsewhere ? "cluster" : "local";
   }
 
   /** The user that `actor` means by this name. Throws `UserError` if the actor may not change it. */
@@ -380,7 +380,7 @@ export class UserService {
   }
 
   /** Serializes changes, and bases each on the latest state of all members that respond. */
-  async #change<T>(work: (isComplete: boolean) => Promise<T>): Promise<T> {
+  async #change<T>(work: (isKnown: boolean) => Promise<T>): Promise<T> {
     if (this.#waiting >= USER_CHANGES_WAITING_MAX)
       throw new UserError(
         "busy",

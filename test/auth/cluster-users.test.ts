@@ -62,11 +62,14 @@ describe("a new cluster", () => {
     expect((await b.call(undefined, "POST /users", { ...ADMIN, name: "x" })).status).toBe(401);
   });
 
-  test("without users shares its first administrator", async () => {
+  test("without users shares its first administrator, even if a member is down", async () => {
     const world = new Members();
-    const [, b] = await world.start();
+    const [, b, c] = await world.start();
     await world.form();
+    c.end.reachable = false;
+    await b.start();
     await b.must(undefined, "POST /users", ADMIN);
+    await c.start();
     expect(await world.statuses(EVA)).toEqual(EVERYWHERE);
   });
 

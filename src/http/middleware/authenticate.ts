@@ -138,7 +138,7 @@ async function isSetup(
       "there is no administrator yet; create the first one on the daemon's host: kapacitor user add NAME -admin",
     );
   if (step === "open") return true;
-  const message = "the first administrator can be created only while all members are reachable";
+  const message = "this member has not received the cluster's users yet, try again later";
   throw new ApiError(503, message, "compact");
 }
 

@@ -48,7 +48,6 @@ function expiryOf({ expires }: ApiTokenBody, nowMs: number): number | undefined 
 
 function tokenJson({ scope, value }: Scoped<StoredToken>, users: UserService): Sent<ApiToken> {
   const { id, name, permissions, owner, createdMs, expiresMs } = value;
-  const scopes = { standalone: undefined, separate: "local", shared: scope } as const;
   return {
     id,
     name,
@@ -57,6 +56,6 @@ function tokenJson({ scope, value }: Scoped<StoredToken>, users: UserService): S
     created: formatTime(createdMs, 0),
     expires: expiresMs === undefined ? undefined : formatTime(expiresMs, 0),
     expired: users.tokens.isExpired(value),
-    scope: scopes[users.sharing],
+    scope: users.sharing === "shared" ? scope : undefined,
   };
 }

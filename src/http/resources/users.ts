@@ -113,7 +113,7 @@ function fieldsOf(store: UserService): Fields<Principal, User> {
     type: (user) => (user.isAdmin ? "admin" : "normal"),
     permissions: (user) => user.permissions,
     scope: ({ name, isLocal }) => {
-      if (sharing !== "shared") return sharing === "separate" ? "local" : undefined;
+      if (sharing !== "shared") return undefined;
       if (store.hasConflict(name)) return "conflict";
       return isLocal ? "local" : "cluster";
     },

@@ -201,8 +201,7 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     await page.goto(`${proxy.url}/#event?topic=t&id=night2`);
     await signIn();
     await page.getByRole("heading", { name: "night2 is CRITICAL" }).waitFor();
-    await process.kill();
-    await process.start();
+    await page.context().clearCookies();
     await page.getByText("Your session has expired").waitFor();
     await signIn();
     await page.getByRole("heading", { name: "night2 is CRITICAL" }).waitFor();

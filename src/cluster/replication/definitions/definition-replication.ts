@@ -161,6 +161,11 @@ export class DefinitionReplication<V> {
     return this.#table.size;
   }
 
+  /** False until the first sync in the current cluster. */
+  get hasSynced(): boolean {
+    return this.#contactAt > 0;
+  }
+
   /** Checksum of the table, for comparison with other members. */
   get digest(): string {
     return this.#table.digest;

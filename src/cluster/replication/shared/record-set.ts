@@ -81,8 +81,9 @@ export class RecordSet {
   }
 
   /**
-   * Fetches the edits that other members made before this call. Returns false if a member did not
-   * respond in time. Concurrent callers share one round of requests.
+   * Fetches the edits that other members made before this call. Concurrent callers share one round
+   * of requests. Returns false if a member did not respond in time, and this member has not synced
+   * since it joined: it may then lack any of the cluster's records.
    */
   refresh(): Promise<boolean> {
     this.#nextRefresh ??= this.#refreshing.then(() => {
@@ -100,7 +101,7 @@ export class RecordSet {
     const cancel = this.#base.clock.after(REFRESH_WAIT_MS, () => late.resolve([false]));
     const results = await Promise.race([Promise.all(pulls), late.promise]);
     cancel();
-    return results.every(Boolean);
+    return results.every(Boolean) || this.#replication.hasSynced;
   }
 
   /** Checksum of the records, for comparison with other members. */
