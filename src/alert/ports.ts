@@ -397,7 +397,7 @@ export interface HandlerTable {
 /** The result of a handler edit. `error` is the message without the route's prefix. */
 export type HandlerEdit =
   | { readonly kind: "done" }
-  | { readonly kind: "refused"; readonly error: string };
+  | { readonly kind: "refused"; readonly error: string; readonly code?: "owner-unreachable" };
 
 /** The replicated topic handler definitions, as the API sees them. */
 export interface HandlerDefinitions {

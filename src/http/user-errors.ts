@@ -35,5 +35,6 @@ export async function assertConsent(
   services: Pick<HttpServices, "users">,
   what: string,
 ): Promise<void> {
-  if (services.users !== undefined) await withUsers(services, (users) => users.assertConsent(user, what));
+  if (services.users !== undefined)
+    await withUsers(services, (users) => users.assertConsent(user, what));
 }

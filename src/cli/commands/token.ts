@@ -30,7 +30,11 @@ Programs send a token in the header "Authorization: Bearer TOKEN", or as the pas
   verbs: {
     list: verb("Lists tokens.", {}, listTokens),
     create: verb("Creates a token and prints it.", CREATE_ARGS, createToken),
-    revoke: verb("Revokes a token, given its name or ID.", { name: positional("NAME") }, revokeToken),
+    revoke: verb(
+      "Revokes a token, given its name or ID.",
+      { name: positional("NAME") },
+      revokeToken,
+    ),
   },
 });
 
@@ -40,7 +44,10 @@ function onlyName({ rest: [name, extra] }: Parsed): string {
   return name;
 }
 
-async function createToken(args: Parsed<typeof CREATE_ARGS>, context: CommandContext): Promise<void> {
+async function createToken(
+  args: Parsed<typeof CREATE_ARGS>,
+  context: CommandContext,
+): Promise<void> {
   const name = onlyName(args);
   const { permissions, expires } = args;
   if (permissions === undefined) throw new UsageError("Must provide -permissions.");

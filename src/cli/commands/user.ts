@@ -85,7 +85,10 @@ async function addUser(args: Parsed<typeof USER_ARGS>, context: CommandContext):
   });
 }
 
-async function removeUser(args: Parsed<typeof REMOVE_ARGS>, { api }: CommandContext): Promise<void> {
+async function removeUser(
+  args: Parsed<typeof REMOVE_ARGS>,
+  { api }: CommandContext,
+): Promise<void> {
   const [name] = requireName(args);
   const query = args.local === true ? { local: true } : {};
   await api.call("DELETE /users/:name", { params: { name }, query });
@@ -134,8 +137,9 @@ async function listUsers(args: Parsed, context: CommandContext): Promise<void> {
     4,
   );
   // The column is shown only if it tells users apart, so that the table otherwise stays as released.
-  const hasScope = ["cluster", "conflict"].some((scope) => rows.some((row) => row.scope === scope))
-    && rows.some(({ scope }) => scope !== "cluster");
+  const hasScope =
+    ["cluster", "conflict"].some((scope) => rows.some((row) => row.scope === scope)) &&
+    rows.some(({ scope }) => scope !== "cluster");
   const line = (name: string, type: string, scope: string, permissions: string): string =>
     `${left(name, width)}${left(type, 10)}${hasScope ? left(scope, 10) : ""}${permissions}`;
   const table = rows.map(({ name, type = "", scope = "", permissions }) =>

@@ -22,7 +22,7 @@ import type {
   ReplicatedKind,
   ReplicationDeps,
 } from "#cluster/replication/definitions/replicated-kind.ts";
-import { PROBE_TIMEOUT_MS, PUSH_TRIES } from "#cluster/replication/limits.ts";
+import { PROBE_TIMEOUT_MS, PUSH_TRIES, REPLICATE_WAIT_MS } from "#cluster/replication/limits.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -269,9 +269,8 @@ export class HandlerReplication implements HandlerDefinitions {
     const missing = (await Promise.all(probes)).find((id) => id !== undefined);
     if (missing === undefined) return DONE;
     this.#replication.count("edits_refused_owner_down");
-    return refused(
-      `could not verify liveness of topic owners: status of ${missing} is ${this.#statusOf(missing)}`,
-    );
+    const error = `could not verify liveness of topic owners: status of ${missing} is ${this.#statusOf(missing)}`;
+    return { kind: "refused", error, code: "owner-unreachable" };
   }
 
   /**
@@ -284,7 +283,10 @@ export class HandlerReplication implements HandlerDefinitions {
     return status === "alive" ? "suspect" : shownStatus(status);
   }
 
-  /** Pushes an edit to all members and resolves when all owners have it on disk. */
+  /**
+   * Pushes an edit to all members, and resolves when all owners have it on disk. It also waits
+   * briefly for the other live members, because a load balancer may send the next request there.
+   */
   async #replicate(
     topic: string,
     saved: readonly HandlerDefinition[],
@@ -292,12 +294,20 @@ export class HandlerReplication implements HandlerDefinitions {
   ): Promise<HandlerEdit> {
     const owners = new Set(this.#deps.owners(topic));
     const waits: Promise<MemberId | undefined>[] = [];
+    const livePushes: Promise<boolean>[] = [];
+    const { members } = this.#deps.membership.view();
     for (const member of this.#replication.others()) {
       const isAwaited = owners.has(member) && !force;
       const pushed = this.#replication.push(member, saved, isAwaited ? PUSH_TRIES : 1);
       if (isAwaited) waits.push(pushed.then((ok) => (ok ? undefined : member)));
+      else if (members.some(({ id, status }) => id === member && status === "alive"))
+        livePushes.push(pushed);
     }
+    const late = Promise.withResolvers<void>();
+    const cancel = this.#deps.clock.after(REPLICATE_WAIT_MS, late.resolve);
     const missing = (await Promise.all(waits)).find((id) => id !== undefined);
+    await Promise.race([Promise.all(livePushes), late.promise]);
+    cancel();
     if (missing === undefined) return DONE;
     return refused(
       `the handler was changed here, but owner ${missing} did not confirm it and gets it later`,

@@ -13,7 +13,7 @@ import { belowRoot } from "./request-path.ts";
 
 /** The IDs of operations that use POST only to receive a body. */
 const READ_ONLY: ReadonlySet<string> = new Set([
-  ...["vetScript", "formatScript", "checkDefinitions"],
+  ...["vetScript", "formatScript", "checkDefinitions", "planDefinitions"],
   ...["previewRota", "runBacktest", "createTestCase"],
 ]);
 

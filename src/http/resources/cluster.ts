@@ -45,7 +45,11 @@ export const cluster = [
     }),
   ),
   route("DELETE /cluster/key", async (call, services) => {
-    await assertConsent(call, services, "turn encryption off, because users are then not replicated");
+    await assertConsent(
+      call,
+      services,
+      "turn encryption off, because users are then not replicated",
+    );
     await services.setEncryption(false).catch((error: unknown) => {
       throw failure(`failed to turn encryption off: ${errorMessage(error)}`);
     });

@@ -9,6 +9,7 @@ import { definitionErrors } from "#tasks/apply/validate.ts";
 import { inGroups } from "#tasks/task-batch.ts";
 import { ApiError } from "../errors.ts";
 import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
+import { audit } from "../middleware/audit.ts";
 import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { handlerWarning, taskWarning } from "../warnings.ts";
@@ -46,6 +47,10 @@ export const definitions = [
         services.transactions,
         (change) => authorize(call.user, change),
       );
+      for (const change of changes) {
+        const entry = { user: call.user.name, action: "applyDefinitions", object: pathOf(change) };
+        audit(services.log, call, { ...entry, more: { verb: plannedChange(change).change } });
+      }
       return {
         changes: changes.map(plannedChange),
         warnings: [...warnings, ...(await warningsOf(changes, services))],

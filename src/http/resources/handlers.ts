@@ -12,7 +12,7 @@ import { type Handler, HandlerBody } from "#api/handlers.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { schemaError } from "#lib/formats/schema-error.ts";
 import { checkedSpec } from "#tasks/definition-bodies.ts";
-import { badRequest, failure, required, unknown } from "../errors.ts";
+import { ApiError, badRequest, required, unknown } from "../errors.ts";
 import { applyPatch } from "../middleware/json-patch.ts";
 import { readGlob } from "../middleware/list-params.ts";
 import { optionsFor } from "../middleware/redact.ts";
@@ -104,7 +104,8 @@ function existingHandler(call: WithParams<"topic" | "id">, services: HttpService
 }
 
 function check(verb: "create" | "update" | "delete", edit: HandlerEdit): void {
-  if (edit.kind === "refused") throw failure(`failed to ${verb} handler: ${edit.error}`);
+  if (edit.kind === "refused")
+    throw new ApiError(500, `failed to ${verb} handler: ${edit.error}`, "json", edit.code);
 }
 
 /** The document to which a JSON Patch applies. */

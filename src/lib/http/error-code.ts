@@ -9,5 +9,6 @@ export type ApiErrorCode =
   | "alert-not-firing"
   | "auth-disabled"
   | "no-backtest-data"
+  | "owner-unreachable"
   | "silence-end"
   | "unknown-rota";

@@ -7,6 +7,7 @@ import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { definitionOf, inputsOf, type OptionInputs } from "./draft.ts";
+import { editHandler } from "./edit-handler.ts";
 import { type Kind, loadKinds, type Option, typeLabel } from "./kinds.ts";
 
 interface Props {
@@ -37,8 +38,11 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
     if ("errorText" in definition) return setErrorText(definition.errorText);
     const params = { topic: definition.topic, id: from.id };
     try {
-      if (isNew) await call("POST /alerts/topics/:topic/handlers", { params, body: definition });
-      else await call("PUT /alerts/topics/:topic/handlers/:id", { params, body: definition });
+      await editHandler((query) =>
+        isNew
+          ? call("POST /alerts/topics/:topic/handlers", { params, query, body: definition })
+          : call("PUT /alerts/topics/:topic/handlers/:id", { params, query, body: definition }),
+      );
       onDone(event.submitter?.getAttribute("name") === "test" ? definition : undefined);
     } catch (error) {
       setErrorText((error as ApiError).message);

@@ -16,6 +16,7 @@ import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { formatEscalation, formatReceiver } from "./draft.ts";
+import { editHandler } from "./edit-handler.ts";
 import { editLink } from "./edit-link.ts";
 import { HandlerForm } from "./handler-form.tsx";
 import { findPastSenders, handlerKey, withPastSends } from "./past-sends.ts";
@@ -146,9 +147,12 @@ export function HandlersPage({ route: { query } }: { route: Route }) {
             defined={defined.get(handlerKey(one.topic, one.handler))}
             onDelete={() =>
               runAction(`Could not delete ${one.handler}`, () =>
-                call("DELETE /alerts/topics/:topic/handlers/:id", {
-                  params: { topic: one.topic, id: one.handler },
-                }),
+                editHandler((query) =>
+                  call("DELETE /alerts/topics/:topic/handlers/:id", {
+                    query,
+                    params: { topic: one.topic, id: one.handler },
+                  }),
+                ),
               )
             }
           />

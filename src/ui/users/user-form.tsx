@@ -102,11 +102,13 @@ export function PermissionFields({ draft, setDraft, offersAdmin = true }: Permis
     <>
       <fieldset class="choice rights">
         <legend>Permissions</legend>
-        {offersAdmin && <PermissionCheckbox
-          name="administrator (full access, including users)"
-          isOn={draft.isAdmin}
-          onChange={(isAdmin) => setDraft({ ...draft, isAdmin })}
-        />}
+        {offersAdmin && (
+          <PermissionCheckbox
+            name="administrator (full access, including users)"
+            isOn={draft.isAdmin}
+            onChange={(isAdmin) => setDraft({ ...draft, isAdmin })}
+          />
+        )}
         {!draft.isAdmin &&
           PARTS.map(([permission, words]) => (
             <PermissionCheckbox

@@ -50,7 +50,10 @@ export function permissionsOf({ parts, databases }: Draft): readonly string[] {
 }
 
 /** Describes a user's permissions. */
-export function formatPermissions({ type, permissions }: Pick<User, "type" | "permissions">): string {
+export function formatPermissions({
+  type,
+  permissions,
+}: Pick<User, "type" | "permissions">): string {
   if (type === "admin") return "Administrator";
   const words = permissions.map((permission) => {
     if (permission === "all") return "do everything except manage users";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { Rankings } from "#cluster/placement/ranking.ts";
-import { WRITE_RETRY_MS } from "#cluster/replication/limits.ts";
+import { REPLICATE_WAIT_MS, WRITE_RETRY_MS } from "#cluster/replication/limits.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
@@ -276,7 +276,7 @@ describe("the gate on live owners", () => {
     sites.site(3).member.reachable = false;
     sites.site(1).member.join("cluster", [1, 2, 3], { 3: status });
     const error = `could not verify liveness of topic owners: status of ${memberId(3)} is ${shown}`;
-    const refused = { kind: "refused", error } as const;
+    const refused = { kind: "refused", error, code: "owner-unreachable" } as const;
     const { replication } = sites.site(1);
     expect(await replication.create(spec("n"), false)).toEqual(refused);
     expect(await replication.replace("t", "h", spec("h", { match: "x" }), false)).toEqual(refused);
@@ -295,6 +295,21 @@ describe("the gate on live owners", () => {
     await sites.link();
     expect(sites.site(3).ids).toEqual(["t/h"]);
     expect(digests(sites).size).toBe(1);
+  });
+
+  test("a forced edit waits for the live members, but not for long", async () => {
+    const sites = new Sites(3);
+    sites.site(3).member.handle("push-handlers", () => new Promise(() => {}));
+    let isDone = false;
+    void sites
+      .site(1)
+      .replication.create(spec("h"), true)
+      .then(() => (isDone = true));
+    await promises();
+    expect([isDone, sites.site(2).ids]).toEqual([false, ["t/h"]]);
+    sites.clock.advance(REPLICATE_WAIT_MS);
+    await promises();
+    expect(isDone).toBe(true);
   });
 
   test("a member that is no owner may be down", async () => {

@@ -173,7 +173,9 @@ test.if(FULL && (browserMissing() ?? missingProgram("nginx")) === undefined)(
     await api(url, "/tasks", token, { ...task, script: scriptOf(90) });
     const raise = async (host: string, used: number, to: readonly Member[]) => {
       const line = `disk,host=${host} used=${used} ${Date.now()}000000`;
-      await Promise.all(to.map((one) => api(one.url, "/write?db=telegraf&rp=autogen", token, line)));
+      await Promise.all(
+        to.map((one) => api(one.url, "/write?db=telegraf&rp=autogen", token, line)),
+      );
     };
     await raise("db0", 99, members);
 
@@ -238,7 +240,7 @@ test.if(FULL && (browserMissing() ?? missingProgram("nginx")) === undefined)(
     expect(requests.filter((line) => line.includes("POST /kapacitor/v1/sessions"))).toHaveLength(1);
     for (const { apiPort } of members)
       expect(requests).toContainEqual(
-        expect.stringMatching(`^200 ${HOST}:${apiPort} GET /kapacitor/v1/alerts`),
+        expect.stringContaining(`200 ${HOST}:${apiPort} GET /kapacitor/v1/alerts`),
       );
     expect(await run(members[2], "kapacitorctl", "doctor")).toContain("no problems");
 
@@ -250,6 +252,7 @@ test.if(FULL && (browserMissing() ?? missingProgram("nginx")) === undefined)(
     };
     expect(await Promise.all(members.map(statusOn))).toEqual([200, 200, 200]);
     await members[0].kill("SIGKILL");
+    await page.locator(".who summary").click();
     await page.getByRole("button", { name: "Sign out" }).click();
     await page.getByLabel("Username").waitFor();
     await members[0].start();

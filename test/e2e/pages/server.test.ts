@@ -212,7 +212,8 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await page.getByRole("button", { name: "Create token" }).click();
     const token = await page.locator(".new-token code").innerText();
     const headers = { Authorization: `Bearer ${token}` };
-    const status = async () => (await fetch(`${daemon.url}/kapacitor/v1/tasks`, { headers })).status;
+    const status = async () =>
+      (await fetch(`${daemon.url}/kapacitor/v1/tasks`, { headers })).status;
     expect(await status()).toBe(200);
     await page.reload();
     const line = page.locator(".users li", { hasText: "grafana" });

@@ -51,6 +51,17 @@ test("each change is logged once with its user and object, and without secrets",
   expect(JSON.stringify(entries())).not.toMatch(/SECRET|kap_/);
 });
 
+test("an apply is logged with each object that it changed", async () => {
+  const { member, entries } = await server();
+  const body = { id: "a", script: "stream", dbrps: [{ db: "d", rp: "r" }] };
+  const definitions = [{ kind: "task", path: "tasks/a.tick", body }];
+  await member.must(EVA, "POST /definitions/apply", { definitions });
+  expect(entries().slice(1)).toMatchObject([
+    { user: "eva", object: "/tasks/a", verb: "create" },
+    { user: "eva", object: "/definitions/apply", status: 200 },
+  ]);
+});
+
 test("an entry has the client's address, and the one that a proxy reports", async () => {
   const { member, entries } = await server();
   const headers = { Authorization: `Basic ${btoa(EVA)}`, "X-Forwarded-For": "198.51.100.7" };
@@ -89,6 +100,7 @@ test("only reads and data are exempt", () => {
     "POST /backtests",
     "POST /backtests/case",
     "POST /definitions/check",
+    "POST /definitions/plan",
     "POST /rotas/preview",
     "POST /scripts/format",
     "POST /scripts/vet",
