@@ -18,6 +18,7 @@ import { until } from "#test/support/until.ts";
 const HOST = "127.0.0.1";
 const EVA = { name: "eva", password: "correct-horse" };
 const tls = { ca: SELF_SIGNED_CERT };
+const SHARED = "share-by-default = true";
 
 const scriptOf = (threshold: number) => `dbrp "telegraf"."autogen"
 
@@ -65,7 +66,7 @@ async function startCluster(directory: string): Promise<readonly Member[]> {
   for (const name of ["a", "b", "c"]) {
     const config = `[auth]\n  enabled = true\n[alert]\n  delay-per-member = "2s"`;
     const options = { name, host: HOST, directory: join(directory, name), http, config };
-    const member = await Member.create({ ...options, ca: SELF_SIGNED_CERT });
+    const member = await Member.create({ ...options, ca: SELF_SIGNED_CERT, cluster: SHARED });
     stack.defer(async () => void (await member.kill("SIGKILL")));
     members.push(member);
   }
@@ -169,7 +170,7 @@ test.if(FULL && (browserMissing() ?? missingProgram("nginx")) === undefined)(
     const url = await startNginx(directory, members);
     const create = ["token", "create", "test", "-permissions", "all"];
     const token = (await run(members[1], "kapacitor", ...create)).trim();
-    const task = { id: "disk", type: "stream", status: "enabled", cluster: true };
+    const task = { id: "disk", type: "stream", status: "enabled" };
     await api(url, "/tasks", token, { ...task, script: scriptOf(90) });
     const raise = async (host: string, used: number, to: readonly Member[]) => {
       const line = `disk,host=${host} used=${used} ${Date.now()}000000`;
