@@ -59,7 +59,9 @@ export function createAckHandler(services: HttpServices): AckRouteHandler {
       if (calendar !== undefined) return calendar;
     }
     const audited = (person?: string): HttpServices =>
-      method === "POST" ? auditedServices(services, { request, sender: () => source }, person) : services;
+      method === "POST"
+        ? auditedServices(services, { request, sender: () => source }, person)
+        : services;
     if (method === "POST" && path === REPLY_PATH) return handleReply({ request, path }, audited());
     const [suffix = "", callback] =
       CALLBACKS.find(([end]) => method === "POST" && path.endsWith(end)) ?? [];

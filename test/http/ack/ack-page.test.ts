@@ -80,6 +80,19 @@ test("one press acknowledges the alert; pressing again or reloading changes noth
   expect(fake.sent).toHaveLength(told);
 });
 
+test("each change is in the audit log, without the link's token", async () => {
+  const { visit, url, logged } = await opened();
+  const anna = "kapacitor-browser=0123456789abcdef; kapacitor-name=Anna";
+  for (const action of ["take", "take", "silence"])
+    await visit(url, { do: action, seen: "" }, anna);
+  const entries = logged.filter(({ context }) => context.service === "audit");
+  expect(entries.map(({ fields }) => fields)).toMatchObject([
+    { user: "Anna", verb: "ack", object: `/alerts/topics/t/events/${ID}` },
+    { user: "Anna", verb: "create", object: expect.stringMatching(/^\/alerts\/silences\/./) },
+  ]);
+  expect(JSON.stringify(entries)).not.toContain(url.slice(-20));
+});
+
 test("a name is asked for afterwards, and shown to others as not verified", async () => {
   const { visit, url } = await opened();
   const cookie = cookieOf(await visit(url));

@@ -17,7 +17,7 @@ import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 import { openHistory } from "../../alert/history/support.ts";
 import { bench, FakeKind } from "../../alert/support.ts";
 import { type App, createApp } from "./checked-app.ts";
-import { fakeServices } from "./fake-services.ts";
+import { type FakeServices, fakeServices } from "./fake-services.ts";
 import { readsOf } from "./lone-parts.ts";
 import { openAlertsOf } from "./open-alerts.ts";
 
@@ -28,6 +28,7 @@ export interface AlertWorld {
   readonly silences: SilenceService;
   readonly ackLinks: AckLinks;
   readonly oncall: OncallService;
+  readonly logged: FakeServices["logged"];
 }
 
 /** Handler kinds besides the fake one, and their configuration sections. */
@@ -108,5 +109,13 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     history,
     settings: { ...fakes.settings, publicUrl },
   };
-  return { app: createApp(services), fake, alerts, silences, ackLinks, oncall };
+  return {
+    app: createApp(services),
+    fake,
+    alerts,
+    silences,
+    ackLinks,
+    oncall,
+    logged: fakes.logged,
+  };
 }
