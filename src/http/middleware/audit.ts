@@ -18,7 +18,17 @@ const READ_ONLY: ReadonlySet<string> = new Set([
 ]);
 
 /** The properties of a request body that identify an object or an action, and hold no secrets. */
-const IDENTIFYING = ["name", "names", "task", "alerts", "rota", "rpc-address", "action", "level"];
+const IDENTIFYING = [
+  "name",
+  "names",
+  "task",
+  "alerts",
+  "rota",
+  "person",
+  "rpc-address",
+  "action",
+  "level",
+];
 
 export interface AuditEntry {
   readonly user: string;
