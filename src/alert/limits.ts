@@ -233,7 +233,7 @@ export const SHIFT_REMINDERS_PLAN_MS = 10 * 60 * 1000;
 export const SWAP_NOTIFICATION_MS = HOUR_MS;
 
 /** How often on-call records older than `ONCALL_PAST_KEPT_MS` are deleted. */
-export const ONCALL_SWEEP_MS = 6 * 60 * 60 * 1000;
+export const ONCALL_SWEEP_MS = 6 * HOUR_MS;
 
 /** Maximum alerts in the trace. The alert that was first seen longest ago is evicted. */
 export const TRACED_IDS_MAX = 10_000;
@@ -317,7 +317,7 @@ export const BACKOFF_MAX_MS = 60_000;
 export const SUSPECT_TRIES = 3;
 
 /** A deferred event whose outcome is still unknown after this long is sent again. */
-export const IN_FLIGHT_MAX_MS = 2 * 60 * 60 * 1000;
+export const IN_FLIGHT_MAX_MS = 2 * HOUR_MS;
 
 /** How long a deleted handler's records are kept, in case it is defined again. */
 export const DELETED_HANDLER_KEPT_MS = 10 * 60 * 1000;

@@ -7,6 +7,7 @@
  */
 
 import { ACK_PATH } from "#lib/http/ack-path.ts";
+import { REQUEST_LOG_MESSAGE } from "#lib/http/request-log.ts";
 import { formatTime } from "#lib/time.ts";
 import { TimeUuids } from "#lib/uuid.ts";
 import type { AckRouteHandler } from "./ack/ack-route.ts";
@@ -139,7 +140,7 @@ export function createApp(services: HttpServices): App {
       csrf.addCorsHeaders(request, response);
       response = finished instanceof Promise ? await finished : finished;
       if (services.settings.logEnabled) {
-        log.info("http request", {
+        log.info(REQUEST_LOG_MESSAGE, {
           host: peer.address,
           username: visit.user.name,
           start: formatTime(start.ms, start.ns),

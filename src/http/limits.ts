@@ -1,5 +1,7 @@
 /** The limits of the HTTP API. */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
+
 /** The size of a write body, both compressed and decompressed. Exceeding it gives 413. */
 export const WRITE_BODY_BYTES_MAX = 128 * 1024 * 1024;
 
@@ -135,10 +137,10 @@ export const CALL_FORM_BYTES_MAX = 16 * 1024;
 export const ACK_NAME_LENGTH_MAX = 60;
 
 /** How long an acknowledgement link keeps working after its alert is resolved. */
-export const ACK_RESOLVED_MS = 24 * 60 * 60 * 1000;
+export const ACK_RESOLVED_MS = DAY_MS;
 
 /** The longest silence that the acknowledgement page can create, counted from its first silence. */
-export const ACK_SILENCE_MS = 2 * 60 * 60 * 1000;
+export const ACK_SILENCE_MS = 2 * HOUR_MS;
 
 /**
  * Requests with an invalid acknowledgement token per minute, per client and in total. Exceeding it

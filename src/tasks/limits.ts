@@ -1,5 +1,7 @@
 /** The limits and timeouts of tasks and other definitions. */
 
+import { DAY_MS } from "#lib/time-units.ts";
+
 /** Maximum files per folder of the load directory. A folder with more is rejected as a whole. */
 export const LOAD_FILES_MAX = 20_000;
 
@@ -45,7 +47,7 @@ export const DELETION_STAGGER_MS = 250;
 /**
  * How long a member remembers the alerts it has resolved, for members that were down at the time.
  */
-export const DELETION_KEPT_MS = 7 * 24 * 60 * 60_000;
+export const DELETION_KEPT_MS = 7 * DAY_MS;
 
 /** Interval between checks for firing alerts of deleted rules. */
 export const DELETED_CHECK_MS = 15_000;

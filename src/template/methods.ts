@@ -15,6 +15,7 @@ import {
   truncateTime,
   ZERO_TIME,
 } from "#lib/time.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import { namedZone } from "#lib/zones/named-zone.ts";
 import { localZone, type TimeZone } from "#lib/zones/time-zone.ts";
 import { ValueError } from "./template-error.ts";
@@ -113,7 +114,7 @@ function movedDate(time: GoTime, [years = 0, months = 0, days = 0]: readonly num
 
 function dayOfYear(time: GoTime): number {
   const day = wall(time);
-  return Math.floor((day.getTime() - Date.UTC(day.getUTCFullYear(), 0, 1)) / 86_400_000) + 1;
+  return Math.floor((day.getTime() - Date.UTC(day.getUTCFullYear(), 0, 1)) / DAY_MS) + 1;
 }
 
 function truncated(ns: Int64, step: Int64): Int64 {

@@ -1,5 +1,6 @@
 /** Formats a time with a Go reference layout such as `2006-01-02T15:04:05Z07:00`. */
 
+import { DAY_MS } from "#lib/time-units.ts";
 import type { GoTime } from "./values.ts";
 
 export const MONTHS = [
@@ -42,7 +43,7 @@ export function formatLayout(time: GoTime, layout: string): string {
   const day = d.getUTCDate();
   const hour = d.getUTCHours();
   const nanos = (((time.ms % 1000) + 1000) % 1000) * 1_000_000 + time.ns;
-  const yearDay = Math.floor((wallMs - Date.UTC(d.getUTCFullYear(), 0, 1)) / 86_400_000) + 1;
+  const yearDay = Math.floor((wallMs - Date.UTC(d.getUTCFullYear(), 0, 1)) / DAY_MS) + 1;
   const year = String(d.getUTCFullYear()).padStart(4, "0");
   const words: Readonly<Record<string, string>> = {
     January: MONTHS[month] ?? "",

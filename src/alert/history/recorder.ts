@@ -13,6 +13,7 @@
 
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 import type { Acknowledgement } from "../acks/acknowledgement.ts";
 import type { AlertEvent } from "../event.ts";
 import { type Level, OK } from "../level.ts";
@@ -243,4 +244,4 @@ function shownInOf({ shownIn }: Pick<AlertEvent, "shownIn">): Pick<AlertEvent, "
 }
 
 /** How long a resolved alert is remembered, so that retries of its recovery are recorded. */
-const RECOVERED_KEPT_MS = 60 * 60 * 1000;
+const RECOVERED_KEPT_MS = HOUR_MS;

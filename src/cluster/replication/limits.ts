@@ -1,10 +1,12 @@
 /** Limits and timeouts of replication. */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
+
 /**
  * Tombstone retention. A member that was offline for longer replaces its table with a peer's
  * instead of merging.
  */
-export const TOMBSTONE_MS = 7 * 24 * 60 * 60 * 1000;
+export const TOMBSTONE_MS = 7 * DAY_MS;
 /**
  * Maximum number and total size of the definitions on one sync page. A single definition may exceed
  * the size.
@@ -28,7 +30,7 @@ export const SYNC_RETRY_MS = 2000;
 /** Delay before a failed write of definitions is retried. */
 export const WRITE_RETRY_MS = 1000;
 /** Minimum interval between writes of the last sync time. Must be far below `TOMBSTONE_MS`. */
-export const CONTACT_EVERY_MS = 60 * 60 * 1000;
+export const CONTACT_EVERY_MS = HOUR_MS;
 /** How long an edit of a cluster task or shared record waits for all live members to apply it. */
 export const REPLICATE_WAIT_MS = 2000;
 /** How long a member waits for the others when it needs their latest shared records. */

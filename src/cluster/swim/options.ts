@@ -3,6 +3,8 @@
  * that is zero or empty.
  */
 
+import { DAY_MS } from "#lib/time-units.ts";
+
 export interface SwimOptions {
   /** Fanout: the number of targets per gossip round. At least 1. */
   readonly gossipMembers: number;
@@ -45,7 +47,7 @@ export const LAN: SwimOptions = {
   indirectChecks: 3,
   suspicionMult: 4,
   eagerPerSecond: 20,
-  deadTimeMs: 24 * 3_600_000,
+  deadTimeMs: DAY_MS,
   packetMax: 1_400,
 };
 

@@ -3,6 +3,7 @@
  * so do requests, so frequent entries do not push out rare ones.
  */
 
+import { REQUEST_LOG_MESSAGE } from "#lib/http/request-log.ts";
 import { LogGroup } from "#lib/log.ts";
 import { LOG_RECENT_LENGTH_MAX, LOG_RECENT_MAX } from "../limits.ts";
 import { type StampedEntry, shown } from "./log-format.ts";
@@ -17,7 +18,7 @@ export class RecentEntries {
   #count = 0;
 
   add(entry: StampedEntry): void {
-    const kind = entry.message === "http request" ? "request" : entry.level;
+    const kind = entry.message === REQUEST_LOG_MESSAGE ? "request" : entry.level;
     let kept = this.#kinds.get(kind);
     if (kept === undefined) {
       kept = [];

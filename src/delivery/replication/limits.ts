@@ -1,5 +1,7 @@
 /** Limits and timeouts for replicating and reading the state of topics. */
 
+import { HOUR_MS } from "#lib/time-units.ts";
+
 /**
  * Maximum topics on a page of checksums, and approximate maximum size of a page of event states.
  */
@@ -13,7 +15,7 @@ export const STATE_PAGES_MAX = 1_000;
  * How long resolved events are included in checksums. It is shorter than their retention by more
  * than any plausible clock skew.
  */
-export const COMPARED_FOR_MS = 21 * 60 * 60 * 1000;
+export const COMPARED_FOR_MS = 21 * HOUR_MS;
 
 /** Timeout for one page of checksums or event states. */
 export const STATE_TIMEOUT_MS = 10_000;

@@ -10,6 +10,7 @@
 import type { EventState } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { millisOf } from "#lib/hybrid-clock.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 import { BUCKETS } from "./calls/sync-topic.ts";
 import { COMPARED_FOR_MS } from "./limits.ts";
 
@@ -20,7 +21,7 @@ import { COMPARED_FOR_MS } from "./limits.ts";
  */
 export function isLongResolved({ level, raisedAt, time }: EventState, nowMs: number): boolean {
   if (level !== OK) return false;
-  const hour = 60 * 60 * 1000;
+  const hour = HOUR_MS;
   const before = Math.floor(nowMs / hour) * hour - COMPARED_FOR_MS;
   return (raisedAt === undefined ? time.ms : millisOf(raisedAt)) < before;
 }

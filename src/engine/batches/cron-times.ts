@@ -9,6 +9,7 @@
 import { Cron } from "croner";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 
 /** Returns the first due time after the given time, or `undefined` if there is none. */
 export type NextDue = (after: Time) => Time | undefined;
@@ -68,7 +69,7 @@ function onceADay(cron: Cron, ahead: Ahead): NextDue {
 }
 
 /** Upper bound for a daylight saving time change. */
-const CHANGE_MS_MAX = 3 * 3_600_000;
+const CHANGE_MS_MAX = 3 * HOUR_MS;
 
 /**
  * Returns the first instant with this local time. If the local time is skipped, returns the instant

@@ -3,6 +3,7 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HistoryPosition } from "#alert/history/entry.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import {
   type Interruption,
   InterruptionReader,
@@ -18,7 +19,7 @@ export interface Interruptions {
 }
 
 /** How long before its first notification an alert may have started. */
-const LOOKBACK_MS = 24 * 60 * 60 * 1000;
+const LOOKBACK_MS = DAY_MS;
 
 /** Considers only the handlers of `rotas`. Also reads past `untilMs`, to find recoveries. */
 export async function readInterruptions(

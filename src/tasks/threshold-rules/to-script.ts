@@ -5,6 +5,7 @@
 
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 import { type Held, type LevelThreshold, OPERATOR_WORDS, type Rule } from "./rule.ts";
 
 /**
@@ -53,7 +54,7 @@ interface Var {
 const UNIT_LABELS = new Map([
   [1000, "seconds"],
   [60_000, "minutes"],
-  [3_600_000, "hours"],
+  [HOUR_MS, "hours"],
 ]);
 
 const unitLabel = ({ counts, "unit-ms": ms }: Held): string =>

@@ -1,6 +1,6 @@
 /** Formats times, durations and counts. */
 
-import { MINUTE_MS } from "#lib/time-units.ts";
+import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 
 const DAY_MINUTES = 1440;
 
@@ -80,7 +80,7 @@ const WEEK_LESS_MS = 6 * DAY_MINUTES * MINUTE_MS;
 const UNITS: Readonly<Record<string, number>> = {
   w: 7 * DAY_MINUTES * MINUTE_MS,
   d: DAY_MINUTES * MINUTE_MS,
-  h: 3_600_000,
+  h: HOUR_MS,
   m: MINUTE_MS,
   s: 1000,
   ms: 1,

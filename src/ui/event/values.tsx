@@ -1,6 +1,7 @@
 /** Charts the values that an alert's task evaluated, with its thresholds. Loaded on demand. */
 
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import type { LevelThreshold } from "#tasks/threshold-rules/rule.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
@@ -12,7 +13,7 @@ export interface Values {
 }
 
 /** Longer ranges would take too long to query interactively. */
-const LENGTH_MAX_MS = 86_400_000;
+const LENGTH_MAX_MS = DAY_MS;
 
 /** Returns undefined if there is no data. Rejects with an `ApiError`. */
 export async function loadValues(

@@ -1,5 +1,7 @@
 /** Parses and filters log entries. */
 
+import { REQUEST_LOG_MESSAGE } from "#lib/http/request-log.ts";
+
 export const LEVELS = ["debug", "info", "warn", "error"] as const;
 
 export type LogLevel = (typeof LEVELS)[number];
@@ -36,7 +38,7 @@ export function readLine(id: number, text: string): LogLine | undefined {
     message,
     fields,
     at: Date.parse(String(ts)),
-    isRequest: msg === "http request" && Number(rest["status"]) < 400,
+    isRequest: msg === REQUEST_LOG_MESSAGE && Number(rest["status"]) < 400,
     level: LEVELS.find((level) => level === lvl) ?? "info",
     searchText: [message, ...words].join(" ").toLowerCase(),
   };

@@ -1,11 +1,12 @@
 /** Charts a night with one lane per person. A block lasts from a page until its acknowledgement. */
 
 import type { NightAlert } from "#api/oncall-report.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 import { formatDuration, formatTime } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import type { Span } from "./ranges.ts";
 
-const MARK_MS = 2 * 3_600_000;
+const MARK_MS = 2 * HOUR_MS;
 
 interface Awake {
   readonly from: number;

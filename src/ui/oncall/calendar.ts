@@ -1,6 +1,6 @@
 /** The four-week calendar of the On call page, and the layout of shifts in it. */
 
-import { DAY_MS } from "#lib/time-units.ts";
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 import type { Schedule, Shift } from "./schedule.ts";
 import { fromWallTime, toWallTime, weekday } from "./zone.ts";
@@ -39,7 +39,7 @@ export function dayOffset({ days }: Calendar, at: number): number {
 /** Returns the daylight saving changes in hours, by day index. */
 export function clockChanges({ zone, days }: Calendar): ReadonlyMap<number, number> {
   const found = days.slice(0, -1).flatMap((day, i) => {
-    const hours = (utcOffsetMs(zone, days[i + 1] ?? day) - utcOffsetMs(zone, day)) / 3_600_000;
+    const hours = (utcOffsetMs(zone, days[i + 1] ?? day) - utcOffsetMs(zone, day)) / HOUR_MS;
     return hours === 0 ? [] : [[i, hours] as const];
   });
   return new Map(found);

@@ -4,6 +4,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import UPlot from "uplot";
 import type { LevelName } from "#alert/level.ts";
 import type { BacktestSeries } from "#api/backtests.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 import { escapeHidden } from "../../components/name.tsx";
 import type { Span } from "./count.ts";
 import { downsample, type Geometry, HOURS, TOP } from "./geometry.ts";
@@ -106,7 +107,7 @@ const axis = ({ text, line }: Colors): UPlot.Axis => ({
 });
 
 function hourOf(from: number, to: number): (at: number) => string {
-  const isLong = to - from > 36 * 3_600_000;
+  const isLong = to - from > 36 * HOUR_MS;
   return (at) => {
     const date = new Date(at);
     const time = date.toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" });

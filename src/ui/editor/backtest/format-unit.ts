@@ -1,8 +1,10 @@
 /** Formats a duration as a unit label, such as "min" or "× 5 min". */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
+
 const UNITS: readonly (readonly [ms: number, word: string])[] = [
-  [86_400_000, "d"],
-  [3_600_000, "h"],
+  [DAY_MS, "d"],
+  [HOUR_MS, "h"],
   [60_000, "min"],
   [1000, "s"],
   [1, "ms"],
