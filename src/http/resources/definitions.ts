@@ -1,10 +1,9 @@
 /** `/definitions`: validates, plans and applies sets of definitions. An extension. */
 
 import { isAllowed, type Principal } from "#auth/permissions.ts";
-import type { Kind } from "#definitions/definition.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
 import { applyState, checkedSteps, planState } from "#tasks/apply/apply.ts";
-import { handlerOfKey } from "#tasks/apply/current.ts";
+import { apiPathOf, handlerOfKey } from "#tasks/apply/current.ts";
 import { definitionErrors } from "#tasks/apply/validate.ts";
 import { inGroups } from "#tasks/task-batch.ts";
 import { ApiError } from "../errors.ts";
@@ -41,12 +40,10 @@ export const definitions = [
     "POST /definitions/apply",
     async (call, services) => {
       call.keepOpen();
-      const { changes, warnings } = await applyState(
-        call.body,
-        services,
-        services.transactions,
-        (change) => authorize(call.user, change),
-      );
+      const { changes, warnings } = await applyState(call.body, services, services.transactions, {
+        origin: { user: call.user.name, address: call.sender() },
+        authorize: (change) => authorize(call.user, change),
+      });
       for (const change of changes) {
         const entry = { user: call.user.name, action: "applyDefinitions", object: pathOf(change) };
         audit(services.log, call, { ...entry, more: { verb: plannedChange(change).change } });
@@ -60,21 +57,10 @@ export const definitions = [
   ),
 ];
 
-const COLLECTIONS: Readonly<Record<Exclude<Kind, "handler">, string>> = {
-  template: "/templates",
-  task: "/tasks",
-  silence: "/alerts/silences",
-  plan: "/silences/plans",
-  person: "/people",
-  rota: "/rotas",
-};
-
 /** The path under which the API serves the changed definition. */
 function pathOf({ kind, key, before }: Change): string {
-  if (kind === "silence") return [COLLECTIONS.silence, before?.id ?? []].flat().join("/");
-  if (kind !== "handler") return `${COLLECTIONS[kind]}/${key}`;
-  const [topic, id] = handlerOfKey(key);
-  return `/alerts/topics/${topic}/handlers/${id}`;
+  // A new silence has no ID yet.
+  return apiPathOf(kind, kind === "silence" ? (before?.id ?? "") : key).replace(/\/$/, "");
 }
 
 /** Each change needs the permission that a request for it alone would need. */

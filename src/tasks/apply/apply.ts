@@ -14,6 +14,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { invalid, TaskError } from "../task-error.ts";
 import { readCurrent, selectionOf } from "./current.ts";
+import type { Origin } from "./intents.ts";
 import type { DefinitionServices } from "./ports.ts";
 import { type Step, stepsOf } from "./steps.ts";
 import type { Transactions } from "./transactions.ts";
@@ -91,12 +92,18 @@ export async function checkedSteps(
   return steps;
 }
 
-/** `authorize` throws if the user may not make a change. Throws `TaskError`, `StorageError`. */
+export interface Requester {
+  readonly origin: Origin;
+  /** Throws if the user may not make the change. */
+  authorize(change: Change): void;
+}
+
+/** Throws `TaskError`, `StorageError`. */
 export function applyState(
   state: DesiredState,
   services: DefinitionServices,
   transactions: Pick<Transactions, "exclusively" | "commit">,
-  authorize: (change: Change) => void,
+  { origin, authorize }: Requester,
 ): Promise<StatePlan> {
   return transactions.exclusively(async () => {
     const plan = await planState(state, services);
@@ -104,7 +111,7 @@ export function applyState(
     if (changes.length === 0) return plan;
     for (const change of changes) authorize(change);
     checkDeletions(changes, state["confirmed-deletions"]);
-    const behind = await transactions.commit(await checkedSteps(changes, services));
+    const behind = await transactions.commit(await checkedSteps(changes, services), origin);
     const late = behind.map(
       (member) => `${member} has not confirmed the change, and gets it later`,
     );

@@ -75,6 +75,22 @@ export function handlerOfKey(key: string): readonly [topic: string, id: string] 
   return JSON.parse(key);
 }
 
+const COLLECTIONS: Readonly<Record<Exclude<Kind, "handler">, string>> = {
+  template: "/templates",
+  task: "/tasks",
+  silence: "/alerts/silences",
+  plan: "/silences/plans",
+  person: "/people",
+  rota: "/rotas",
+};
+
+/** The path under which the API serves a definition. A silence is given by its ID. */
+export function apiPathOf(kind: Kind, key: string): string {
+  if (kind !== "handler") return `${COLLECTIONS[kind]}/${key}`;
+  const [topic, id] = handlerOfKey(key);
+  return `/alerts/topics/${topic}/handlers/${id}`;
+}
+
 function plain(value: object | undefined): JsonRecord | undefined {
   return value && { ...value };
 }

@@ -16,9 +16,14 @@ import { Step } from "./steps.ts";
 
 const Steps = Type.Unsafe<readonly Step[]>(Type.Array(Step));
 
+/** Who requested the apply, for the audit log. */
+const Origin = Type.Object({ user: Type.String(), address: Type.String() });
+export type Origin = Static<typeof Origin>;
+
 const Intent = Type.Object({
   /** The time at which the apply began. */
   id: Type.String(),
+  origin: Origin,
   steps: Steps,
   /** True if a step has failed, and `steps` now take the apply back. */
   isRollback: Type.Boolean(),
@@ -33,6 +38,7 @@ const SharedIntent = Type.Object({
   /** The member that received the apply. */
   member: Type.String(),
   id: Type.String(),
+  origin: Origin,
   /** JSON, compressed with gzip, in base64. */
   steps: Type.String(),
   isRollback: Type.Boolean(),

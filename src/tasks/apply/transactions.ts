@@ -11,6 +11,7 @@ import { isAway } from "#cluster/placement/task-placement.ts";
 import type { Membership } from "#cluster/ports.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { AUDIT_SERVICE } from "#lib/log.ts";
 import { SharedRecordError, type SharedTable } from "#lib/shared-records.ts";
 import { put, remove } from "#storage/store.ts";
 import {
@@ -21,11 +22,13 @@ import {
 } from "../limits.ts";
 import { failed, invalid } from "../task-error.ts";
 import { stamp } from "../task-store.ts";
+import { apiPathOf } from "./current.ts";
 import { executeSteps, type StepFailure } from "./execute.ts";
 import {
   INTENT_KEY,
   type Intent,
   intentKind,
+  type Origin,
   packSteps,
   type SharedIntent,
   unpackSteps,
@@ -112,8 +115,8 @@ export class Transactions {
    * Carries out all steps or none. Call it within `exclusively`. Returns the API addresses of the live
    * members that do not have the change yet. Throws `TaskError`, `StorageError`.
    */
-  async commit(steps: readonly Step[]): Promise<readonly string[]> {
-    const intent = { id: stamp(this.#deps.clock.now()), steps, isRollback: false };
+  async commit(steps: readonly Step[], origin: Origin): Promise<readonly string[]> {
+    const intent = { id: stamp(this.#deps.clock.now()), origin, steps, isRollback: false };
     await this.#begin(intent);
     const { cause, failures } = await this.#run(intent, steps, false, (next) => this.#store(next));
     const behind = await this.#end();
@@ -219,6 +222,7 @@ export class Transactions {
     const { isRollback } = await this.#finish(intent, (next) => this.#store(next));
     await this.#end();
     log.warn("finished an interrupted apply", { result: resultOf(isRollback) });
+    if (!isRollback) this.#audit(intent);
   }
 
   /** Schedules the work that is left by a failing disk or by a dead member. */
@@ -251,13 +255,28 @@ export class Transactions {
   async #takeOver(): Promise<void> {
     if (this.#abandoned().length === 0) return;
     await this.#sync("live");
-    for (const { member, id, steps, isRollback: wasRollback } of this.#abandoned()) {
-      const intent = { id, steps: unpackSteps(steps), isRollback: wasRollback };
+    for (const { member, id, origin, steps, isRollback: wasRollback } of this.#abandoned()) {
+      const intent = { id, origin, steps: unpackSteps(steps), isRollback: wasRollback };
       const { isRollback } = await this.#finish(intent, (next) => this.#share(member, next, false));
       await this.#sync("live");
-      await this.#share(member, { id, steps: [], isRollback }, true);
+      await this.#share(member, { id, origin, steps: [], isRollback }, true);
       const result = resultOf(isRollback);
       this.#deps.log.warn("finished the apply of a member that is down", { member, result });
+      if (!isRollback) this.#audit(intent);
+    }
+  }
+
+  /** The request of an interrupted apply never got as far as its audit entries. */
+  #audit({ origin, steps }: Intent): void {
+    const log = this.#deps.log.with({ service: AUDIT_SERVICE });
+    for (const { kind, key, before, after } of steps) {
+      const verb = after === null ? "delete" : before === null ? "create" : "change";
+      log.info("change", {
+        ...origin,
+        action: "applyDefinitions",
+        object: apiPathOf(kind, key),
+        verb,
+      });
     }
   }
 

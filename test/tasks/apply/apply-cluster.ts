@@ -128,7 +128,10 @@ export class ApplySite {
   }
 
   apply(state: DesiredState) {
-    return applyState(state, this.services, this.transactions, () => {});
+    return applyState(state, this.services, this.transactions, {
+      origin: { user: "ann", address: "10.0.0.5" },
+      authorize() {},
+    });
   }
 
   /** What differs from a state, and the enabled tasks that do not run their stored script. */

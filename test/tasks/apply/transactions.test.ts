@@ -184,6 +184,14 @@ describe("three members", () => {
     cluster.detect();
     await cluster.wait(20_000);
     expect(await versionOn(cluster, [2, 3])).toBe("new");
+    const audited = cluster.at(2).logs.filter(({ context }) => context["service"] === "audit");
+    expect(audited.map(({ fields }) => fields)).toContainEqual({
+      user: "ann",
+      address: "10.0.0.5",
+      action: "applyDefinitions",
+      object: "/tasks/shared",
+      verb: "change",
+    });
     const definitions = OLD.definitions.filter(({ body }) => body["cluster"] !== false);
     await cluster.run(cluster.at(2).apply({ ...OLD, definitions }));
     await cluster.restart(1);
