@@ -38,7 +38,6 @@ interface CachedLogin {
 export class Passwords {
   readonly #clock: Clock;
   readonly #cost: number;
-  /** Keyed by the hash that matched, and those that were tried before it. */
   readonly #cache = new Map<string, CachedLogin>();
   readonly #checks = new Map<string, Promise<boolean>>();
   /** Failed checks, with their expiry times. */
@@ -63,6 +62,12 @@ export class Passwords {
     return Bun.password.hash(password, { algorithm: "bcrypt", cost: this.#cost });
   }
 
+  /** Like `match`, if the password was verified recently. */
+  cachedMatch(password: string, hashes: readonly string[]): string | undefined {
+    const digest = this.#digestOf(password);
+    return hashes.find((_, index) => this.#isCached(cacheKey(hashes, index), digest));
+  }
+
   /**
    * Returns the first hash that the password matches. It takes equally long without a hash, to
    * prevent user enumeration. Throws `UserError` if too many checks from the address are queued.
@@ -70,18 +75,19 @@ export class Passwords {
   async match(login: Login, hashes: readonly string[]): Promise<string | undefined> {
     const { password } = login;
     if (password === "" || Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return undefined;
-    const digest = createHash("sha256").update(this.#salt).update(password).digest();
-    const keyAt = (index: number): string => hashes.slice(0, index + 1).join(" ");
-    const cached = hashes.find((_, index) => this.#isCached(keyAt(index), digest));
-    if (cached !== undefined) return cached;
+    const digest = this.#digestOf(password);
     if (hashes.length === 0) await this.#checkCoalesced(login, digest, undefined);
     for (const [index, hash] of hashes.entries()) {
       if (!(await this.#checkCoalesced(login, digest, hash))) continue;
       if (this.#cache.size >= PASSWORD_CACHE_USERS_MAX) this.#cache.clear();
-      this.#cache.set(keyAt(index), { digest, untilMs: this.#clock.monoMs() + PASSWORD_CACHE_MS });
+      this.#cache.set(cacheKey(hashes, index), { digest, untilMs: this.#clock.monoMs() + PASSWORD_CACHE_MS });
       return hash;
     }
     return undefined;
+  }
+
+  #digestOf(password: string): Buffer {
+    return createHash("sha256").update(this.#salt).update(password).digest();
   }
 
   #isCached(key: string, digest: Buffer): boolean {
@@ -128,4 +134,9 @@ export class Passwords {
     this.#decoyHash ??= this.hash("nobody");
     return this.#decoyHash;
   }
+}
+
+/** The hash that matched, and those that were tried before it. */
+function cacheKey(hashes: readonly string[], index: number): string {
+  return hashes.slice(0, index + 1).join(" ");
 }

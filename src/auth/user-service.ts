@@ -298,7 +298,10 @@ export class UserService {
   }
 
   async #match(name: string, password: string, address: string) {
-    const hashes = this.#users.find(name).map(({ value }) => value.hash);
+    const found = this.#users.find(name);
+    const hashes = found.map(({ value }) => value.hash);
+    const cached = this.#passwords.cachedMatch(password, hashes);
+    if (cached !== undefined) return found[hashes.indexOf(cached)];
     const hash = await this.#passwords.match({ name, password, address }, hashes);
     // The user may have been changed or deleted while the password was checked.
     return this.#users.find(name).find(({ value }) => value.hash === hash);
