@@ -80,7 +80,10 @@ export class Passwords {
     for (const [index, hash] of hashes.entries()) {
       if (!(await this.#checkCoalesced(login, digest, hash))) continue;
       if (this.#cache.size >= PASSWORD_CACHE_USERS_MAX) this.#cache.clear();
-      this.#cache.set(cacheKey(hashes, index), { digest, untilMs: this.#clock.monoMs() + PASSWORD_CACHE_MS });
+      this.#cache.set(cacheKey(hashes, index), {
+        digest,
+        untilMs: this.#clock.monoMs() + PASSWORD_CACHE_MS,
+      });
       return hash;
     }
     return undefined;

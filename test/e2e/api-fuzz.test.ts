@@ -14,6 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { type Random, SeededRandom } from "#lib/random.ts";
+import { operationsAt } from "#test/http/support/operations.ts";
 import { FULL } from "#test/support/full.ts";
 import { Member, until } from "../../scripts/lab/lab.ts";
 
@@ -290,7 +291,11 @@ async function send(
 
 /** Describes the fault in an answer; "" when there is none. */
 function fault({ operation, method, target }: Sent, { status, text }: Answer): string {
-  const named = method === operation.method && operation.statuses.has(status);
+  // With another method, the request may reach another operation of the same path.
+  const named =
+    method === operation.method
+      ? operation.statuses.has(status)
+      : operationsAt(method, target.split("?")[0]).some(({ statuses }) => status in statuses);
   if (status === 501 && /not available|not enabled/.test(text)) return "";
   if (status >= 500 && status !== 503 && !named)
     return `${status} is not in the route's list: ${text}`;
