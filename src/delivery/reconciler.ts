@@ -199,6 +199,11 @@ export class Reconciler {
     if (this.isBusy(record)) return false;
     const isChange = decision.reason !== record.progress.decision?.reason;
     record.progress.decision = decision;
+    // The first owner may not have the edit yet, and would notify the former receiver again.
+    const isEdit = isChange && decision.reason === "receiver-changed";
+    if (isEdit && !this.#context.ownership.isFirstOwner(record.topic)) {
+      record.progress.notBefore = this.#context.clock.monoMs() + RECONCILE_TICK_MS;
+    }
     this.#keepTicking();
     if (decision.action === "send")
       return this.#submit(situation, record, decision.reason, isRetry);

@@ -27,6 +27,10 @@ test("an alert that was snapshotted while inhibited is resolved after a kill", (
   expect(wrongHistories(280, 1)).toEqual([]);
 });
 
+test("an edit that reaches the first owner last does not repeat alerts at the former receiver", () => {
+  expect(wrongHistories(2, 3)).toEqual([]);
+});
+
 test("three members send each event once while their task gets another receiver", () => {
   expect(wrongHistories(3, 3)).toEqual([]);
 });
