@@ -8,7 +8,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import { put } from "#storage/store.ts";
+import { put, remove } from "#storage/store.ts";
 import type { SharedTaskRows } from "./cluster/shared-task-rows.ts";
 import { taskKey } from "./cluster/shared-tasks.ts";
 import type { DefinitionError } from "./definition-set.ts";
@@ -53,8 +53,6 @@ export interface TaskBatchDeps {
   readonly rows: SharedTaskRows;
   /** Starts or replaces a task, and returns its error or "". On an error, `fallback` runs instead. */
   readonly launch: (task: StoredTask, check: StartCheck, fallback?: StoredTask) => Promise<string>;
-  /** Deletes the task and its topics on this member. */
-  readonly forget: (id: string) => Promise<void>;
   /** Permanently stops a task that has no row. */
   readonly leave: (task: StoredTask) => Promise<void>;
 }
@@ -80,6 +78,7 @@ export class TaskBatch {
     const rejected = [...rows.errors, ...(await this.#takenIds(rows.tasks, options))];
     if (options.isAtomic && rejected.length > 0) return { errors: rejected, deleted: [] };
     const launched: Launched[] = [];
+    const deleted = rows.deleted.flatMap((id) => this.#row(id) ?? []);
     let failures: ReadonlyMap<string, string> = new Map();
     const errors = (): readonly DefinitionError[] => [
       ...rejected,
@@ -93,13 +92,13 @@ export class TaskBatch {
         return { errors: errors(), deleted: [] };
       }
       const tasks = rows.tasks.map((task) => ({ ...task, error: failures.get(task.id) ?? "" }));
-      replicate = await this.#commit({ ...rows, tasks });
+      replicate = await this.#commit(rows.templates, tasks, deleted);
     } catch (error) {
       await this.#revert(launched);
       throw error;
     }
     await inGroups(rows.tasks, (task) => this.#settle(task));
-    await inGroups(rows.deleted, this.#deps.forget);
+    await inGroups(deleted, this.#deps.leave);
     return { errors: errors(), deleted: rows.deleted, replicate };
   }
 
@@ -165,22 +164,23 @@ export class TaskBatch {
     }
   }
 
-  /** The deletions of cluster tasks are part of the commit, so that members get all in one push. */
-  async #commit({ templates, tasks, deleted }: TaskRows): Promise<Replicate | undefined> {
-    const { gone, store } = this.#services;
-    await inGroups(deleted, async (id) => {
-      const task = this.#row(id);
-      if (task !== undefined) await gone?.expect(task);
-    });
+  async #commit(
+    templates: readonly StoredTemplate[],
+    tasks: readonly StoredTask[],
+    deleted: readonly StoredTask[],
+  ): Promise<Replicate | undefined> {
+    const { deleted: deletions, gone, store } = this.#services;
+    await inGroups(deleted, async (task) => gone?.expect(task));
     const writes = [
       ...templates.map((template) => put(templateKind, template.id, template)),
       ...tasks.map((task) => put(taskKind, task.id, task)),
+      ...deleted.flatMap((task) => [remove(taskKind, task.id), ...(deletions?.record(task) ?? [])]),
     ];
-    const local = tasks.filter(({ cluster }) => cluster === undefined).map(({ id }) => id);
+    const local = tasks.filter(({ cluster }) => cluster === undefined);
     const shared = {
       templates: templates.filter(({ cluster }) => cluster === true),
       tasks: tasks.filter(({ cluster }) => cluster !== undefined),
-      deleted: [...deleted, ...local].filter((id) => this.#isShared(id)).map(taskKey),
+      deleted: [...deleted, ...local].flatMap(({ id }) => (this.#isShared(id) ? taskKey(id) : [])),
     };
     if (Object.values(shared).every(({ length }) => length === 0)) {
       await store.commit(writes);

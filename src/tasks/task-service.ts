@@ -84,7 +84,6 @@ export class TaskService {
       index: this.#index,
       rows: this.#rows,
       launch: (task, check, fallback) => this.#launch(task, check, { fallback }),
-      forget: (id) => this.#forget(id),
       leave: (task) => this.#retire(task, true),
     });
   }

@@ -110,7 +110,7 @@ describe("one server", () => {
   });
 
   test("a disk that fills up at any storage operation leaves one version when it has space again", async () => {
-    for (let at = 1; ; at += sized(6, 2)) {
+    for (let at = 1; ; at += 2) {
       const { cluster, site } = await withOld(1);
       site.failFrom = at;
       if (!((await cluster.run(site.apply(NEW))) instanceof Error))
