@@ -50,6 +50,8 @@ export interface EscalationStep {
   readonly methods: readonly StepMethod[];
   /** The time to respond before the next step begins, in ms. May be `Infinity`. */
   readonly nextMs: number;
+  /** The step is used only if nobody can be reached in the step before it. */
+  readonly isStandby?: boolean;
 }
 
 export interface StepMethod {

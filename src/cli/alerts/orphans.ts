@@ -64,6 +64,14 @@ export async function warnOfOrphansOfTasks(
 /** Further reasons are only counted. */
 const REASONS_MAX = 10;
 
+/** The arguments of `alert end` for alerts that are orphaned for the same reason. */
+function resolveArguments([first, ...others]: readonly ListedEvent[]): string {
+  if (first === undefined) return "";
+  if (first.task !== "") return `-task ${shellWord(first.task)}`;
+  // Manual pages have no task, so each is resolved by its ID.
+  return `${shellWord(first.topic)} ${others.length === 0 ? shellWord(first.id) : "EVENT_ID"}`;
+}
+
 /** Prints one warning per reason for the orphaned alerts among `events`. */
 export async function warnOfOrphans(
   { api, environment, output }: CommandContext,
@@ -78,8 +86,7 @@ export async function warnOfOrphans(
   for (const [reason, alerts] of reasons.slice(0, REASONS_MAX)) {
     const isOne = alerts.length === 1;
     const what = isOne ? "1 alert is still firing" : `${alerts.length} alerts are still firing`;
-    const task = shellWord(alerts[0]?.task ?? "");
-    const command = `kapacitor ${server}alert end -task ${task}`;
+    const command = `kapacitor ${server}alert end ${resolveArguments(alerts)}`;
     await warn(`${what}, because ${reason}. To resolve ${isOne ? "it" : "them"}, run: ${command}`);
   }
   const more = reasons.length - REASONS_MAX;

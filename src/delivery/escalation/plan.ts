@@ -91,9 +91,12 @@ export function roundStartMs(
   const { sinceMs, steps } = chain.orderAt(nowMs);
   const lapsed = acks.lapsed(topic, id);
   if (lapsed === undefined) return sinceMs;
+  const { ack, atMs } = lapsed;
   // The person on call needs no page about an alert that they have just unacknowledged.
-  const isKnown = lapsed.ack.ended === "given back" && lapsed.ack.who === steps[0]?.person;
-  return isKnown ? sinceMs : Math.max(sinceMs, unlessFuture(lapsed.atMs, nowMs));
+  if (ack.ended === "given back" && ack.who === steps[0]?.person) return sinceMs;
+  // Every owner ends it by its own clock, and the first may have paged before the last one did so.
+  const endedMs = ack.ended === "worse" ? Math.max(ack.at.ms, atMs - CLOCK_SKEW_MS) : atMs;
+  return Math.max(sinceMs, unlessFuture(endedMs, nowMs));
 }
 
 /** True if the person is in the escalation, and has acknowledged the alert since the last handoff. */
@@ -158,11 +161,13 @@ class Round {
     const { id, latest, log, topic } = this.#record;
     const startMs = Math.max(earliestMs, this.#sinceMs);
     let stepMs = startMs;
-    for (const { methods, nextMs } of steps) {
+    let canWork = false;
+    for (const { isStandby = false, methods, nextMs } of steps) {
       if (stepMs === NEVER) break;
+      if (isStandby && canWork) continue;
       let atMs = stepMs;
       let isPassedOn = false;
-      let canWork = false;
+      canWork = false;
       for (const method of methods) {
         atMs = isPassedOn ? Math.min(atMs, stepMs + method.afterMs) : stepMs + method.afterMs;
         const isWanted = isForLevel(method, latest.level);

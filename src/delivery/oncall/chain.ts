@@ -79,12 +79,12 @@ export class Chain implements EscalationChain {
       untilMs = Math.min(untilMs, until);
       const hasFallback = fallback !== undefined || i < rotas.length - 1;
       const contacts = line
-        .filter((person) => !steps.some((step) => step.person === person))
+        .filter((person) => !steps.some((step) => step.person === person && !step.isStandby))
         .map((person) => people.get(person) ?? { person, methods: [] });
-      // Without `next`, the fallback comes directly after the person on call.
-      const isShortcut = nextMs === undefined && hasFallback;
-      for (const contact of isShortcut ? contacts.slice(0, 1) : contacts) {
-        steps.push({ ...contact, nextMs: nextMs ?? (isShortcut ? FALLBACK_AFTER_MS : NEVER) });
+      // Without `next`, an alert that is not answered goes straight to the fallback.
+      const waitMs = nextMs ?? (hasFallback ? FALLBACK_AFTER_MS : NEVER);
+      for (const [at, contact] of contacts.entries()) {
+        steps.push({ ...contact, nextMs: waitMs, isStandby: nextMs === undefined && at > 0 });
       }
     }
     if (fallback !== undefined) steps.push({ ...fallback, nextMs: NEVER });

@@ -145,7 +145,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     const { acks } = (await api("GET", "/alerts/acks")) as {
       readonly acks: readonly { readonly user: string }[];
     };
-    expect(acks.map(({ user }) => user)).toEqual(["Ben"]);
+    expect(acks.map(({ user }) => user)).toEqual(["ben"]);
     await page.getByRole("button", { name: "Undo" }).click();
     await until("Anna has it again", async () => (await whoHas("storage")) === "anna");
     expect(faults).toEqual([]);

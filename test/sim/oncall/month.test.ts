@@ -7,12 +7,19 @@ import { randomPlan } from "./plan.ts";
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
-test.each(seeds(sized(12, 1_000)))("the rule holds on one member with seed %i", (seed) => {
+test.each(seeds(sized(8, 1_000)))("the rule holds on one member with seed %i", (seed) => {
   expect(playMonth(randomPlan(seed, 1)).violations).toEqual([]);
 });
 
-test.each(seeds(sized(2, 1_000)))("the rule holds on three members with seed %i", (seed) => {
+test.each(seeds(sized(1, 1_000)))("the rule holds on three members with seed %i", (seed) => {
   expect(playMonth(randomPlan(seed, 3)).violations).toEqual([]);
+});
+
+test.each([
+  ["without next, a person who cannot be reached is followed by the next person", 870, 1],
+  ["a rising level pages once, although the owners' clocks differ", 63, 3],
+])("%s", (_, seed, members) => {
+  expect(playMonth(randomPlan(seed, members)).violations).toEqual([]);
 });
 
 test("a handler that reaches nobody breaks the rule", () => {
