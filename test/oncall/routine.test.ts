@@ -47,6 +47,8 @@ test("an acknowledgement ends when the level rises again", async () => {
   await t.raise();
   await t.ack("chris");
   await t.raise("db1", WARNING);
+  // A rise in the first five minutes counts as flapping.
+  await t.pass(5 * MINUTE);
   expect(t.assignee()).toBe("chris");
   t.sent();
   await t.raise("db1", CRITICAL);
