@@ -63,6 +63,23 @@ describe.each([0, 1, 2])("with member %i", (member) => {
     expect(ticks).toEqual([0]);
   });
 
+  test("paused while an escalation falls due, a new receiver still gets the alert", () => {
+    const history = historyOf({
+      members: 3,
+      handler: { afterMs: 2_000 },
+      levels: [OK, CRITICAL],
+      disturbances: [
+        { kind: "pause", member, atMs: 900, forMs: 4_000 },
+        { kind: "move", handler: "h", atMs: 7_000, forMs: 0 },
+      ],
+    });
+    expect(history).toMatchObject([
+      { receiver: "h/0", level: CRITICAL },
+      { receiver: "h/0", level: OK },
+      { receiver: "h/1", level: CRITICAL },
+    ]);
+  });
+
   test("back first after a crash of all, a queue is sent in order", () => {
     const ticks = ticksOf({
       handler: { keep: "all" },

@@ -101,8 +101,11 @@ export class Deduplicator {
   resend(event: AlertEvent, handler: string, since: Time): void {
     const { dataTime = event.time } = event;
     const last = this.#deps.completions.last(event.topic, event.id, handler)?.stamp;
-    const isSent = last !== undefined && compareTime(last.ms, last.ns, since.ms, since.ns) >= 0;
-    const time = isSent ? { ms: last.ms, ns: last.ns } : since;
+    const isDone = ({ ms, ns }: Time): boolean =>
+      last !== undefined && compareTime(last.ms, last.ns, ms, ns) >= 0;
+    // `since` can be the key of a late event that was skipped, and so has no completion.
+    const isSent = isDone(since) || isDone(event.time);
+    const time = last !== undefined && isDone(since) ? { ms: last.ms, ns: last.ns } : since;
     const placed = { ...event, time, dataTime };
     // Without a known completion, use a late event, which is skipped if the handler has already
     // sent it.
