@@ -94,8 +94,8 @@ export function roundStartMs(
   const { ack, atMs } = lapsed;
   // The person on call needs no page about an alert that they have just unacknowledged.
   if (ack.ended === "given back" && ack.who === steps[0]?.person) return sinceMs;
-  // Every owner ends it by its own clock, and the first may have paged before the last one did so.
-  const endedMs = ack.ended === "worse" ? Math.max(ack.at.ms, atMs - CLOCK_SKEW_MS) : atMs;
+  // An owner with a slower clock may record its page with a time before the end.
+  const endedMs = ack.ended === undefined ? atMs : Math.max(ack.at.ms, atMs - CLOCK_SKEW_MS);
   return Math.max(sinceMs, unlessFuture(endedMs, nowMs));
 }
 

@@ -18,6 +18,7 @@ test.each(seeds(sized(1, 1_000)))("the rule holds on three members with seed %i"
 test.each([
   ["without next, a person who cannot be reached is followed by the next person", 870, 1],
   ["a rising level pages once, although the owners' clocks differ", 63, 3],
+  ["an unacknowledged alert pages once, although the owners' clocks differ", 159, 3],
 ])("%s", (_, seed, members) => {
   expect(playMonth(randomPlan(seed, members)).violations).toEqual([]);
 });
