@@ -516,6 +516,11 @@ export interface SilenceDefinitions {
   get(id: string): Silence | undefined;
   /** With `id`, the call can be repeated: it changes nothing if that silence has not expired. */
   create(draft: SilenceDraft, id?: string): Promise<SilenceEdit>;
+  /**
+   * Edits a silence. If it has expired, or the draft changes its matchers or postpones it after it
+   * has started, a new silence is created and the old one expires.
+   */
+  replace(id: string, draft: SilenceDraft): Promise<SilenceEdit>;
   /** Ends the silence now. Succeeds if it has already expired. */
   expire(id: string): Promise<SilenceEdit>;
 }

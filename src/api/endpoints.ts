@@ -2,6 +2,7 @@
 
 import type { Static, TSchema } from "@sinclair/typebox";
 import { endpoints as acks } from "./acks.ts";
+import { endpoints as alertmanager } from "./alertmanager.ts";
 import { endpoints as backtests } from "./backtests.ts";
 import { endpoints as cluster } from "./cluster.ts";
 import { endpoints as config } from "./config.ts";
@@ -36,6 +37,7 @@ export const SECTIONS = {
   Backtests: backtests,
   "Recordings and replays": recordings,
   Prometheus: prometheus,
+  Alertmanager: alertmanager,
   Configuration: config,
   Users: users,
   Cluster: cluster,

@@ -95,10 +95,14 @@ const READABLE_PATHS: ReadonlySet<string> = new Set([
   "/api/v1/rules",
   "/api/v1/alerts",
   "/api/v1/status/buildinfo",
+  ...["alerts", "alerts/groups", "receivers", "status"].map((name) => `/api/v2/${name}`),
 ]);
 
+/** Silences in Alertmanager's API. */
+const V2_SILENCES = /^\/api\/v2\/(silences$|silence\/)/;
+
 function isReadable(part: string, path: string): boolean {
-  return READABLE.has(part) || READABLE_PATHS.has(path);
+  return READABLE.has(part) || READABLE_PATHS.has(path) || V2_SILENCES.test(path);
 }
 
 /** The paths that `respond` may change. None of them can define a task, a handler or a person. */
@@ -121,8 +125,11 @@ export function isAllowed(user: Principal, privilege: Privilege, path: string): 
   if (given.has("all")) return true;
   const writes = given.has("write_points") || user.permissions.some(isDatabaseWrite);
   const reads = given.has("read") || given.has("respond");
+  // A reload changes the configuration as well as tasks and handlers, so it needs `all`.
+  if (path === "/-/reload") return false;
   switch (part) {
     case "ping":
+    case "-":
       return given.has("api") || reads || given.has("config_api") || writes;
     case "write":
       return writes;
@@ -131,7 +138,7 @@ export function isAllowed(user: Principal, privilege: Privilege, path: string): 
     default:
       if (given.has("api")) return true;
       if (privilege === "read") return reads && isReadable(part, path);
-      return given.has("respond") && RESPONSE_PATH.test(path);
+      return given.has("respond") && (RESPONSE_PATH.test(path) || V2_SILENCES.test(path));
   }
 }
 

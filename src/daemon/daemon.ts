@@ -7,16 +7,25 @@
 
 import { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
 import { ConfigReload } from "./reload-config.ts";
 import type { RunDaemon } from "./run-options.ts";
-import { wire } from "./wire.ts";
+import { type Wired, wire } from "./wire.ts";
 
 export const runDaemon: RunDaemon = async (config, options) => {
   const closers = new Closers();
   const log = options.logWriter.log;
+  // The API listens before `wire` returns, so a reload may have to wait for its components.
+  const reloadable = Promise.withResolvers<Reloadable>();
+  let lastReload: Promise<unknown> = Promise.resolve();
+  const reload = (): Promise<readonly string[]> => {
+    const next = lastReload.then(async () => reloadAll(await reloadable.promise, log));
+    lastReload = next.catch(() => {});
+    return next;
+  };
   try {
-    const wired = await wire(config, options, closers);
-    const { subscriptions, load, sideloads } = wired;
+    const wired = await wire(config, options, closers, reload);
+    const { subscriptions, load } = wired;
     const { reread, logWriter } = options;
     const settings = new ConfigReload(config, { ...wired, reread, logWriter, log });
     const ended = Promise.withResolvers<Error>();
@@ -26,16 +35,11 @@ export const runDaemon: RunDaemon = async (config, options) => {
       });
     });
     const loaded = load?.run() ?? Promise.resolve();
+    reloadable.resolve({ ...wired, settings });
     return {
       loaded,
       async reload() {
-        await settings.run();
-        try {
-          await sideloads.reload();
-        } catch (error) {
-          log.error("failed to reload sideload sources", { err: errorMessage(error) });
-        }
-        await load?.run();
+        await reload();
       },
       close: () => closers.close(),
       ended: ended.promise,
@@ -46,3 +50,22 @@ export const runDaemon: RunDaemon = async (config, options) => {
     throw error;
   }
 };
+
+interface Reloadable extends Pick<Wired, "sideloads" | "load"> {
+  readonly settings: ConfigReload;
+}
+
+/** Logs and returns the errors. An error in one step does not stop the next. */
+async function reloadAll(
+  { settings, sideloads, load }: Reloadable,
+  log: Log,
+): Promise<readonly string[]> {
+  const errors = [...(await settings.run())];
+  try {
+    await sideloads.reload();
+  } catch (error) {
+    log.error("failed to reload sideload sources", { err: errorMessage(error) });
+    errors.push(errorMessage(error));
+  }
+  return [...errors, ...((await load?.run())?.errors ?? [])];
+}

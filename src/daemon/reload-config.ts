@@ -1,6 +1,6 @@
 /**
- * Reloads the configuration file on SIGHUP. It applies the overridable sections and the keys in
- * `live-settings.ts`.
+ * Reloads the configuration file on SIGHUP or `/-/reload`. It applies the overridable sections and
+ * the keys in `live-settings.ts`.
  *
  * A file with any error is reported and changes nothing. Changes that need a restart are logged
  * with their positions.
@@ -39,26 +39,27 @@ export class ConfigReload {
     this.#deps = deps;
   }
 
-  /** Never rejects. */
-  async run(): Promise<void> {
+  /** Resolves to the errors in the file. Never rejects. */
+  async run(): Promise<readonly string[]> {
     const { reread, overrides } = this.#deps;
     try {
       const loaded = reread();
       const outcome = await overrides.rebase(loaded.config);
       if (outcome.kind === "done") this.#apply(loaded, outcome.changed);
-      this.#reportErrors(outcome.kind === "done" ? [] : [outcome.error]);
+      return this.#reportErrors(outcome.kind === "done" ? [] : [outcome.error]);
     } catch (error) {
       const errors = error instanceof ConfigError ? error.errors : [error];
-      this.#reportErrors(
+      return this.#reportErrors(
         errors.map((one) => (one instanceof ConfigError ? one.brief : errorMessage(one))),
       );
     }
   }
 
-  #reportErrors(errors: readonly string[]): void {
+  #reportErrors(errors: readonly string[]): readonly string[] {
     const { log, refused } = this.#deps;
     for (const err of errors) log.error(REFUSED, { err });
     refused(errors);
+    return errors;
   }
 
   #apply(loaded: LoadedConfig, changed: readonly string[]): void {

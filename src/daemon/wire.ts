@@ -58,6 +58,7 @@ export async function wire(
   file: DaemonConfig,
   options: RunOptions,
   closers: Closers,
+  reload: HttpServices["reload"],
 ): Promise<Wired> {
   const base = await openBase(file, options, closers);
   const { config, log } = base;
@@ -160,6 +161,7 @@ export async function wire(
     inputs,
     scrapers,
     users: users.service,
+    reload,
   };
   await users.caughtUp;
   await openApi(parts, tls, closers);

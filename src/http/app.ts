@@ -2,7 +2,7 @@
  * The HTTP API as a function from request to response, independent of the socket.
  *
  * Writes and pings are handled directly, and other API requests by `router.ts`. This file adds what
- * upstream's clients rely on: OPTIONS always gives 200, HEAD works only for ping, unclean paths
+ * upstream's clients rely on: OPTIONS always gives 200, HEAD works only for probes, unclean paths
  * redirect, and responses carry the version and a request ID and are gzipped on request.
  */
 
@@ -36,7 +36,7 @@ import {
   PREVIEW_ROOT,
   WRITTEN,
 } from "./response.ts";
-import { POINT_WRITES, V2_WRITE } from "./route.ts";
+import { POINT_WRITES, PROBES, V2_WRITE } from "./route.ts";
 import type { Router } from "./router.ts";
 import type { HttpServices } from "./services.ts";
 import { manualResponse } from "./static/manual.ts";
@@ -175,7 +175,8 @@ function earlyResponse(request: Request, target: RequestPath): Response | undefi
   checkSizes(request, target);
   const clean = cleanPath(target.path);
   if (clean !== target.path) return redirect(clean, target.query);
-  if (method === "HEAD" && !PING.has(target.path)) throw notFound();
+  const isProbe = PING.has(target.path) || PROBES.has(belowRoot(target.path));
+  if (method === "HEAD" && !isProbe) throw notFound();
   if (!isDecodable(target.path)) throw badRequest("invalid URL escape in path");
   return undefined;
 }

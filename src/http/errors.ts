@@ -12,8 +12,11 @@ import { type ApiErrorCode, ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { StorageError } from "#storage/store.ts";
 import { TaskError } from "#tasks/task-error.ts";
 
-/** `json`: indented. `compact`: one line. `text`: the message and a line feed. `coded`: InfluxDB 2's shape. */
-export type ErrorFormat = "json" | "compact" | "text" | "coded";
+/**
+ * `json`: indented. `compact`: one line. `text`: the message and a line feed. `coded`: InfluxDB 2's
+ * shape. `string`: a JSON string, as in Alertmanager.
+ */
+export type ErrorFormat = "json" | "compact" | "text" | "coded" | "string";
 
 /** An error with the status and message to send to the client. */
 export class ApiError extends Error {
@@ -58,6 +61,13 @@ export function asCoded(error: ApiError): ApiError {
   return new ApiError(error.status, error.message, "coded");
 }
 
+/** Converts an error to the format of Alertmanager's API, which has none for 401 and 403. */
+export function asJsonString(thrown: unknown): ApiError {
+  const error = asApiError(thrown);
+  const { status, message } = error;
+  return status === 401 || status === 403 ? error : new ApiError(status, message, "string");
+}
+
 export function errorResponse(thrown: unknown): Response {
   const error = asApiError(thrown);
   const headers = new Headers(error.status === 503 ? { "Retry-After": "1" } : {});
@@ -99,6 +109,7 @@ function errorBody(error: ApiError): string {
     return encodeJson({ code: CODES.get(error.status) ?? fallback, message });
   }
   if (error.form === "text") return `${message}\n`;
+  if (error.form === "string") return encodeJson(message);
   if (error.form === "compact") return encodeJson({ error: message, message });
   return encodeJson({ error: message, message }, 4);
 }

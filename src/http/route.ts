@@ -90,8 +90,26 @@ export const V2_ALERTS = "/api/v2/alerts";
 /** The routes that receive data. They need the permission to write points, and no other. */
 export const DATA_WRITES = new Set([...POINT_WRITES, V2_ALERTS]);
 
+/** Reading `V2_ALERTS` is not a write, and needs the permission to read. */
+export function isDataWrite(method: string, path: string): boolean {
+  return DATA_WRITES.has(path) && !(method === "GET" && path === V2_ALERTS);
+}
+
+const ALERTMANAGER_API =
+  /^\/api\/v2\/(alerts|alerts\/groups|silences|silence\/[^/]+|receivers|status)$/;
+
+/** True for the operations of Alertmanager's API, except the one that receives alerts. */
+export function isAlertmanagerApi(method: string, path: string): boolean {
+  return ALERTMANAGER_API.test(path) && !isDataWrite(method, path);
+}
+
+/** Like ping, these also respond to HEAD. */
+export const PROBES = new Set(["/-/healthy", "/-/ready"]);
+
 /** Prometheus and Grafana expect these at the server's root. */
-const READ_AT_ROOT = new Set([
+const AT_ROOT = new Set([
+  ...PROBES,
+  "/-/reload",
   "/metrics",
   "/api/v1/rules",
   "/api/v1/alerts",
@@ -103,5 +121,6 @@ export function pathsOf(path: string, previewOnly = false): string[] {
   const preview = `${PREVIEW_ROOT}${path}`;
   if (previewOnly) return [preview];
   const both = [`${API_ROOT}${path}`, preview];
-  return DATA_WRITES.has(path) || READ_AT_ROOT.has(path) ? [...both, path] : both;
+  const isAtRoot = DATA_WRITES.has(path) || AT_ROOT.has(path) || ALERTMANAGER_API.test(path);
+  return isAtRoot ? [...both, path] : both;
 }

@@ -5,17 +5,23 @@
 
 import { Elysia, ParseError } from "elysia";
 import { type Operation, operationOf } from "#api/operations.ts";
-import { errorResponse, isUnexpected, notFound } from "./errors.ts";
+import { asJsonString, errorResponse, isUnexpected, notFound } from "./errors.ts";
 import { checkAccess, type Visit } from "./middleware/access.ts";
 import { auditRequest, isAudited } from "./middleware/audit.ts";
 import { readJson } from "./middleware/body.ts";
 import { ListThrottle } from "./middleware/list-throttle.ts";
-import { pathParams, requestPath, restParts, stableUri } from "./middleware/request-path.ts";
+import {
+  belowRoot,
+  pathParams,
+  requestPath,
+  restParts,
+  stableUri,
+} from "./middleware/request-path.ts";
 import { ResponseCache } from "./middleware/response-cache.ts";
 import { bodyValidator, queryValidator } from "./middleware/validate.ts";
 import { resources } from "./resources/registry.ts";
 import { jsonResponse } from "./response.ts";
-import { pathsOf, type Route, type RouteRequest } from "./route.ts";
+import { isAlertmanagerApi, pathsOf, type Route, type RouteRequest } from "./route.ts";
 import type { HttpServices } from "./services.ts";
 
 export type Router = (visit: Visit) => Promise<Response>;
@@ -51,11 +57,12 @@ export function createRouter(services: HttpServices): Router {
     .onError(({ error, code, request }) => {
       if (code === "NOT_FOUND") return errorResponse(notFound());
       const cause = error instanceof ParseError ? error.cause : error;
+      const { path } = requestPath(request.url);
       if (isUnexpected(cause)) {
-        const { path } = requestPath(request.url);
         services.log.error("request failed", { service: "http", uri: path, err: cause });
       }
-      return errorResponse(cause);
+      const isString = isAlertmanagerApi(request.method, belowRoot(path));
+      return errorResponse(isString ? asJsonString(cause) : cause);
     });
   for (const [name, routes] of Object.entries(resources)) {
     const plugin = new Elysia({ ...CONFIG, name });

@@ -114,6 +114,7 @@ export interface Profiler {
 
 export interface ProcessInfo {
   readonly commandLine: readonly string[];
+  readonly started: Time;
   memory(): ProcessMemory;
   readonly profiler: Profiler;
 }
@@ -253,6 +254,8 @@ export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDef
   readonly metrics: MetricNames;
   /** `reload` rejects with the first source's error, after it tried all. */
   readonly sideloads: { reload(): Promise<void> };
+  /** Does what SIGHUP does, and resolves to the errors in the files. */
+  readonly reload: () => Promise<readonly string[]>;
   readonly serviceTests: readonly ServiceTest[];
   readonly logs: LogControl;
   readonly log: Log;

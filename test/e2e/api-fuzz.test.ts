@@ -13,6 +13,8 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { belowRoot } from "#http/middleware/request-path.ts";
+import { isAlertmanagerApi } from "#http/route.ts";
 import { type Random, SeededRandom } from "#lib/random.ts";
 import { operationsAt } from "#test/http/support/operations.ts";
 import { FULL } from "#test/support/full.ts";
@@ -305,7 +307,10 @@ function fault({ operation, method, target }: Sent, { status, text }: Answer): s
   if (text === "" && [400, 413, 414, 431].includes(status)) return "";
   if (method === "HEAD" || target.includes("/write")) return "";
   try {
-    const { error, message, status: said, errorType } = JSON.parse(text);
+    const parsed = JSON.parse(text);
+    const path = belowRoot(target.split("?")[0] ?? "");
+    if (typeof parsed === "string" && isAlertmanagerApi(method, path)) return "";
+    const { error, message, status: said, errorType } = parsed;
     const isPrometheus = target.includes("/api/v1/") && said === "error" && errorType !== "";
     const isGood = typeof error === "string" && (error === message || isPrometheus);
     return isGood ? "" : `not the shape of errors: ${text}`;

@@ -1,5 +1,5 @@
 /**
- * Creates and expires silences for the API, stores them, and deletes old ones.
+ * Creates, edits and expires silences for the API, stores them, and deletes old ones.
  *
  * A local edit gets a new version, is written to disk, is added to the in-memory table, and is then
  * replicated. Changes from other members come in through `apply`.
@@ -9,14 +9,15 @@ import { type Cancel, type Clock, every, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import { compareTime } from "#lib/time.ts";
+import { compareTime, type Time } from "#lib/time.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { ClockJumpDetector } from "../clock-jump.ts";
 import { SILENCES_CLOCK_MS, SILENCES_MAX, SILENCES_SWEEP_MS } from "../limits.ts";
 import type { RecordStore, SilenceDefinitions, SilenceEdit } from "../ports.ts";
-import { RecordEdits } from "./record-edits.ts";
+import { type Decided, RecordEdits } from "./record-edits.ts";
 import {
   checkSilence,
+  editedSilence,
   inOurTime,
   type Silence,
   type SilenceChange,
@@ -44,6 +45,11 @@ const FULL = {
     error: `there are already ${SILENCES_MAX} silences that have not expired`,
   },
 };
+
+function unknownSilence(id: string): { readonly edit: SilenceEdit } {
+  const error = `unknown silence: ${JSON.stringify(id)}`;
+  return { edit: { kind: "refused", reason: "unknown", error } };
+}
 
 export class SilenceService implements SilenceDefinitions {
   readonly #deps: SilenceServiceDeps;
@@ -86,21 +92,31 @@ export class SilenceService implements SilenceDefinitions {
 
   create(draft: SilenceDraft, id?: string): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
-      const { silences, clock, random, log } = this.#deps;
+      const { silences, clock } = this.#deps;
       const now = clock.now();
       const known = id === undefined ? undefined : silences.get(id);
       if (known !== undefined && silenceStatus(known, now) !== "expired")
         return { edit: { kind: "done", silence: known } };
-      const wrong = checkSilence(draft, now);
-      if (wrong !== undefined) {
-        return { edit: { kind: "refused", reason: "invalid", error: wrong } };
-      }
-      if (silences.current(now) >= SILENCES_MAX) return FULL;
-      const silence = { id: id ?? uuid4(random), ...draft, plannedEnds: draft.ends };
+      return this.#create(draft, now, id);
+    });
+  }
+
+  async replace(id: string, draft: SilenceDraft): Promise<SilenceEdit> {
+    const edit = await this.#edits.edit(async () => {
+      const { silences, clock, log } = this.#deps;
+      const old = silences.get(id);
+      if (old === undefined) return unknownSilence(id);
+      const now = clock.now();
+      const isValid = checkSilence(draft, now) === undefined;
+      const silence = isValid ? editedSilence(old, draft, now) : undefined;
+      if (silence === undefined) return this.#create(draft, now);
       const change = await this.#write(silence);
-      log.info("silence made", { silence: silence.id, author: draft.author });
+      log.info("silence edited", { silence: id, author: draft.author });
       return { edit: { kind: "done", silence }, change };
     });
+    // The old silence expires last, so that no notification leaves in between.
+    if (edit.kind === "done" && edit.silence.id !== id) await this.expire(id);
+    return edit;
   }
 
   /**
@@ -125,10 +141,7 @@ export class SilenceService implements SilenceDefinitions {
     return this.#edits.edit(async () => {
       const { silences, clock, log } = this.#deps;
       const old = silences.get(id);
-      if (old === undefined) {
-        const error = `unknown silence: ${JSON.stringify(id)}`;
-        return { edit: { kind: "refused", reason: "unknown", error } };
-      }
+      if (old === undefined) return unknownSilence(id);
       const now = clock.now();
       if (silenceStatus(old, now) === "expired") return { edit: { kind: "done", silence: old } };
       const { starts } = old;
@@ -171,6 +184,21 @@ export class SilenceService implements SilenceDefinitions {
    */
   onChange(listener: (change: SilenceChange) => Promise<void>): void {
     this.#edits.onChange(listener);
+  }
+
+  async #create(
+    draft: SilenceDraft,
+    now: Time,
+    id?: string,
+  ): Promise<Decided<SilenceEdit, SilenceChange>> {
+    const { silences, random, log } = this.#deps;
+    const error = checkSilence(draft, now);
+    if (error !== undefined) return { edit: { kind: "refused", reason: "invalid", error } };
+    if (silences.current(now) >= SILENCES_MAX) return FULL;
+    const silence = { id: id ?? uuid4(random), ...draft, plannedEnds: draft.ends };
+    const change = await this.#write(silence);
+    log.info("silence made", { silence: silence.id, author: draft.author });
+    return { edit: { kind: "done", silence }, change };
   }
 
   async #write(silence: Silence): Promise<SilenceChange> {

@@ -129,6 +129,27 @@ function matcherProblem(matcher: SilenceMatcher): string | undefined {
   return name === "level" && !isLevel ? `unknown alert level '${value.toUpperCase()}'` : undefined;
 }
 
+export function isSameMatcher(a: SilenceMatcher, b: SilenceMatcher): boolean {
+  return (
+    a.name === b.name && a.value === b.value && a.isRegex === b.isRegex && a.isEqual === b.isEqual
+  );
+}
+
+/**
+ * Returns the silence with the draft's end and texts, and with its start if it is still pending.
+ * Returns `undefined` if the edit would misrepresent what the silence has muted so far.
+ */
+export function editedSilence(old: Silence, draft: SilenceDraft, now: Time): Silence | undefined {
+  const status = silenceStatus(old, now);
+  const includes = (a: SilenceDraft, b: SilenceDraft): boolean =>
+    b.matchers.every((wanted) => a.matchers.some((matcher) => isSameMatcher(matcher, wanted)));
+  if (status === "expired" || !includes(old, draft) || !includes(draft, old)) return undefined;
+  const plannedEnds = draft.ends.ms > old.plannedEnds.ms ? draft.ends : old.plannedEnds;
+  const edited = { id: old.id, ...draft, plannedEnds };
+  if (status === "pending") return edited;
+  return silenceStatus(edited, now) === "active" ? { ...edited, starts: old.starts } : undefined;
+}
+
 /** The parts of an event that matchers look at. */
 export type Matchable = Pick<AlertEvent, "topic" | "shownIn" | "id" | "level" | "tags">;
 
@@ -136,7 +157,7 @@ export type Matchable = Pick<AlertEvent, "topic" | "shownIn" | "id" | "level" | 
  * Returns a predicate for the events that a silence matches. It matches nothing if this release
  * does not support the matchers.
  */
-export function coverageOf(silence: Silence): (event: Matchable) => boolean {
+export function coverageOf(silence: Pick<Silence, "matchers">): (event: Matchable) => boolean {
   const tests = compileAll(silence);
   return (event) => tests?.every((test) => test(event)) === true;
 }
@@ -284,7 +305,7 @@ function isForgotten({ plannedEnds }: Silence, now: Time): boolean {
   return now.ms - plannedEnds.ms >= SILENCE_KEPT_MS;
 }
 
-function compileAll({ matchers }: Silence): Entry["tests"] {
+function compileAll({ matchers }: Pick<Silence, "matchers">): Entry["tests"] {
   try {
     return matchers.map(compile);
   } catch {

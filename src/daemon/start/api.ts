@@ -55,6 +55,7 @@ export interface ApiDeps {
   readonly inputs: PointInputs;
   readonly scrapers: PointInputs;
   readonly users: UserService;
+  readonly reload: HttpServices["reload"];
 }
 
 export async function openApi(
@@ -179,6 +180,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     udfs: engine.udfs,
     metrics: engine.outside.prometheus,
     sideloads: engine.outside.sideloads,
+    reload: parts.reload,
     logs: {
       setLevel: (level) => logWriter.setLevel(level),
       subscribe: (listener) => logWriter.subscribe(listener),
@@ -197,6 +199,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     },
     process: {
       commandLine: commandLine(),
+      started: clock.now(),
       memory: () => process.memoryUsage(),
       profiler: processProfiler(clock),
     },

@@ -2,7 +2,7 @@
 
 import { administrator, type Principal } from "#auth/permissions.ts";
 import { ApiError, asCoded } from "../errors.ts";
-import { DATA_WRITES, V2_WRITE } from "../route.ts";
+import { isDataWrite, V2_WRITE } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { authenticate, authorize, basicOfToken, isOpenForProfiling } from "./authenticate.ts";
 import { isDirectToLoopback } from "./local-request.ts";
@@ -45,7 +45,7 @@ export async function checkAccess(
   if (path === "/sessions" && authorization === null)
     return (await pageUser(request, services)) ?? ANONYMOUS;
   const isV2 = path === V2_WRITE;
-  const isWrite = DATA_WRITES.has(path);
+  const isWrite = isDataWrite(request.method, path);
   const offered = {
     authorization: isV2 ? basicOfToken(authorization) : authorization,
     query: new URLSearchParams(target.query),

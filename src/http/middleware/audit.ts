@@ -69,7 +69,8 @@ export function auditRequest(
   if (status >= 400 && status !== 500) return;
   const { body, user, uri } = call;
   const path = belowRoot(uri);
-  const id = method === "POST" ? (textOf(reply, "id") ?? textOf(body, "id")) : undefined;
+  const created = textOf(reply, "id") ?? textOf(reply, "silenceID");
+  const id = method === "POST" ? (created ?? textOf(body, "id")) : undefined;
   const details = IDENTIFYING.map((key) => [key === "action" ? "verb" : key, textOf(body, key)]);
   audit(log, call, {
     user: action === "signIn" ? (textOf(body, "name") ?? "") : user.name,

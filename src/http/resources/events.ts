@@ -29,7 +29,7 @@ export const events = [
     const isWanted = (state: EventState): boolean =>
       state.level >= minLevel ||
       (state.level === OK && dataTimeOf(state).ms >= sinceMs && Number(state.duration) > 0);
-    const found = await find(call.query.pattern ?? "", isWanted, services);
+    const found = await findAlerts(call.query.pattern ?? "", isWanted, services);
     found.sort((a, b) => b.state.level - a.state.level || b.beganMs - a.beganMs);
     const levels: Record<string, number> = {};
     for (const { state } of found) {
@@ -46,7 +46,7 @@ export const events = [
   }),
 ];
 
-interface ListedAlert {
+export interface ListedAlert {
   readonly topic: string;
   /**
    * The inline topics that have the same event. Their handlers may run on members that do not own
@@ -57,7 +57,8 @@ interface ListedAlert {
   readonly beganMs: number;
 }
 
-async function find(
+/** Reads the alerts of the matching topics across the cluster. */
+export async function findAlerts(
   pattern: string,
   isWanted: (state: EventState) => boolean,
   { openAlerts, topicReads: reads }: HttpServices,

@@ -3,6 +3,7 @@
 import type { Route } from "../route.ts";
 import { acks } from "./acks.ts";
 import { alertmanager } from "./alertmanager.ts";
+import { alertmanagerApi } from "./alertmanager-api.ts";
 import { backtests } from "./backtests.ts";
 import { cluster } from "./cluster.ts";
 import { clusterDoctor } from "./cluster-doctor.ts";
@@ -17,6 +18,7 @@ import { handlers } from "./handlers.ts";
 import { history } from "./history.ts";
 import { loglevel } from "./loglevel.ts";
 import { logs } from "./logs.ts";
+import { management } from "./management.ts";
 import { marks } from "./marks.ts";
 import { measurements } from "./measurements.ts";
 import { metrics } from "./metrics.ts";
@@ -56,6 +58,7 @@ import { write } from "./write.ts";
 const listed = {
   acks,
   alertmanager,
+  alertmanagerApi,
   backtests,
   cluster,
   clusterDoctor,
@@ -70,6 +73,7 @@ const listed = {
   history,
   loglevel,
   logs,
+  management,
   marks,
   measurements,
   metrics,

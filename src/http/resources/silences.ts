@@ -47,7 +47,8 @@ export const silences = [
   }),
 ];
 
-function edited(edit: SilenceEdit): Silence {
+/** Returns the edited silence, or throws the error for a refused edit. */
+export function edited(edit: SilenceEdit): Silence {
   if (edit.kind === "done") return edit.silence;
   switch (edit.reason) {
     case "invalid":

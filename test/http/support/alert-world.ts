@@ -23,6 +23,8 @@ import { openAlertsOf } from "./open-alerts.ts";
 
 export interface AlertWorld {
   readonly app: App;
+  /** The definitions that the API shows. They are not attached to the alert service. */
+  readonly handlers: FakeServices["handlers"];
   readonly fake: FakeKind;
   readonly alerts: ReturnType<typeof bench>;
   readonly silences: SilenceService;
@@ -111,6 +113,7 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
   };
   return {
     app: createApp(services),
+    handlers: fakes.handlers,
     fake,
     alerts,
     silences,

@@ -404,6 +404,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       ],
     ]),
     sideloads: { reload: () => Promise.resolve() },
+    reload: async () => [],
     logs: {
       setLevel: (level) => levels.push(level),
       recent: () =>
@@ -431,6 +432,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       names: () => ["nodeA01", "nodeA01.corp.example"],
     },
     process: {
+      started: { ms: 1_600_000_000_000, ns: 0 },
       commandLine: ["kapacitord", "-config", "k.conf"],
       memory: () => ({ rss: 3000, heapTotal: 2000, heapUsed: 1000 }),
       profiler: FAKE_PROFILER,

@@ -20,6 +20,7 @@ export const SHARED_SECRET = "s3cret";
 
 const WORLDS: Readonly<Record<string, () => Promise<App>>> = {
   "acks.txt": alerts,
+  "alertmanager-api.txt": silenced,
   "alerts.txt": alerts,
   "auth.txt": async () => createApp(fakeServices(GUARDED)),
   "broken.txt": async () => createApp(await broken()),
@@ -58,6 +59,18 @@ async function alerts(): Promise<App> {
   return app;
 }
 
+/** One event, and the silence `upgrade`, which covers it. */
+async function silenced(): Promise<App> {
+  const { app, alerts: bench, silences } = alertWorld();
+  bench.service.publish(event({ level: CRITICAL }), "cluster");
+  const starts = bench.clock.now();
+  const matchers = [{ name: "tag:host", value: "h1", isRegex: false, isEqual: true }];
+  const ends = { ms: starts.ms + 3_600_000, ns: 0 };
+  await silences.create({ matchers, starts, ends, author: "eva", comment: "" }, "upgrade");
+  await quiet();
+  return app;
+}
+
 /** Every external service fails, the heap is too large, and there are too many silences. */
 async function broken(): Promise<HttpServices> {
   const fakes = fakeServices();
@@ -70,6 +83,7 @@ async function broken(): Promise<HttpServices> {
       count: () => 0,
       relink: () => Promise.reject(new Error("failed to connect to InfluxDB")),
     },
+    reload: async () => ["k.conf:9:1: unknown key"],
     sideloads: {
       reload() {
         throw new Error("open /d/nope.yml: no such file or directory");

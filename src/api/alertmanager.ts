@@ -1,0 +1,170 @@
+/** Alertmanager's API v2 and its management endpoints. `POST /api/v2/alerts` is in `writes.ts`. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { type Endpoints, query } from "./endpoint.ts";
+import { boolean, oneOf, string, time } from "./scalars.ts";
+import { ErrorBody, list, map, maybe, named, object, optional } from "./schema.ts";
+
+const Receiver = named("AlertmanagerReceiver", { name: string() });
+
+export const AlertmanagerAlert = named("AlertmanagerAlert", {
+  labels: map(string()),
+  annotations: map(string()),
+  fingerprint: string(),
+  receivers: list(Receiver),
+  startsAt: time(),
+  updatedAt: time(),
+  endsAt: time("Five minutes from now, because a firing alert has no fixed end."),
+  generatorURL: optional(string()),
+  status: object({
+    state: oneOf(["active", "suppressed"]),
+    silencedBy: list(string()),
+    inhibitedBy: list(string(), "Always empty."),
+    mutedBy: list(string(), "Always empty. Maintenance windows are in silencedBy."),
+  }),
+});
+export type AlertmanagerAlert = Static<typeof AlertmanagerAlert>;
+
+export const AlertmanagerGroup = named("AlertmanagerGroup", {
+  labels: map(string()),
+  receiver: Receiver,
+  alerts: list(AlertmanagerAlert),
+});
+export type AlertmanagerGroup = Static<typeof AlertmanagerGroup>;
+
+const condition = {
+  name: string("A label name."),
+  value: string("A string, or a regular expression that must match the whole value."),
+};
+const period = { startsAt: time(), endsAt: time() };
+
+export const AlertmanagerSilence = named("AlertmanagerSilence", {
+  id: string(),
+  status: object({ state: oneOf(["active", "pending", "expired"]) }),
+  matchers: list(object({ ...condition, isRegex: boolean(), isEqual: boolean() })),
+  ...period,
+  updatedAt: time("When the silence last changed its state, or now if it is pending."),
+  createdBy: string(),
+  comment: string(),
+});
+export type AlertmanagerSilence = Static<typeof AlertmanagerSilence>;
+
+export const AlertmanagerSilenceBody = named("AlertmanagerSilenceBody", {
+  id: maybe(string("The silence to update.")),
+  matchers: list(
+    object({ ...condition, isRegex: maybe(boolean()), isEqual: maybe(boolean("Default: true.")) }),
+  ),
+  ...period,
+  createdBy: string("If empty: the authenticated user."),
+  comment: string(),
+});
+export type AlertmanagerSilenceBody = Static<typeof AlertmanagerSilenceBody>;
+
+const AlertmanagerStatus = named("AlertmanagerStatus", {
+  cluster: object({
+    name: string("This member's ID."),
+    status: oneOf(["ready", "disabled"]),
+    peers: list(object({ name: string(), address: string() })),
+  }),
+  versionInfo: object({
+    version: string(),
+    revision: string(),
+    branch: string(),
+    buildUser: string(),
+    buildDate: string(),
+    goVersion: string(),
+  }),
+  config: object({ original: string("The handlers as an Alertmanager file, without options.") }),
+  uptime: time("When the server started."),
+});
+
+const filter = list(string(), 'Matchers such as job="node" or instance=~"web.*". All must match.');
+const AlertQuery = query({
+  filter,
+  receiver: string("A regular expression that must match a receiver's whole name."),
+  active: boolean("Includes alerts that are not silenced. Default: true."),
+  silenced: boolean("Includes silenced alerts. Default: true."),
+  inhibited: boolean("Accepted and ignored."),
+  unprocessed: boolean("Accepted and ignored."),
+});
+export type AlertQuery = Static<typeof AlertQuery>;
+
+/** Alertmanager's clients decode an error as a JSON string. 401 and 403 have the usual body. */
+const error = Type.Union([string(), ErrorBody]);
+const ok = { produces: ["text/plain"] };
+
+export const endpoints = {
+  "GET /api/v2/alerts": {
+    id: "listAlertmanagerAlerts",
+    summary: "Lists the firing alerts of all topics by fingerprint.",
+    query: AlertQuery,
+    response: list(AlertmanagerAlert),
+    errors: [400],
+    error,
+  },
+  "GET /api/v2/alerts/groups": {
+    id: "listAlertmanagerGroups",
+    summary: "Lists the firing alerts by receiver and notification group.",
+    query: AlertQuery,
+    response: list(AlertmanagerGroup),
+    errors: [400],
+    error,
+  },
+  "GET /api/v2/silences": {
+    id: "listAlertmanagerSilences",
+    summary: "Lists the active, pending and expired silences, in that order.",
+    query: query({ filter: list(string(), "Only silences that have all of these matchers.") }),
+    response: list(AlertmanagerSilence),
+    errors: [400],
+    error,
+  },
+  "POST /api/v2/silences": {
+    id: "saveAlertmanagerSilence",
+    summary: "Creates or updates a silence. With other matchers, a new silence replaces it.",
+    body: AlertmanagerSilenceBody,
+    response: object({ silenceID: string() }),
+    errors: [400, 404, 503],
+    error,
+  },
+  "GET /api/v2/silence/:id": {
+    id: "getAlertmanagerSilence",
+    summary: "Shows a silence.",
+    response: AlertmanagerSilence,
+    errors: [404],
+    error,
+  },
+  "DELETE /api/v2/silence/:id": {
+    id: "expireAlertmanagerSilence",
+    summary: "Expires a silence.",
+    status: 200,
+    errors: [404],
+    error,
+  },
+  "GET /api/v2/receivers": {
+    id: "listAlertmanagerReceivers",
+    summary: "Lists the handlers as receivers named TOPIC/ID.",
+    response: list(Receiver),
+    error,
+  },
+  "GET /api/v2/status": {
+    id: "getAlertmanagerStatus",
+    summary: "Shows the version, the cluster's members and the handlers.",
+    response: AlertmanagerStatus,
+    error,
+  },
+  "GET /-/healthy": { id: "getHealthy", summary: "Responds with OK.", ...ok },
+  "HEAD /-/healthy": { id: "headHealthy", summary: "Needs no credentials.", status: 200 },
+  "GET /-/ready": {
+    id: "getReady",
+    summary: "Responds with OK. The server listens only once it is ready.",
+    ...ok,
+  },
+  "HEAD /-/ready": { id: "headReady", summary: "Needs no credentials.", status: 200 },
+  "POST /-/reload": {
+    id: "reload",
+    summary: "Reloads this member's configuration and load directory, like SIGHUP.",
+    status: 200,
+    statuses: { 500: "Some files have errors, which the body lists." },
+    textErrors: [500],
+  },
+} satisfies Endpoints;

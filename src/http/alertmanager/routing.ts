@@ -1,0 +1,122 @@
+/**
+ * Presents handlers as Alertmanager's receivers, routes and configuration. The rest of the
+ * Alertmanager API knows only the `Routing` interface.
+ */
+
+import { stringify } from "yaml";
+import { eventOf } from "#alert/event.ts";
+import { type GroupPolicy, readGroup } from "#alert/group-policy.ts";
+import type { HandlerSpec } from "#alert/handler.ts";
+import { OK } from "#alert/level.ts";
+import { compileEventMatch, type EventMatch, MATCHES_ALL } from "#alert/match.ts";
+import { RESERVED_LABELS } from "#alert/silences/label-matchers.ts";
+import { isInlineTopicId } from "#alert/topic-table.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import { RULES_TOPIC } from "#tasks/prometheus-rules/rule-script.ts";
+import type { ListedAlert } from "../resources/events.ts";
+import type { HttpServices } from "../services.ts";
+
+export interface Destination {
+  readonly receiver: string;
+  /** The labels that form a notification group. With `all`, each alert is its own group. */
+  readonly groupBy: readonly string[] | "all";
+}
+
+export interface Routing {
+  readonly receivers: readonly string[];
+  /** Never empty, because clients such as karma find alerts only through their groups. */
+  destinationsOf(alert: ListedAlert): readonly Destination[];
+  /** A valid `alertmanager.yml` without secrets. */
+  configText(): string;
+}
+
+/** For alerts that no handler matches. The names of all other receivers contain a slash. */
+const UNROUTED: Destination = { receiver: "none", groupBy: [] };
+
+interface HandlerRoute extends Destination {
+  readonly topic: string;
+  /** The topic under which the handler's alerts are listed. */
+  readonly listedIn: string;
+  readonly match: EventMatch;
+  readonly group: GroupPolicy | undefined;
+}
+
+export async function routingOf(services: HttpServices): Promise<Routing> {
+  const { handlers, topicReads } = services;
+  const specs = handlers.topics().flatMap((topic) => handlers.list(topic));
+  const named = specs.map((spec) => routeOf(spec, services));
+  const receivers = new Set(named.map(({ receiver }) => receiver));
+  const inline = (await topicReads.health())
+    .filter(({ topic, id }) => isInlineTopicId(topic) && !receivers.has(`${topic}/${id}`))
+    .map(({ topic, id, shownIn }) => ({
+      ...routeOf({ topic, id, match: "" }, services),
+      listedIn: shownIn || topic,
+    }));
+  const routes = [...named, ...inline].sort((a, b) => compareBytes(a.receiver, b.receiver));
+  const byTopic = Map.groupBy(routes, ({ topic }) => topic);
+  return {
+    receivers: [UNROUTED, ...routes].map(({ receiver }) => receiver),
+    destinationsOf({ topic, nodes, state }) {
+      const event = eventOf(topic, state);
+      const matching = [topic, ...nodes]
+        .flatMap((id) => byTopic.get(id) ?? [])
+        .filter(({ match }) => match(event, OK).kind === "matches");
+      return matching.length === 0 ? [UNROUTED] : matching;
+    },
+    configText: () => configText(routes),
+  };
+}
+
+function routeOf(
+  { topic, id, match, group }: Pick<HandlerSpec, "topic" | "id" | "match" | "group">,
+  services: HttpServices,
+): HandlerRoute {
+  const read = group == null ? undefined : readGroup(group);
+  const policy = read?.ok ? read.policy : undefined;
+  return {
+    receiver: `${topic}/${id}`,
+    groupBy: policy?.by ?? "all",
+    topic,
+    listedIn: topic,
+    match: match === "" ? MATCHES_ALL : matchOf(match, services),
+    group: policy,
+  };
+}
+
+/** A handler from a newer release can have an expression that does not compile here. */
+function matchOf(expression: string, { clock }: HttpServices): EventMatch {
+  try {
+    return compileEventMatch(expression, clock);
+  } catch {
+    return () => ({ kind: "differs" });
+  }
+}
+
+const HEADER = "# Generated from the handlers. Their options and match expressions are omitted.\n";
+
+/** Alertmanager before 0.27 rejects a file with other label names. */
+const CLASSIC_LABEL = /^[a-zA-Z_]\w*$/;
+
+function configText(routes: readonly HandlerRoute[]): string {
+  const route = { receiver: UNROUTED.receiver, routes: routes.map(routeSettings) };
+  const receivers = [UNROUTED, ...routes].map(({ receiver }) => ({ name: receiver }));
+  return HEADER + stringify({ route, receivers }, { version: "1.1", lineWidth: 0 });
+}
+
+function routeSettings({ receiver, listedIn, group }: HandlerRoute) {
+  // Alerts from Prometheus are listed without the topic label.
+  const topic = listedIn === RULES_TOPIC ? "" : listedIn;
+  return {
+    receiver,
+    matchers: [`${RESERVED_LABELS.topic}=${JSON.stringify(topic)}`],
+    continue: true,
+    group_by: group?.by.filter((tag) => CLASSIC_LABEL.test(tag)) ?? ["..."],
+    group_wait: durationText(group?.waitMs ?? 0),
+    // Alertmanager rejects an interval of zero.
+    ...(group?.intervalMs ? { group_interval: durationText(group.intervalMs) } : {}),
+  };
+}
+
+function durationText(ms: number): string {
+  return ms % 1000 === 0 ? `${ms / 1000}s` : `${Math.ceil(ms)}ms`;
+}

@@ -1,0 +1,64 @@
+/**
+ * Alertmanager's API v2, for amtool, Grafana and karma. `alertmanager.ts` has the route that
+ * receives alerts.
+ */
+
+import { formatTime } from "#lib/time.ts";
+import { groupsOf, selectAlerts } from "../alertmanager/alerts.ts";
+import { parseFilter } from "../alertmanager/filter.ts";
+import { routingOf } from "../alertmanager/routing.ts";
+import { selectSilences, silenceDraftOf, silenceJson } from "../alertmanager/silences.ts";
+import { unknown } from "../errors.ts";
+import { bodyOf } from "../middleware/validate.ts";
+import { compactJsonResponse } from "../response.ts";
+import { route } from "../route.ts";
+import { edited } from "./silences.ts";
+
+export const alertmanagerApi = [
+  route("GET /api/v2/alerts", async ({ query }, services) =>
+    compactJsonResponse((await selectAlerts(query, services)).map(({ alert }) => alert)),
+  ),
+  route("GET /api/v2/alerts/groups", async ({ query }, services) =>
+    compactJsonResponse(groupsOf(await selectAlerts(query, services))),
+  ),
+  route("GET /api/v2/silences", ({ query }, { silences, clock }) => {
+    const now = clock.now();
+    const found = selectSilences(silences.list(), parseFilter(query.filter), now);
+    return compactJsonResponse(found.map((silence) => silenceJson(silence, now)));
+  }),
+  route(
+    "POST /api/v2/silences",
+    async ({ body, user }, { silences, clock, settings }) => {
+      const createdBy = body.createdBy || (settings.authEnabled ? user.name : "");
+      const draft = silenceDraftOf({ ...body, createdBy }, clock.now());
+      const edit = await (body.id ? silences.replace(body.id, draft) : silences.create(draft));
+      return { silenceID: edited(edit).id };
+    },
+    bodyOf("silence"),
+  ),
+  route("GET /api/v2/silence/:id", ({ params: { id } }, { silences, clock }) => {
+    const silence = silences.get(id);
+    if (silence === undefined) throw unknown(`unknown silence: ${JSON.stringify(id)}`);
+    return silenceJson(silence, clock.now());
+  }),
+  route("DELETE /api/v2/silence/:id", async ({ params }, { silences }) => {
+    edited(await silences.expire(params.id));
+  }),
+  route("GET /api/v2/receivers", async (_, services) =>
+    (await routingOf(services)).receivers.map((name) => ({ name })),
+  ),
+  route("GET /api/v2/status", async (_, services) => {
+    const { localId, members } = services.membership.view();
+    const peers = members
+      .filter(({ status }) => members.length > 1 && status !== "dead" && status !== "left")
+      .map(({ id, gossipAddress }) => ({ name: id, address: gossipAddress }));
+    const [version = "", revision = ""] = services.version.build.split(/ \(|\)/);
+    const { ms, ns } = services.process.started;
+    return {
+      cluster: { name: localId, status: members.length > 1 ? "ready" : "disabled", peers },
+      versionInfo: { version, revision, branch: "", buildUser: "", buildDate: "", goVersion: "" },
+      config: { original: (await routingOf(services)).configText() },
+      uptime: formatTime(ms, ns),
+    } as const;
+  }),
+];
