@@ -64,7 +64,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   cluster: ["lib", "storage"],
   definitions: [...LOWER, "tick", "type:api"],
   tasks: [...CORE, ...BASE, "cluster", "definitions", "api"],
-  ingest: [...CORE, ...BASE, "tasks"],
+  ingest: [...CORE, ...BASE, "cluster", "tasks"],
   health: [...CORE, ...BASE, "cluster", "definitions", "tasks", "auth"],
   migration: [...CORE, ...BASE, "cluster", "tasks", "auth"],
   // The manual uses the styles of the web UI.

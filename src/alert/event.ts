@@ -11,6 +11,7 @@ import { type Cell, everyCell, type Row } from "#model/result.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
 import type { Incident } from "./incident.ts";
 import type { Level } from "./level.ts";
+import { type Annotations, annotationsIn } from "./revision.ts";
 
 export interface AlertEvent {
   readonly topic: string;
@@ -69,12 +70,20 @@ export interface AlertEvent {
   readonly takenBy?: string;
   /** In a manual recovery: the task that raised the alert, which then resets the alert's state. */
   readonly endedOf?: string;
+  /** In the firing event of a posted alert: how long its sender vouched for it. */
+  readonly expiry?: Expiry;
   /** The URL of the alert's page, based on `[http] public-url`. It is set just before sending. */
   readonly url?: string;
   /** The acknowledgement link. It is set just before sending, and never stored. */
   readonly ackUrl?: string;
   /** In a digest: the events that it contains, each with its previous level. */
   readonly parts?: readonly { readonly event: AlertEvent; readonly previousLevel: Level }[];
+}
+
+/** The `endsAt` of a posted alert, in Unix ms, and how far ahead it was when the alert arrived. */
+export interface Expiry {
+  readonly atMs: number;
+  readonly lifetimeMs: number;
 }
 
 /** Extra information in a late event, from the member that raised it. */
@@ -118,6 +127,12 @@ export interface EventState {
    * states from older releases.
    */
   readonly incident?: Incident;
+  /** See `AlertEvent`. */
+  readonly expiry?: Expiry;
+  /** The newest annotations of an alert from Prometheus. See `revision.ts`. */
+  readonly fields?: Annotations;
+  /** When the texts and fields last changed without an event, in Unix ms. */
+  readonly revisedAt?: number;
 }
 
 /** True for events of an alert node with `.noRecoveries()`. Aggregates have no task. */
@@ -149,13 +164,25 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
     state.raisedBy = raisedBy;
   }
   if (incident !== undefined) state.incident = incident;
+  if (event.expiry !== undefined) {
+    state.expiry = event.expiry;
+    state.fields = annotationsIn(event.fields);
+  }
   return state;
 }
 
 /** Converts a state to an event, which has no fields or series. */
 export function eventOf(
   topic: string,
-  { tags = {}, name = "", task = "", incident: _, noRecoveries, ...known }: EventState,
+  {
+    tags = {},
+    name = "",
+    task = "",
+    incident: _,
+    revisedAt: _at,
+    noRecoveries,
+    ...known
+  }: EventState,
 ): AlertEvent {
   const unknown = { category: "", group: "", fields: {}, series: null, hops: 0 };
   return { ...unknown, ...known, topic, tags, name, taskName: task, recoverable: !noRecoveries };

@@ -37,6 +37,9 @@ export function templateCapabilities(text: string): readonly string[] {
   return [
     ...(text.includes(".AckURL") ? ["template AckURL"] : []),
     ...(text.includes("{{") && /[\w)]\.In\b/.test(text) ? ["template Time.In"] : []),
+    ...(/\{\{[^}]*\$(?:activeAt|expr)\b/.test(text) && !/\$(?:activeAt|expr)\s*:=/.test(text)
+      ? ["template activeAt and expr"]
+      : []),
   ];
 }
 

@@ -8,3 +8,10 @@ const level: TSchema = Type.Integer({ minimum: OK, maximum: CRITICAL });
 
 export const LevelSchema = level as Schema<Level>;
 export const Tags = mapOf(Text);
+
+export const AnnotationsSchema = Type.Record(
+  Type.String(),
+  Type.Union([Type.String(), Type.Number()]),
+);
+
+export const ExpirySchema = Type.Object({ atMs: Type.Number(), lifetimeMs: Type.Number() });

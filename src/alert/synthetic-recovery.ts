@@ -21,7 +21,8 @@ export function recoveryOf(topic: string, state: EventState, { at, why }: Ending
   // The recovery must be newer than the last event, even if the data source's clock is ahead.
   const isLater = compareTime(at.ms, at.ns, last.ms, last.ns) > 0;
   const time = isLater ? at : { ms: last.ms + 1, ns: last.ns };
-  const { noRecoveries, raisedAt: _, raisedBy: _by, dataTime: _dataTime, ...known } = state;
+  const { noRecoveries, raisedAt: _, raisedBy: _by, dataTime: _dataTime, ...firing } = state;
+  const { expiry: _expiry, ...known } = firing;
   const columns = ["time"];
   return {
     ...eventOf(topic, known),

@@ -20,6 +20,7 @@ import { beganEarlier, incidentAfter, joinedIncident, levelBefore } from "./inci
 import { CRITICAL, INFO, type Level, OK, WARNING } from "./level.ts";
 import { DELETED_TOPICS_MAX } from "./limits.ts";
 import type { EventOrder, EventPosition, TopicDeletion, TopicInfo, TopicStore } from "./ports.ts";
+import { annotationsIn, type Revision } from "./revision.ts";
 
 interface Topic {
   readonly id: string;
@@ -39,6 +40,9 @@ interface Topic {
  * True for an inline topic such as `main:cpu:alert2`, which holds the handlers of one alert node.
  */
 export const isInlineTopicId = (topic: string): boolean => /^main:[^:]+:[^:]+\d$/.test(topic);
+
+/** The topic for the alerts of Prometheus rules. Handlers select events by their labels. */
+export const RULES_TOPIC = "prometheus";
 
 /** The topic for health alerts. */
 export const HEALTH_TOPIC = "kapacitor";
@@ -142,6 +146,18 @@ export class TopicTable {
   mergeCollected(id: string, collected: number): void {
     const topic = this.#topics.get(id);
     if (topic !== undefined) topic.collected = Math.max(topic.collected, collected);
+  }
+
+  /** Gives a firing alert new texts, unless its level has changed. `atMs` is wall-clock time. */
+  revise(topic: string, { id, level, message, details, fields }: Revision, atMs: number): void {
+    const states = this.#topics.get(topic)?.states;
+    const known = states?.get(id);
+    if (states === undefined || known?.level !== level) return;
+    const revisedAt = Math.max(Math.floor(atMs), (known.revisedAt ?? 0) + 1);
+    const state = { ...known, message, details, fields: annotationsIn(fields), revisedAt };
+    states.set(id, state);
+    // No writer waits for a revision, because the source repeats it if it is lost.
+    this.#keep(topic, state, true);
   }
 
   /** Stores a state unconditionally, without counting an event. */
@@ -313,9 +329,10 @@ function isOf({ time, level }: AlertEvent, state: EventState): boolean {
   return state.level === level && compareTime(state.time.ms, state.time.ns, time.ms, time.ns) === 0;
 }
 
-function compareStates(a: EventState, b: EventState): number {
+function compareStates(a: Omit<EventState, "fields">, b: EventState): number {
   return (
     compareTime(a.time.ms, a.time.ns, b.time.ms, b.time.ns) ||
+    (a.level === b.level ? (a.revisedAt ?? 0) - (b.revisedAt ?? 0) : 0) ||
     (a.raisedAt ?? 0) - (b.raisedAt ?? 0) ||
     a.level - b.level ||
     compareBytes(b.raisedBy ?? "", a.raisedBy ?? "") ||

@@ -41,6 +41,13 @@ export const RuleGroup = named("RuleGroup", {
 });
 export type RuleGroup = Static<typeof RuleGroup>;
 
+export const RuleSettings = named("RuleSettings", {
+  "evaluation-interval": number("In seconds."),
+  "critical-severities": list(string()),
+  "info-severities": list(string()),
+});
+export type RuleSettings = Static<typeof RuleSettings>;
+
 const status = Type.Literal("success");
 
 export const endpoints = {
@@ -64,7 +71,7 @@ export const endpoints = {
   },
   "GET /api/v1/alerts": {
     id: "listPrometheusAlerts",
-    summary: "Shows the firing and pending alerts of the rules that query Prometheus.",
+    summary: "Shows the firing and pending alerts of rules, and the alerts that were posted.",
     response: object({ status, data: object({ alerts: list(PrometheusAlert) }) }),
   },
   "GET /api/v1/status/buildinfo": {
@@ -78,6 +85,11 @@ export const endpoints = {
     response: object({
       databases: list(object({ name: string(), metrics: list(string()), error: string() })),
     }),
+  },
+  "GET /prometheus/rule-settings": {
+    id: "getPrometheusRuleSettings",
+    summary: "Shows the [prometheus-rules] settings, with which rule files are converted to tasks.",
+    response: RuleSettings,
   },
   "GET /prometheus/labels": {
     id: "listPrometheusLabels",

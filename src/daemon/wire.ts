@@ -21,6 +21,7 @@ import type { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { LoadDirectory } from "#tasks/load/load-directory.ts";
+import { ruleSettingsOf } from "#tasks/prometheus-rules/rule-settings.ts";
 import { type OpenCluster, openCluster } from "./cluster/open-cluster.ts";
 import { changeOwnSettings } from "./cluster/own-settings.ts";
 import { logEndpointTemplates } from "./endpoint-templates.ts";
@@ -129,6 +130,7 @@ export async function wire(
   recallAlerts(base, alerting);
   tasks.deletedRules.open();
   tasks.deletedTasks.open();
+  tasks.receivedAlerts.open();
 
   const write = (chunk: WriteChunk) => engine.engine.write(chunk);
   const defaultRetentionPolicy = config["default-retention-policy"];
@@ -227,7 +229,10 @@ function openLoad(
 ): LoadDirectory | undefined {
   if (!config.load.enabled) return undefined;
   const log = definitions.log.with({ service: "load" });
-  const load = new LoadDirectory({ ...definitions, log }, config.load.dir);
+  const load = new LoadDirectory(
+    { ...definitions, log, ruleSettings: ruleSettingsOf(config) },
+    config.load.dir,
+  );
   closers.push(() => load.close());
   return load;
 }

@@ -30,6 +30,7 @@ import type {
   TopicStore,
 } from "#alert/ports.ts";
 import { RecoveredEvents } from "#alert/recovered-events.ts";
+import type { Revision } from "#alert/revision.ts";
 import { Silences } from "#alert/silences/silence.ts";
 
 import { isInlineTopicId, TopicTable } from "#alert/topic-table.ts";
@@ -41,7 +42,13 @@ import type { Directory } from "#oncall/directory.ts";
 import type { Store } from "#storage/store.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import { createComponents, type DeliveryComponents } from "./components.ts";
-import { type DeliveryContext, type Inhibition, NO_INHIBITION } from "./context.ts";
+import {
+  ALL_CONFIRMED,
+  type Confirmation,
+  type DeliveryContext,
+  type Inhibition,
+  NO_INHIBITION,
+} from "./context.ts";
 import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 import { Responses } from "./escalation/responses.ts";
 import { EventProcessor } from "./event-processor.ts";
@@ -192,6 +199,7 @@ export class AlertService implements EventSink, TopicStates {
       records: this.#records,
       ownership: UNCONNECTED,
       inhibition: NO_INHIBITION,
+      confirmation: ALL_CONFIRMED,
     };
     this.#components = createComponents(this.#context, database);
     this.#maintenance = new LogMaintenance(this.#context, this.#components);
@@ -245,6 +253,10 @@ export class AlertService implements EventSink, TopicStates {
     this.#context.inhibition = inhibition;
   }
 
+  setConfirmation(confirmation: Confirmation): void {
+    this.#context.confirmation = confirmation;
+  }
+
   /** Sets the source of other members' topic states. */
   setOthers(others: OtherTopics): void {
     this.#others = others;
@@ -293,6 +305,10 @@ export class AlertService implements EventSink, TopicStates {
     this.#trace.begin(event, this.#topics.event(event.topic, event.id)?.level ?? OK);
     this.#trace.step(event, step);
     this.#options.history?.inhibited(event, step.reason);
+  }
+
+  revise(topic: string, revision: Revision): void {
+    this.#topics.revise(topic, revision, this.#options.clock.now().ms);
   }
 
   isBlank(topic: string): boolean {

@@ -2,7 +2,7 @@
 
 import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import type { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent, EventState } from "#alert/event.ts";
 import type { Ownership } from "#alert/ports.ts";
 import type { Silences } from "#alert/silences/silence.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
@@ -27,7 +27,17 @@ export interface DeliveryContext {
   /** Set after the start, before the first event is accepted. */
   ownership: Ownership;
   inhibition: Inhibition;
+  confirmation: Confirmation;
 }
+
+/** Tells which firing alerts come from a Prometheus that has stopped confirming them. */
+export interface Confirmation {
+  isUnconfirmed(topic: string, state: EventState): boolean;
+  /** Changes whenever an alert is confirmed again. */
+  version(): number;
+}
+
+export const ALL_CONFIRMED: Confirmation = { isUnconfirmed: () => false, version: () => 0 };
 
 /** The alerts that inhibit others. */
 export interface Inhibition {

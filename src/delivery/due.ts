@@ -18,6 +18,8 @@ export interface Situation {
   readonly isSilenced: boolean;
   readonly isInhibited: boolean;
   readonly isAcknowledged: boolean;
+  /** The alert's source has stopped confirming it, so it may be over. */
+  readonly isUnconfirmed: boolean;
 
   /** The handler has `after` or `repeat`, or notifies a person on call. */
   readonly escalates: boolean;
@@ -78,6 +80,7 @@ export type WaitReason =
   | "silenced"
   | "inhibited"
   | "acknowledged"
+  | "unconfirmed"
   | "after"
   | "not-on-call"
   | "match"
@@ -147,6 +150,8 @@ function escalationDue(s: Situation): Decision {
       ? nothing("notified")
       : wait(isNotified ? "notified" : "after", untilMs);
   }
+  // A dead man's switch relies on reminders stopping when the source dies.
+  if (isNotified && !isWorse && s.isUnconfirmed) return wait("unconfirmed", s.changesAtMs);
   // A match on the time of day may become true later.
   if (!s.matches) return wait("match");
   return unlessMuted(s, isWorse ? "worse" : isNotified ? "repeat" : "escalation");

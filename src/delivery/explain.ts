@@ -27,6 +27,7 @@ type FixedReason = Exclude<WaitReason | IdleReason, "silenced" | "inhibited" | "
 
 const NOT_SENT: Readonly<Record<FixedReason, Explanation>> = {
   after: { stage: "answer", verdict: "passed", reason: "waiting for an acknowledgement" },
+  unconfirmed: stopped("answer", "not repeated, because its source no longer confirms the alert"),
   "not-on-call": stopped("answer", "not on call for this alert"),
   notified: stopped("answer", "already notified, and the alert has not got worse"),
   "never-notified": stopped("answer", "the alert was never sent, so its recovery is not sent"),

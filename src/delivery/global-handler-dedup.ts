@@ -25,12 +25,29 @@ export class GlobalHandlerDedup {
    * topic, or an empty string.
    */
   unless(own: string, named: string, id: string): EventMatch {
+    return this.#unlessSentBy(own, id, (event, level) => this.#others(event, level, named, id));
+  }
+
+  /** Like `unless`, for a global handler that is attached to a named topic. */
+  unlessInTopic(topic: string, id: string, isGlobal: (id: string) => boolean): EventMatch {
+    // If two global handlers have the same receiver, the first one sends.
+    const isSkipped = (other: string): boolean => isGlobal(other) && other >= id;
+    return this.#unlessSentBy(topic, id, (event, level) =>
+      this.#ofTopic(event, level, new Set(), isSkipped),
+    );
+  }
+
+  #unlessSentBy(
+    own: string,
+    id: string,
+    others: (event: AlertEvent, previousLevel: Level) => Iterable<ActiveHandler>,
+  ): EventMatch {
     return (event, previousLevel) => {
       // Checked for each event, so that events which the other handler's `match` rejects are sent.
       const handler = this.#registry.findToSend(own, id);
       const left = new Set(handler?.receivers({ event, previousLevel }));
       if (left.size === 0) return MATCHES_ALL(event, previousLevel);
-      for (const other of this.#others(event, previousLevel, named, id)) {
+      for (const other of others(event, previousLevel)) {
         const { identity } = other;
         for (const receiver of other.receivers({ event, previousLevel })) left.delete(receiver);
         if (left.size > 0) continue;
@@ -50,13 +67,20 @@ export class GlobalHandlerDedup {
     if (named !== "") yield* this.#ofTopic({ ...event, topic: named }, level, new Set());
   }
 
-  *#ofTopic(event: AlertEvent, level: Level, seen: Set<string>): Iterable<ActiveHandler> {
+  *#ofTopic(
+    event: AlertEvent,
+    level: Level,
+    seen: Set<string>,
+    isSkipped = (_id: string) => false,
+  ): Iterable<ActiveHandler> {
     if (seen.has(event.topic)) return;
     seen.add(event.topic);
     for (const handler of this.#registry.of(event.topic)) {
-      if (!this.#sends(handler, event, level)) continue;
+      if (isSkipped(handler.identity.id) || !this.#sends(handler, event, level)) continue;
       yield handler;
-      for (const topic of handler.passesTo) yield* this.#ofTopic({ ...event, topic }, level, seen);
+      for (const topic of handler.passesTo) {
+        yield* this.#ofTopic({ ...event, topic, hops: event.hops + 1 }, level, seen);
+      }
     }
   }
 

@@ -17,6 +17,7 @@ import type { Log } from "#lib/log.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
+import { GlobalTopicHandlers } from "./global-topic-handlers.ts";
 import type { HandlerLifecycle } from "./handler-lifecycle.ts";
 import type { HandlerRegistry } from "./handler-registry.ts";
 import { inlineId } from "./inline-handler-ids.ts";
@@ -48,6 +49,8 @@ export class HandlerManager implements HandlerTable {
   /** The functions that attach handlers without a definition, such as those of people on call. */
   readonly attaching: Omit<OnCallHandlersDeps, "reconsider" | "records">;
   readonly onCall: OnCallHandlers;
+  /** `sync` must be called once at the start. */
+  readonly global: GlobalTopicHandlers;
   readonly #deps: HandlerManagerDeps;
   #isLenient = false;
 
@@ -62,6 +65,7 @@ export class HandlerManager implements HandlerTable {
       detach: (topic, id) => this.#detach(topic, id),
       find: (topic, id) => registry.find(topic, id),
     };
+    this.global = new GlobalTopicHandlers({ ...host, ...this.attaching });
     const reconsider = (topic: string): void => host.reconsider(topic);
     this.onCall = new OnCallHandlers({ ...this.attaching, reconsider, records: host.records });
   }
@@ -126,6 +130,7 @@ export class HandlerManager implements HandlerTable {
     for (const handler of registry.all()) {
       if (names.has(handler.identity.kind)) this.#deps.lifecycle.reconfigured(handler);
     }
+    this.global.sync();
   }
 
   // Inline handlers.

@@ -330,6 +330,7 @@ export class Reconciler {
       wakeUps.on(record, "silences");
     }
     if (reason === "inhibited") wakeUps.on(record, "inhibition");
+    if (reason === "unconfirmed") wakeUps.on(record, "confirmation");
     if (reason === "acknowledged") wakeUps.on(record, "acknowledgements");
     // If `match` accepted this event earlier, it must depend on the time, so check it every tick.
     const isTimed = reason === "match" && record.event?.level === situation.level;
@@ -341,7 +342,8 @@ export class Reconciler {
       else record.deferredAtMs = 0;
       this.#context.records.save(record, "soon");
     }
-    if (isChange && reason === "inhibited") this.#trace(situation, record, decision);
+    if (isChange && (reason === "inhibited" || reason === "unconfirmed"))
+      this.#trace(situation, record, decision);
   }
 
   #finish(situation: RecordSituation, record: LogRecord, decision: Decision): void {

@@ -5,6 +5,7 @@ import { type AlertEvent, eventOf, firingSince, originalOf } from "#alert/event.
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
+import { revised } from "#alert/revision.ts";
 import { messageWithLevel } from "#alert/synthetic-recovery.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
@@ -43,8 +44,16 @@ export class RecordSituation implements Situation {
     return this.#event;
   }
 
-  /** The event that is sent for this reason. */
+  /** The event that is sent for this reason, with the alert's newest annotations. */
   eventFor(reason: SendReason): AlertEvent {
+    const event = this.#originalFor(reason);
+    const state = this.context.topics.event(this.record.topic, this.record.id);
+    // An event of an earlier incident, as `keep: all` sends it, keeps its own texts.
+    const isEarlier = state?.revisedAt !== undefined && isLater(firingSince(state), event.time);
+    return isEarlier ? event : revised(event, state);
+  }
+
+  #originalFor(reason: SendReason): AlertEvent {
     const { ackBy, refresh } = this.record;
     const isUpkeep = reason === "acknowledgement" || reason === "refresh";
     if (!isUpkeep) return this.event;
@@ -80,6 +89,13 @@ export class RecordSituation implements Situation {
 
   get isAcknowledged(): boolean {
     return this.ack !== undefined;
+  }
+
+  /** A late event is trusted, because the member that raised it may still reach the source. */
+  get isUnconfirmed(): boolean {
+    const { topic, id } = this.record;
+    const state = this.#late === undefined ? this.context.topics.event(topic, id) : undefined;
+    return state !== undefined && this.context.confirmation.isUnconfirmed(topic, state);
   }
 
   get escalates(): boolean {

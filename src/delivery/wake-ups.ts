@@ -5,7 +5,13 @@ import type { DeliveryContext } from "./context.ts";
 import type { LogRecord } from "./log/record.ts";
 
 /** `tick` changes with every tick of the reconciler. */
-export type Input = "silences" | "inhibition" | "acknowledgements" | "owners" | "tick";
+export type Input =
+  | "silences"
+  | "inhibition"
+  | "acknowledgements"
+  | "confirmation"
+  | "owners"
+  | "tick";
 
 interface Watch {
   version(): number;
@@ -29,6 +35,7 @@ export class WakeUps {
       silences: watch(() => context.silences.changesUntil(context.clock.now())),
       inhibition: watch(() => context.inhibition.version),
       acknowledgements: watch(() => context.acks.version),
+      confirmation: watch(() => context.confirmation.version()),
       owners: watch(() => context.ownership.epoch),
       tick: watch(() => this.#ticks),
     };

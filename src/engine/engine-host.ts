@@ -21,6 +21,7 @@ import type { ScriptResult } from "#tick/environment.ts";
 import { type Evictions, IdleGroups } from "./groups/idle-groups.ts";
 import { PartitionSeries } from "./groups/partition-series.ts";
 import { SeriesRenewal } from "./groups/series-renewal.ts";
+import { SourceError } from "./io-ports.ts";
 import {
   BACKLOG_BYTES_MAX,
   BACKLOG_WRITES_MAX,
@@ -367,6 +368,13 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     return "";
   }
 
+  failedSource(task: string): string | undefined {
+    for (const { currentFailure } of this.#master.get(task)?.pipeline.nodes ?? []) {
+      if (currentFailure?.cause instanceof SourceError) return currentFailure.cause.source;
+    }
+    return undefined;
+  }
+
   dot(task: string, view: "attributes" | "labels"): string | undefined {
     const running = this.#master.get(task);
     return running === undefined ? undefined : dotOfTask(running, this.#throughput(task), view);
@@ -641,6 +649,9 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
         }
         this.#events++;
         alerts.publish(raised, isReplay ? "local" : scope, behind);
+      },
+      revise: (topic, revision) => {
+        if (!isReplay) alerts.revise?.(topic, revision);
       },
       isBlank: (topic) => alerts.isBlank(topic),
       statesOf: (topic, minLevel) => alerts.statesOf?.(topic, minLevel) ?? [],

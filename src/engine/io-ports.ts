@@ -7,6 +7,7 @@
  * from starting. Later failures reject or are counted.
  */
 
+import { errorMessage } from "#lib/errors.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
@@ -15,6 +16,7 @@ import type { LinePrecision } from "#model/line-protocol/format.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import type { TickValue } from "#tick/environment.ts";
+import type { ActiveAlert } from "./prometheus/rule-report.ts";
 import type { BatchBegin } from "./receiver.ts";
 
 /**
@@ -58,6 +60,20 @@ export interface PromSpec {
   readonly text: string;
   /** The name of a `[[prometheus]]` entry, or "" for the default. */
   readonly cluster: string;
+  /** Additional query parameters. A name can occur more than once. */
+  readonly params?: readonly (readonly [name: string, value: string])[];
+}
+
+/** An error of a PromQL query. `source` is the name of the `[[prometheus]]` entry. */
+export class SourceError extends Error implements Retryable {
+  readonly source: string;
+  readonly retryable: boolean;
+
+  constructor(source: string, cause: unknown) {
+    super(errorMessage(cause), { cause });
+    this.source = source;
+    this.retryable = (cause as Partial<Retryable> | undefined)?.retryable === true;
+  }
 }
 
 export interface PromRange {
@@ -76,6 +92,8 @@ export interface Retryable {
 export interface QueryStatus {
   /** True if the result is complete, so that alerts of missing series can be resolved. */
   readonly isWhole: boolean;
+  /** True if the database has just come back, so that it may lack series without knowing it. */
+  readonly isWarmingUp?: boolean;
   /** Notes and warnings of the database about the result. */
   readonly remarks: readonly string[];
 }
@@ -142,9 +160,20 @@ export interface BatchSource {
   flux(spec: FluxSpec): OpenFluxQuery;
   /** Throws `Error` when there is no such database. */
   prom(spec: PromSpec): OpenPromQuery;
-  /** The configured external labels of the named Prometheus. */
-  externalLabels?(cluster: string): Readonly<Record<string, string>>;
+  /** The identity of the named Prometheus. Rejects if it is unknown and the server is down. */
+  external?(cluster: string, signal: AbortSignal): Promise<PromIdentity>;
+  /** Returns a function that writes a rule's active alerts back as the series `ALERTS`. */
+  alertSeries?(cluster: string): WriteAlerts;
 }
+
+/** `$externalLabels` and `$externalURL` of rule templates. */
+export interface PromIdentity {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly url: string;
+}
+
+/** Takes all pending and firing alerts of one evaluation. It neither waits nor throws. */
+export type WriteAlerts = (ms: number, active: () => readonly ActiveAlert[]) => void;
 
 export interface PointSinkSpec {
   /** The name of an InfluxDB, or "" for the default. */

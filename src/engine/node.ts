@@ -97,6 +97,8 @@ export interface NodeContext {
   isAlive(group: Group): boolean;
   /** Registers state for snapshots that is not per group. */
   saved(part: SavedPart): void;
+  /** Requests a snapshot of the task ahead of the periodic one. */
+  saveSoon(): void;
   /**
    * Returns the point with all its fields, including deferred ones (`ALL_LATER`). Valid only while
    * the point is being pushed into the node.

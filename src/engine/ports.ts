@@ -4,6 +4,7 @@
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
+import type { Revision } from "#alert/revision.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -157,6 +158,8 @@ export interface EngineHost {
   works(): Iterable<TaskWork>;
   /** The current failure of a running task, prefixed with the node's name, or "". */
   failure(task: string): string;
+  /** The `[[prometheus]]` entry on which the task's last query has failed, if it has. */
+  failedSource(task: string): string | undefined;
   /**
    * Explains why a running task has received no points. Returns "" if it has, or if the reason is
    * unknown.
@@ -215,6 +218,8 @@ export interface AlertPort {
   inhibited?(
     event: Pick<AlertEvent, "topic" | "shownIn" | "id" | "time" | "level" | "category">,
   ): void;
+  /** Gives a firing alert new texts without notifying anybody. */
+  revise?(topic: string, revision: Revision): void;
   /** True if the topic has no events, which lets callers skip rendering an ID for a lookup. */
   isBlank(topic: string): boolean;
   /** The alerts of a topic that have at least this level. */

@@ -36,10 +36,12 @@ export interface HeartbeatDeps {
   readonly settings: HeartbeatSettings;
   /** The data directory, which must be writable. */
   readonly directory: string;
-  /** The time since the last points arrived, or since startup if none have, in ms. */
+  /** The time since points, PromQL results or posted alerts last arrived, or since startup, in ms. */
   readonly pointsAgeMs: () => number;
   /** The number of notifications that have been pending for too long. */
   readonly lateAlerts: () => number;
+  /** The number of Prometheus servers that cannot be queried or have stopped posting. */
+  readonly sourcesDown: () => number;
 }
 
 export interface HeartbeatStatus {
@@ -47,6 +49,8 @@ export interface HeartbeatStatus {
   readonly "points-age-s": number;
   readonly "late-alerts": number;
   readonly "disk-writable": boolean;
+  /** Absent if there are none. */
+  readonly "sources-down"?: number;
 }
 
 export class Heartbeat {
@@ -90,11 +94,13 @@ export class Heartbeat {
       await isDiskWritable(directory),
     ];
     const isQuiet = settings.pointsWithinMs > 0 && ageMs > settings.pointsWithinMs;
+    const down = this.#deps.sourcesDown();
     return {
-      status: !isQuiet && late === 0 && isWritable ? "ok" : "failing",
+      status: !isQuiet && late === 0 && down === 0 && isWritable ? "ok" : "failing",
       "points-age-s": Math.floor(ageMs / 1000),
       "late-alerts": late,
       "disk-writable": isWritable,
+      ...(down === 0 ? {} : { "sources-down": down }),
     };
   }
 

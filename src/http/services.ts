@@ -16,6 +16,7 @@ import type {
   Topics,
 } from "#alert/ports.ts";
 import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
+import type { RuleSettings } from "#api/prometheus.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
 import type { Permission } from "#auth/permissions.ts";
 import type { UserService } from "#auth/user-service.ts";
@@ -28,7 +29,7 @@ import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
-import type { ReceivedAlerts } from "#ingest/alertmanager.ts";
+import type { ReceivedAlerts } from "#ingest/posted-alerts/received-alerts.ts";
 import type { WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log, LogEntry, LogLevel } from "#lib/log.ts";
@@ -216,6 +217,7 @@ export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDef
   readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end">;
   readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
   /** Receives alerts from Alertmanager clients. */
+  readonly ruleSettings: RuleSettings;
   readonly receivedAlerts: Pick<ReceivedAlerts, "hasCapacity" | "take">;
   readonly oncall: OncallService;
   readonly paging: Paging;

@@ -92,3 +92,42 @@ export const DEDUP_WINDOW_MS = 60_000;
 
 /** Maximum writes tracked for deduplication. Older ones may be processed twice. */
 export const DEDUP_WRITES_MAX = 100_000;
+
+/** Lifetime of a posted alert that has no end time, like Alertmanager's `resolve_timeout`. */
+export const POSTED_LIFETIME_MS = 5 * 60_000;
+
+/** Prometheus sets `endsAt` this many repeat intervals ahead. */
+export const POSTED_REPEATS_PER_LIFETIME = 4;
+
+/** At most this much of the time between two posts counts as time in which the sender is active. */
+export const POSTED_GAP_MAX_MS = 60_000;
+
+/** A sender has repeated all its alerts within this time. Prometheus needs one to two minutes. */
+export const POSTED_AGAIN_MS = 150_000;
+
+/** How long a repeated alert is held past its `endsAt` while its sender posts nothing. */
+export const POSTED_HOLD_MAX_MS = 24 * 3_600_000;
+
+/** Posts that arrive closer together than this may have been queued together. */
+export const POSTED_APART_MS = 10_000;
+
+/** Expiry times are rounded up to this step, so that alerts share a timer and an RPC. */
+export const POSTED_TIMER_STEP_MS = 250;
+
+/** Maximum leases that are examined per event loop iteration and per RPC. */
+export const POSTED_EXPIRED_AT_ONCE = 1_000;
+
+/** Number of posted alerts whose state is looked up concurrently. */
+export const POSTED_READS_AT_ONCE = 64;
+
+/** Maximum resolved alerts that are remembered, to recognize delayed posts. */
+export const POSTED_RESOLVED_MAX = 200_000;
+
+/** Maximum senders that are remembered. The one that has been silent longest is forgotten. */
+export const POSTED_SENDERS_MAX = 1_000;
+
+/**
+ * Maximum queued requests with posted alerts, each up to 16 MiB. A sender has only one request in
+ * flight.
+ */
+export const RECEIVED_WAITING_MAX = 64;

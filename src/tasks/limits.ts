@@ -76,23 +76,6 @@ export const HANDLER_DELETE_WAIT_MS = 3_000;
 export const ORPHAN_CACHE_MS = 30_000;
 export const ORPHAN_CACHE_MAX = 10_000;
 
-/** Lifetime of a received alert that has no end time, like Alertmanager's `resolve_timeout`. */
-export const RECEIVED_LAST_MS = 5 * 60_000;
-/**
- * A sender has resent all its firing alerts within this time. Prometheus resends every one to two
- * minutes.
- */
-export const RECEIVED_AGAIN_MS = 150_000;
-/** Requests from one sender that arrive closer together than this may have been queued together. */
-export const RECEIVED_APART_MS = 10_000;
-/**
- * Maximum queued requests with received alerts, each up to 16 MiB. A sender has only one request in
- * flight.
- */
-export const RECEIVED_WAITING_MAX = 64;
-/** Number of received alerts whose state is looked up concurrently. */
-export const RECEIVED_AT_ONCE = 64;
-
 /** Maximum length of an apply's changes to cluster-wide definitions, compressed and in base64. */
 export const APPLY_SHARED_LENGTH_MAX = 8 * 1024 * 1024;
 /** Maximum number of applies that wait for the one in progress. */

@@ -24,9 +24,7 @@ const environment = offlineEnvironment();
 
 function adviceOn(query: string): Promise<readonly string[]> {
   const script = `dbrp "p"."m"\nbatch\n    |queryProm('${query}')\n        .every(1h)\n    |alert()`;
-  return queryHints(environment, { id: "cpu", script, type: "batch", vars: {} }, (spec) =>
-    queries.validate(spec),
-  );
+  return queryHints(environment, { id: "cpu", script, type: "batch", vars: {} }, queries);
 }
 
 test("an error is named with its line; a good query has none", async () => {
@@ -67,4 +65,11 @@ test("a hanging database is waited for once, then skipped for a while", async ()
   mock.answer = undefined;
   await adviceOn("up");
   expect(mock.questions).toHaveLength(asked + 2);
+});
+
+test("a query of the series ALERTS gets a warning if nothing writes that series", async () => {
+  mock.answer = () => Response.json({ status: "success", data: "" });
+  clock.advance(3_600_000);
+  expect((await adviceOn("count(ALERTS)")).join()).toContain("set remote-write-url");
+  expect(await adviceOn("count(MY_ALERTS)")).toEqual([]);
 });

@@ -28,6 +28,8 @@ const DOMAINS: { readonly [K in keyof Situation]: (s: Situation) => readonly Sit
   isGroupStale: (s) => (s.isGrouped ? BOTH : [false]),
   isAcknowledged: () => BOTH,
   isBackForAssignee: (s) => (s.escalates && s.isAcknowledged ? BOTH : [false]),
+  isUnconfirmed: (s) =>
+    s.escalates && s.level !== OK && s.sent !== OK && !s.isAcknowledged ? BOTH : [false],
   isRestarted: (s) => (s.escalates && s.level !== OK ? BOTH : [false]),
   reassignAtMs: (s) =>
     s.escalates && s.level !== OK && s.isAcknowledged ? [NOW, FUTURE + 3, NEVER] : [NEVER],
@@ -70,6 +72,15 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
   "under a silence, only a reassignment pages": {
     when: (s, d) => s.isSilenced && pages(d),
     holds: (s, d) => (s.isReassigned || s.reassignAtMs <= NOW) && d.reason === "reassigned",
+  },
+  "an alert that its source no longer confirms is not repeated": {
+    when: (s) => s.isUnconfirmed,
+    holds: (_, d) => d.reason !== "repeat",
+  },
+  "a missing confirmation stops nothing but reminders": {
+    when: (s, d) =>
+      s.isUnconfirmed && due({ ...s, isUnconfirmed: false }).reason !== "repeat" && !isSend(d),
+    holds: (s) => !isSend(due({ ...s, isUnconfirmed: false })),
   },
   "an inhibited alert does not page": {
     when: (s) => isOrdinary(s) && s.isInhibited && s.level !== OK,

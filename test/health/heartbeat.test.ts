@@ -37,6 +37,7 @@ beforeEach(() => {
 
 function heartbeat(more: Partial<HeartbeatDeps> = {}, urls = { url: at("/ok"), failUrl: "" }) {
   return new Heartbeat({
+    sourcesDown: () => 0,
     clock: new VirtualClock(),
     log: logTo((entry) => log.push(entry)),
     directory,

@@ -17,6 +17,7 @@ import { userName } from "../user-name.ts";
 import { readDirectory } from "./from-files.ts";
 import { readServer } from "./from-server.ts";
 import { checkChanges, executePlan } from "./older-servers.ts";
+import { ruleReader } from "./rule-reader.ts";
 import { unreadFiles } from "./unread-files.ts";
 
 export interface StateOptions {
@@ -35,10 +36,10 @@ export interface DirectoryState {
 /** Prints warnings about the files. Throws an `Error` that lists all their errors. */
 export async function readState(
   directory: string,
-  { environment }: CommandContext,
+  { api, environment }: CommandContext,
   { prune, cluster }: StateOptions,
 ): Promise<DirectoryState> {
-  const { readRules } = await import("#daemon/offline/rule-files.ts");
+  const readRules = await ruleReader(directory, api);
   const files = readDirectory(directory, { nowMs: environment.nowMs(), readRules });
   if (files.errors.length > 0) throw new Error(files.errors.join("\n"));
   for (const note of files.notes) await printMessage(environment, "warn", note);

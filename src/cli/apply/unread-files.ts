@@ -2,7 +2,7 @@
  * Warns about files that look like definitions but are ignored because of their name or location.
  */
 
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join, sep } from "node:path";
 import { FOLDERS } from "#definitions/definition.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
@@ -45,11 +45,18 @@ function checkFolderName(name: string, found: readonly string[]): readonly strin
     : [`the folder ${name} is ignored: rename it to ${meant}`];
 }
 
+/** Prometheus reads rule files of any name, such as `node.rules`, so every visible file counts. */
+function isInRules(directory: string, folder: string, path: string): boolean {
+  if (folder !== RULES_FOLDER || path.split(sep).some((part) => part.startsWith("."))) return false;
+  const stats = statSync(join(directory, folder, path), { throwIfNoEntry: false });
+  return stats?.isDirectory() !== true;
+}
+
 function checkFolder(directory: string, folder: string): readonly string[] {
   const isRead = SCRIPTS.has(folder) ? /\.(tick|ya?ml|json)$/i : /\.(ya?ml|json)$/i;
   const extensions = SCRIPTS.has(folder) ? ".tick or .yaml" : ".yaml";
   return readdirSync(join(directory, folder), { recursive: true, encoding: "utf8" })
-    .filter((path) => DEFINITION.test(path))
+    .filter((path) => DEFINITION.test(path) || isInRules(directory, folder, path))
     .toSorted(compareBytes)
     .flatMap((path) => {
       if (path.includes(sep)) {

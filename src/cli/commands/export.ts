@@ -62,7 +62,9 @@ To restore a deleted task:
     if (actual.length === 0 && all.length > 0) {
       throw new Error(`nothing in ${source} matches ${args.only}; omit -only to export everything`);
     }
-    const plan = planFiles(directory, actual, { nowMs, readRules });
+    const { ruleReader } = await import("../apply/rule-reader.ts");
+    const reader = backup === undefined ? await ruleReader(directory, api) : readRules;
+    const plan = planFiles(directory, actual, { nowMs, readRules: reader });
     const written = [...plan.texts.keys()];
     for (const path of written) dryRun?.would(`write ${path}`);
     if (dryRun === undefined) writeFiles(directory, plan);

@@ -3,6 +3,7 @@
  * version.
  */
 
+import { RULE_DEFAULTS } from "#config/sections/prometheus-rules.ts";
 import type { Receiver } from "./receiver.ts";
 
 export interface InitialSettings {
@@ -21,8 +22,8 @@ export interface InitialSettings {
   readonly recordings?: string;
   readonly receiver?: Receiver;
   /**
-   * Sets `global-once` and `share-by-default`. Packages omit them, because an upgrade replaces their
-   * file and must not change behaviour.
+   * Sets `global-once`, `share-by-default` and more severities. Packages omit them, because an
+   * upgrade replaces their file and must not change behaviour.
    */
   readonly isNewInstallation?: true;
 }
@@ -99,6 +100,10 @@ function recommended({ isNewInstallation }: Answers): string {
 [cluster]
   # Tasks, templates and settings that are defined through the API apply to all members of a cluster.
   share-by-default = true
+
+[prometheus-rules]
+  # Values of the severity label that make an alert from Prometheus CRITICAL.
+  critical-severities = ${quoted([...RULE_DEFAULTS["critical-severities"], "P1", "sev1", "urgent"])}
 `;
 }
 

@@ -17,3 +17,9 @@ export const PROM_NAMES_BYTES_MAX = 8 * 1024 * 1024;
 
 /** Errors and warnings are truncated to this length. */
 export const PROM_SHOWN_LENGTH_MAX = 500;
+
+/** Maximum series in one remote write request, as in Prometheus. */
+export const PROM_WRITE_SERIES_MAX = 2_000;
+
+/** How long a server's external labels are cached. */
+export const PROM_LABELS_CACHE_MS = 5 * 60_000;

@@ -6,11 +6,18 @@
  * timeout counts time spent waiting for the server, not time spent processing series.
  */
 
-import type { QueryStatus, ResultSeries, Retryable, TakeSeries } from "#engine/io-ports.ts";
+import type {
+  PromSpec,
+  QueryStatus,
+  ResultSeries,
+  Retryable,
+  TakeSeries,
+} from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
+import { parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { boundedText } from "../bounded-text.ts";
 import { networkErrorText } from "../send-error.ts";
@@ -30,6 +37,8 @@ export interface PrometheusAccess {
 export interface PrometheusRequest {
   readonly path: "/api/v1/query" | "/api/v1/query_range";
   readonly params: Readonly<Record<string, string>>;
+  /** The script's own parameters. They cannot replace those in `params`. */
+  readonly extra?: PromSpec["params"];
 }
 
 interface QueryContext {
@@ -43,16 +52,18 @@ interface QueryContext {
  */
 export function queryPrometheus(
   access: PrometheusAccess,
-  { path, params }: PrometheusRequest,
+  { path, params, extra = [] }: PrometheusRequest,
   take: TakeSeries,
   context: QueryContext,
 ): Promise<QueryStatus> {
   const { headers, timeoutMs } = access;
+  // Pass the timeout on, so that the server stops evaluating when we give up.
+  const form = new URLSearchParams({ ...params, timeout: `${Math.ceil(timeoutMs)}ms` });
+  for (const [name, value] of extra) if (!Object.hasOwn(params, name)) form.append(name, value);
   const request = {
     method: "POST",
     headers: { ...headers, "Content-Type": "application/x-www-form-urlencoded" },
-    // Pass the timeout on, so that the server stops evaluating when we give up.
-    body: new URLSearchParams({ ...params, timeout: `${Math.ceil(timeoutMs)}ms` }).toString(),
+    body: form.toString(),
   };
   return send(access, path, request, context, (response, limit) =>
     readResponse(response, take, limit, context.clock),
@@ -75,6 +86,46 @@ export function listPrometheusNames(
     if (!parsed.ok) throw new ResponseError("the answer is none of Prometheus' API");
     return listAt(parsed.value, "data").map(String);
   });
+}
+
+/** Reads `external_labels` from the server's configuration. Only Prometheus itself serves that. */
+export function readExternalLabels(
+  access: PrometheusAccess,
+  context: QueryContext,
+): Promise<Readonly<Record<string, string>>> {
+  const request = { headers: access.headers };
+  return send(access, "/api/v1/status/config", request, context, async (response, limit) => {
+    const parsed = parseJson(await limit.wait(boundedText(response, PROM_NAMES_BYTES_MAX)));
+    const yaml = parsed.ok ? textAt(propertyAt(parsed.value, "data"), "yaml") : "";
+    // Only the `global` block is parsed, because scrape jobs can make the file very large.
+    const [global = ""] = /^global:.*\n(?:[ \t].*\n?)*/m.exec(yaml) ?? [];
+    const labels = memberOf(memberOf(parseYamlTree(global).tree, "global"), "external_labels");
+    const members = labels?.kind === "map" ? [...labels.members] : [];
+    return Object.fromEntries(
+      members.flatMap(([name, value]) => (value.kind === "text" ? [[name, value.text]] : [])),
+    );
+  });
+}
+
+function memberOf(tree: YamlTree | undefined, key: string): YamlTree | undefined {
+  return tree?.kind === "map" ? tree.members.get(key) : undefined;
+}
+
+/** Posts a remote write 1.0 message to `url`, with the credentials of `access`. */
+export function postRemoteWrite(
+  access: PrometheusAccess,
+  url: string,
+  body: Uint8Array<ArrayBuffer>,
+  context: QueryContext,
+): Promise<void> {
+  const headers = {
+    ...access.headers,
+    "Content-Type": "application/x-protobuf",
+    "Content-Encoding": "snappy",
+    "X-Prometheus-Remote-Write-Version": "0.1.0",
+  };
+  const request = { method: "POST", headers, body };
+  return send({ ...access, url }, "", request, context, async (sent) => sent.body?.cancel());
 }
 
 /**
@@ -116,7 +167,7 @@ async function send<T>(
     const pending = fetch(url, { ...request, signal: limit.signal, redirect: "manual", tls });
     const response = await limit.wait(pending);
     const { status } = response;
-    if (status !== 200)
+    if (!response.ok)
       throw new ResponseError(
         await limit.wait(errorTextOf(response)),
         status === 429 || status >= 500,

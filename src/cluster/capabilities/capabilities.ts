@@ -67,6 +67,8 @@ export const CAPABILITIES: readonly string[] = [
   "handler twilio link",
   "changing a template with the vars of its tasks",
   "cluster users",
+  "node queryProm.param",
+  "template activeAt and expr",
 ];
 
 /**

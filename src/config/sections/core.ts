@@ -30,7 +30,7 @@ export const alert = defineSection({
       doc: "Send notifications from handlers in scripts once per cluster, instead of once per member.",
     }),
     "global-once": flag(false, {
-      doc: "Do not send an alert to a `global` receiver if another handler already sends it to that receiver.",
+      doc: "Do not send an alert to a `global` receiver if another handler already sends it to that receiver. Global receivers then also get health alerts and alerts that Prometheus posts.",
     }),
     "late-after": duration(5 * MINUTE, {
       doc: "Raise a health alert when a notification has been pending for longer than this.",

@@ -1,6 +1,6 @@
 /** The `[[prometheus]]` section: servers that are queried with PromQL. */
 
-import { SECOND } from "#lib/duration.ts";
+import { MINUTE, SECOND } from "#lib/duration.ts";
 import { duration, flag, text, textMap, type ValuesOf } from "../field.ts";
 import { defineListSection, inSection, type Problem } from "../section.ts";
 import { inEach, invalidUrl, isWebAddress, keyPairProblem, tlsClientFields } from "./shared.ts";
@@ -25,6 +25,16 @@ const fields = {
     doc: 'HTTP headers for every query, such as { "X-Scope-OrgID" = "team-a" }.',
   }),
   timeout: duration(TIMEOUT, { doc: "Query timeout." }),
+  "warm-up": duration(2 * MINUTE, {
+    doc: "After an outage of this server, missing series resolve no alerts for this long.",
+  }),
+  "external-labels": textMap({
+    doc: "`$externalLabels` in rule templates. If empty, they are read from the server's configuration.",
+  }),
+  "external-url": text("", { doc: "`$externalURL` in rule templates. If empty, `url` is used." }),
+  "remote-write-url": text("", {
+    doc: "Remote write endpoint that receives the series `ALERTS`, such as http://localhost:9090/api/v1/write.",
+  }),
   ...tlsClientFields,
 };
 
@@ -62,6 +72,10 @@ function named(elements: readonly PrometheusConfig[]): Iterable<Problem> {
 function* each(element: PrometheusConfig): Generator<Problem, void> {
   const of = `prometheus ${JSON.stringify(element.name)}`;
   if (!isWebAddress(element.url)) yield { text: `${of}: ${invalidUrl(element.url)}`, key: "url" };
+  for (const key of ["external-url", "remote-write-url"] as const) {
+    if (element[key] !== "" && !isWebAddress(element[key]))
+      yield { text: `${of}: ${key}: ${invalidUrl(element[key])}`, key };
+  }
   const problem = keyPairProblem(element);
   if (problem !== undefined) yield { text: `${of}: ${problem}`, key: "ssl-cert" };
   for (const [name, value] of Object.entries(element.headers))

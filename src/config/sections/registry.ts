@@ -54,6 +54,7 @@ import {
   zenoss,
 } from "./paging.ts";
 import { prometheus } from "./prometheus.ts";
+import { prometheusRules } from "./prometheus-rules.ts";
 import {
   alertmanager,
   googlechat,
@@ -141,4 +142,5 @@ export const SECTIONS = [
   twilio,
   webex,
   prometheus,
+  prometheusRules,
 ] as const;

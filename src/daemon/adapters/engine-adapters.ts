@@ -30,12 +30,14 @@ import {
   type PointSinkSpec,
   type PointWriter,
   type PostEndpoint,
+  type PromIdentity,
   type PromSpec,
   type QuerySpec,
   type ScalerSource,
   type TakeSeries,
   type UdfSource,
   UnknownInfluxdb,
+  type WriteAlerts,
 } from "#engine/io-ports.ts";
 import { influxClientOptions } from "#ingest/subscriptions/config.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -201,6 +203,14 @@ class Queries implements BatchSource, RawQueries {
 
   prom(spec: PromSpec): OpenPromQuery {
     return this.#prometheus.open(spec);
+  }
+
+  external(cluster: string, signal: AbortSignal): Promise<PromIdentity> {
+    return this.#prometheus.identity(cluster, signal);
+  }
+
+  alertSeries(cluster: string): WriteAlerts {
+    return this.#prometheus.alertSeries(cluster);
   }
 
   flux({ text, cluster, org, orgId }: FluxSpec): OpenFluxQuery {

@@ -5,17 +5,33 @@
  * does not block the others.
  */
 
+import { AlertSeries } from "#clients/prometheus/alert-series.ts";
+import { Availability } from "#clients/prometheus/availability.ts";
+import { PROM_LABELS_CACHE_MS } from "#clients/prometheus/limits.ts";
 import {
   findQueryError,
   listPrometheusNames,
   type PrometheusAccess,
+  postRemoteWrite,
   queryPrometheus,
+  readExternalLabels,
 } from "#clients/prometheus/prometheus.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { defaultPrometheus, type PrometheusConfig } from "#config/sections/prometheus.ts";
-import type { OpenPromQuery, PromRange, PromSpec, QueryStatus } from "#engine/io-ports.ts";
+import {
+  type OpenPromQuery,
+  type PromIdentity,
+  type PromRange,
+  type PromSpec,
+  type QueryStatus,
+  type Retryable,
+  SourceError,
+  type WriteAlerts,
+} from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
 import { Semaphore } from "#lib/semaphore.ts";
 import { addDuration, type Time } from "#lib/time.ts";
 import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "../limits.ts";
@@ -25,9 +41,33 @@ export interface PrometheusOptions {
   /** Returns the current configuration. */
   config(): DaemonConfig;
   readonly clock: Clock;
+  readonly log?: Log;
 }
 
+/** A `[[prometheus]]` entry that does not respond to queries. */
+export interface DownSource {
+  readonly name: string;
+  readonly problem: string;
+}
+
+interface CachedLabels {
+  readonly untilMs: number;
+  readonly labels: Promise<PromIdentity["labels"]>;
+}
+
+/** Requests that outlive a task end only by their timeout. */
+const NEVER_ABORTED = new AbortController().signal;
+
 export class PrometheusQueries {
+  /** Changes whenever a query stops failing. */
+  version = 0;
+  /** When a query last succeeded, in monotonic ms. */
+  lastResultMs: number | undefined;
+  readonly #availability = new Map<string, Availability>();
+  /** By URL. */
+  readonly #labels = new Map<string, CachedLabels>();
+  /** The last remote write error of each entry, so that it is logged once. */
+  readonly #writeErrors = new Map<string, string>();
   readonly #options: PrometheusOptions;
   readonly #slots = new Map<string, Semaphore>();
   /** After a database fails to respond to a query check, it is skipped until this time. */
@@ -38,19 +78,151 @@ export class PrometheusQueries {
   }
 
   /** Throws `Error` when no such element is enabled. */
-  open({ text, cluster }: PromSpec): OpenPromQuery {
+  open({ text, cluster, params }: PromSpec): OpenPromQuery {
     prometheusOf(this.#options.config(), cluster);
+    // A task that starts again forgets its failure.
+    this.version++;
+    let hasFailed = false;
     return {
-      run: (range, take, signal) => {
+      run: async (range, take, signal) => {
         const element = prometheusOf(this.#options.config(), cluster);
         const query = async (): Promise<QueryStatus> => {
           const { clock } = this.#options;
           const access = await accessOf(element);
-          return queryPrometheus(access, requestOf(text, range), take, { clock, signal });
+          return queryPrometheus(access, { ...requestOf(text, range), extra: params }, take, {
+            clock,
+            signal,
+          });
         };
-        return this.#slotsOf(element).run(query, signal);
+        try {
+          const status = await this.#slotsOf(element).run(query, signal);
+          if (hasFailed) this.version++;
+          hasFailed = false;
+          return this.#succeeded(element, status);
+        } catch (error) {
+          hasFailed = true;
+          throw this.#failed(element, error, signal);
+        }
       },
     };
+  }
+
+  /** See `BatchSource`. */
+  async identity(cluster: string, signal: AbortSignal): Promise<PromIdentity> {
+    const element = prometheusOf(this.#options.config(), cluster);
+    const { origin, pathname } = new URL(element["external-url"] || element.url);
+    const url = `${origin}${pathname}`.replace(/\/+$/, "");
+    const configured = element["external-labels"];
+    if (Object.keys(configured).length > 0) return { url, labels: configured };
+    try {
+      return { url, labels: await this.#externalLabels(element) };
+    } catch (error) {
+      throw this.#failed(element, error, signal);
+    }
+  }
+
+  /** See `BatchSource`. While a write is in flight, later evaluations of the rule are skipped. */
+  alertSeries(cluster: string): WriteAlerts {
+    let series: AlertSeries | undefined;
+    let isWriting = false;
+    return (ms, active) => {
+      const element = findPrometheus(this.#options.config(), cluster);
+      if (element === undefined || element["remote-write-url"] === "" || isWriting) return;
+      series ??= new AlertSeries();
+      const bodies = series.encode(ms, active());
+      isWriting = bodies.length > 0;
+      if (!isWriting) return;
+      void this.#write(element, bodies).finally(() => {
+        isWriting = false;
+      });
+    };
+  }
+
+  /** True if the series `ALERTS` is written to the entry. */
+  writesAlerts(cluster: string): boolean {
+    return prometheusOf(this.#options.config(), cluster)["remote-write-url"] !== "";
+  }
+
+  /** Returns the enabled entries that are down, and probes them again. */
+  checkSources(): readonly DownSource[] {
+    return this.#options.config().prometheus.flatMap(({ name, enabled }) => {
+      const availability = enabled ? this.#availability.get(name) : undefined;
+      availability?.tick();
+      return availability?.problem ? [{ name, problem: availability.problem }] : [];
+    });
+  }
+
+  /** See `Availability`. */
+  isSuspect(name: string): boolean {
+    return this.#availability.get(name)?.isSuspect === true;
+  }
+
+  #succeeded(element: PrometheusConfig, status: QueryStatus): QueryStatus {
+    const availability = this.#availabilityOf(element.name);
+    availability.recordSuccess();
+    this.lastResultMs = this.#options.clock.monoMs();
+    const isWarmingUp = availability.upMs < milliseconds(element["warm-up"]);
+    return isWarmingUp ? { ...status, isWarmingUp } : status;
+  }
+
+  #failed({ name }: PrometheusConfig, error: unknown, signal: AbortSignal): unknown {
+    if (signal.aborted) return error;
+    this.#availabilityOf(name).recordFailure();
+    return new SourceError(name, error);
+  }
+
+  #availabilityOf(name: string): Availability {
+    const { clock, config } = this.#options;
+    let availability = this.#availability.get(name);
+    if (availability === undefined) {
+      availability = new Availability(clock, async () => {
+        await probe(prometheusOf(config(), name), clock, NEVER_ABORTED);
+      });
+      this.#availability.set(name, availability);
+    }
+    return availability;
+  }
+
+  /**
+   * While the server is down, the last known labels are used. Without any, this rejects, because
+   * empty labels could change the IDs of firing alerts.
+   */
+  #externalLabels(element: PrometheusConfig): CachedLabels["labels"] {
+    const { clock } = this.#options;
+    const known = this.#labels.get(element.url);
+    if (known !== undefined && clock.monoMs() < known.untilMs) return known.labels;
+    const labels = accessOf(element)
+      .then((access) => readExternalLabels(access, { clock, signal: NEVER_ABORTED }))
+      .catch((error: unknown) => {
+        if (known !== undefined) return known.labels;
+        // Other databases have no such endpoint.
+        if ((error as Partial<Retryable>).retryable !== true) return {};
+        this.#labels.delete(element.url);
+        throw error;
+      });
+    this.#labels.set(element.url, { labels, untilMs: clock.monoMs() + PROM_LABELS_CACHE_MS });
+    return labels;
+  }
+
+  /** Never rejects. A failed write is not retried, because the next evaluation replaces it. */
+  async #write(
+    element: PrometheusConfig,
+    bodies: readonly Uint8Array<ArrayBuffer>[],
+  ): Promise<void> {
+    const { clock, log } = this.#options;
+    const { name, "remote-write-url": url } = element;
+    try {
+      const access = await accessOf(element);
+      for (const body of bodies) {
+        await postRemoteWrite(access, url, body, { clock, signal: NEVER_ABORTED });
+      }
+      this.#writeErrors.delete(name);
+    } catch (error) {
+      const err = errorMessage(error);
+      if (this.#writeErrors.get(name) === err) return;
+      this.#writeErrors.set(name, err);
+      log?.warn("failed to write the series ALERTS", { service: "prometheus", name, err });
+    }
   }
 
   /**
@@ -95,12 +267,16 @@ export class PrometheusQueries {
   }
 }
 
-/** "" selects the default entry. Throws if there is none. */
-function prometheusOf({ prometheus }: DaemonConfig, name: string): PrometheusConfig {
-  const element =
-    name === ""
-      ? defaultPrometheus(prometheus)
-      : prometheus.find((one) => one.name === name && one.enabled);
+/** "" selects the default entry. */
+function findPrometheus({ prometheus }: DaemonConfig, name: string): PrometheusConfig | undefined {
+  return name === ""
+    ? defaultPrometheus(prometheus)
+    : prometheus.find((one) => one.name === name && one.enabled);
+}
+
+/** Like `findPrometheus`, but throws if there is no such entry. */
+function prometheusOf(config: DaemonConfig, name: string): PrometheusConfig {
+  const element = findPrometheus(config, name);
   if (element !== undefined) return element;
   const which = name === "" ? "" : ` ${JSON.stringify(name)}`;
   throw new Error(`no [[prometheus]]${which} is configured and enabled`);
@@ -139,6 +315,22 @@ function seconds({ ms }: Time): string {
   return (ms / 1000).toFixed(3);
 }
 
+/** Runs a trivial query, and returns the number of points in its result. */
+async function probe(
+  element: PrometheusConfig,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<number> {
+  const request = requestOf("vector(1)", { time: clock.now() });
+  let points = 0;
+  const take = (series: { readonly size: number }): Promise<void> => {
+    points += series.size;
+    return Promise.resolve();
+  };
+  await queryPrometheus(await accessOf(element), request, take, { clock, signal });
+  return points;
+}
+
 /** Returns a check for each enabled entry, which runs a trivial query and rejects if it fails. */
 export function prometheusChecks(
   { prometheus }: DaemonConfig,
@@ -150,13 +342,7 @@ export function prometheusChecks(
     .map((element) => [
       element.name,
       async () => {
-        const request = requestOf("vector(1)", { time: clock.now() });
-        let points = 0;
-        const take = (series: { readonly size: number }): Promise<void> => {
-          points += series.size;
-          return Promise.resolve();
-        };
-        await queryPrometheus(await accessOf(element), request, take, { clock, signal });
+        const points = await probe(element, clock, signal);
         if (points !== 1) throw new Error("the query vector(1) returned no result");
       },
     ]);

@@ -40,6 +40,7 @@ import { HandlerReplication } from "#delivery/replication/handler-replication.ts
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { HealthReporter } from "#health/health-reporter.ts";
 import { MemberWatch } from "#health/member-watch.ts";
+import { PeerLeases } from "#ingest/posted-alerts/calls/read-leases.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
@@ -93,6 +94,7 @@ export interface ClusterComponents extends Omit<ClusterDeps, "silences" | "marks
   readonly plans: RecurringSilenceService;
   readonly marks: RecordReplication<MarkChange>;
   readonly history: ClusterHistory;
+  readonly peerLeases: PeerLeases;
   readonly dutyTimes: LastRunTimes;
   readonly health: HealthReporter;
   readonly watch: MemberWatch;
@@ -222,6 +224,7 @@ export function createComponents(
     marks,
     history,
     dutyTimes,
+    peerLeases: new PeerLeases(parts.rpc, parts.membership),
     health,
     watch: new MemberWatch(parts),
   };

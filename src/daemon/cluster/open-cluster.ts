@@ -45,6 +45,7 @@ import { rotaFindings } from "#health/doctor/rota-findings.ts";
 import type { HealthReporter } from "#health/health-reporter.ts";
 import type { MemberWatch } from "#health/member-watch.ts";
 import type { Statistic } from "#http/services.ts";
+import type { PeerLeases } from "#ingest/posted-alerts/calls/read-leases.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
@@ -134,6 +135,7 @@ export interface OpenCluster {
   /** Detects members that are down, unreachable, or have clock skew. */
   readonly watch: MemberWatch;
   /** Reads topics for the API, from their owners if this member is not one. */
+  readonly peerLeases: PeerLeases;
   readonly topicReads: TopicReads;
   /** The history of alerts of all members. */
   readonly history: HistoryReads;
@@ -439,6 +441,7 @@ function facadeOf(
       done: (topic, what, at) => dutyTimes.done(topic, what, at),
       times: (topic) => dutyTimes.read(topic),
     },
+    peerLeases: parts.peerLeases,
     async syncWith(member, boundMs) {
       const tables = [replication, taskTable, parts.shared];
       const equal = tables.map((table) => table.untilEqual(member as MemberId, boundMs));

@@ -33,6 +33,7 @@ import { syncTopic } from "#delivery/replication/calls/sync-topic.ts";
 import { checkMembers } from "#health/calls/check-members.ts";
 import { memberFacts } from "#health/calls/member-facts.ts";
 import { reportHealthIssues } from "#health/calls/report-troubles.ts";
+import { readLeases } from "#ingest/posted-alerts/calls/read-leases.ts";
 import { askTasks } from "#tasks/cluster/calls/ask-tasks.ts";
 import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
 import { syncTasks } from "#tasks/cluster/calls/sync-tasks.ts";
@@ -70,4 +71,5 @@ export const CALLS: readonly Call[] = [
   joinKey, // 30
   joinEncrypted, // 31
   syncKey, // 32
+  readLeases, // 33
 ];

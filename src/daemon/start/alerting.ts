@@ -53,6 +53,7 @@ export function openAlerting(base: Base, closers: Closers): Alerting {
   const rates = new AlertRates(clock);
   const alerts = openAlerts(base, services, { history, rates });
   closers.push(() => alerts.close());
+  alerts.handlers.global.sync();
   base.overrides.onCurrent((sections) => alerts.handlers.configured(sections));
   const silences = new SilenceService({
     silences: alerts.silences,

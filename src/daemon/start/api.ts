@@ -21,6 +21,7 @@ import { errorHints } from "#tasks/lint/error-hints.ts";
 import { kafkaHints } from "#tasks/lint/kafka-hints.ts";
 import { queryHints } from "#tasks/lint/query-hints.ts";
 import { warningHints } from "#tasks/lint/warning-hints.ts";
+import { ruleSettingsOf } from "#tasks/prometheus-rules/rule-settings.ts";
 import type { RecordingService } from "#tasks/recordings/recording-service.ts";
 import type { ReplayService } from "#tasks/replays/replay-service.ts";
 import { pingInflux } from "../adapters/ping-influx.ts";
@@ -122,15 +123,14 @@ function apiServices(parts: ApiDeps): HttpServices {
         engine.outside.posts.endpoint(name),
       ),
       ...warningHints(engine.options.environment, task),
-      ...(await queryHints(engine.options.environment, task, (query) =>
-        engine.outside.prometheus.validate(query),
-      )),
+      ...(await queryHints(engine.options.environment, task, engine.outside.prometheus)),
     ],
     history: cluster.history,
     silences,
     acks: cluster.acks,
     openAlerts: tasks.openAlerts,
     orphans: tasks.orphans,
+    ruleSettings: ruleSettingsOf(config),
     receivedAlerts: tasks.receivedAlerts,
     oncall: cluster.oncall,
     paging: {

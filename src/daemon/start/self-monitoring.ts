@@ -9,6 +9,7 @@ import { evictionIssues } from "#health/checks/evictions.ts";
 import { InputCheck } from "#health/checks/inputs.ts";
 import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues } from "#health/checks/members.ts";
+import { PrometheusCheck } from "#health/checks/prometheus.ts";
 import { RotaCheck, type RotaCheckDeps } from "#health/checks/rotas.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
 import { ISSUES_MAX } from "#health/health-issue.ts";
@@ -38,6 +39,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   const { config, run } = base;
   const { alert } = config;
   const inputs = inputCheck(parts);
+  const prometheus = prometheusCheck(parts);
   const machine = new MachineCheck(
     dirname(config.storage.boltdb),
     {
@@ -57,6 +59,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     lasting: [
       (nowMs) => tasks.check(nowMs),
       (nowMs) => inputs.check(nowMs),
+      (nowMs) => prometheus.check(nowMs),
       () => memberIssues(members, milliseconds(alert["clock-difference-max"])),
     ],
     immediate: [
@@ -68,7 +71,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   });
   cluster.health.start(watch);
   closers.push(() => cluster.health.close());
-  openHeartbeat(parts, inputs, lateMs, closers);
+  openHeartbeat(parts, { inputs, prometheus }, lateMs, closers);
 }
 
 /** Each member reports the contact methods for which its own sends fail. */
@@ -106,12 +109,26 @@ function inputCheck({ base, engine, subscribing, inputs }: MonitoredComponents):
   return new InputCheck(sources, milliseconds(config.alert["silent-after"]));
 }
 
+function prometheusCheck({ base, engine, tasks }: MonitoredComponents): PrometheusCheck {
+  const sources = {
+    entries: () => base.overrides.current().prometheus.filter(({ enabled }) => enabled),
+    down: () => engine.outside.prometheus.checkSources(),
+    silentSenders: () => tasks.receivedAlerts.silentSenders(),
+  };
+  return new PrometheusCheck(sources, milliseconds(base.config.alert["trouble-after"]));
+}
+
 function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
   const host = engine.engine;
   return new TaskCheck(
     {
       works: () => host.works(),
-      failure: (task) => host.failure(task),
+      failure(task) {
+        // A Prometheus that is down has one alert of its own, instead of one per rule.
+        const source = host.failedSource(task);
+        const isExplained = source !== undefined && engine.outside.prometheus.isSuspect(source);
+        return isExplained ? "" : host.failure(task);
+      },
       ingress: () => host.ingress(),
       failing: () => tasks.tasks.failing(ISSUES_MAX),
     },
@@ -128,8 +145,8 @@ function noisyTasks(rates: AlertRates, max: number) {
 }
 
 function openHeartbeat(
-  { base, alerting }: MonitoredComponents,
-  inputs: InputCheck,
+  { base, alerting, engine, tasks }: MonitoredComponents,
+  { inputs, prometheus }: { readonly inputs: InputCheck; readonly prometheus: PrometheusCheck },
   lateMs: number,
   closers: Closers,
 ): void {
@@ -148,7 +165,12 @@ function openHeartbeat(
       pointsWithinMs: milliseconds(within),
     },
     directory: dirname(config.storage.boltdb),
-    pointsAgeMs: () => clock.monoMs() - (inputs.lastPointMs ?? startMs),
+    pointsAgeMs: () => {
+      const { lastResultMs } = engine.outside.prometheus;
+      const times = [inputs.lastPointMs, lastResultMs, tasks.receivedAlerts.lastPostMs];
+      return clock.monoMs() - Math.max(...times.map((ms) => ms ?? startMs));
+    },
+    sourcesDown: () => prometheus.downCount,
     lateAlerts: () =>
       [...alerting.alerts.reports.handlerIssues(lateMs)].filter(({ waitedMs }) => waitedMs > lateMs)
         .length,

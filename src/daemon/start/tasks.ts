@@ -2,7 +2,7 @@
 
 import type { HandlerDefinitions } from "#alert/ports.ts";
 import { sideloadSources } from "#engine/nodes/sideload.ts";
-import { ReceivedAlerts } from "#ingest/alertmanager.ts";
+import { ReceivedAlerts } from "#ingest/posted-alerts/received-alerts.ts";
 import type { Closers } from "#lib/closers.ts";
 import { sharedIntents } from "#tasks/apply/intents.ts";
 import type { DefinitionServices } from "#tasks/apply/ports.ts";
@@ -15,6 +15,8 @@ import { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
 import { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
 import { withResolveOnDelete } from "#tasks/orphans/resolve-on-handler-delete.ts";
 import type { TaskServices } from "#tasks/ports.ts";
+import { ruleSettingsOf } from "#tasks/prometheus-rules/rule-settings.ts";
+import { levelOfSeverity } from "#tasks/prometheus-rules/severity.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
@@ -34,6 +36,7 @@ export interface Tasks {
   readonly deletedRules: DeletedRules;
   readonly deletedTasks: DeletedTasks;
   readonly orphans: OrphanedAlerts;
+  /** The caller must open this service. */
   readonly receivedAlerts: ReceivedAlerts;
   /** The handler definitions that the API and the load directory edit. */
   readonly handlers: HandlerDefinitions;
@@ -51,6 +54,7 @@ export function openTasks(
   closers: Closers,
 ): Tasks {
   const { clock, random } = run;
+  const ruleSettings = ruleSettingsOf(config);
   const language = tickLanguage(options.environment);
   const shared = new SharedTasks({ ...cluster.tasks, language, log });
   const ending = new AbortController();
@@ -140,8 +144,18 @@ export function openTasks(
   const receivedAlerts = new ReceivedAlerts({
     clock,
     reads: cluster.topicReads,
-    settled: () => alerts.settled(),
-    publish: (event, scope) => alerts.publish(event, scope),
+    store,
+    alerts,
+    peers: cluster.peerLeases,
+    levelOf: (severity) => levelOfSeverity(severity, ruleSettings),
+  });
+  closers.push(() => receivedAlerts.close());
+  alerts.setConfirmation({
+    isUnconfirmed: (topic, state) =>
+      state.task
+        ? engine.failedSource(state.task) !== undefined
+        : receivedAlerts.isUnconfirmed({ topic, state }),
+    version: () => receivedAlerts.version + outside.prometheus.version,
   });
   const orphans = new OrphanedAlerts({
     tasks,

@@ -17,6 +17,7 @@ import { makeSeries, type Series } from "#model/series.ts";
 import { internShape } from "#model/shape.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { argument, Calls } from "../calls.ts";
+import type { WriteAlerts } from "../io-ports.ts";
 import type { NodeContext } from "../node.ts";
 import type { ActiveAlert } from "../prometheus/rule-report.ts";
 import type { AlertEvents, Occurrence } from "./alert-events.ts";
@@ -38,6 +39,8 @@ interface TrackedSeries {
 /** The PromQL query that feeds the alert node. */
 interface PromQuery {
   readonly byName: boolean;
+  /** The `[[prometheus]]` entry that gets the series `ALERTS`. `undefined` without `alertname`. */
+  readonly writesTo: string | undefined;
   /** All identifiers in the query. They include its metric names. */
   readonly names: readonly string[];
 }
@@ -53,6 +56,7 @@ export class AbsentSeries {
   readonly #known = new Map<AlertGroup, TrackedSeries>();
   /** True once the firing alerts have been loaded from the topics. */
   #hasLoaded = false;
+  #writeAlerts: WriteAlerts | undefined;
 
   private constructor(query: PromQuery, events: AlertEvents, task: string) {
     this.#task = task;
@@ -64,9 +68,21 @@ export class AbsentSeries {
    * Returns `undefined` unless a `queryProm` feeds the node. For other queries, a missing series
    * does not resolve an alert.
    */
-  static of({ task, definition }: NodeContext, events: AlertEvents): AbsentSeries | undefined {
+  static of(context: NodeContext, events: AlertEvents): AbsentSeries | undefined {
+    const { task, definition, services, taskMaster } = context;
     const query = task.type === "batch" ? promQueryAbove(definition) : undefined;
-    return query && new AbsentSeries(query, events, task.id);
+    if (query === undefined) return undefined;
+    const absent = new AbsentSeries(query, events, task.id);
+    // Replays and backtests must not write to the database.
+    if (taskMaster === "main" && query.writesTo !== undefined) {
+      absent.#writeAlerts = services.queries.alertSeries?.(query.writesTo);
+    }
+    return absent;
+  }
+
+  /** Call when a complete result has been evaluated. */
+  endResult(ms: number): void {
+    this.#writeAlerts?.(ms, () => this.active());
   }
 
   /** Records that the current result has data for the group. */
@@ -176,8 +192,11 @@ function promQueryAbove(definition: NodeDefinition): PromQuery | undefined {
       continue;
     }
     const words = argument(args, 0, "string").value.match(/[a-zA-Z_:][\w:]*/g) ?? [];
-    const byName = new Calls(calls).flag("groupByMeasurement");
-    return { byName, names: [...new Set([NAMELESS, ...words])] };
+    const properties = new Calls(calls);
+    const byName = properties.flag("groupByMeasurement");
+    const isRule = properties.pairs("label").some(([name]) => name === "alertname");
+    const writesTo = isRule ? (properties.string("cluster") ?? "") : undefined;
+    return { byName, writesTo, names: [...new Set([NAMELESS, ...words])] };
   }
   return undefined;
 }

@@ -235,6 +235,24 @@ export class AlertEvents {
     }
   }
 
+  /** Gives the group's firing alert the annotations of the newest result, without an event. */
+  revise(known: AlertGroup, time: Time, what: Omit<Occurrence, "rows">): void {
+    const { level, group } = known;
+    const { name, point, series } = what;
+    if (!point.shape.types.includes("string")) return;
+    try {
+      const [id, fields] = [this.idOf(known, what), point.fields()];
+      if (!this.#topics.needsRevision({ id, level, fields })) return;
+      const duration = timeDifference(time.ms, time.ns, known.firstMs, known.firstNs);
+      const subject = { id, name, group, tags: series.tags(), point, level, time, duration };
+      const message = this.#texts.message(subject);
+      const details = this.#texts.details(subject, message);
+      this.#topics.revise({ id, level, message, details, fields });
+    } catch (error) {
+      this.#context.error("failed to update the alert's annotations", error);
+    }
+  }
+
   get #texts(): AlertTexts {
     if (this.#madeTexts !== undefined) return this.#madeTexts;
     const { publicUrl = "" } = this.#context.services.server;

@@ -6,6 +6,7 @@
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
+import { hasAnnotations, type Revision } from "#alert/revision.ts";
 import { type Ending, sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertPort } from "../ports.ts";
@@ -136,6 +137,18 @@ export class AlertTopics {
     }
     if (this.#named !== "")
       this.#alerts.publish({ ...event, topic: this.#named }, "cluster", behind);
+  }
+
+  /** True if a topic has the alert at this level, with other annotations. */
+  needsRevision({ id, level, fields }: Pick<Revision, "id" | "level" | "fields">): boolean {
+    return this.names.some((topic) => {
+      const state = topic === "" ? undefined : this.#alerts.lastState(topic, id);
+      return state?.level === level && state.task === this.#task && !hasAnnotations(state, fields);
+    });
+  }
+
+  revise(revision: Revision): void {
+    for (const topic of this.names) if (topic !== "") this.#alerts.revise?.(topic, revision);
   }
 
   /** Records an inhibited event in both topics. */

@@ -149,7 +149,7 @@ export class BatchRunner extends ForwardingNode {
       // Do not retry after a partial result, because its batches would be processed twice.
       canRetry = isRetryable(error) && this.#batches.value === before;
       if (isFirst) this.#context.error("error executing query", failure);
-      this.#context.setFailure(new Error(`error executing query: ${failure}`));
+      this.#context.setFailure(new Error(`error executing query: ${failure}`, { cause: error }));
     }
     this.#last = { time: tick, seconds: (clock.monoMs() - sinceMs) / 1000, error: failure };
     return canRetry;
@@ -160,7 +160,7 @@ export class BatchRunner extends ForwardingNode {
     return this.#last;
   }
 
-  #finishQuery({ isWhole, remarks, ms, ns }: QueryStatus & Time): void {
+  #finishQuery({ isWhole, isWarmingUp, remarks, ms, ns }: QueryStatus & Time): void {
     const joined = remarks.join("; ");
     if (!isWhole) {
       this.#context.error("the answer is partial: no alert ends because of what it lacks", joined);
@@ -168,7 +168,7 @@ export class BatchRunner extends ForwardingNode {
       this.#context.log("info", "the database remarks on the query", { remarks: joined });
     }
     this.#remarks = joined;
-    if (isWhole) this.#context.resume(() => this.endResult(ms, ns));
+    if (isWhole && isWarmingUp !== true) this.#context.resume(() => this.endResult(ms, ns));
   }
 
   endResult(ms: number, ns: number): void {

@@ -66,6 +66,11 @@ export const queryProm = defineNode<Options>({
     value("offset", "duration", "Shifts the evaluation time into the past by this duration."),
     flag("groupByMeasurement", "Also groups batches by metric name."),
     value("cluster", "string", "Name of the [[prometheus]] entry to use."),
+    method(
+      "param",
+      ["string", "string"],
+      "Adds a parameter to each query, like `params` in a vmalert group.",
+    ),
     templated("label", "Sets a tag on every series, like `labels` in a Prometheus rule."),
     templated(
       "annotation",
@@ -78,22 +83,34 @@ export const queryProm = defineNode<Options>({
   options: readOptions,
 
   start(options, context) {
-    const runner = runnerOf(options, context);
+    const { runner, labelled } = runnerOf(options, context);
     const { name } = context.definition;
-    context.ruleRows(() => (runner.last === undefined ? [] : [evaluationRow(name, runner.last)]));
+    context.ruleRows(() => {
+      const { last } = runner;
+      if (last === undefined) return [];
+      const { ms } = addDuration(last.time.ms, last.time.ns, neg(options.offset));
+      const error = last.error || (labelled?.conflictAt(ms) ?? "");
+      return [evaluationRow(name, { ...last, error })];
+    });
     return runner;
   },
 });
 
-function runnerOf(options: Options, context: NodeContext): BatchRunner {
+function runnerOf(
+  options: Options,
+  context: NodeContext,
+): { readonly runner: BatchRunner; readonly labelled?: LabelledBatches } {
   const { queries } = context.services;
   const { labels, annotations } = options.texts;
   if (labels.length === 0 && annotations.length === 0)
-    return new BatchRunner(planOf(options, queries), context);
+    return { runner: new BatchRunner(planOf(options, queries), context) };
   const texts = textsIn(options, context);
   const names = annotations.map(([name]) => name);
   const labelled = new LabelledBatches(context, texts, names);
-  return new BatchRunner(planOf(options, queries, { texts }), context, labelled);
+  return {
+    runner: new BatchRunner(planOf(options, queries, { texts }), context, labelled),
+    labelled,
+  };
 }
 
 function templated(name: string, doc: string): PropertySpec {
@@ -106,11 +123,10 @@ function templated(name: string, doc: string): PropertySpec {
   };
 }
 
-function textsIn({ texts, cluster }: Options, context: NodeContext): LabelTemplates {
-  const { clock, queries, server } = context.services;
+function textsIn({ texts, text }: Options, context: NodeContext): LabelTemplates {
+  const { clock } = context.services;
   return new LabelTemplates(texts, {
-    externalUrl: server.publicUrl ?? "",
-    externalLabels: queries.externalLabels?.(cluster) ?? {},
+    expr: text,
     now: () => clock.now().ms / 1000,
     failed: (name, why) => context.error(`the text of ${name} cannot be rendered`, why),
   });
@@ -127,6 +143,7 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
     steps: readSteps(calls.duration("period"), calls.duration("step")),
     byName: calls.flag("groupByMeasurement"),
     cluster: calls.string("cluster") ?? "",
+    params: calls.pairs("param"),
     texts: { labels: calls.pairs("label"), annotations: calls.pairs("annotation") },
   };
 }
@@ -182,6 +199,9 @@ function planOf(
       return {
         run: async (take, signal) => {
           const range = steps === undefined ? { time } : { time, steps };
+          if (texts?.needsIdentity === true && queries.external !== undefined) {
+            texts.setIdentity(await queries.external(options.cluster, signal));
+          }
           const taken = byName ? take : distinct(take);
           const ask =
             texts?.hasQueries === true ? withTemplateQueries(texts, options, queries) : open;
@@ -213,7 +233,7 @@ function withTemplateQueries(
       texts.forget();
       const ask = async (text: string): Promise<readonly PromSample[]> => {
         const samples: PromSample[] = [];
-        const open = queries.prom({ text, cluster: spec.cluster });
+        const open = queries.prom({ ...spec, text });
         await open.run({ time: range.time }, async (one) => void samples.push(lastOf(one)), signal);
         return samples;
       };

@@ -7,9 +7,11 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { ZERO_TIME } from "#lib/time.ts";
 import { parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError, ValueError } from "#template/template-error.ts";
-import { GoFloat, GoStruct } from "#template/values.ts";
+import { GoFloat, GoStruct, GoTime } from "#template/values.ts";
+import type { PromIdentity } from "../io-ports.ts";
 import { TEXT_QUERY_ROUNDS_MAX } from "../limits.ts";
 import {
   labelMap,
@@ -26,8 +28,9 @@ export interface LabelTemplatesSpec {
   readonly annotations: readonly NamedText[];
 }
 
-export interface LabelTemplatesDeps extends Pick<TemplateDeps, "externalUrl" | "now"> {
-  readonly externalLabels: Readonly<Record<string, string>>;
+export interface LabelTemplatesDeps extends Pick<TemplateDeps, "now"> {
+  /** The rule's query, for `$expr`. */
+  readonly expr: string;
   /** Called for each text that cannot be rendered. */
   failed(name: string, error: unknown): void;
 }
@@ -35,9 +38,9 @@ export interface LabelTemplatesDeps extends Pick<TemplateDeps, "externalUrl" | "
 /** Runs an instant query. */
 export type QuerySamples = (query: string) => Promise<readonly PromSample[]>;
 
-const VARIABLES = ["$labels", "$externalLabels", "$externalURL", "$value"];
+const VARIABLES = ["$labels", "$externalLabels", "$externalURL", "$value", "$activeAt", "$expr"];
 
-const NOWHERE: TemplateDeps = { externalUrl: "", now: () => 0, query: () => [] };
+const NOWHERE: TemplateDeps = { externalUrl: () => "", now: () => 0, query: () => [] };
 
 /** Returns an error that the template would cause for every series, or `undefined`. */
 export function labelTemplateError(text: string): string | undefined {
@@ -69,17 +72,21 @@ export class LabelTemplates {
   readonly #deps: LabelTemplatesDeps;
   readonly #labels: readonly Compiled[];
   readonly #annotations: readonly Compiled[];
-  readonly #externalLabels: ReturnType<typeof labelMap>;
+  #externalLabels = labelMap({});
+  #externalUrl = "";
   /** Cached results of the queries in the templates. */
   readonly #results = new Map<string, readonly PromSample[] | Error>();
   readonly #missing = new Set<string>();
   /** True if a template may call `query`. */
   readonly hasQueries: boolean;
+  /** True if a template may read the external labels or the external URL. */
+  readonly needsIdentity: boolean;
+  readonly needsActiveAt: boolean;
 
   /** Throws `TemplateError` if a template is invalid. */
   constructor({ labels, annotations }: LabelTemplatesSpec, deps: LabelTemplatesDeps) {
     const world: TemplateDeps = {
-      externalUrl: deps.externalUrl,
+      externalUrl: () => this.#externalUrl,
       now: () => deps.now(),
       query: (text) => this.#resultOf(text),
     };
@@ -87,8 +94,16 @@ export class LabelTemplates {
     this.#deps = deps;
     this.#labels = labels.map(compiled);
     this.#annotations = annotations.map(compiled);
-    this.#externalLabels = labelMap(deps.externalLabels);
-    this.hasQueries = [...labels, ...annotations].some(([, text]) => /\{\{.*\bquery\b/s.test(text));
+    const uses = (word: RegExp): boolean =>
+      [...labels, ...annotations].some(([, text]) => text.includes("{{") && word.test(text));
+    this.hasQueries = uses(/\{\{.*\bquery\b/s);
+    this.needsIdentity = uses(/[eE]xternal(?:Labels|URL)|pathPrefix/);
+    this.needsActiveAt = uses(/[aA]ctiveAt/);
+  }
+
+  setIdentity({ labels, url }: PromIdentity): void {
+    this.#externalLabels = labelMap(labels);
+    this.#externalUrl = url;
   }
 
   /** Clears the cached query results. Call it before each evaluation. */
@@ -148,18 +163,20 @@ export class LabelTemplates {
     return result;
   }
 
-  #seen({ labels, value }: PromSample): Seen {
-    const { externalUrl } = this.#deps;
+  #seen({ labels, value, activeAt = ZERO_TIME }: PromSample): Seen {
+    const [externalUrl, { expr }, since] = [this.#externalUrl, this.#deps, new GoTime(activeAt)];
     const [all, number] = [labelMap(labels), new GoFloat(value)];
     const fields = {
       Labels: all,
       ExternalLabels: this.#externalLabels,
       ExternalURL: externalUrl,
       Value: number,
+      ActiveAt: since,
+      Expr: expr,
     };
     return {
       data: new GoStruct("struct", fields),
-      variables: [all, this.#externalLabels, externalUrl, number],
+      variables: [all, this.#externalLabels, externalUrl, number, since, expr],
     };
   }
 

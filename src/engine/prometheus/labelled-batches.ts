@@ -12,6 +12,7 @@ import { BatchGroups } from "../batches/batch-groups.ts";
 import { groupSeries } from "../groups/series-edit.ts";
 import type { NodeContext } from "../node.ts";
 import { type BatchBegin, BatchCollectingNode } from "../receiver.ts";
+import { ActiveTimes } from "./active-times.ts";
 import type { LabelTemplates } from "./label-templates.ts";
 import type { PromSample } from "./template-functions.ts";
 
@@ -36,7 +37,9 @@ export class LabelledBatches extends BatchCollectingNode {
   readonly #groups: BatchGroups;
   /** Maps each output group of the current result to its input group. */
   readonly #seen = new Map<Group, Group>();
+  readonly #activeTimes: ActiveTimes | undefined;
   #time = "";
+  #conflict: { readonly ms: number; readonly error: string } | undefined;
   #shapes: { readonly from: Shape; readonly to: Shape } | undefined;
 
   /** `names` are the annotation names. */
@@ -46,18 +49,31 @@ export class LabelledBatches extends BatchCollectingNode {
     this.#texts = texts;
     this.#names = names;
     this.#groups = new BatchGroups(context.groupTable("passed on"));
+    this.#activeTimes = texts.needsActiveAt ? new ActiveTimes(context) : undefined;
+  }
+
+  /** Returns an error if two series of the result at `ms` ended up with equal labels, or else "". */
+  conflictAt(ms: number): string {
+    return this.#conflict?.ms === ms ? this.#conflict.error : "";
   }
 
   endResult(ms: number, ns: number): void {
+    this.#activeTimes?.endResult(ms);
     this.out.endResult?.(ms, ns);
   }
 
   protected override wholeBatch(group: Group, begin: BatchBegin, points: readonly Point[]): void {
     const { name, tmaxMs, tmaxNs } = begin;
     const tags = group.series.tags();
-    const sample = sampleOf(name, tags, points.at(-1));
+    const plain = sampleOf(name, tags, points.at(-1));
+    const activeAt = this.#activeTimes?.since(group, tmaxMs);
+    const sample = activeAt === undefined ? plain : { ...plain, activeAt };
     const to = this.#groups.find(name, this.#texts.labelsOf(tags, sample), group.dimensions.byName);
-    if (!this.#isFirst(`${tmaxMs} ${tmaxNs}`, group, to)) return;
+    if (!this.#isFirst(`${tmaxMs} ${tmaxNs}`, group, to)) {
+      const error = `the result has several series with the same labels after the rule's labels were applied: ${to.id}`;
+      this.#conflict = { ms: tmaxMs, error };
+      return;
+    }
     const annotations = this.#texts.annotationsOf(sample);
     const series = groupSeries(to, name);
     this.out.beginBatch(to, begin);

@@ -9,6 +9,7 @@
 import { parsePrometheusDuration, SECOND } from "#lib/duration.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { type HostPortText, splitAtPort } from "#lib/host-port.ts";
+import type { Time } from "#lib/time.ts";
 import type { TemplateFunction, TemplateFunctions } from "#template/functions.ts";
 import { escapeQuery } from "#template/html/escapes.ts";
 import { ValueError } from "#template/template-error.ts";
@@ -35,12 +36,14 @@ import {
 export interface PromSample {
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;
+  /** When the series entered the rule's result. Only set for templates that read it. */
+  readonly activeAt?: Time;
 }
 
 /** The dependencies of the template functions. */
 export interface TemplateDeps {
-  /** The public URL of the web UI. May be empty. */
-  readonly externalUrl: string;
+  /** The external URL of the Prometheus that is queried. May be empty. */
+  externalUrl(): string;
   /** Seconds since 1970. */
   now(): number;
   /** Throws `ValueError` if the query's result is not available. */
@@ -84,9 +87,10 @@ export function prometheusFunctions(world: TemplateDeps): TemplateFunctions {
     toDuration: of(1, ([seconds]) => new GoDuration(Math.trunc(numberOf(seconds) * SECOND))),
     now: of(0, () => new GoFloat(world.now())),
     parseDuration: of(1, ([text]) => {
-      const duration = parsePrometheusDuration(textOf(text));
+      const isNegative = textOf(text).startsWith("-");
+      const duration = parsePrometheusDuration(textOf(text).slice(isNegative ? 1 : 0));
       if (duration === undefined) throw new ValueError(`not a valid duration string: "${text}"`);
-      return new GoFloat(Number(duration) / SECOND);
+      return new GoFloat((isNegative ? 0 - Number(duration) : Number(duration)) / SECOND);
     }),
     title: ofText((text) => text.replace(WORD, (_, before, first) => before + first.toUpperCase())),
     toUpper: ofText((text) => text.toUpperCase()),
@@ -101,8 +105,8 @@ export function prometheusFunctions(world: TemplateDeps): TemplateFunctions {
     tableLink: ofText((expression) => `/graph?g0.expr=${escapeQuery(expression)}&g0.tab=1`),
     urlQueryEscape: ofText(escapeQuery),
     safeHtml: ofText((text) => text),
-    externalURL: of(0, () => externalUrl),
-    pathPrefix: of(0, () => URL.parse(externalUrl)?.pathname.replace(/\/$/, "") ?? ""),
+    externalURL: of(0, externalUrl),
+    pathPrefix: of(0, () => URL.parse(externalUrl())?.pathname.replace(/\/$/, "") ?? ""),
     args: {
       min: 0,
       max: Number.POSITIVE_INFINITY,

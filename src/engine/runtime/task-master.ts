@@ -113,6 +113,7 @@ export class TaskMaster {
       },
       ending: (task) => void this.#keeper.save(task, true),
       writeBack: (point) => this.#writeBack(point),
+      saveSoon: (id) => this.#keeper.request(id, () => this.#tasks.get(id)),
       failed: (task, error) => this.#died(task.id, error),
     };
   }

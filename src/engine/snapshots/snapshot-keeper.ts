@@ -34,6 +34,8 @@ export class SnapshotKeeper {
   readonly #passed = new Set<string>();
   /** Tasks that have no stored snapshot. */
   readonly #unstored = new Set<string>();
+  /** The timers of snapshots that tasks have requested. */
+  readonly #requested = new Map<string, Cancel>();
   /** Writes in flight. */
   readonly #writing = new Set<Promise<void>>();
   #cancel: Cancel = () => {};
@@ -93,6 +95,19 @@ export class SnapshotKeeper {
     return true;
   }
 
+  /** Saves a task as soon as its share of the time allows. `find` returns it if it still runs. */
+  request(id: string, find: () => Task | undefined): void {
+    if (this.#store === undefined || this.#intervalMs === 0 || this.#requested.has(id)) return;
+    const { clock } = this.#services;
+    const waitMs = Math.max(0, (this.#notBefore.get(id) ?? 0) - clock.monoMs());
+    const save = (): void => {
+      this.#requested.delete(id);
+      const task = find();
+      task?.betweenMessages(() => this.save(task));
+    };
+    this.#requested.set(id, clock.after(waitMs, save));
+  }
+
   /** A task has stopped permanently. */
   forget(task: string): void {
     this.#notBefore.delete(task);
@@ -108,6 +123,7 @@ export class SnapshotKeeper {
 
   close(): void {
     this.#cancel();
+    for (const cancel of this.#requested.values()) cancel();
     this.#due = [];
   }
 

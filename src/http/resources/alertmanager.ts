@@ -4,7 +4,7 @@
  */
 
 import type { PostedAlert as AlertBody } from "#api/writes.ts";
-import type { PostedAlert } from "#ingest/alertmanager.ts";
+import type { PostedAlert } from "#ingest/posted-alerts/posted-alert.ts";
 import { parseTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import { badRequest, overloaded } from "../errors.ts";
 import { authorizeWrite } from "../middleware/authenticate.ts";

@@ -6,10 +6,14 @@
  * another member is fetched from there.
  */
 
+import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { INFO } from "#alert/level.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { PrometheusAlert as Alert, PrometheusRule, RuleGroup } from "#api/prometheus.ts";
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
 import type { ActiveAlert, Evaluation } from "#engine/prometheus/rule-report.ts";
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
+import { isPosted } from "#ingest/posted-alerts/posted-alert.ts";
 import { SECOND } from "#lib/duration.ts";
 import { formatTime, ZERO_TIME } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
@@ -47,8 +51,11 @@ export const prometheusRules = [
   }),
   route("GET /api/v1/alerts", async (_call, services) => {
     const rules = await rulesOf(services);
-    return success({ alerts: rules.flatMap(({ alerts }) => alerts) });
+    const states = (await services.topicReads.events(RULES_TOPIC, INFO)) ?? [];
+    const posted = states.filter(isPosted).map(postedAlertOf);
+    return success({ alerts: [...rules.flatMap(({ alerts }) => alerts), ...posted] });
   }),
+  route("GET /prometheus/rule-settings", (_, { ruleSettings }) => ruleSettings),
   route("GET /api/v1/status/buildinfo", (_, { version }) =>
     success({ version: version.api, revision: version.build }),
   ),
@@ -182,6 +189,19 @@ function alertOf({ tags, fields, level, since }: ActiveAlert, rule: ScriptRule):
     state: level === 0 ? "pending" : "firing",
     activeAt: formatTime(since.ms, since.ns),
     value: floatText(fields["value"]),
+  };
+}
+
+/** A posted alert has no value. */
+function postedAlertOf(state: EventState): Alert {
+  const { generatorURL: _, ...annotations } = state.fields ?? {};
+  const { ms, ns } = dataTimeOf(state);
+  return {
+    labels: state.tags ?? {},
+    annotations: Object.fromEntries(Object.entries(annotations).map(([k, v]) => [k, String(v)])),
+    state: "firing",
+    activeAt: formatTime(ms, ns),
+    value: floatText(undefined),
   };
 }
 

@@ -101,3 +101,18 @@ function unpackPart(
   state.from = from;
   state.to = to;
 }
+
+/** Wraps data in a valid block without compressing it: the length, and one literal. */
+export function storedBlock(data: Uint8Array): Uint8Array<ArrayBuffer> {
+  const head: number[] = [];
+  let size = data.length;
+  for (; size >= 0x80; size >>>= 7) head.push((size & 0x7f) | 0x80);
+  head.push(size);
+  const last = data.length - 1;
+  // Tag 63 announces a literal whose length, minus one, follows in four bytes.
+  if (last >= 0) head.push(63 << 2, ...[0, 8, 16, 24].map((shift) => (last >>> shift) & 0xff));
+  const block = new Uint8Array(head.length + data.length);
+  block.set(head);
+  block.set(data, head.length);
+  return block;
+}

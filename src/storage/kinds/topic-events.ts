@@ -7,7 +7,7 @@
 
 import { Type } from "@sinclair/typebox";
 import type { EventState } from "#alert/event.ts";
-import { LevelSchema, Tags } from "#alert/schemas.ts";
+import { AnnotationsSchema, ExpirySchema, LevelSchema, Tags } from "#alert/schemas.ts";
 import { convert, decimal, Marker, nanoTime, Text } from "#lib/decoder.ts";
 import { fromBigInt } from "#lib/int64.ts";
 import { nanosText } from "#lib/time.ts";
@@ -39,6 +39,9 @@ const Row = Type.Object({
   category: Type.Optional(Text),
   noRecoveries: Marker,
   incident: Type.Optional(IncidentSchema),
+  expiry: Type.Optional(ExpirySchema),
+  fields: Type.Optional(AnnotationsSchema),
+  revisedAt: Type.Optional(Type.Number()),
 });
 
 export const topicEvents = jsonCodec<TopicEvent>(
@@ -66,6 +69,9 @@ export const topicEvents = jsonCodec<TopicEvent>(
     category: state.category,
     noRecoveries: state.noRecoveries,
     incident: state.incident && encodeIncident(state.incident),
+    expiry: state.expiry,
+    fields: state.fields,
+    revisedAt: state.revisedAt,
   }),
 );
 

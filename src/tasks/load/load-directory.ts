@@ -7,8 +7,8 @@
 
 import type { Cancel } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import type { DefinitionServices } from "../apply/ports.ts";
 import { LOAD_LATER_MS, LOAD_RETRIES_MAX, LOAD_RETRY_MS } from "../limits.ts";
+import type { LoadServices } from "./load-run.ts";
 import { LoadRun } from "./load-run.ts";
 
 export interface LoadReport {
@@ -20,7 +20,7 @@ export interface LoadReport {
 }
 
 export class LoadDirectory {
-  readonly #deps: DefinitionServices;
+  readonly #deps: LoadServices;
   readonly #path: string;
   readonly #log: Log;
   #running: Promise<unknown> = Promise.resolve();
@@ -29,7 +29,7 @@ export class LoadDirectory {
   #errors = 0;
   #closed = false;
 
-  constructor(services: DefinitionServices, path: string) {
+  constructor(services: LoadServices, path: string) {
     this.#deps = services;
     this.#path = path;
     this.#log = services.log.with({ service: "load" });

@@ -11,6 +11,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, parse } from "node:path";
+import type { RuleSettings } from "#api/prometheus.ts";
 import { scriptDbrps } from "#definitions/actual.ts";
 import { type Definition, FOLDERS, KINDS, type Kind } from "#definitions/definition.ts";
 import { type DesiredDefinition, desiredOf } from "#definitions/desired.ts";
@@ -41,6 +42,11 @@ import {
 } from "./load-files.ts";
 import { loadKind } from "./load-table.ts";
 
+export interface LoadServices extends DefinitionServices {
+  /** If absent, rule files are converted with the default settings. */
+  readonly ruleSettings?: RuleSettings;
+}
+
 /** A definition that a file declares. */
 interface Item {
   readonly file: LoadFile;
@@ -65,7 +71,7 @@ export class LoadRun {
   /** True if a handler was rejected, perhaps because a member is down or not upgraded. */
   waitsForMembers = false;
   readonly #errors: string[][] = [];
-  readonly #deps: DefinitionServices;
+  readonly #deps: LoadServices;
   readonly #path: string;
   readonly #slice: TimeSlice;
   /** Of two files for one definition, the later one counts. */
@@ -76,7 +82,7 @@ export class LoadRun {
   readonly #unread = new Set<string>();
   readonly #isOver: () => boolean;
 
-  constructor(services: DefinitionServices, path: string, isOver: () => boolean) {
+  constructor(services: LoadServices, path: string, isOver: () => boolean) {
     this.#deps = services;
     this.#path = path;
     this.#slice = new TimeSlice(services.clock);
@@ -130,14 +136,26 @@ export class LoadRun {
   /** If a rule file is invalid, no rule tasks are deleted. */
   async #readRules(): Promise<void> {
     const files = this.#files("rules", SETTINGS);
+    this.#warnOfSkippedRules();
     if (files.length === 0) return;
     const { rulesIn } = await import("./load-rules.ts");
-    const { scripts, errors, notes } = rulesIn(files);
+    const { scripts, errors, notes } = rulesIn(files, this.#deps.ruleSettings);
     this.#errors.push([...errors]);
     if (errors.length > 0) this.#unread.add("rules");
     for (const note of notes) this.#deps.log.info(note, { service: "load" });
     for (const file of scripts)
       await this.#add("task", file, file.id, () => this.#task(file, "rules"));
+  }
+
+  /** Prometheus reads rule files of any name, so every visible entry that is not read is named. */
+  #warnOfSkippedRules(): void {
+    if (this.#unread.has("rules") || !existsSync(join(this.#path, "rules"))) return;
+    for (const entry of readdirSync(join(this.#path, "rules"), { withFileTypes: true })) {
+      if (entry.name.startsWith(".") || (SETTINGS.test(entry.name) && !entry.isDirectory()))
+        continue;
+      const why = entry.isDirectory() ? "subfolders are not read" : "its name must end in .yaml";
+      this.#deps.log.warn(`rules/${entry.name} is ignored: ${why}`, { service: "load" });
+    }
   }
 
   /** Reads a folder's files, sorted by name. A missing folder counts as empty. */

@@ -24,7 +24,7 @@ import type { OpenAlert } from "./open-alerts.ts";
 export interface OrphanedAlertsDeps {
   readonly tasks: Pick<TaskService, "get" | "isExecuting" | "slices">;
   readonly gone: Pick<DeletedRules, "isExpected">;
-  readonly received: { silentSender(alert: OpenAlert): string | undefined };
+  readonly received: { whyHeld(alert: OpenAlert): string };
   readonly runners: Pick<SharedTasks["runners"], "owners">;
   readonly handlers: Pick<HandlerDefinitions, "list" | "topics">;
   readonly language: Pick<Language, "evaluate" | "parseVars">;
@@ -82,8 +82,8 @@ export class OrphanedAlerts {
   why(alert: OpenAlert): string {
     const { task = "" } = alert.state;
     if (alert.topic === PAGES_TOPIC && task === "") return "this is a manual page";
-    const silent = this.#deps.received.silentSender(alert);
-    if (silent !== undefined) return `${silent} has stopped sending alerts`;
+    const held = this.#deps.received.whyHeld(alert);
+    if (held !== "") return held;
     const reason = this.#reason(alert);
     const willEnd = reason?.kind === "gone" && this.#deps.gone.isExpected(task);
     return reason === undefined || willEnd ? "" : this.#confirmed(task, reason);

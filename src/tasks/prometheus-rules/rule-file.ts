@@ -9,7 +9,7 @@ import { labelTemplateError } from "#engine/prometheus/label-templates.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { parsePrometheusDuration } from "#lib/duration.ts";
 import { LineError, parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
-import type { DurationNs } from "#lib/int64.ts";
+import { add, type DurationNs } from "#lib/int64.ts";
 
 /** An alerting rule, including the settings of its group. */
 export interface AlertingRule {
@@ -17,8 +17,11 @@ export interface AlertingRule {
   readonly group: string;
   readonly line: number;
   readonly expr: string;
+  /** 0 if the group sets none. */
   readonly interval: DurationNs;
   readonly offset: DurationNs;
+  /** vmalert's extra query parameters. A name can occur more than once. */
+  readonly params: readonly (readonly [name: string, value: string])[];
   readonly limit: number;
   readonly for: DurationNs;
   readonly keepFiringFor: DurationNs;
@@ -49,11 +52,9 @@ export function readRuleFile(path: string, text: string): RuleFile {
 type Properties = ReadonlyMap<string, YamlTree>;
 
 const GROUP_KEYS = ["name", "interval", "limit", "query_offset", "labels", "rules"];
+const VMALERT_GROUP_KEYS = ["concurrency", "type", "params", "eval_delay"];
 const ALERT_KEYS = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
 const RECORD_KEYS = ["record", "expr", "labels"];
-
-/** Prometheus's default `evaluation_interval`. */
-const INTERVAL_NS = 60_000_000_000;
 
 const NO_PROPERTIES: Properties = new Map();
 
@@ -95,7 +96,7 @@ class RuleFileParser {
     for (const tree of itemsOf(top.get("groups"), "groups")) {
       this.#try(() => {
         const group = propertiesOf(tree, "a group");
-        this.#checkKeys(group, GROUP_KEYS, "a group");
+        this.#checkKeys(group, [...GROUP_KEYS, ...VMALERT_GROUP_KEYS], "a group");
         const name = textIn(group, "name");
         if (name === "") throw new LineError(tree.line, "a group needs a name");
         if (names.has(name)) throw new LineError(tree.line, `group ${name} appears twice`);
@@ -108,10 +109,21 @@ class RuleFileParser {
   #group(name: string, group: Properties): void {
     const settings = {
       group: name,
-      interval: this.#duration(group, "interval") || INTERVAL_NS,
-      offset: this.#duration(group, "query_offset"),
-      limit: this.#limit(group),
+      interval: this.#duration(group, "interval"),
+      offset: add(this.#duration(group, "query_offset"), this.#duration(group, "eval_delay")),
+      limit: this.#count(group, "limit"),
+      params: paramsOf(group.get("params")),
     };
+    // Each rule is a task of its own, so rules run concurrently whatever the value is.
+    this.#count(group, "concurrency");
+    const type = textIn(group, "type");
+    if (type !== "" && type !== "prometheus") {
+      const line = group.get("type")?.line ?? 1;
+      throw new LineError(
+        line,
+        `type must be prometheus, because ${type} queries are not supported`,
+      );
+    }
     const labels = this.#texts(group, "labels");
     for (const tree of itemsOf(group.get("rules"), "rules")) {
       this.#try(() => this.#rule(tree, settings, labels));
@@ -120,7 +132,7 @@ class RuleFileParser {
 
   #rule(
     tree: YamlTree,
-    settings: Pick<AlertingRule, "group" | "interval" | "offset" | "limit">,
+    settings: Pick<AlertingRule, "group" | "interval" | "offset" | "limit" | "params">,
     shared: ReadonlyMap<string, string>,
   ): void {
     const { line } = tree;
@@ -179,11 +191,11 @@ class RuleFileParser {
     throw new LineError(line, `${key} must be a duration such as 5m or 1h30m, not ${text}`);
   }
 
-  #limit(properties: Properties): number {
-    const text = textIn(properties, "limit");
-    const limit = Number(text.replaceAll("_", ""));
-    if (Number.isSafeInteger(limit)) return Math.max(0, limit);
-    throw new LineError(properties.get("limit")?.line ?? 1, `limit must be a number, not ${text}`);
+  #count(properties: Properties, key: string): number {
+    const text = textIn(properties, key);
+    const count = Number(text.replaceAll("_", ""));
+    if (Number.isSafeInteger(count)) return Math.max(0, count);
+    throw new LineError(properties.get(key)?.line ?? 1, `${key} must be a number, not ${text}`);
   }
 
   #checkKeys(properties: Properties, known: readonly string[], what: string): void {
@@ -218,6 +230,16 @@ function itemsOf(tree: YamlTree | undefined, what: string): readonly YamlTree[] 
   if (tree === undefined || isNothing(tree)) return [];
   if (tree.kind === "list") return tree.items;
   throw new LineError(tree.line, `${what} must be a list`);
+}
+
+function paramsOf(tree: YamlTree | undefined): AlertingRule["params"] {
+  if (tree === undefined) return [];
+  return [...propertiesOf(tree, "params")].flatMap(([name, values]) =>
+    itemsOf(values, `the parameter ${name}`).map((value) => {
+      if (value.kind === "text") return [name, value.text] as const;
+      throw new LineError(value.line, `the values of the parameter ${name} must be strings`);
+    }),
+  );
 }
 
 function textIn(properties: Properties, key: string): string {

@@ -5,33 +5,29 @@
  * All strings from the file are quoted, so they cannot inject TICKscript.
  */
 
-import { formatTickDuration } from "#lib/duration.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
+import type { RuleSettings } from "#api/prometheus.ts";
+import { formatTickDuration, SECOND } from "#lib/duration.ts";
 import { tickString } from "#lib/formats/tick-text.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { AlertingRule } from "./rule-file.ts";
-import {
-  CRITICAL_WORDS,
-  DESCRIPTIVE_ANNOTATIONS,
-  INFO_WORDS,
-  levelOfSeverity,
-} from "./severity.ts";
-
-/** The topic for the events of all rules. Handlers select events by their labels. */
-export const RULES_TOPIC = "prometheus";
+import { DESCRIPTIVE_ANNOTATIONS, levelOfSeverity, severityPattern } from "./severity.ts";
 
 const PROPERTIES = ["", "info", "warn", "crit"] as const;
 
-export function scriptOfRule(rule: AlertingRule, file: string): string {
+export function scriptOfRule(rule: AlertingRule, file: string, settings: RuleSettings): string {
   const { name, group, labels, annotations, offset, limit, keepFiringFor } = rule;
+  const interval = rule.interval || Math.round(settings["evaluation-interval"] * SECOND);
   const lines = [
     `dbrp "prometheus"."main"`,
     "",
     "batch",
     `    |queryProm(${tickString(rule.expr.trimEnd())})`,
     property("group", group, file),
-    `        .every(${formatTickDuration(rule.interval)})`,
+    `        .every(${formatTickDuration(interval)})`,
     "        .align()",
     ...duration("offset", offset),
+    ...rule.params.map(([key, value]) => property("param", key, value)),
     ...[...labels]
       .filter(([label]) => label !== "alertname")
       .map(([label, text]) => property("label", label, text)),
@@ -40,7 +36,7 @@ export function scriptOfRule(rule: AlertingRule, file: string): string {
     "    |alert()",
     `        .id('{{ .Group }}')`,
     property("message", messageOf(annotations)),
-    ...levelsOf(labels.get("severity") ?? ""),
+    ...levelsOf(labels.get("severity") ?? "", settings),
     ...duration("for", rule.for),
     ...duration("keepFiringFor", keepFiringFor),
     ...(limit === 0 ? [] : [`        .limit(${limit})`]),
@@ -73,13 +69,13 @@ function messageOf(annotations: ReadonlyMap<string, string>): string {
   return `{{ .Level }}: ${parts.length === 0 ? "{{ .ID }}" : parts.join(" ")}`;
 }
 
-function levelsOf(severity: string): readonly string[] {
+function levelsOf(severity: string, settings: RuleSettings): readonly string[] {
   if (!severity.includes("{{")) {
-    return [`        .${PROPERTIES[levelOfSeverity(severity)]}(lambda: TRUE)`];
+    return [`        .${PROPERTIES[levelOfSeverity(severity, settings)]}(lambda: TRUE)`];
   }
   return [
     "        .info(lambda: TRUE)",
-    `        .warn(lambda: "severity" !~ /${INFO_WORDS}/)`,
-    `        .crit(lambda: "severity" =~ /${CRITICAL_WORDS}/)`,
+    `        .warn(lambda: "severity" !~ /${severityPattern(settings["info-severities"])}/)`,
+    `        .crit(lambda: "severity" =~ /${severityPattern(settings["critical-severities"])}/)`,
   ];
 }

@@ -5,10 +5,12 @@
  * files.
  */
 
+import type { RuleSettings } from "#api/prometheus.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { ID_LENGTH_MAX } from "../limits.ts";
 import { type RuleFile, readRuleFile } from "./rule-file.ts";
 import { scriptOfRule } from "./rule-script.ts";
+import { DEFAULT_RULE_SETTINGS } from "./rule-settings.ts";
 
 export interface RuleTask {
   readonly id: string;
@@ -36,25 +38,28 @@ export interface RuleFolder {
 }
 
 /** Throws `Error` that names all errors. */
-export function ruleTasksOf({ path, stem, content }: TextFile): RuleTasks {
+export function ruleTasksOf(
+  { path, stem, content }: TextFile,
+  settings = DEFAULT_RULE_SETTINGS,
+): RuleTasks {
   const { rules, recorded, notes } = readRuleFile(path, content);
   const taken = new Set<string>();
   const tasks = rules.map((rule) => {
     const parts = [stem, ...(rule.group === stem ? [] : [rule.group]), rule.name];
     const id = freeName(parts.map(idPart).join("."), taken);
-    return { id, script: scriptOfRule(rule, stem) };
+    return { id, script: scriptOfRule(rule, stem, settings) };
   });
   return { tasks, recorded, notes };
 }
 
-export function readRuleFolder(files: readonly TextFile[]): RuleFolder {
+export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettings): RuleFolder {
   const tasks = new Map<string, RuleFolder["tasks"][number]>();
   const errors: string[] = [];
   const notes: string[] = [];
   for (const file of files) {
     const { path } = file;
     try {
-      const read = ruleTasksOf(file);
+      const read = ruleTasksOf(file, settings);
       const same = read.tasks.find(({ id }) => tasks.has(id));
       if (same !== undefined) {
         const other = tasks.get(same.id)?.path ?? "";
@@ -64,6 +69,7 @@ export function readRuleFolder(files: readonly TextFile[]): RuleFolder {
       }
       for (const task of read.tasks) tasks.set(task.id, { ...task, path });
       notes.push(...read.notes);
+      if (read.tasks.length + read.recorded.length === 0) notes.push(`${path} contains no rules`);
       if (read.recorded.length > 0)
         notes.push(`${path}: recording rules stay in Prometheus: ${shown(read.recorded)}`);
     } catch (error) {

@@ -1,15 +1,18 @@
 /** Maps the `severity` label to a level, for rule files and for alerts received from Prometheus. */
 
 import { CRITICAL, INFO, type Level, WARNING } from "#alert/level.ts";
-import { compileRegex } from "#tick/lambda/regex.ts";
+import type { RuleSettings } from "#api/prometheus.ts";
 
-/** Patterns for severity values, also used in generated scripts. Any other value is a warning. */
-export const CRITICAL_WORDS = "(?i)^(critical|crit|page|emergency|fatal|disaster|error|high)$";
-export const INFO_WORDS = "(?i)^(info|informational|notice|low|none|debug)$";
+export function levelOfSeverity(severity: string, settings: RuleSettings): Level {
+  const lower = severity.toLowerCase();
+  const isSeverity = (word: string): boolean => word.toLowerCase() === lower;
+  if (settings["critical-severities"].some(isSeverity)) return CRITICAL;
+  return settings["info-severities"].some(isSeverity) ? INFO : WARNING;
+}
 
-export function levelOfSeverity(severity: string): Level {
-  if (compileRegex(CRITICAL_WORDS).test(severity)) return CRITICAL;
-  return compileRegex(INFO_WORDS).test(severity) ? INFO : WARNING;
+/** The regular expression for a list of severities, for a label that is only known at run time. */
+export function severityPattern(words: readonly string[]): string {
+  return `(?i)^(${words.join("|")})$`;
 }
 
 /** Annotations that describe an alert, in order of preference. */

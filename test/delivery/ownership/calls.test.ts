@@ -62,6 +62,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "30 join-key",
     "31 join-encrypted",
     "32 sync-key",
+    "33 read-leases",
   ]);
 });
 

@@ -10,24 +10,28 @@ import type { PromSample } from "#engine/prometheus/template-functions.ts";
 const SAMPLE: PromSample = {
   labels: { __name__: "up", instance: "db1.example.com:9100" },
   value: 0.25,
+  activeAt: { ms: 1_600_000_000_000, ns: 0 },
 };
 
 function textsOf(text: string, failures: string[] = []): LabelTemplates {
-  return new LabelTemplates(
+  const texts = new LabelTemplates(
     { labels: [], annotations: [["summary", text]] },
     {
-      externalUrl: "https://alerts.example.com/kap/",
-      externalLabels: { cluster: "eu" },
+      expr: "up == 0",
       now: () => 1_600_000_000,
       failed: (name, error) => failures.push(`${name}: ${String(error)}`),
     },
   );
+  texts.setIdentity({ url: "https://alerts.example.com/kap/", labels: { cluster: "eu" } });
+  return texts;
 }
 
 const rendered = (text: string): string => textsOf(text).annotationsOf(SAMPLE).join();
 
 test.each([
   ["{{ $labels.instance }} {{ .Labels.instance }}", "db1.example.com:9100 db1.example.com:9100"],
+  ["{{ $expr }} since {{ $activeAt.Unix }}", "up == 0 since 1600000000"],
+  ["{{ parseDuration `-1h30m` }} {{ parseDuration `-0` }}", "-5400 0"],
   ["{{ $labels.none }}|{{ index $labels `none` }}", "|"],
   ["{{ $labels.__name__ }} {{ $value }} {{ .Value }}", "up 0.25 0.25"],
   ["{{ $externalLabels.cluster }} {{ .ExternalLabels.none }}.", "eu ."],

@@ -33,7 +33,7 @@ export function openAlertsOf(
       clock,
       handlers,
       gone: { isExpected: () => false },
-      received: { silentSender: () => undefined },
+      received: { whyHeld: () => "" },
       runners: { owners: async () => [] },
     }),
   };

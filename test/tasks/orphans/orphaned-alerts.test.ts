@@ -39,7 +39,7 @@ function siteOf(site: Site) {
       slices: () => [others.map((other) => ({ ...stored, ...other }))],
     },
     gone: { isExpected: () => isExpected },
-    received: { silentSender: () => silentSender },
+    received: { whyHeld: () => (silentSender ? `${silentSender} has stopped sending alerts` : "") },
     runners: { owners: async () => had.owners },
     handlers: { topics: () => ["a"], list: () => (copiesTo === undefined ? [] : [copies]) },
     language,

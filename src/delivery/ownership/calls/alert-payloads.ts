@@ -8,7 +8,7 @@
 import { Type } from "@sinclair/typebox";
 import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
-import { LevelSchema, Tags } from "#alert/schemas.ts";
+import { ExpirySchema, LevelSchema, Tags } from "#alert/schemas.ts";
 import { MemberSchema, Uuid } from "#cluster/rpc/wire-member.ts";
 import {
   AnyObject,
@@ -71,6 +71,7 @@ export const EventSchema = convert(
     raisedAt: Type.Optional(Count),
     raisedBy: Type.Optional(Uuid),
     owedTo: Type.Optional(Text),
+    expiry: Type.Optional(ExpirySchema),
     resend: Type.Optional(
       Type.Object({ time: Type.Object(time), unsureAfter: Type.Optional(Type.Object(time)) }),
     ),

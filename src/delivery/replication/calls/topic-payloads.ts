@@ -6,7 +6,7 @@
 import { type Static, type TObject, Type } from "@sinclair/typebox";
 import type { EventState } from "#alert/event.ts";
 import type { TopicInfo } from "#alert/ports.ts";
-import { LevelSchema, Tags } from "#alert/schemas.ts";
+import { AnnotationsSchema, ExpirySchema, LevelSchema, Tags } from "#alert/schemas.ts";
 import { MemberSchema } from "#cluster/rpc/wire-member.ts";
 import {
   Count,
@@ -75,6 +75,11 @@ export function encodeExtras(states: readonly EventState[]): object {
     ...(states.some(({ noRecoveries }) => noRecoveries)
       ? { noRecoveries: states.map(({ noRecoveries }) => noRecoveries ?? 0) }
       : {}),
+    ...(states.some(({ expiry }) => expiry) ? { expiries: states.map((s) => s.expiry ?? 0) } : {}),
+    ...(states.some(({ fields }) => fields) ? { fields: states.map((s) => s.fields ?? 0) } : {}),
+    ...(states.some(({ revisedAt }) => revisedAt)
+      ? { revised: states.map(({ revisedAt }) => revisedAt ?? 0) }
+      : {}),
   };
 }
 
@@ -94,6 +99,9 @@ const EXTRAS = {
   toldTimes: extra(nanoTime(DIGITS_MAX), (dataTime) => ({ dataTime })),
   raised: extra(tuple({ raisedAt: Count, raisedBy: MemberSchema }), (raised) => raised),
   noRecoveries: extra(Unknown, (flag) => (flag === true ? { noRecoveries: true } : {})),
+  expiries: extra(ExpirySchema, (expiry) => ({ expiry })),
+  fields: extra(AnnotationsSchema, (fields) => ({ fields })),
+  revised: extra(Type.Integer({ minimum: 1 }), (revisedAt) => ({ revisedAt })),
 };
 
 /** The properties of a payload that carries states. `statesOf` combines them. */

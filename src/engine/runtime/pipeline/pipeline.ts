@@ -55,6 +55,8 @@ export interface PipelineDeps {
   /** Called with the number of groups that have expired. */
   expired(groups: number): void;
   writeBack(point: Point): boolean;
+  /** See `NodeContext`. */
+  saveSoon?(task: string): void;
 }
 
 /** The task that a pipeline belongs to. */
@@ -339,6 +341,10 @@ export class Pipeline implements NodeDeps {
   endpoint(name: string, read: () => Result): void {
     this.#endpoints ??= new Map();
     if (!this.#endpoints.has(name)) this.#endpoints.set(name, read);
+  }
+
+  saveSoon(): void {
+    this.deps.saveSoon?.(this.task.id);
   }
 
   ruleRows(read: () => readonly Row[]): void {

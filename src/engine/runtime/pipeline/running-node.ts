@@ -61,6 +61,7 @@ export interface NodeDeps {
   /** Registers a callback to run, or a filter to release, when the task stops. */
   onStop(end: Stopper): void;
   drains(until: Promise<void>): void;
+  saveSoon(): void;
   endpoint(name: string, read: () => Result): void;
   ruleRows(read: () => readonly Row[]): void;
   groupTable(expire: Expiring | undefined): GroupTable;
@@ -308,6 +309,10 @@ export class RunningNode implements NodeContext {
 
   resume(run: () => void): void {
     this.#host.gate.defer(() => this.#host.run(this, run));
+  }
+
+  saveSoon(): void {
+    this.#host.saveSoon();
   }
 
   onStart(run: () => void): void {

@@ -1,0 +1,59 @@
+/**
+ * Tracks whether one Prometheus is up. A failed query proves nothing, because the query itself may
+ * be wrong or too heavy, so a trivial query decides.
+ */
+
+import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+
+export class Availability {
+  readonly #clock: Clock;
+  readonly #probe: () => Promise<void>;
+  #isProbing = false;
+  /** When the server came back from its last outage, in monotonic ms. */
+  #backAtMs = Number.NEGATIVE_INFINITY;
+  /** Why the server is down. Empty while it is up. */
+  problem = "";
+
+  /** `probe` runs the trivial query, and rejects if it fails. */
+  constructor(clock: Clock, probe: () => Promise<void>) {
+    this.#clock = clock;
+    this.#probe = probe;
+  }
+
+  /** True if the server is down, or a probe is about to tell. */
+  get isSuspect(): boolean {
+    return this.#isProbing || this.problem !== "";
+  }
+
+  /** The time since the last outage ended, in ms. */
+  get upMs(): number {
+    return this.#clock.monoMs() - this.#backAtMs;
+  }
+
+  recordSuccess(): void {
+    if (this.problem !== "") this.#backAtMs = this.#clock.monoMs();
+    this.problem = "";
+  }
+
+  recordFailure(): void {
+    if (this.problem === "") void this.#runProbe();
+  }
+
+  /** Call regularly, so that an outage also ends if no rule queries the server any more. */
+  tick(): void {
+    if (this.problem !== "") void this.#runProbe();
+  }
+
+  async #runProbe(): Promise<void> {
+    if (this.#isProbing) return;
+    this.#isProbing = true;
+    try {
+      await this.#probe();
+      this.recordSuccess();
+    } catch (error) {
+      this.problem = errorMessage(error);
+    }
+    this.#isProbing = false;
+  }
+}

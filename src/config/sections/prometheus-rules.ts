@@ -1,0 +1,60 @@
+/** The `[prometheus-rules]` section: defaults for rule files, and the levels of severities. */
+
+import { MINUTE, SECOND } from "#lib/duration.ts";
+import { duration, texts, type ValuesOf } from "../field.ts";
+import { defineSection, inSection } from "../section.ts";
+
+export const RULE_DEFAULTS = {
+  "evaluation-interval": MINUTE,
+  "critical-severities": [
+    "critical",
+    "crit",
+    "page",
+    "emergency",
+    "fatal",
+    "disaster",
+    "error",
+    "high",
+  ],
+  "info-severities": ["info", "informational", "notice", "low", "none", "debug"],
+} as const;
+
+const fields = {
+  "evaluation-interval": duration(RULE_DEFAULTS["evaluation-interval"], {
+    doc: "How often the rules of a group without `interval` are evaluated.",
+  }),
+  "critical-severities": texts(RULE_DEFAULTS["critical-severities"], {
+    doc: "Values of the `severity` label that mean CRITICAL, in any case.",
+  }),
+  "info-severities": texts(RULE_DEFAULTS["info-severities"], {
+    doc: "Values of the `severity` label that mean INFO. All other values mean WARNING.",
+  }),
+};
+
+export type RulesConfig = ValuesOf<typeof fields>;
+
+/** Severities become part of a regular expression in generated scripts. */
+const SEVERITY = /^[\p{L}\p{N}_ -]+$/u;
+
+export const prometheusRules = defineSection({
+  name: "prometheus-rules",
+  doc: "Prometheus rule files, and alerts that Prometheus posts. After a change, apply the rule files again.",
+  fields,
+  validate([element]) {
+    if (element === undefined) return undefined;
+    if (element["evaluation-interval"] < SECOND) {
+      return inSection("evaluation-interval must be at least 1s");
+    }
+    for (const key of ["critical-severities", "info-severities"] as const) {
+      if (element[key].length === 0) return inSection(`${key} must list at least one value`);
+      const wrong = element[key].find((word) => !SEVERITY.test(word));
+      if (wrong === undefined) continue;
+      const allowed = "use only letters, digits, spaces, - and _";
+      return inSection(`${key}: ${JSON.stringify(wrong)} is not a valid severity; ${allowed}`);
+    }
+    const critical = new Set(element["critical-severities"].map((word) => word.toLowerCase()));
+    const both = element["info-severities"].find((word) => critical.has(word.toLowerCase()));
+    if (both === undefined) return undefined;
+    return inSection(`${both} is in both critical-severities and info-severities`);
+  },
+});

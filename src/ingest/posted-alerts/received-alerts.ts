@@ -1,0 +1,301 @@
+/**
+ * Receives alerts in the Alertmanager API format from Prometheus, vmalert, Loki and Grafana.
+ *
+ * A sender repeats each firing alert to every member. All members derive the same events from it,
+ * so the topic's owners deduplicate them. An unchanged repeat only renews the alert's lease in
+ * memory. `leases.ts` decides when an alert expires.
+ */
+
+import { type AlertEvent, dataTimeOf, type EventState } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { INFO, type Level, OK } from "#alert/level.ts";
+import type { TopicReads, TopicStates } from "#alert/ports.ts";
+import type { Revision } from "#alert/revision.ts";
+import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { formatTime, type Time } from "#lib/time.ts";
+import type { Store } from "#storage/store.ts";
+import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
+import {
+  POSTED_APART_MS,
+  POSTED_GAP_MAX_MS,
+  POSTED_LIFETIME_MS,
+  POSTED_READS_AT_ONCE,
+  POSTED_RESOLVED_MAX,
+  RECEIVED_WAITING_MAX,
+} from "../limits.ts";
+import type { Lease } from "./lease.ts";
+import { Leases, type LeasesDeps } from "./leases.ts";
+import {
+  firingEvent,
+  hasAnnotationsOf,
+  idOf,
+  isPosted,
+  type PostedAlert,
+  revisionOf,
+  senderOf,
+} from "./posted-alert.ts";
+import { type Sender, Senders } from "./senders.ts";
+
+export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers"> {
+  readonly clock: Clock;
+  readonly store: Store;
+  /** Cluster-wide topic reads, which cost an RPC on a member that does not own the topic. */
+  readonly reads: Pick<TopicReads, "event">;
+  /** This member's topics. See `AlertService`. */
+  readonly alerts: Pick<TopicStates, "mergeState"> & {
+    event(topic: string, id: string): EventState | undefined;
+    events(topic: string, minLevel: Level): readonly EventState[] | undefined;
+    publish(event: AlertEvent, scope: "cluster"): void;
+    revise(topic: string, revision: Revision): void;
+    settled(): Promise<void>;
+  };
+  levelOf(severity: string): Level;
+}
+
+/** One alert of a request. */
+interface Post {
+  readonly id: string;
+  readonly alert: PostedAlert;
+  readonly sender: Sender;
+  readonly now: Time;
+  readonly endsMs: number;
+}
+
+export class ReceivedAlerts {
+  /** When the last alert was posted, in monotonic ms. */
+  lastPostMs: number | undefined;
+  readonly #deps: ReceivedAlertsDeps;
+  readonly #senders: Senders;
+  readonly #leases: Leases;
+  /** When each resolved alert was first posted as firing again, in monotonic ms. */
+  readonly #resolved = new Map<string, number>();
+  #queue: Promise<void> = Promise.resolve();
+  #waiting = 0;
+  /** True while published events may not be durable yet. */
+  #isUnsettled = false;
+  #cancelSweep: Cancel | undefined;
+
+  constructor(deps: ReceivedAlertsDeps) {
+    const { clock, peers, store } = deps;
+    this.#deps = deps;
+    this.#senders = new Senders(store);
+    this.#leases = new Leases({
+      clock,
+      peers,
+      senders: this.#senders,
+      isOver: (id) => this.#local(id)?.level === OK,
+      expired: (leases) => this.#enqueue(() => this.#expire(leases)).catch(() => {}),
+    });
+  }
+
+  /** Starts to watch the alerts that were posted before the restart, or only to other members. */
+  open(): void {
+    const sweep = (): void => {
+      for (const state of this.#deps.alerts.events(RULES_TOPIC, INFO) ?? []) {
+        if (isPosted(state) && !this.#leases.get(state.id)) this.#leases.assume(state);
+      }
+    };
+    sweep();
+    this.#cancelSweep = every(this.#deps.clock, POSTED_GAP_MAX_MS, sweep);
+  }
+
+  close(): void {
+    this.#cancelSweep?.();
+    this.#leases.close();
+  }
+
+  /** Changes whenever an unconfirmed alert is confirmed again. */
+  get version(): number {
+    return this.#leases.version;
+  }
+
+  /** True if the alert is firing past its `endsAt`. */
+  isUnconfirmed({ topic, state }: OpenAlert): boolean {
+    return topic === RULES_TOPIC && isPosted(state) && this.#leases.held(state.id) !== undefined;
+  }
+
+  /** Explains that an alert is held because its sender posts nothing. Otherwise returns "". */
+  whyHeld(alert: OpenAlert): string {
+    const lease = this.isUnconfirmed(alert) ? this.#leases.held(alert.state.id) : undefined;
+    const sender = lease?.sender.current;
+    if (lease === undefined || sender?.isSilent(this.#deps.clock.monoMs()) !== true) return "";
+    const until = formatTime(Math.ceil(lease.heldUntilMs / 1000) * 1000, 0);
+    return `${sender.name} has stopped sending alerts, so this one is held until ${until} at most`;
+  }
+
+  /** The number of held alerts of each sender that posts nothing. */
+  silentSenders(): ReadonlyMap<string, number> {
+    return this.#leases.silentSenders();
+  }
+
+  /** False if too many requests are queued. */
+  hasCapacity(): boolean {
+    return this.#waiting < RECEIVED_WAITING_MAX;
+  }
+
+  /** Resolves when the resulting events are durable. */
+  take(alerts: readonly PostedAlert[]): Promise<void> {
+    this.#waiting++;
+    return this.#enqueue(() => this.#receive(alerts)).finally(() => this.#waiting--);
+  }
+
+  /** Work runs sequentially, because each step depends on the events of the previous one. */
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    const done = this.#queue.then(async () => {
+      await work();
+      if (this.#isUnsettled) await this.#deps.alerts.settled();
+      this.#isUnsettled = false;
+    });
+    this.#queue = done.catch(() => {});
+    return done;
+  }
+
+  async #receive(alerts: readonly PostedAlert[]): Promise<void> {
+    const { clock } = this.#deps;
+    const [now, monoMs] = [clock.now(), clock.monoMs()];
+    const senders = new Map<string, Sender>();
+    // If a request has an alert twice, the last one counts.
+    const posts = new Map<string, Post>();
+    for (const alert of alerts) {
+      // The alerts of one rule have the same URL, so it is parsed once.
+      const sender =
+        senders.get(alert.generatorUrl) ?? this.#senders.recordPost(senderOf(alert), monoMs);
+      senders.set(alert.generatorUrl, sender);
+      const [id, endsMs] = [idOf(alert), alert.ends?.ms ?? now.ms + POSTED_LIFETIME_MS];
+      posts.set(id, { id, alert, sender, now, endsMs });
+      this.lastPostMs = monoMs;
+    }
+    const news = [...posts.values()].filter((post) => !this.#takeRepeat(post));
+    await inBatches(news, async (post) => this.#apply(post, await this.#read(post.id)));
+  }
+
+  /** Handles a post that this member's copy of the topic already reflects, and returns true. */
+  #takeRepeat(post: Post): boolean {
+    const state = this.#local(post.id);
+    if (state === undefined) return false;
+    const hasLease = this.#leases.get(post.id) !== undefined;
+    const isKnown =
+      state.level === OK
+        ? !hasLease && post.endsMs <= dataTimeOf(state).ms
+        : hasLease && post.endsMs > post.now.ms;
+    if (isKnown) this.#apply(post, state);
+    return isKnown;
+  }
+
+  #apply(post: Post, last: EventState | undefined): void {
+    const { id, endsMs, now } = post;
+    const lease = this.#leases.get(id);
+    if (last === undefined || last.level === OK) {
+      if (endsMs > now.ms && this.#fires(post, last)) this.#fire(post, last);
+      else if (lease !== undefined && last !== undefined) this.#leases.drop(lease);
+    } else if (endsMs > now.ms) this.#repeat(post, last);
+    else this.#release(post, last, lease);
+  }
+
+  /** False if the post only repeats an incident that is over. */
+  #fires({ id, alert, endsMs, now }: Post, last: EventState | undefined): boolean {
+    if (last === undefined) return true;
+    // A resolved alert can look active if this member's clock is behind.
+    const endedMs = dataTimeOf(last).ms;
+    if (endsMs <= endedMs) return false;
+    if ((alert.starts ?? now).ms > endedMs) return true;
+    // A single post may have been delayed by a process pause, so wait for another one.
+    const monoMs = this.#deps.clock.monoMs();
+    const firstMs = this.#resolved.get(id);
+    if (firstMs === undefined) this.#noteResolved(id, monoMs);
+    return firstMs !== undefined && monoMs - firstMs >= POSTED_APART_MS;
+  }
+
+  #fire({ id, alert, sender, endsMs, now }: Post, last: EventState | undefined): void {
+    const { starts = now } = alert;
+    const expiry = { atMs: endsMs, lifetimeMs: endsMs - now.ms };
+    const revision = revisionOf(id, this.#deps.levelOf(alert.labels["severity"] ?? ""), alert);
+    const lease = this.#leases.get(id);
+    if (lease !== undefined && last !== undefined) this.#leases.drop(lease);
+    this.#leases.renew(id, sender, endsMs, now.ms);
+    this.#resolved.delete(id);
+    this.#publish(firingEvent(alert, revision, { ...timesAfter(last, starts, now), expiry }));
+  }
+
+  #repeat({ id, alert, sender, endsMs, now }: Post, last: EventState): void {
+    // The state comes from this very post if another member was faster.
+    const isSamePost = last.expiry !== undefined && last.expiry.atMs === endsMs;
+    if (!this.#leases.get(id) && !isSamePost && isPosted(last)) this.#leases.assume(last);
+    this.#leases.renew(id, sender, endsMs, now.ms);
+    // The texts of an alert that a rule file raises too are left to that rule.
+    if (!isPosted(last) || hasAnnotationsOf(last, alert)) return;
+    this.#deps.alerts.revise(RULES_TOPIC, revisionOf(id, last.level, alert));
+  }
+
+  #release({ id, alert, sender, endsMs, now }: Post, last: EventState, known?: Lease): void {
+    // Prometheus repeats a recovery for 15 minutes, and the alert may have fired again since.
+    if (alert.starts !== undefined && endsMs < last.time.ms) return;
+    const lease = known ?? this.#leases.assume(last);
+    if (!this.#leases.release(lease, sender, now.ms)) return;
+    this.#resolved.delete(id);
+    this.#resolve(last, endsMs, `${sender.name} does not report this alert any more.`);
+  }
+
+  #expire(leases: readonly Lease[]): Promise<void> {
+    return inBatches(leases, async ({ id, endsMs, sender }) => {
+      const last = await this.#read(id);
+      const isRenewed = this.#leases.get(id)?.isAssumed === false;
+      if (last === undefined || last.level === OK || isRenewed || !isPosted(last)) return;
+      // No sender has resolved the alert, so its next post fires it again without a wait.
+      this.#noteResolved(id, Number.NEGATIVE_INFINITY);
+      this.#resolve(last, endsMs, `${sender.name} has not repeated this alert, so it has expired.`);
+    });
+  }
+
+  #resolve(last: EventState, endsMs: number, why: string): void {
+    this.#publish(sharedRecoveryOf(RULES_TOPIC, last, { at: { ms: endsMs, ns: 0 }, why }));
+  }
+
+  #noteResolved(id: string, monoMs: number): void {
+    if (this.#resolved.size >= POSTED_RESOLVED_MAX) this.#resolved.clear();
+    this.#resolved.set(id, monoMs);
+  }
+
+  #publish(event: AlertEvent): void {
+    this.#isUnsettled = true;
+    this.#deps.alerts.publish(event, "cluster");
+  }
+
+  #local(id: string): EventState | undefined {
+    return this.#deps.alerts.event(RULES_TOPIC, id);
+  }
+
+  /** Reads the state from an owner, and keeps a copy, so that the next repeat needs no RPC. */
+  async #read(id: string): Promise<EventState | undefined> {
+    const state = await this.#deps.reads.event(RULES_TOPIC, id);
+    if (state !== undefined && state !== this.#local(id)) {
+      this.#deps.alerts.mergeState(RULES_TOPIC, state);
+    }
+    return state;
+  }
+}
+
+/**
+ * Places a firing event after the alert's recovery. `time` is equal on all members. An alert that
+ * fires again with its old `startsAt` is shown at the present time, so that it follows its recovery
+ * in the history.
+ */
+function timesAfter(
+  last: EventState | undefined,
+  starts: Time,
+  now: Time,
+): Pick<AlertEvent, "time" | "dataTime"> {
+  if (last === undefined) return { time: starts };
+  const ended = dataTimeOf(last);
+  const time = isLater(starts, last.time) ? starts : { ms: last.time.ms + 1, ns: last.time.ns };
+  if (isLater(starts, ended)) return { time };
+  return { time, dataTime: isLater(now, ended) ? now : { ms: ended.ms + 1, ns: ended.ns } };
+}
+
+async function inBatches<T>(all: readonly T[], act: (one: T) => Promise<void>): Promise<void> {
+  for (let i = 0; i < all.length; i += POSTED_READS_AT_ONCE) {
+    await Promise.all(all.slice(i, i + POSTED_READS_AT_ONCE).map(act));
+  }
+}

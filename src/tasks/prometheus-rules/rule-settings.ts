@@ -1,0 +1,12 @@
+/** The `[prometheus-rules]` settings, which decide how a rule becomes a script. */
+
+import type { RuleSettings } from "#api/prometheus.ts";
+import { RULE_DEFAULTS, type RulesConfig } from "#config/sections/prometheus-rules.ts";
+import { SECOND } from "#lib/duration.ts";
+
+export function ruleSettingsOf(config: { readonly "prometheus-rules": RulesConfig }): RuleSettings {
+  const { "evaluation-interval": interval, ...severities } = config["prometheus-rules"];
+  return { ...severities, "evaluation-interval": Number(interval) / SECOND };
+}
+
+export const DEFAULT_RULE_SETTINGS = ruleSettingsOf({ "prometheus-rules": RULE_DEFAULTS });
