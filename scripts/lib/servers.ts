@@ -27,6 +27,7 @@ const HOSTS: Readonly<Record<string, string>> = {
   podman: "podman",
   rpmbuild: "rpm",
   "systemd-nspawn": "systemd-container",
+  vmalert: "victoria-metrics",
 };
 
 interface InstallOptions {

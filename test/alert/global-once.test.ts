@@ -137,3 +137,20 @@ test("every kind that can get all alerts knows its receiver", () => {
     expect([kind, told({ sections: { [globalSection]: section }, handlers })]).toEqual([kind, []]);
   }
 });
+
+describe("alerts that no task raises", () => {
+  const posted = { topic: "prometheus", taskName: "", name: "http://prometheus:9090" };
+  const health = { topic: "kapacitor", taskName: "kapacitor", name: "kapacitor" };
+  const same = { topic: "prometheus", kind: "slack" };
+  test.each<[string, Given, object, readonly string[]]>([
+    ["a posted alert reaches the global receiver", {}, posted, ["global:slack"]],
+    ["a health alert reaches it too", {}, health, ["global:slack"]],
+    ["a rule's alert is left to its inline topic", {}, { ...posted, taskName: "rule" }, []],
+    ["a handler for the same receiver takes precedence", { handlers: [same] }, posted, ["own"]],
+    ["nothing changes without global-once", { isOnce: false }, posted, []],
+  ])("%s", (_title, given, alert, handlers) => {
+    const service = opened(given);
+    service.handlers.global.sync();
+    expect(service.accept(event(alert))).toEqual(handlers);
+  });
+});

@@ -80,3 +80,8 @@ test("a redirect is followed to the same host only, and the log names the host a
     { host: `127.0.0.1:${service.port}`, err: "redirected to another host" },
   ]);
 });
+
+test("a Prometheus that is down fails the heartbeat", async () => {
+  await heartbeat({ sourcesDown: () => 1 }, { url: at("/ok"), failUrl: at("/fail") }).beat();
+  expect(calls.join()).toMatch(/^\/fail .*"sources-down":1/);
+});

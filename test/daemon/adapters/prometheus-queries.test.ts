@@ -111,3 +111,34 @@ test.each([
 ])("a section with %s is rejected", (lines, text) => {
   expect(() => configOf(`[[prometheus]]\n${lines}`)).toThrow(text);
 });
+
+test("a server is down only if a trivial query fails too, and warms up when it returns", async () => {
+  const server = new PrometheusMock();
+  const queries = queriesOf(`[[prometheus]]\n  url = "${server.url}"\n`);
+  const query = queries.open({
+    text: "heavy",
+    cluster: "",
+    params: [
+      ["a", "1"],
+      ["a", "2"],
+      ["query", "x"],
+    ],
+  });
+  const failing = async (isFailing: (text: string | null) => boolean): Promise<void> => {
+    server.answer = ({ params }) =>
+      isFailing(params.get("query")) ? new Response("", { status: 503 }) : undefined;
+    await expect(query.run(now, take, never)).rejects.toMatchObject({ source: "default" });
+  };
+  await failing((text) => text === "heavy");
+  await until("the probe has succeeded", () => !queries.isSuspect("default"));
+  server.answer = undefined;
+  expect((await query.run(now, take, never)).isWarmingUp).toBeUndefined();
+  const { params } = server.questions.at(-1) ?? {};
+  expect([params?.getAll("a"), params?.getAll("query")]).toEqual([["1", "2"], ["heavy"]]);
+
+  await failing(() => true);
+  await until("the server is down", () => queries.checkSources().length === 1);
+  server.answer = undefined;
+  expect((await query.run(now, take, never)).isWarmingUp).toBe(true);
+  await server.close();
+});

@@ -155,3 +155,45 @@ test("after a restart with a snapshot, a resolved alert fires again when its ser
   expect(await after.answers(giving())).toEqual([["errors:job=a", 0, {}]]);
   expect(await after.answers(giving(of("a")))).toEqual([["errors:job=a", 3, { value: 1 }]]);
 });
+
+test("a pending alert is saved at once, so its wait continues after a kill", async () => {
+  let saved: TaskSnapshot | undefined;
+  const snapshots: SnapshotStore = {
+    load: () => saved,
+    save: async (_task, snapshot) => {
+      saved = JSON.parse(JSON.stringify(snapshot));
+    },
+  };
+  const options = { snapshots, snapshotIntervalMs: 3_600_000 };
+  const killed = new World(`${NAMED}.for(30s)`, options);
+  await killed.answers(giving(of("a")));
+  // The new process's clock starts at the same time, and its first queries fail.
+  const after = new World(`${NAMED}.for(30s)`, options);
+  for (let i = 0; i < 3; i++) await after.answers(() => Promise.reject(new Error("down")));
+  expect(await after.answers(giving(of("a")))).toEqual([["errors:job=a", 3, { value: 1 }]]);
+});
+
+test("series whose labels become equal make the evaluation fail in the rule report", async () => {
+  const world = new World(`${ASKS}.label('job', 'same')|alert().crit(lambda: TRUE).topic('x')`);
+  const errorAfter = async (...series: FakeSeries[]) => {
+    await world.answers(giving(...series));
+    const report = readRuleReport(world.t.engine.endpoint("t", RULE_REPORT) ?? { series: null });
+    return report.evaluations.get("queryProm1")?.error;
+  };
+  expect(await errorAfter(of("a"), of("b"))).toContain("several series with the same labels");
+  expect(await errorAfter(of("a"))).toBe("");
+});
+
+test("$activeAt stays while a series is in the result, and starts again after a gap", async () => {
+  const world = new World(
+    `${ASKS}.annotation('since', '{{ $activeAt.Unix }}')|alert().crit(lambda: TRUE).topic('x')`,
+  );
+  const since = async () => {
+    const [[, , fields] = []] = await world.answers(giving(of("a")));
+    return Number((fields as { since: string }).since);
+  };
+  const first = await since();
+  expect(await since()).toBe(first);
+  await world.answers(giving());
+  expect(await since()).toBe(first + 30);
+});

@@ -231,3 +231,31 @@ groups:
     expect(() => readRuleFile("a.yml", `x0: &x0 [a]\n${lists.join("\n")}`)).toThrow("more than");
   });
 });
+
+test("vmalert's group keys are converted, and other query types are rejected", () => {
+  const scriptWith = (keys: string) =>
+    ruleTasksOf({
+      path: "r.yml",
+      stem: "r",
+      content: `groups: [{name: g, ${keys}, rules: [{alert: A, expr: up}]}]`,
+    }).tasks[0]?.script;
+  const script = scriptWith(
+    "concurrency: 2, type: prometheus, eval_delay: 30s, params: {a: [x, y]}",
+  );
+  for (const part of [".offset(30s)", ".param('a', 'x')", ".param('a', 'y')"])
+    expect(script).toContain(part);
+  expect(() => scriptWith("type: graphite")).toThrow("r.yml:1: type must be prometheus");
+  expect(() => scriptWith("params: {a: x}")).toThrow("the parameter a must be a list");
+});
+
+test("the default interval and the critical severities follow the settings", () => {
+  const content = "groups: [{name: g, rules: [{alert: A, expr: up, labels: {severity: p1}}]}]";
+  const file = { path: "r.yml", stem: "r", content };
+  const settings = {
+    "evaluation-interval": 15,
+    "critical-severities": ["P1"],
+    "info-severities": ["low"],
+  };
+  expect(ruleTasksOf(file).tasks[0]?.script).toMatch(/every\(1m\).*\.warn\(/s);
+  expect(ruleTasksOf(file, settings).tasks[0]?.script).toMatch(/every\(15s\).*\.crit\(/s);
+});
