@@ -20,7 +20,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "prometheus-node-exporter": "prometheus-node-exporter",
 };
 
-/** Programs that only `--full` needs: a load balancer, and those that build and test packages. */
+/** Programs that only `--full` needs: a load balancer, vmalert, and those for packages. */
 const HOSTS: Readonly<Record<string, string>> = {
   debootstrap: "debootstrap",
   nginx: "nginx",

@@ -70,8 +70,10 @@ export async function runPage(
   const lines = ["exec 2>&1", `trap 'kill $(jobs -p) ${BEGUN} 2>/dev/null; wait' EXIT`];
   for (const step of stepsOf(page)) {
     if ("file" in step) {
-      await Bun.write(join(directory, `${step.file}.page`), here(step.text));
-      lines.push(`cp '${step.file}.page' '${step.file}'`);
+      // The copy is hidden, because `apply` warns about other files in the rules folder.
+      const copy = step.file.replace(/[^/]+$/, ".$&.page");
+      await Bun.write(join(directory, copy), here(step.text));
+      lines.push(`cp '${copy}' '${step.file}'`);
       continue;
     }
     for (const { text, expected } of commandsOf(step.commands)) {

@@ -283,6 +283,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       known.delay.load(savedList(delay).map((part) => (part === null ? null : savedNumber(part))));
     }
     known.id = savedText(id);
+    // A pending alert has no ID yet, but it may have fired after the snapshot was taken.
+    if (known.id === "" && this.#absent !== undefined && known.delay?.isIdle === false) {
+      known.id = this.#events.idIn(group, group.series.tags());
+    }
     this.#inhibiting?.release(known.id);
     const state = known.id === "" ? undefined : this.#events.savedState(known.id);
     if (state !== undefined && isLater(state, known)) {

@@ -17,8 +17,8 @@ import {
   POSTED_REPEATS_PER_LIFETIME,
   POSTED_TIMER_STEP_MS,
 } from "../limits.ts";
-import { Lease } from "./lease.ts";
 import type { PeerLease, PeerLeases } from "./calls/read-leases.ts";
+import { Lease } from "./lease.ts";
 import type { Sender, Senders } from "./senders.ts";
 
 export interface LeasesDeps {

@@ -145,7 +145,7 @@ async function goThroughFailures(startSender: (options: SenderOptions) => Promis
   const heldAre = (count: number): Promise<void> =>
     until(`${count} held alerts`, async () => {
       const text = await (
-        await fetch(`${daemon.url}/kapacitor/v1/alerts/topics/prometheus/events`)
+        await fetch(`${daemon.url}/kapacitor/v1/alerts/events?pattern=prometheus`)
       ).text();
       return text.split("has stopped sending alerts").length - 1 === count || text;
     });

@@ -173,6 +173,29 @@ test("a pending alert is saved at once, so its wait continues after a kill", asy
   expect(await after.answers(giving(of("a")))).toEqual([["errors:job=a", 3, { value: 1 }]]);
 });
 
+test.each([
+  ["is not sent again", [of("a")], []],
+  ["resolves", [], [["errors:job=a", 0, {}]]],
+])(
+  "after a kill, an alert that fired after its pending state was saved %s",
+  async (_, series, events) => {
+    let saved: TaskSnapshot | undefined;
+    const snapshots: SnapshotStore = {
+      load: () => saved,
+      save: async (_task, snapshot) => {
+        saved ??= JSON.parse(JSON.stringify(snapshot));
+      },
+    };
+    const options = { snapshots, snapshotIntervalMs: 3_600_000 };
+    const killed = new World(`${NAMED}.for(10s)`, options);
+    await killed.answers(giving(of("a")));
+    expect(await killed.answers(giving(of("a")))).toHaveLength(1);
+    const after = new World(`${NAMED}.for(10s)`, options, killed.t.alerts);
+    for (let i = 0; i < 2; i++) await after.answers(() => Promise.reject(new Error("down")));
+    expect(await after.answers(giving(...series))).toEqual(events);
+  },
+);
+
 test("series whose labels become equal make the evaluation fail in the rule report", async () => {
   const world = new World(`${ASKS}.label('job', 'same')|alert().crit(lambda: TRUE).topic('x')`);
   const errorAfter = async (...series: FakeSeries[]) => {
