@@ -371,6 +371,25 @@ test("members that miss posts neither resolve nor doubt an alert that another me
   expect(one.topic.told).toHaveLength(2);
 });
 
+test("a member that gets no posts does not report a sender that posts to another", async () => {
+  const one = new Site();
+  const other = new Site(one.topic);
+  await one.repeat(2, ["Down", "Gone"]);
+  for (let i = 0; i < 8; i++) {
+    await one.repeat(1, ["Down"]);
+    expect(other.alerts.silentSenders().size).toBe(0);
+  }
+  expect(one.topic.resolved).toEqual(["Gone"]);
+});
+
+test("one post without endsAt to each member is not a repeat", async () => {
+  const one = new Site();
+  const alert = { ...alertOf("Down"), starts: undefined, ends: undefined };
+  for (const site of [one, new Site(one.topic, 30)]) await site.alerts.take([alert]);
+  await one.wait(5.5);
+  expect(one.topic.resolved).toEqual(["Down"]);
+});
+
 test("unchanged repeats cost no write, read or call, and new annotations raise no event", async () => {
   const site = new Site();
   await site.repeat(2, ["Down", "Full"]);

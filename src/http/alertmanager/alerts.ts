@@ -4,11 +4,11 @@ import { dataTimeOf, type EventState, firingSince } from "#alert/event.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { RESERVED_LABELS } from "#alert/silences/label-matchers.ts";
 import { coverageOf, silenceStatus } from "#alert/silences/silence.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { AlertmanagerAlert, AlertmanagerGroup, AlertQuery } from "#api/alertmanager.ts";
 import { compareBytes, sorted } from "#lib/formats/json.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import { RULES_TOPIC } from "#tasks/prometheus-rules/rule-script.ts";
 import { compileRegex, regexError } from "#tick/lambda/regex.ts";
 import { badRequest } from "../errors.ts";
 import { EVENTS_LISTED_MAX } from "../limits.ts";
@@ -146,7 +146,11 @@ function alertJson(
 }
 
 /** An alert whose state has no annotations gets its message as the summary. */
-function annotationsOf({ fields, message }: EventState & { readonly fields?: object }): Labels {
+function annotationsOf({ fields, message }: EventState): Labels {
   if (fields === undefined) return { summary: message };
-  return Object.fromEntries(Object.entries(fields).filter(([, text]) => typeof text === "string"));
+  return Object.fromEntries(
+    Object.entries(fields).filter(
+      (entry): entry is [string, string] => typeof entry[1] === "string",
+    ),
+  );
 }

@@ -10,9 +10,8 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
 import { compileEventMatch, type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import { RESERVED_LABELS } from "#alert/silences/label-matchers.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { RULES_TOPIC } from "#tasks/prometheus-rules/rule-script.ts";
 import type { ListedAlert } from "../resources/events.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -19,6 +19,8 @@ export class Lease {
   isRepeated = false;
   /** True if this member has the lease from the alert's state, and has seen no post of it. */
   isAssumed = false;
+  /** True if, at the last check, the sender was posting other alerts to another member. */
+  isSenderActiveElsewhere = false;
   timer: HeapTimer | undefined;
   /** The sender's `activeMs` when the alert was last confirmed. */
   #confirmedAt: number;
@@ -41,6 +43,12 @@ export class Lease {
   /** How much longer the sender has to be active without repeating the alert to end it, in ms. */
   get graceMs(): number {
     return this.lifetimeMs - (this.sender.activeMs - this.#confirmedAt);
+  }
+
+  /** Returns the alert's sender if no member hears from it. */
+  silentSender(monoMs: number): Sender | undefined {
+    const { current } = this.sender;
+    return current.isSilent(monoMs) && !this.isSenderActiveElsewhere ? current : undefined;
   }
 
   /** Applies a post of the firing alert. */

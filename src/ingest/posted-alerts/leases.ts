@@ -62,10 +62,10 @@ export class Leases {
   silentSenders(): ReadonlyMap<string, number> {
     const monoMs = this.#deps.clock.monoMs();
     const counts = new Map<string, number>();
-    for (const { sender, id } of this.#held) {
-      const { current } = sender;
-      if (!current.isSilent(monoMs) || this.#deps.isOver(id)) continue;
-      counts.set(current.name, (counts.get(current.name) ?? 0) + 1);
+    for (const lease of this.#held) {
+      const sender = lease.silentSender(monoMs);
+      if (sender === undefined || this.#deps.isOver(lease.id)) continue;
+      counts.set(sender.name, (counts.get(sender.name) ?? 0) + 1);
     }
     return counts;
   }
@@ -127,7 +127,8 @@ export class Leases {
   #report(id: string): PeerLease | undefined {
     const lease = this.#all.get(id);
     if (lease === undefined || lease.isAssumed) return undefined;
-    return { id, endsMs: lease.endsMs, isRepeated: lease.isRepeated };
+    const isSenderActive = !lease.sender.current.isSilent(this.#deps.clock.monoMs());
+    return { id, endsMs: lease.endsMs, isRepeated: lease.isRepeated, isSenderActive };
   }
 
   #confirmed(lease: Lease): void {
@@ -174,17 +175,20 @@ export class Leases {
       else lapsed.push(lease);
     }
     if (lapsed.length > 0) {
-      for (const peer of await peers.read(lapsed.map(({ id }) => id))) this.#merge(peer);
+      const reports = await peers.read(lapsed.map(({ id }) => id));
+      for (const lease of lapsed) lease.isSenderActiveElsewhere = false;
+      for (const report of reports) this.#merge(report);
       if (!this.#isClosed) await expired(lapsed.filter((lease) => this.#expires(lease)));
     }
     this.#isExpiring = false;
     this.#setAlarm();
   }
 
-  #merge({ id, endsMs, isRepeated }: PeerLease): void {
+  #merge({ id, endsMs, isRepeated, isSenderActive }: PeerLease): void {
     const lease = this.#all.get(id);
     if (lease === undefined) return;
     lease.isRepeated ||= isRepeated;
+    lease.isSenderActiveElsewhere ||= isSenderActive;
     if (endsMs > lease.endsMs) lease.extend(endsMs);
   }
 

@@ -119,8 +119,8 @@ export class ReceivedAlerts {
   /** Explains that an alert is held because its sender posts nothing. Otherwise returns "". */
   whyHeld(alert: OpenAlert): string {
     const lease = this.isUnconfirmed(alert) ? this.#leases.held(alert.state.id) : undefined;
-    const sender = lease?.sender.current;
-    if (lease === undefined || sender?.isSilent(this.#deps.clock.monoMs()) !== true) return "";
+    const sender = lease?.silentSender(this.#deps.clock.monoMs());
+    if (lease === undefined || sender === undefined) return "";
     const until = formatTime(Math.ceil(lease.heldUntilMs / 1000) * 1000, 0);
     return `${sender.name} has stopped sending alerts, so this one is held until ${until} at most`;
   }
@@ -220,8 +220,9 @@ export class ReceivedAlerts {
   }
 
   #repeat({ id, alert, sender, endsMs, now }: Post, last: EventState): void {
-    // The state comes from this very post if another member was faster.
-    const isSamePost = last.expiry !== undefined && last.expiry.atMs === endsMs;
+    // The state comes from this very post if another member was faster. Without `endsAt`, each
+    // member has computed the end by its own clock.
+    const isSamePost = Math.abs((last.expiry?.atMs ?? 0) - endsMs) < POSTED_APART_MS;
     if (!this.#leases.get(id) && !isSamePost && isPosted(last)) this.#leases.assume(last);
     this.#leases.renew(id, sender, endsMs, now.ms);
     // The texts of an alert that a rule file raises too are left to that rule.

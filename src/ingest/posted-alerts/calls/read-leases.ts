@@ -11,7 +11,13 @@ import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { listOf, Text } from "#lib/decoder.ts";
 import { POSTED_EXPIRED_AT_ONCE } from "../../limits.ts";
 
-const PeerLease = Type.Object({ id: Text, endsMs: Type.Number(), isRepeated: Type.Boolean() });
+const PeerLease = Type.Object({
+  id: Text,
+  endsMs: Type.Number(),
+  isRepeated: Type.Boolean(),
+  /** The sender still posts other alerts to the member that responds. */
+  isSenderActive: Type.Boolean(),
+});
 export type PeerLease = Static<typeof PeerLease>;
 
 export const readLeases = defineCall({
