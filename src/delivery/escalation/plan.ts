@@ -201,8 +201,10 @@ class Round {
     if (this.#wasSent(record)) return isUndelivered(this.#context, record);
     const retry = record.knownProgress?.retry;
     if (retry === undefined) return false;
-    const failedAtMs = Math.max(dueMs, record.escalation?.begunMs ?? 0) + CONTACT_FAILING_MS;
-    if (retry.isRefused || failedAtMs <= this.#nowMs) return true;
+    const begunMs = record.escalation?.begunMs ?? 0;
+    const failedAtMs = Math.max(dueMs, begunMs) + CONTACT_FAILING_MS;
+    // A refusal in an earlier round says nothing about this one.
+    if ((retry.isRefused && begunMs >= this.#sinceMs) || failedAtMs <= this.#nowMs) return true;
     this.changesAtMs = Math.min(this.changesAtMs, failedAtMs);
     return false;
   }

@@ -19,6 +19,7 @@ test.each([
   ["without next, a person who cannot be reached is followed by the next person", 870, 1],
   ["a rising level pages once, although the owners' clocks differ", 63, 3],
   ["an unacknowledged alert pages once, although the owners' clocks differ", 159, 3],
+  ["a refusal in an earlier round does not pass the turn on", 989, 3],
 ])("%s", (_, seed, members) => {
   expect(playMonth(randomPlan(seed, members)).violations).toEqual([]);
 });

@@ -189,9 +189,10 @@ export class Rule {
     if (ack !== undefined) return `is paged although ${ack.who} has acknowledged`;
     if (this.levelOf(host, atMs) < minLevel) return "is paged although the handler does not match";
     if (this.#isSilenced(host, atMs)) return "is paged under a silence";
+    const reachable = line.findIndex((who) => !this.#isOut(who, atMs));
     const order = [
-      ...(nextMs === undefined && hasFallback && !line.some((who) => this.#isOut(who, atMs))
-        ? line.slice(0, 1)
+      ...(nextMs === undefined && hasFallback && reachable !== -1
+        ? line.slice(0, reachable + 1)
         : line),
       FALLBACK,
     ];
