@@ -125,8 +125,9 @@ function alertJson(
   { labels, silencedBy, destinations, now }: AlertContext,
 ): Sent<AlertmanagerAlert> {
   const { generatorURL, ...annotations } = annotationsOf(state);
-  const updated = dataTimeOf(state);
-  const starts = state.incident === undefined ? updated : firingSince(state);
+  const raised = dataTimeOf(state);
+  const starts = state.incident === undefined ? raised : firingSince(state);
+  const updated = state.revisedAt === undefined ? raised : { ms: state.revisedAt, ns: 0 };
   return {
     labels,
     annotations,

@@ -107,6 +107,20 @@ describe("alerts", () => {
     expect(await names("receiver=db")).toEqual([]);
   });
 
+  test("a posted alert has its newest annotations and its generator URL", async () => {
+    const { get, service } = await open();
+    const generatorURL = "http://prometheus.example/graph";
+    const expiry = { atMs: Date.parse(at("12:30:00")), lifetimeMs: 240_000 };
+    const posted = event({ topic: "prometheus", id: "D", tags: { alertname: "D" }, expiry });
+    service.publish({ ...posted, fields: { summary: "90% full", generatorURL } }, "cluster");
+    await quiet();
+    const fields = { summary: "95% full", value: 95, generatorURL };
+    service.revise("prometheus", { ...posted, fields });
+    const [alert] = await get("alerts?filter=alertname=D");
+    expect(alert.annotations).toEqual({ summary: "95% full" });
+    expect(alert).toMatchObject({ generatorURL, updatedAt: at("12:26:40") });
+  });
+
   test("the fingerprint is FNV-1a of the sorted labels", () => {
     let hash = 0xcbf29ce484222325n;
     for (const text of ["a", "é", "job", "node"])
