@@ -156,7 +156,7 @@ function decrypt(bytes: Buffer, { secret }: AckKey): Buffer | undefined {
   }
 }
 
-/** The time is rounded up to a full minute, because incidents of an alert are further apart. */
+/** The time is stored in minutes. That is precise enough, because incidents are minutes apart. */
 const TIME_BYTES = 4;
 
 /** The layout: time, length-prefixed topic, handler and person, and then the event ID. */

@@ -168,7 +168,7 @@ export class ConfigService {
 
   /**
    * Stores and applies a change. Rejects only on a storage error, in which case nothing has
-   * changed. `stored` gets the resulting overrides of the elements that the action concerns.
+   * changed. The callback `stored` is called with the new overrides of the changed elements.
    */
   async update(
     target: Target,

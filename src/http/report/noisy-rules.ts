@@ -41,7 +41,7 @@ export interface NoisyRule {
   /** When the rule last woke someone. */
   readonly lastMs: number;
   readonly change?: RuleChange;
-  /** Why there is no change or no edit, or a note on the change. May be empty. */
+  /** An explanation for the user, such as why nothing can be suggested. May be empty. */
   readonly why: string;
 }
 

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
+import { Deduplicator } from "#delivery/ownership/dedup/deduplicator.ts";
 import {
   beforeLate,
   lateEvent,
@@ -51,4 +52,21 @@ test("a repeat is new to a receiver that got the alert, also when the first atte
       expect(beforeLate(event, handler)).toBe(event);
     }
   }
+});
+
+test("a resend is not skipped after a late event that was itself skipped", () => {
+  const last = stampOf(sampleAlert);
+  const skipped = lateEvent(sampleAlert, "h");
+  expect(wasSentBefore({ event: skipped, stamp: stampOf(skipped) }, last)).toBe(true);
+  const deduplicator = new Deduplicator({
+    completions: { last: () => ({ stamp: last }) },
+    recent: new Set(),
+    isInline: () => false,
+  });
+  const published = [];
+  deduplicator.publish = (event) => published.push(event);
+  deduplicator.resend(sampleAlert, "h", skipped.time);
+  expect(published.map((event) => wasSentBefore({ event, stamp: stampOf(event) }, last))).toEqual([
+    false,
+  ]);
 });

@@ -184,7 +184,7 @@ export class PacketCodec {
   }
 
   /**
-   * Like `open`, for a TCP frame, which must be encrypted exactly if the handshake negotiated it.
+   * Like `open`, for a TCP frame. The frame must use the encryption that the handshake negotiated.
    */
   openFrame(
     bytes: Uint8Array,

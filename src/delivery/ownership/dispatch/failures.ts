@@ -58,7 +58,7 @@ export class Failures {
     this.#endIfAllFailed(send);
   }
 
-  /** Marks the send as passed. `for good` means that this member must not be asked to try again. */
+  /** Leaves the send to the other owners. With `for good`, this member will not try it again. */
   markPassed(send: PendingSend, how: "for now" | "for good"): void {
     const { now, self } = this.#deps;
     send.state = "passed";

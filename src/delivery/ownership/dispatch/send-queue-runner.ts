@@ -206,7 +206,7 @@ export class SendQueueRunner {
     const { pending } = send;
     const { self } = this.#deps;
     const { topic, id, handler } = send.queue;
-    // A local event was raised before this member knew that others run the same task.
+    // Completions apply to a local event only if other members turn out to run the same task.
     const isPrivate = pending.local && !this.#deps.inlineMembers.isShared(topic);
     const last = isPrivate ? undefined : this.#deps.completions.last(topic, id, handler);
     if (last === undefined) return undefined;
