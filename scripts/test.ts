@@ -16,6 +16,7 @@ import { build } from "./build.ts";
 import { checkStructure } from "./check-structure.ts";
 import { logsOf } from "./lab/daemon-log.ts";
 import { installServers } from "./lib/servers.ts";
+import { SLOW_TESTS } from "./lib/slow-tests.ts";
 import { readReport, slowest, type TestReport } from "./lib/test-report.ts";
 
 const { flags, rest } = scriptArguments({
@@ -24,7 +25,7 @@ const { flags, rest } = scriptArguments({
     "Runs all checks and tests. Names of files or folders below test/ run only these tests.",
   arguments: {
     "--times": "says at the end which files and tests took longest",
-    "--full": "the full sizes of fuzz, simulation and crash tests instead of CI's share",
+    "--full": "also runs the slow tests, and fuzz, simulation and crash tests at full size",
     "--no-install": "does not install system packages; tests that need them are skipped",
     "[path…]": "only the tests whose path contains one of these",
   },
@@ -126,6 +127,7 @@ function wantsProgram(paths: readonly string[]): boolean {
 
 async function runTests(report: string): Promise<boolean> {
   const renews = flags.has("--times") && !flags.has("--full") && rest.length === 0;
+  const ignored = flags.has("--full") || rest.length > 0 ? [] : SLOW_TESTS;
   const run = Bun.spawn(
     [
       process.execPath,
@@ -136,6 +138,7 @@ async function runTests(report: string): Promise<boolean> {
       `--reporter-outfile=${report}`,
       `--timings=${TIMES}`,
       ...(renews ? ["--update-timings"] : []),
+      ...ignored.map((file) => `--path-ignore-patterns=${file}`),
       ...rest,
     ],
     {

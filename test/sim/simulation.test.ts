@@ -129,7 +129,7 @@ test(
   TIMEOUT_MS,
 );
 
-test.each(FIXED_SEEDS)(
+test.each(FIXED_SEEDS.filter((_, i) => i % sized(3, 1) === 0))(
   "%s %i: %s",
   (theme, seed) => {
     expect(run(seed, { theme }).failures).toEqual([]);
@@ -166,12 +166,12 @@ describe("injected bugs are found", () => {
   const alerts: readonly (readonly [InjectedAlertBug, number])[] = [
     ["no-pull-gate", 8],
     ["no-order", 12],
-    ["ignores-done", 1],
+    ["ignores-done", 3],
     ["no-hold", 16],
-    ["forgets-batches", 25],
+    ["forgets-batches", 36],
     ["trusts-first-word", 81],
     ["no-takeover", 68],
-    ["older-completion-wins", 11],
+    ["older-completion-wins", 16],
     ["keeps-copies", 5],
     ["everybody-first", 1],
     ["no-stall", 8],

@@ -72,7 +72,12 @@ test.skipIf(!isRoot)(
       await until("questions for all names", () => asked.size === NAMES.length);
       expect((await write("other v=1 1")).status).toBe(204);
       await until("the other alert", () => received.length === 1);
-      expect(NAMES.filter((name) => lone.log().includes(name))).toEqual([]);
+      // The audit log names each handler when it is created.
+      const lines = lone
+        .log()
+        .split("\n")
+        .filter((line) => !line.includes("service=audit"));
+      expect(NAMES.filter((name) => lines.some((line) => line.includes(name)))).toEqual([]);
     } finally {
       await lone.close();
       await receiver.stop(true);

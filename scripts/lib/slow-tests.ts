@@ -1,0 +1,13 @@
+/** Test files that run only with `--full` or by name, so that a default run takes under ten minutes. */
+
+export const SLOW_TESTS: readonly string[] = [
+  "test/e2e/alert-soak.test.ts",
+  "test/e2e/api-fuzz.test.ts",
+  "test/e2e/bench.test.ts",
+  "test/e2e/cluster/cluster-fuzz.test.ts",
+  "test/e2e/pages/accessibility.test.ts",
+  "test/e2e/pages/backtest-estimate.test.ts",
+  "test/e2e/pages/faults.test.ts",
+  "test/e2e/profile.test.ts",
+  "test/e2e/sources/metrics-in-editor.test.ts",
+];
