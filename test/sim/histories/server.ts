@@ -10,6 +10,7 @@ import { SilenceService } from "#alert/silences/silence-service.ts";
 import { AckLinks } from "#auth/ack-links.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
+import { RULE_DEFAULTS } from "#config/sections/prometheus-rules.ts";
 import {
   type ClusterComponents,
   createComponents,
@@ -135,9 +136,19 @@ export class Server implements Program {
     );
     closers.push(() => this.engine.close());
     this.tasks = openTasks(
-      { run: { clock, random }, store, config: { cluster: {} } } as unknown as Base,
+      {
+        run: { clock, random },
+        store,
+        config: { cluster: {}, "prometheus-rules": RULE_DEFAULTS },
+      } as unknown as Base,
       { alerts } as Alerting,
-      { engine: this.engine, options, snapshots, services: { log } } as unknown as Engine,
+      {
+        engine: this.engine,
+        options,
+        snapshots,
+        services: { log },
+        outside: { prometheus: { version: 0 } },
+      } as unknown as Engine,
       faceOf(this.cluster),
       closers,
     );
@@ -191,6 +202,7 @@ function faceOf(parts: ClusterComponents): OpenCluster {
     handlers: parts.replication,
     topics: replicatedTopics(parts.alerts, parts.replication),
     topicReads: parts.topicReads,
+    peerLeases: parts.peerLeases,
     tasks: { table: parts.taskTable, runners: parts.runners },
     refreshStates: () => parts.topicSync.refresh(),
   };
