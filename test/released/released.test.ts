@@ -41,7 +41,17 @@ test("what definitions may say that members of the released version do not know 
   expect(released.filter(isListedCapability)).toEqual([]);
 });
 
-test.each(RELEASED)("everything in the data directory of release %s is found", (version) => {
+/**
+ * The data of f2cf52c has an `aggregate` handler that sends its summary every ten minutes by the
+ * clock. The check expects its events to be still buffered.
+ */
+async function avoidSummaryTime(): Promise<void> {
+  const leftMs = 600_000 - (Date.now() % 600_000);
+  if (leftMs < 60_000) await Bun.sleep(leftMs + 1_000);
+}
+
+test.each(RELEASED)("everything in the data directory of release %s is found", async (version) => {
+  if (version === "f2cf52c") await avoidSummaryTime();
   const own = join(import.meta.dir, version, "check.cjs");
   const command = existsSync(own) ? [own] : [join(import.meta.dir, "check.ts"), version];
   const run = Bun.spawnSync([process.execPath, ...command]);
