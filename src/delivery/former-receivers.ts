@@ -147,7 +147,7 @@ export class FormerReceivers {
       // Former receivers are not stored. After a restart, `isUnsure` ensures that the alert is
       // still sent to the new receiver.
       if (sent.level !== OK && state.level !== OK) record.isUnsure = true;
-      this.#context.records.save(record, "soon");
+      this.#context.records.save(record, "now");
     }
     log.formers = (log.formers ?? new Map()).set(previous.receiverKey, former);
   }
