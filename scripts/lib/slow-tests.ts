@@ -2,6 +2,7 @@
 
 export const SLOW_TESTS: readonly string[] = [
   "test/e2e/alert-soak.test.ts",
+  "test/e2e/amtool.test.ts",
   "test/e2e/api-fuzz.test.ts",
   "test/e2e/bench.test.ts",
   "test/e2e/cluster/cluster-alerts-elastic.test.ts",
@@ -10,8 +11,10 @@ export const SLOW_TESTS: readonly string[] = [
   "test/e2e/pages/accessibility.test.ts",
   "test/e2e/pages/backtest-estimate.test.ts",
   "test/e2e/pages/faults.test.ts",
+  "test/e2e/pages/load-balancer.test.ts",
   "test/e2e/profile.test.ts",
   "test/e2e/sources/kafka-takeover.test.ts",
   "test/e2e/sources/metrics-in-editor.test.ts",
+  "test/e2e/sources/unreliable-prometheus.test.ts",
   "test/packages/packages.test.ts",
 ];

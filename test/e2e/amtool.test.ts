@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { freePort, until } from "#scripts/lab/lab.ts";
 import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
-import { FULL } from "../support/full.ts";
 
 async function amtool(url: string, words: string, input = ""): Promise<string> {
   const command = ["amtool", `--alertmanager.url=${url}`, ...words.split(" ")];
@@ -119,4 +118,4 @@ function suite(): void {
 }
 
 const missing = missingProgram("prometheus-alertmanager");
-if (FULL) describe.skipIf(missing !== undefined)(`amtool ${missing ?? ""}`, suite);
+describe.skipIf(missing !== undefined)(`amtool ${missing ?? ""}`, suite);

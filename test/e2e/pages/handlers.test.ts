@@ -72,12 +72,14 @@ describe.skipIf(missing !== undefined)(`handlers ${missing ?? ""}`, () => {
     await headers.fill("");
     await page.getByLabel("url", { exact: true }).fill("example.com/hook");
     await page.getByRole("button", { name: "Save", exact: true }).click();
-    await page.getByText('"example.com/hook" is no address; write https://…').waitFor();
+    // The problem is shown twice: in the warning about the save, and in the handler's row.
+    const problem = page.getByText('"example.com/hook" is no address; write https://…');
+    await problem.nth(1).waitFor();
     await page.getByRole("link", { name: "Edit ops" }).click();
     await page.getByLabel("url", { exact: true }).fill(`${url}/takes`);
     await page.getByRole("button", { name: "Save", exact: true }).click();
     await page.locator("form.silence").waitFor({ state: "detached" });
-    await page.getByText("is no address").waitFor({ state: "detached" });
+    await problem.first().waitFor({ state: "detached" });
     await page.getByRole("button", { name: "Send test" }).click();
     await page.getByText("Test notification sent.").waitFor();
 

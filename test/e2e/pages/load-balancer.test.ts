@@ -12,7 +12,6 @@ import { browserMissing, openBrowser, openPage } from "#scripts/lab/browser.ts";
 import { freePort, Member, runWhileServing, Webhook } from "#scripts/lab/lab.ts";
 import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import { SELF_SIGNED_CERT, SELF_SIGNED_KEY } from "#test/handlers/self-signed.ts";
-import { FULL } from "#test/support/full.ts";
 import { until } from "#test/support/until.ts";
 
 const HOST = "127.0.0.1";
@@ -159,7 +158,7 @@ async function acknowledge(page: Page, url: string, host: string): Promise<void>
   await row.getByRole("button", { name: "Unacknowledge" }).waitFor();
 }
 
-test.if(FULL && (browserMissing() ?? missingProgram("nginx")) === undefined)(
+test.if((browserMissing() ?? missingProgram("nginx")) === undefined)(
   "behind a round-robin proxy, a user stays signed in and loses nothing while each member is killed in turn",
   async () => {
     const directory = mkdtempSync(join(tmpdir(), "kapacitor-balanced-"));

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { freePort, mustRun, Webhook } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
-import { FULL } from "#test/support/full.ts";
 import { until } from "#test/support/until.ts";
 
 const HOST = "127.0.0.1";
@@ -175,7 +174,7 @@ async function goThroughFailures(startSender: (options: SenderOptions) => Promis
   expect(sources()).toEqual(["WARNING input:new.test:9090"]);
 }
 
-const missing = FULL ? (missingProgram("prometheus") ?? missingProgram("vmalert")) : "with --full";
+const missing = missingProgram("prometheus") ?? missingProgram("vmalert");
 
 describe.concurrent.skipIf(missing !== undefined)(`real senders ${missing ?? ""}`, () => {
   test("Prometheus causes no false recovery, and its death is reported once", () =>
