@@ -12,7 +12,17 @@ import { manualErrors } from "./lib/manual/checks.ts";
 import { generateManual } from "./lib/manual/generate.ts";
 import { generatePageList } from "./lib/manual/page-list.ts";
 
-const CORE = ["lib", "model", "template", "tick", "alert", "delivery", "oncall", "engine"];
+const CORE = [
+  "lib",
+  "model",
+  "template",
+  "tick",
+  "alert",
+  "alertmanager",
+  "delivery",
+  "oncall",
+  "engine",
+];
 const BASE = ["config", "clients", "storage"];
 const FEATURES = ["health", "cluster", "tasks", "ingest", "handlers", "udf", "auth"];
 /** Modules that every other module may import. */
@@ -53,9 +63,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   model: ["lib"],
   template: ["lib"],
   tick: LOWER,
-  alert: [...LOWER, "template", "tick"],
+  alert: [...LOWER, "template", "tick", "type:alertmanager"],
+  alertmanager: [...LOWER, "template", "alert"],
   oncall: [...LOWER, "template", "tick", "alert"],
-  delivery: [...LOWER, "template", "tick", "alert", "oncall", "storage", "cluster"],
+  delivery: [...LOWER, "template", "tick", "alert", "alertmanager", "oncall", "storage", "cluster"],
   engine: [...LOWER, "template", "tick", "alert"],
   ...Object.fromEntries(
     BASE.map((module) => [module, [...LOWER, ...CORE.map((core) => `type:${core}`)]]),

@@ -5,6 +5,7 @@
  * internal form. The JSON that handlers send is in `alert/data.ts`.
  */
 
+import type { GroupNotification } from "#alertmanager/notification.ts";
 import { type DurationNs, fromBigInt, type Int64 } from "#lib/int64.ts";
 import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
 import { type Cell, everyCell, type Row } from "#model/result.ts";
@@ -78,6 +79,8 @@ export interface AlertEvent {
   readonly ackUrl?: string;
   /** In a digest: the events that it contains, each with its previous level. */
   readonly parts?: readonly { readonly event: AlertEvent; readonly previousLevel: Level }[];
+  /** In a notification of a route in `alertmanager.yml`: the whole alert group. */
+  readonly groupNotification?: GroupNotification;
 }
 
 /** The `endsAt` of a posted alert, in Unix ms, and how far ahead it was when the alert arrived. */

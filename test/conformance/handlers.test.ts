@@ -155,6 +155,7 @@ describe("registry", () => {
       "aggregate",
       "alerta",
       "alertmanager",
+      "alertmanager-receiver",
       "bigpanda",
       "discord",
       "exec",
@@ -195,6 +196,7 @@ describe("registry", () => {
   test("every HTTP kind has a case here", () => {
     const others = [
       "aggregate",
+      "alertmanager-receiver",
       "exec",
       "kafka",
       "log",

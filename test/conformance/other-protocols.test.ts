@@ -177,6 +177,7 @@ test("every kind is tried, here or over HTTP", () => {
     ...Object.keys(ARRIVALS),
     "mqtt",
     "aggregate",
+    "alertmanager-receiver",
     "oncall",
   ];
   expect(tried.sort()).toEqual(HANDLER_KINDS.map(({ kind }) => kind));

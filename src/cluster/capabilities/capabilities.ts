@@ -69,6 +69,7 @@ export const CAPABILITIES: readonly string[] = [
   "cluster users",
   "node queryProm.param",
   "template activeAt and expr",
+  "handler alertmanager-receiver",
 ];
 
 /**

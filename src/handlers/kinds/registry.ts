@@ -4,6 +4,7 @@ import type { HandlerKind } from "#alert/handler.ts";
 import { aggregate } from "./aggregate.ts";
 import { alerta } from "./alerta.ts";
 import { alertmanager } from "./alertmanager.ts";
+import { alertmanagerReceiver } from "./alertmanager-receiver.ts";
 import { bigpanda } from "./bigpanda.ts";
 import { discord } from "./discord.ts";
 import { exec } from "./exec.ts";
@@ -43,6 +44,7 @@ export const HANDLER_KINDS: readonly HandlerKind[] = [
   aggregate,
   alerta,
   alertmanager,
+  alertmanagerReceiver,
   bigpanda,
   discord,
   exec,

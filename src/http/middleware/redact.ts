@@ -18,6 +18,10 @@ type Vars = Readonly<Record<string, unknown>>;
 
 /** Options that are private although their names do not say so, by handler kind. */
 const PRIVATE_OPTIONS: ReadonlyMap<string, readonly string[]> = new Map([
+  [
+    "alertmanager-receiver",
+    ["url", "api_url", "webhook_url", "proxy_connect_header", "phone_number"],
+  ],
   ["ntfy", ["topic"]],
   ["twilio", ["text", "call"]],
 ]);
@@ -63,7 +67,7 @@ function redactValue(value: unknown, isSecret: boolean, also: readonly string[] 
   return Object.fromEntries(
     Object.entries(value).map(([name, item]) => [
       name,
-      redactValue(item, isSecret || isSecretName(name) || also.includes(name.toLowerCase())),
+      redactValue(item, isSecret || isSecretName(name) || also.includes(name.toLowerCase()), also),
     ]),
   );
 }

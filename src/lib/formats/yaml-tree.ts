@@ -28,6 +28,8 @@ export type YamlTree =
   | {
       readonly kind: "map";
       readonly members: ReadonlyMap<string, YamlTree>;
+      /** The line of each key, except merged ones. A nested value starts on a later line. */
+      readonly keyLines?: ReadonlyMap<string, number>;
       readonly line: number;
     };
 
@@ -115,15 +117,17 @@ class TreeMaker {
     if (!isMap<Node, Node | null>(node)) throw new LineError(line, "an alias of nothing");
     const own = new Map<string, YamlTree>();
     const merged = new Map<string, YamlTree>();
+    const keyLines = new Map<string, number>();
     for (const { key, value } of node.items) {
       const name = this.make(key);
       if (name.kind !== "text") throw new LineError(name.line, "a key must be a text");
       const child = this.#child(value, name.line);
+      keyLines.set(name.text, name.line);
       if (name.text === "<<") this.#merge(child, merged);
       else own.set(name.text, child);
     }
     for (const [name, child] of merged) if (!own.has(name)) own.set(name, child);
-    return { kind: "map", members: own, line };
+    return { kind: "map", members: own, keyLines, line };
   }
 
   #child(node: Node | null, line: number): YamlTree {

@@ -1,0 +1,125 @@
+/** Reads `global` and `receivers`, and turns each integration into a handler definition. */
+
+import { INTEGRATION_KIND, type IntegrationOptions, type TemplateFile } from "../integration.ts";
+import type { Labels } from "../notification.ts";
+import type { References } from "../receivers/fields.ts";
+import { GLOBAL } from "../receivers/global.ts";
+import type { ReceiverType } from "../receivers/receiver-type.ts";
+import { isReceiverType, RECEIVER_TYPES, type ReceiverTypeName } from "../receivers/registry.ts";
+import { ConfigMap, type ConfigValue } from "./reader.ts";
+
+export interface Integration {
+  /** Unique within the receiver, such as `slack-0` for the first entry of `slack_configs`. */
+  readonly name: string;
+  readonly kind: string;
+  readonly options: IntegrationOptions;
+  readonly sendResolved: boolean;
+  /** The paths in its `*_file` keys. The server reads them only within `[alert] secret-dirs`. */
+  readonly files: readonly string[];
+  readonly line: number;
+}
+
+export interface Receiver {
+  readonly name: string;
+  readonly labels: Labels;
+  /** Empty for a receiver that discards its alerts. */
+  readonly integrations: readonly Integration[];
+  readonly line: number;
+}
+
+export interface Receivers {
+  /** By name, in the order of the file. */
+  readonly receivers: ReadonlyMap<string, Receiver>;
+  /** `global.resolve_timeout`, if it is set. */
+  readonly resolveTimeoutMs: number | undefined;
+}
+
+export interface ReceiverContext {
+  /** The files that `templates` matches, in order. */
+  readonly templates?: readonly TemplateFile[];
+  /** The directory of the configuration file on the server, if it has one. */
+  readonly directory?: string;
+}
+
+const SUFFIX = "_configs";
+const RECEIVER_KEYS = ["name", "labels", ...Object.keys(RECEIVER_TYPES).map((t) => t + SUFFIX)];
+
+/** `root` is the top-level map of the file. Throws `ConfigError`. */
+export function readReceivers(
+  root: Pick<ConfigMap<"global" | "receivers">, "value" | "map" | "list">,
+  context: ReceiverContext = {},
+): Receivers {
+  const global = root.map("global", GLOBAL.keys) ?? new ConfigMap(root.value, new Map());
+  GLOBAL.read(global, { templates: [], files: [] });
+  const receivers = new Map<string, Receiver>();
+  for (const value of root.list("receivers")) {
+    const map = receiverMap(value);
+    const name = map.require("name").text();
+    const other = receivers.get(name);
+    if (other !== undefined) map.fail(`the receiver on line ${other.line} has this name`, "name");
+    const integrations = [...map.entries].flatMap(([key, entries]) => {
+      const type = key.slice(0, -SUFFIX.length);
+      if (!isReceiverType(type)) return [];
+      return entries.list().map((entry, i) => readIntegration(type, i, entry, global, context));
+    });
+    receivers.set(name, { name, labels: map.textMap("labels"), integrations, line: value.line });
+  }
+  return { receivers, resolveTimeoutMs: global.durationMs("resolve_timeout") };
+}
+
+/** Alertmanager's types of integration that have no counterpart here. */
+const UNSUPPORTED = /^(hipchat|incidentio|jira|mattermost|rocketchat|webex|wechat)_configs$/;
+
+function receiverMap(value: ConfigValue): ConfigMap {
+  for (const [key, entries] of value.entries()) {
+    if (!UNSUPPORTED.test(key)) continue;
+    const supported = Object.keys(RECEIVER_TYPES).join(", ");
+    entries.fail(`unsupported receiver; the supported ones are ${supported}`);
+  }
+  return value.map(RECEIVER_KEYS);
+}
+
+function readIntegration(
+  typeName: ReceiverTypeName,
+  index: number,
+  value: ConfigValue,
+  global: ConfigMap,
+  { templates = [], directory }: ReceiverContext,
+): Integration {
+  const type: ReceiverType = RECEIVER_TYPES[typeName];
+  const own = value.map(["send_resolved", ...type.shape.keys]);
+  const map = withGlobals(type, own, global);
+  const references: References = { templates: [], files: [] };
+  type.shape.read(map, references);
+  const config = Object.fromEntries([...map.entries].map(([key, one]) => [key, one.toJson()]));
+  const isRelative = references.files.some((file) => !file.startsWith("/"));
+  return {
+    name: `${typeName}-${index}`,
+    kind: INTEGRATION_KIND,
+    options: {
+      type: typeName,
+      config,
+      ...(templates.length === 0 ? {} : { templates }),
+      ...(isRelative && directory !== undefined ? { directory } : {}),
+    },
+    sendResolved: own.flag("send_resolved") ?? type.sendResolved,
+    files: references.files,
+    line: value.line,
+  };
+}
+
+/** Returns the keys that the handler needs: the entry's own, and the defaults from `global`. */
+function withGlobals(type: ReceiverType, own: ConfigMap, global: ConfigMap): ConfigMap {
+  const entries = new Map(own.entries);
+  entries.delete("send_resolved");
+  const pairs = typeof type.globals === "function" ? type.globals(own, global) : type.globals;
+  const shared = type.shape.keys.includes("http_config") ? { http_config: "http_config" } : {};
+  for (const [key, globalKey] of Object.entries<string>({ ...shared, ...pairs })) {
+    if ((own.get(key) ?? own.get(`${key}_file`)) !== undefined) continue;
+    for (const suffix of ["", "_file"]) {
+      const inherited = global.get(globalKey + suffix);
+      if (inherited !== undefined) entries.set(key + suffix, inherited);
+    }
+  }
+  return new ConfigMap(own.value, entries);
+}

@@ -1,0 +1,21 @@
+/** The handler definition of one integration of a receiver. */
+
+/** The handler kind that sends for every type of integration. */
+export const INTEGRATION_KIND = "alertmanager-receiver";
+
+export interface TemplateFile {
+  /** The path for error messages. */
+  readonly name: string;
+  readonly text: string;
+}
+
+export type IntegrationOptions = {
+  /** For example `slack` for an entry of `slack_configs`. */
+  readonly type: string;
+  /** The entry in Alertmanager's syntax, with the defaults from `global` filled in. */
+  readonly config: Readonly<Record<string, unknown>>;
+  /** The template files that the entry needs. A later definition replaces an earlier one. */
+  readonly templates?: readonly TemplateFile[];
+  /** The directory against which relative paths in `*_file` keys are resolved. */
+  readonly directory?: string;
+};

@@ -1,0 +1,20 @@
+/** Describes one type of integration, such as the entries of `slack_configs`. */
+
+import type { ConfigMap } from "../config/reader.ts";
+import type { Shape } from "./fields.ts";
+
+export interface ReceiverType<Config = unknown> {
+  /** The default of `send_resolved`. */
+  readonly sendResolved: boolean;
+  /** Every key except `send_resolved`. */
+  readonly shape: Shape<Config>;
+  /**
+   * Maps keys to the keys of `global` that are their defaults. A pair also covers its `_file`
+   * forms. `http_config` is inherited without an entry.
+   */
+  readonly globals?:
+    | Readonly<Record<string, string>>
+    | ((own: ConfigMap, global: ConfigMap) => Readonly<Record<string, string>>);
+}
+
+export type ConfigOf<T> = T extends ReceiverType<infer Config> ? Config : never;

@@ -1,0 +1,31 @@
+/**
+ * `alertmanager-receiver`: sends what one integration of an Alertmanager receiver would send.
+ *
+ * The implementation is in `handlers/alertmanager/`. It loads with the first such handler.
+ */
+
+import { defineHandler } from "#alert/handler.ts";
+import { listOption, mapOption, optionsSchema, textOption } from "#alert/options.ts";
+import { INTEGRATION_KIND, type IntegrationOptions } from "#alertmanager/integration.ts";
+
+const implementation = (): typeof import("../alertmanager/integration-handler.ts") =>
+  require("../alertmanager/integration-handler.ts");
+
+const templateFile = optionsSchema({
+  name: textOption("Name of the file in error messages."),
+  text: textOption("Content of the file."),
+});
+
+export const alertmanagerReceiver = defineHandler<Partial<IntegrationOptions>>({
+  kind: INTEGRATION_KIND,
+  doc: "Sends notifications like one integration of a receiver in alertmanager.yml.",
+  options: optionsSchema({
+    type: textOption("Type of the integration, such as `slack` for an entry of `slack_configs`."),
+    config: mapOption("Keys of the entry, as in alertmanager.yml, except `send_resolved`."),
+    templates: listOption("Template files, each with `name` and `text`.", templateFile),
+    directory: textOption("Base directory of relative paths in `*_file` keys."),
+  }),
+  external: true,
+  check: (options) => implementation().optionsProblem(options),
+  open: (options, services) => implementation().openIntegration(options, services),
+});
