@@ -64,11 +64,13 @@ scriptArguments({
   arguments: {
     ...RUN_ARGUMENTS,
     list: "the names of these benches",
+    scale: "many alerts beside Alertmanager, and many silences, rules and series; takes --members",
     soak: "half of the maximum load for an hour: memory and latency of its halves",
     "--minutes": "how long soak lasts (60)",
     "--rate": "points/s of soak instead of half of the maximum",
     gossip: "membership beside Serf's; takes --members 3,10,30 --simulated 60,300,1000 --no-busy",
-    "--members": "cluster sizes of real members for gossip, or none",
+    "--members":
+      "cluster sizes of real members for gossip, or none; the size of the clusters of scale (1)",
     "--simulated": "cluster sizes to simulate for gossip, or none",
     "--no-busy": "gossip without the twenty seconds of busy cores",
     failover:
@@ -83,9 +85,10 @@ scriptArguments({
 const [, , first = "run"] = process.argv;
 const verb = first.startsWith("-") ? "run" : first;
 const args = process.argv.slice(first === verb ? 3 : 2);
-if (!["failover", "gossip", "list", "restart", "rules", "run", "soak", "startup"].includes(verb)) {
+const VERBS = ["failover", "gossip", "list", "restart", "rules", "run", "scale", "soak", "startup"];
+if (!VERBS.includes(verb)) {
   console.error(
-    "say which: ./scripts/bench [run], soak, failover, gossip, restart, rules, startup or list",
+    "say which: ./scripts/bench [run], scale, soak, failover, gossip, restart, rules, startup or list",
   );
   process.exit(2);
 }
@@ -95,7 +98,7 @@ if (verb === "list") {
 }
 // A binary given by `KAPACITOR_BINARY` is measured without rebuilding.
 if (process.env["KAPACITOR_BINARY"] === undefined) await build();
-if (verb === "run") process.exit((await benchRun(args)) === 0 ? 0 : 1);
+if (verb === "run" || verb === "scale") process.exit((await benchRun(verb, args)) === 0 ? 0 : 1);
 if (verb === "soak") process.exit((await benchSoak(args)) === 0 ? 0 : 1);
 if (verb === "gossip") process.exit((await benchGossip(gossipBench(args))) === 0 ? 0 : 1);
 if (verb === "failover") {

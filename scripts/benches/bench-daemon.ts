@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Member, until } from "../lab/lab.ts";
+import { BINARY, Member, runWhileServing, until } from "../lab/lab.ts";
 import { atExit, CPU_TICK_SECONDS, cpuSeconds, memoryMiB, resetPeak } from "./bench-process.ts";
 
 export const DATABASE = "bench";
@@ -86,6 +86,27 @@ export class BenchDaemon implements AsyncDisposable {
 
   resetPeak(): void {
     resetPeak(this.pid);
+  }
+
+  /** Adds another daemon to this one's cluster. */
+  async addMember(other: BenchDaemon): Promise<void> {
+    await runWhileServing(
+      "kapacitorctl",
+      "member",
+      "add",
+      "-url",
+      this.url,
+      other.#member.rpcAddress,
+    );
+  }
+
+  /** Runs a `kapacitor` command against the daemon, and returns the command's CPU seconds. */
+  async command(...args: readonly string[]): Promise<number> {
+    const words = [...(watch === undefined ? [] : [process.execPath]), BINARY, "-url", this.url];
+    const run = Bun.spawn([...words, ...args], { stdout: "ignore", stderr: "pipe" });
+    const [errors, code] = await Promise.all([new Response(run.stderr).text(), run.exited]);
+    if (code !== 0) throw new Error(`kapacitor ${args.join(" ")}: exit ${code}\n${errors}`);
+    return Number(run.resourceUsage()?.cpuTime.total) / 1e6;
   }
 
   /** Defines and enables a task. Throws if the daemon rejects it. */

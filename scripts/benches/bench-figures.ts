@@ -36,6 +36,25 @@ const BETTER = {
   "bodies refused": "any",
   "logins refused": "less",
   "s until all are in": "any",
+  "CPU-s": "less",
+  "CPU-s for new alerts": "less",
+  "CPU-s for new alerts, Alertmanager": "less",
+  "times Alertmanager's CPU for new alerts": "less",
+  "CPU-s for a repeat": "less",
+  "CPU-s for a repeat, Alertmanager": "less",
+  "times Alertmanager's CPU for a repeat": "less",
+  "MiB peak, Alertmanager": "less",
+  "times Alertmanager's memory": "less",
+  "ms CPU per request": "less",
+  "ms CPU that a ping waits at most": "less",
+  "MiB growth": "less",
+  "alerts not counted": "less",
+  "alerts sent early": "less",
+  "times the cost per rule of 400 rules": "less",
+  "range queries": "less",
+  "ns CPU per point": "less",
+  "times the cost at a fifth of the series": "less",
+  "times the median at p99": "less",
 } as const;
 
 export type FigureName = keyof typeof BETTER;
@@ -51,8 +70,9 @@ export interface Measurement {
   readonly missing?: () => string | undefined;
   /**
    * Runs one round, and throws if its result is wrong. `scale` multiplies the size and duration.
+   * Only the benchmarks of posted alerts use `members`.
    */
-  run(scale: number): Promise<Figures>;
+  run(scale: number, members?: number): Promise<Figures>;
 }
 
 export interface Row {

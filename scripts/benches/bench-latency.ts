@@ -17,7 +17,7 @@ const PROBES_PER_SECOND = 50;
 /** The background load and its tasks. */
 const BACKGROUND = "windows";
 
-async function latency(pointsPerSecond: number, scale: number): Promise<Figures> {
+export async function latency(pointsPerSecond: number, scale: number): Promise<Figures> {
   await using receiver = await Receiver.start();
   await using daemon = await BenchDaemon.start();
   const scenario = scenarioOf(BACKGROUND);

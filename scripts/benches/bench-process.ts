@@ -16,6 +16,11 @@ export function cpuSeconds(pid: number): number {
   return (Number(words[11]) + Number(words[12])) / TICKS_PER_SECOND;
 }
 
+/** Returns the CPU time of the process's main thread, in ms. */
+export function mainThreadMs(pid: number): number {
+  return Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "utf8"), 10) / 1e6;
+}
+
 /** Returns the current resident memory, or its peak since `resetPeak`, in MiB. */
 export function memoryMiB(pid: number, which: "now" | "peak"): number {
   const name = which === "now" ? "VmRSS" : "VmHWM";

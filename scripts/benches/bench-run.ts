@@ -3,7 +3,7 @@
  * and the table in the manual.
  *
  * Only the results of the selected benchmarks are replaced, so one figure can be measured again on
- * its own. Results of trial runs (`--scale`) are not saved.
+ * its own. Results of trial runs (`--scale`, `--members`) are not saved.
  */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -27,8 +27,9 @@ import { LIFECYCLE_BENCHES } from "./bench-lifecycle.ts";
 import { LOAD_BENCHES } from "./bench-load.ts";
 import { OVERLOAD_BENCHES } from "./bench-overload.ts";
 import { PAGE_BENCHES } from "./bench-pages.ts";
+import { SCALE_BENCHES } from "./scale/bench-scale.ts";
 
-export const MEASUREMENTS: readonly Measurement[] = [
+const USUAL_BENCHES: readonly Measurement[] = [
   ...LOAD_BENCHES,
   ...KAFKA_BENCHES,
   ...DATABASE_BENCHES,
@@ -37,6 +38,8 @@ export const MEASUREMENTS: readonly Measurement[] = [
   ...OVERLOAD_BENCHES,
   ...PAGE_BENCHES,
 ];
+
+export const MEASUREMENTS: readonly Measurement[] = [...USUAL_BENCHES, ...SCALE_BENCHES];
 
 export const RUN_ARGUMENTS = {
   "--rounds": "how often each bench is run; the table gives medians (3)",
@@ -62,26 +65,33 @@ export function listBenches(): void {
   for (const { name, what } of MEASUREMENTS) console.log(`${name.padEnd(width)}${what}`);
 }
 
-/** Runs the benchmarks and prints the results. Returns the number of failed benchmarks. */
-export async function benchRun(args: readonly string[]): Promise<number> {
+/**
+ * Runs a suite, or the benchmarks in `--only`, and prints the results. Returns the number of failed
+ * benchmarks.
+ */
+export async function benchRun(suite: "run" | "scale", args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
       rounds: { type: "string", default: String(ROUNDS) },
       only: { type: "string" },
       scale: { type: "string", default: "1" },
+      members: { type: "string", default: "1" },
       docs: { type: "boolean", default: false },
     },
   });
   const [rounds, scale] = [positive("--rounds", values.rounds), positive("--scale", values.scale)];
-  const chosen = choose(values.only?.split(","));
+  const members = positive("--members", values.members);
+  const usual = (suite === "run" ? USUAL_BENCHES : SCALE_BENCHES).map(({ name }) => name);
+  const chosen = choose(values.only?.split(",") ?? usual);
   const origin = originOf();
   const measured: Kept[] = [];
   let failed = 0;
   for (const bench of chosen) {
     try {
-      measured.push({ ...origin, bench: bench.name, rounds: await roundsOf(bench, rounds, scale) });
-      if (scale === 1) keep(measured);
+      const figures = await roundsOf(bench, rounds, () => bench.run(scale, members));
+      measured.push({ ...origin, bench: bench.name, rounds: figures });
+      if (scale === 1 && members === 1) keep(measured);
     } catch (error) {
       failed++;
       console.error(`FAILED ${bench.name}: ${error instanceof Error ? error.message : error}`);
@@ -100,13 +110,13 @@ function positive(option: string, text: string): number {
   return process.exit(2);
 }
 
-function choose(names: readonly string[] | undefined): readonly Measurement[] {
-  const unknown = names?.find((name) => MEASUREMENTS.every((bench) => bench.name !== name));
+function choose(names: readonly string[]): readonly Measurement[] {
+  const unknown = names.find((name) => MEASUREMENTS.every((bench) => bench.name !== name));
   if (unknown !== undefined) {
     console.error(`there is no bench ${unknown}; ./scripts/bench list prints all`);
     process.exit(2);
   }
-  const chosen = MEASUREMENTS.filter(({ name }) => names?.includes(name) ?? true);
+  const chosen = MEASUREMENTS.filter(({ name }) => names.includes(name));
   if (chosen.some(({ missing }) => missing?.() !== undefined)) installServers();
   return chosen.filter(({ name, missing }) => {
     const reason = missing?.();
@@ -115,10 +125,14 @@ function choose(names: readonly string[] | undefined): readonly Measurement[] {
   });
 }
 
-async function roundsOf(bench: Measurement, rounds: number, scale: number): Promise<Figures[]> {
+async function roundsOf(
+  bench: Measurement,
+  rounds: number,
+  run: () => Promise<Figures>,
+): Promise<Figures[]> {
   const figures: Figures[] = [];
   for (let round = 1; round <= rounds; round++) {
-    const values = await bench.run(scale);
+    const values = await run();
     figures.push(values);
     const shown = Object.entries(values).map(([name, value]) => `${shortNumber(value)} ${name}`);
     console.error(`${bench.name} ${round}/${rounds}: ${shown.join(", ")}`);
@@ -144,7 +158,7 @@ function keep(measured: readonly Kept[]): void {
 }
 
 function writeFigures(): void {
-  const results = kept();
+  const results = kept().filter(({ bench }) => USUAL_BENCHES.some(({ name }) => name === bench));
   const machines = new Set(results.map(({ machine }) => machine));
   const rounds = Math.min(...results.map((result) => result.rounds.length));
   const text = `${markdownTable(rowsOf(MEASUREMENTS, results))}\n\nMedians of ${rounds} rounds on ${[...machines].join("; ")}.`;

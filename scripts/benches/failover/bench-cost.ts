@@ -4,8 +4,8 @@
  */
 
 import { until, Webhook } from "../../lab/lab.ts";
+import { Alertmanagers } from "../alertmanager.ts";
 import { cpuSeconds } from "../bench-process.ts";
-import { Alertmanagers } from "./alertmanager.ts";
 
 /** Time for the JIT compiler and the garbage collector to settle. */
 const SETTLED_MS = 60_000;
@@ -83,7 +83,9 @@ export async function peerCost({
 }: Readonly<Record<"alerts" | "perSecond" | "responseMs", number>>): Promise<Cost> {
   const webhook = new Webhook("127.0.0.1");
   webhook.delayMs = responseMs;
-  const peers = await Alertmanagers.open(webhook);
+  // Each alert forms its own group, and so causes one notification, like an event with a unique ID.
+  const route = { group_by: ["..."], group_wait: "1s" };
+  await using peers = await Alertmanagers.open({ members: 3, webhookUrl: webhook.url, route });
   try {
     return await costOf(peers.pids, async (name) => {
       const expected = webhook.received.length + alerts;
@@ -98,7 +100,6 @@ export async function peerCost({
       await Bun.sleep(REPEATS_MS);
     });
   } finally {
-    await peers.close();
     await webhook.close();
   }
 }

@@ -18,6 +18,7 @@ import {
 } from "../../lab/cluster-lab.ts";
 import { runWhileServing, until } from "../../lab/lab.ts";
 import { NetLab, netLabProblem } from "../../lab/net-lab.ts";
+import { Alertmanagers } from "../alertmanager.ts";
 import {
   addMember,
   isExplained,
@@ -27,7 +28,6 @@ import {
   removeFirstOwner,
   warmUp,
 } from "../load-feed.ts";
-import { Alertmanagers } from "./alertmanager.ts";
 import { costOf, costText, PEER_THERE, peerCost } from "./bench-cost.ts";
 
 /** The `[cluster]` settings of all members, which enable encryption. */

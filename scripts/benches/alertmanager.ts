@@ -1,5 +1,5 @@
 /**
- * A cluster of three Alertmanagers, as the baseline for a member's CPU cost.
+ * One Alertmanager or a cluster of them, as the baseline for a member's cost.
  *
  * Absolute cost varies too much between machines for a fixed limit. The reference figures are from
  * Debian's `prometheus-alertmanager`.
@@ -8,43 +8,46 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort, until, type Webhook } from "../../lab/lab.ts";
+import { freePort, until } from "../lab/lab.ts";
+import { atExit } from "./bench-process.ts";
 
 const PROGRAM = "prometheus-alertmanager";
 const HOST = "127.0.0.1";
 const START_BOUND_MS = 15_000;
 
-/**
- * Each alert forms its own group, and so causes one notification, like an event with a unique ID.
- */
-const configuration = (webhookUrl: string): string => `route:
-  receiver: hook
-  group_by: ['...']
-  group_wait: 1s
-receivers:
-  - name: hook
-    webhook_configs:
-      - url: ${webhookUrl}
-        send_resolved: false
-`;
+export interface AlertmanagerOptions {
+  readonly members: number;
+  readonly webhookUrl: string;
+  /** The grouping settings of the only route. */
+  readonly route: Readonly<Record<string, unknown>>;
+}
 
-export class Alertmanagers {
+function configuration({ webhookUrl: url, route }: AlertmanagerOptions): string {
+  const receivers = [{ name: "hook", webhook_configs: [{ url, send_resolved: false }] }];
+  return JSON.stringify({ route: { receiver: "hook", ...route }, receivers });
+}
+
+export class Alertmanagers implements AsyncDisposable {
   readonly #directory = mkdtempSync(join(tmpdir(), "alertmanager-"));
   readonly #processes: Bun.Subprocess[] = [];
-  readonly #urls: string[] = [];
+  readonly urls: string[] = [];
+  readonly #keep = atExit(() => {
+    for (const one of this.#processes) one.kill("SIGKILL");
+    rmSync(this.#directory, { recursive: true, force: true });
+  });
 
   static isInstalled(): boolean {
     return Bun.which(PROGRAM) !== null;
   }
 
   /** Starts the Alertmanagers, and waits until they have formed a cluster. */
-  static async open(webhook: Webhook): Promise<Alertmanagers> {
+  static async open(options: AlertmanagerOptions): Promise<Alertmanagers> {
     const cluster = new Alertmanagers();
     try {
-      await cluster.#start(webhook.url);
+      await cluster.#start(options);
       return cluster;
     } catch (error) {
-      await cluster.close();
+      await cluster[Symbol.asyncDispose]();
       throw error;
     }
   }
@@ -58,21 +61,22 @@ export class Alertmanagers {
     const body = JSON.stringify(names.map((alertname) => ({ labels: { alertname } })));
     const headers = { "content-type": "application/json" };
     await Promise.all(
-      this.#urls.map((url) => fetch(`${url}/alerts`, { method: "POST", headers, body })),
+      this.urls.map((url) => fetch(`${url}/api/v2/alerts`, { method: "POST", headers, body })),
     );
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#keep();
     for (const one of this.#processes) one.kill("SIGKILL");
     await Promise.all(this.#processes.map(({ exited }) => exited));
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  async #start(webhookUrl: string): Promise<void> {
+  async #start(options: AlertmanagerOptions): Promise<void> {
     const file = join(this.#directory, "alertmanager.yml");
-    writeFileSync(file, configuration(webhookUrl));
+    writeFileSync(file, configuration(options));
     const gossip: string[] = [];
-    for (const place of [0, 1, 2]) {
+    for (let place = 0; place < options.members; place++) {
       const [api, peer] = [await freePort(HOST), `${HOST}:${await freePort(HOST)}`];
       this.#processes.push(
         Bun.spawn(
@@ -88,13 +92,13 @@ export class Alertmanagers {
         ),
       );
       gossip.push(peer);
-      this.#urls.push(`http://${HOST}:${api}/api/v2`);
+      this.urls.push(`http://${HOST}:${api}`);
     }
     await until(
-      "three Alertmanagers see each other",
+      "the Alertmanagers see each other",
       async () => {
-        const seen = await Promise.all(this.#urls.map(peersSeen));
-        return seen.every((peers) => peers === this.#urls.length);
+        const seen = await Promise.all(this.urls.map(peersSeen));
+        return seen.every((peers) => peers === this.urls.length);
       },
       START_BOUND_MS,
     );
@@ -103,7 +107,7 @@ export class Alertmanagers {
 
 async function peersSeen(url: string): Promise<number> {
   try {
-    const status = (await (await fetch(`${url}/status`)).json()) as {
+    const status = (await (await fetch(`${url}/api/v2/status`)).json()) as {
       readonly cluster: { readonly status: string; readonly peers?: readonly unknown[] };
     };
     // Alertmanager delays notifications until its status is "ready".
