@@ -5,9 +5,10 @@
  * typos. The most readable layout that round-trips is used, with JSON as the fallback.
  */
 
-import { stringify, type ToStringOptions } from "yaml";
+import type { ToStringOptions } from "yaml";
 import { readDefinition } from "#lib/formats/definition-file.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { yamlLibrary } from "#lib/formats/yaml.ts";
 import type { JsonRecord } from "./json.ts";
 
 const LAYOUTS: readonly ToStringOptions[] = [
@@ -17,7 +18,7 @@ const LAYOUTS: readonly ToStringOptions[] = [
 
 export function settingsText(settings: JsonRecord, read = readDefinition): string {
   for (const layout of LAYOUTS) {
-    const text = stringify(settings, { version: "1.1", ...layout });
+    const text = yamlLibrary().stringify(settings, { version: "1.1", ...layout });
     if (roundTrips(text, settings, read)) return text;
   }
   return `${encodeJson(settings, 2)}\n`;

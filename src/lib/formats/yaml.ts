@@ -11,7 +11,7 @@ import type { Scalar, YAMLParseError } from "yaml";
 import { YAML_ALIASES_MAX, YAML_DEPTH_MAX, YAML_PIECE_LENGTH } from "../limits.ts";
 
 /** Loaded lazily, because it takes half a megabyte and most servers read no YAML. */
-const library = (): typeof import("yaml") => require("yaml");
+export const yamlLibrary = (): typeof import("yaml") => require("yaml");
 
 /** Rules for files of a known kind. */
 export interface YamlRules {
@@ -26,7 +26,7 @@ export interface YamlRules {
  * parses as a comment, as in `channel: #ops`.
  */
 export function parseYaml(text: string, rules?: YamlRules): unknown {
-  const { isPair, isScalar, parseDocument, visit } = library();
+  const { isPair, isScalar, parseDocument, visit } = yamlLibrary();
   const isOption = (path: readonly unknown[]): boolean => {
     const parent = path.at(-2);
     return isPair(parent) && String(parent.key).toLowerCase() === "options";

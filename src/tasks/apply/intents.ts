@@ -5,7 +5,6 @@
  * that concern the cluster as a shared record, so that they can finish if that member dies.
  */
 
-import { gunzipSync, gzipSync } from "node:zlib";
 import { type Static, Type } from "@sinclair/typebox";
 import { decoder } from "#lib/decoder.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
@@ -55,14 +54,15 @@ export const sharedIntents = sharedRecord<SharedIntent>({
 });
 
 export function packSteps(steps: readonly Step[]): string {
-  return gzipSync(encodeJson(steps)).toString("base64");
+  return Buffer.from(Bun.gzipSync(encodeJson(steps))).toString("base64");
 }
 
 const decodeSteps = decoder(Steps);
 
 /** Throws for steps that this release cannot read. */
 export function unpackSteps(packed: string): readonly Step[] {
-  const parsed = parseJson(gunzipSync(Buffer.from(packed, "base64")).toString());
+  const bytes = Bun.gunzipSync(Buffer.from(packed, "base64"));
+  const parsed = parseJson(Buffer.from(bytes).toString());
   if (!parsed.ok) throw new Error(parsed.error);
   return decodeSteps(parsed.value);
 }
