@@ -6,7 +6,7 @@
  * minute or hour simply follow the local time.
  */
 
-import { Cron } from "croner";
+import type { Cron } from "croner";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
@@ -44,6 +44,8 @@ export function cronTimes(text: string, ahead = localAhead): NextDue {
 }
 
 function parseCron(pattern: string, text: string, timezone?: string): Cron {
+  // Loaded lazily, because few tasks have a cron schedule.
+  const { Cron } = require("croner") as typeof import("croner");
   const options = { paused: true, sloppyRanges: true };
   try {
     return new Cron(pattern, timezone === undefined ? options : { ...options, timezone });

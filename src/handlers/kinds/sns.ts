@@ -4,7 +4,6 @@
  * Credentials come only from the configuration, never from the environment or instance metadata.
  */
 
-import { RequestSigner } from "aws4";
 import { eventKey } from "#alert/event.ts";
 import { levelName } from "#alert/level.ts";
 import { awsUrl } from "#clients/cloud/aws-url.ts";
@@ -70,6 +69,7 @@ export const sns = textKind({
     }
     const secret = section.text("secret-access-key");
     const sessionToken = section.text("session-token");
+    const { RequestSigner } = require("aws4") as typeof import("aws4");
     const signer = new RequestSigner(
       {
         service: "sns",

@@ -5,22 +5,9 @@
  * keys are resolved.
  */
 
-import {
-  type Alias,
-  type Document,
-  isAlias,
-  isMap,
-  isScalar,
-  isSeq,
-  LineCounter,
-  type Node,
-  type ParsedNode,
-  parseAllDocuments,
-  Scalar,
-  visit,
-} from "yaml";
+import type { Alias, Document, Node, ParsedNode, Scalar } from "yaml";
 import { YAML_DEPTH_MAX, YAML_NODES_MAX } from "../limits.ts";
-import { tooDeep, yamlMessage } from "./yaml.ts";
+import { tooDeep, yamlLibrary, yamlMessage } from "./yaml.ts";
 
 export type YamlTree =
   | { readonly kind: "text"; readonly text: string; readonly line: number }
@@ -53,6 +40,7 @@ export class LineError extends Error {
 
 /** Throws `LineError`. */
 export function parseYamlTree(text: string): YamlFile {
+  const { isAlias, isScalar, LineCounter, parseAllDocuments } = yamlLibrary();
   const lines = new LineCounter();
   const documents = parseAllDocuments<ParsedNode>(text, { schema: "failsafe", lineCounter: lines });
   if (!Array.isArray(documents)) return { tree: undefined, more: undefined };
@@ -68,25 +56,27 @@ export function parseYamlTree(text: string): YamlFile {
   const isEmpty = contents === null || (isScalar(contents) && contents.source === "");
   if (isEmpty) return { tree: undefined, more };
   const lineOf = (node: Node): number => lines.linePos(node.range?.[0] ?? 0).line;
-  const suggestion = aliasesOf(first);
-  const resolve = (node: Node): Node | undefined => (isAlias(node) ? suggestion.get(node) : node);
+  const targets = aliasesOf(first);
+  const resolve = (node: Node): Node | undefined => (isAlias(node) ? targets.get(node) : node);
   return { tree: new TreeMaker(lineOf, resolve).make(contents), more };
 }
 
 /** Resolves all aliases in one pass, because the library scans the whole document for each one. */
 function aliasesOf(document: Document.Parsed<ParsedNode>): ReadonlyMap<Alias, Node | undefined> {
+  const { isAlias, visit } = yamlLibrary();
   const anchors = new Map<string, Node>();
-  const suggestion = new Map<Alias, Node | undefined>();
+  const targets = new Map<Alias, Node | undefined>();
   visit(document, {
     Node: (_key, node) => {
-      if (isAlias(node)) suggestion.set(node, anchors.get(node.source));
+      if (isAlias(node)) targets.set(node, anchors.get(node.source));
       else if (node.anchor !== undefined) anchors.set(node.anchor, node);
     },
   });
-  return suggestion;
+  return targets;
 }
 
 class TreeMaker {
+  readonly #yaml = yamlLibrary();
   readonly #lineOf: (node: Node) => number;
   readonly #resolve: (node: Node) => Node | undefined;
   /** Remaining node budget. Nested aliases can expand a small file exponentially. */
@@ -110,11 +100,12 @@ class TreeMaker {
 
   #read(given: Node, line: number): YamlTree {
     const node = this.#resolve(given);
-    if (isScalar(node)) return { kind: "text", text: textOf(node), line };
-    if (isSeq<Node | null>(node)) {
+    if (this.#yaml.isScalar(node)) return { kind: "text", text: textOf(node), line };
+    if (this.#yaml.isSeq<Node | null>(node)) {
       return { kind: "list", items: node.items.map((item) => this.#child(item, line)), line };
     }
-    if (!isMap<Node, Node | null>(node)) throw new LineError(line, "an alias of nothing");
+    if (!this.#yaml.isMap<Node, Node | null>(node))
+      throw new LineError(line, "an alias of nothing");
     const own = new Map<string, YamlTree>();
     const merged = new Map<string, YamlTree>();
     const keyLines = new Map<string, number>();
@@ -147,6 +138,6 @@ class TreeMaker {
 /** An unquoted `null` becomes an empty string. */
 function textOf(scalar: Scalar): string {
   const text = String(scalar.value ?? "");
-  const isNull = scalar.type === Scalar.PLAIN && /^(~|null|Null|NULL)$/.test(text);
+  const isNull = scalar.type === "PLAIN" && /^(~|null|Null|NULL)$/.test(text);
   return isNull ? "" : text;
 }

@@ -5,7 +5,7 @@
  * (see `simple-regex.ts`). All others run on a port of RE2. Compiled patterns are cached.
  */
 
-import { RE2JS } from "re2js";
+import type { RE2JS } from "re2js";
 import { errorMessage } from "#lib/errors.ts";
 import { REGEX_LENGTH_MAX, REGEXES_MAX } from "../limits.ts";
 import { simpleRegex } from "./simple-regex.ts";
@@ -24,7 +24,7 @@ export class Regex {
     }
     this.pattern = pattern;
     this.#simple = simpleRegex(pattern);
-    if (this.#simple === undefined) this.#full = RE2JS.compile(pattern);
+    if (this.#simple === undefined) this.#full = compileRe2(pattern);
   }
 
   /** True when the built-in engine runs this pattern. */
@@ -67,7 +67,7 @@ export class Regex {
   }
 
   #re2(): RE2JS {
-    this.#full ??= RE2JS.compile(this.pattern);
+    this.#full ??= compileRe2(this.pattern);
     return this.#full;
   }
 }
@@ -106,4 +106,9 @@ function parseReplacement(template: string): readonly ReplacementPart[] {
     else parts.push({ text: dollar ?? whole });
   }
   return parts;
+}
+
+/** The library is loaded lazily, because most patterns are simple enough to do without it. */
+function compileRe2(pattern: string): RE2JS {
+  return (require("re2js") as typeof import("re2js")).RE2JS.compile(pattern);
 }

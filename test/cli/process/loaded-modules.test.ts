@@ -1,4 +1,4 @@
-/** The modules that load before the client knows which command runs, so that every command pays for them. */
+/** The modules that every command, or every start of the daemon, pays for. */
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
@@ -12,7 +12,7 @@ function loadedWith(entry: string): readonly string[] {
   for (const file of files) {
     if (file.includes("/node_modules/")) continue;
     for (const { kind, path } of transpiler.scanImports(readFileSync(file, "utf8"))) {
-      const isFile = kind === "import-statement" && !/^(node:|bun$)/.test(path);
+      const isFile = kind === "import-statement" && !/^(node:|bun(:|$))/.test(path);
       if (isFile) files.add(Bun.resolveSync(path, dirname(file)));
     }
   }
@@ -25,4 +25,11 @@ test("commands load the language, the configuration and the handlers lazily", ()
     /\/src\/(tick|config\/sections|daemon)\/|\/node_modules\/(consola|yaml|@sinclair|smol-toml|re2js)\//;
   expect(files.length).toBeGreaterThan(50);
   expect(files.filter((file) => heavy.test(file))).toEqual([]);
+});
+
+test("the daemon loads only the packages that every server needs", () => {
+  const files = loadedWith(join(import.meta.dir, "../../../src/daemon/daemon.ts"));
+  const packages = files.flatMap((file) => /.*\/node_modules\/([^/]+)/.exec(file)?.[1] ?? []);
+  expect(files.length).toBeGreaterThan(500);
+  expect([...new Set(packages)].sort()).toEqual(["@bufbuild", "@sinclair", "smol-toml"]);
 });

@@ -137,7 +137,8 @@ export class DefinitionReplication<V> {
     this.#sync.serve();
     membership.onChange((view) => this.#onViewChange(view));
     this.#onViewChange(membership.view());
-    if (this.#isStateUnwritten) this.#rewrite([], []);
+    // An empty table stores its state with the first record, so that an idle start writes nothing.
+    if (this.#isStateUnwritten && this.size > 0) this.#rewrite([], []);
     this.#sync.start();
   }
 
