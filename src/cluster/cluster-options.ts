@@ -11,6 +11,13 @@ import { withZoneRole } from "./zone-role.ts";
 /** Packet size for IPv6, whose minimum MTU is 1,280 bytes. */
 const PACKET_MAX_V6 = 1_200;
 
+export interface AutoJoinOptions {
+  readonly secret: string;
+  /** RPC addresses as `host:port`. A name may have several IP addresses. */
+  readonly addresses: readonly string[];
+  readonly initialMembers: number;
+}
+
 /** Built by `config/cluster-settings.ts` from the `[cluster]`, `[rpc]` and `[alert]` sections. */
 export interface ClusterOptions {
   readonly gossipBind: Address;
@@ -30,6 +37,7 @@ export interface ClusterOptions {
   readonly encryptionKeys: readonly Uint8Array[];
   readonly acceptPlain: boolean;
   readonly redundancy: number;
+  readonly autoJoin?: AutoJoinOptions;
 }
 
 /** Returns the configured roles plus the pseudo-roles for zone, capabilities and data addresses. */

@@ -11,6 +11,7 @@
 
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import type { AutoJoin } from "./auto-join/auto-join.ts";
 import { advertisedRoles, type ClusterOptions, swimOptions } from "./cluster-options.ts";
 import { ConnectivityCheck } from "./connectivity-check.ts";
 import { Join } from "./join.ts";
@@ -57,6 +58,8 @@ export interface ClusterSetup extends SwimSetup {
   readonly rejectJoin?: (token: string | undefined) => string | undefined;
   /** True if this member joins a cluster only with a token. */
   readonly needsToken?: boolean;
+  /** Issues a join token for a member that knows the join secret. */
+  readonly issueToken?: () => string;
   /** Returns the valid join token that this member has issued under the ID. */
   readonly findToken?: (tokenId: string) => string | undefined;
   /**
@@ -92,6 +95,7 @@ export class Cluster implements Membership {
   readonly #waiters: MembershipWaiters;
   #view: ClusterView | undefined;
   #join: Join | undefined;
+  #autoJoin: AutoJoin | undefined;
   #keyChanges: KeyChanges | undefined;
   #dataAddresses: readonly string[];
   /** Why this member cannot add others, or an empty string if it can. */
@@ -154,6 +158,11 @@ export class Cluster implements Membership {
     return this.#swim.initialized || !needsToken || this.keys.state.key !== null;
   }
 
+  /** Set after `open` if there is a join secret. The caller starts it. */
+  get autoJoin(): Pick<AutoJoin, "start" | "isWaiting"> | undefined {
+    return this.#autoJoin;
+  }
+
   /** True if no other member is known. */
   get isAlone(): boolean {
     return this.#swim.table().length <= 1;
@@ -164,16 +173,18 @@ export class Cluster implements Membership {
    *
    * Throws if the port is in use, a name does not resolve, the advertised address is unusable for
    * peers, or `unreachable` reports that RPC could not listen. On a standalone member, these errors
-   * only disable `member add`, because most standalone servers never need the addresses.
+   * only disable `member add`, because most standalone servers never need the addresses. A server
+   * with a join secret does need them.
    */
   async open(rpc: Rpc, unreachable?: Error): Promise<void> {
+    const hasJoinSecret = this.#setup.options.autoJoin !== undefined;
     try {
       if (unreachable !== undefined) throw unreachable;
-      if (await this.#canDeferBind()) await this.#address.advertise();
+      if (!hasJoinSecret && (await this.#canDeferBind())) await this.#address.advertise();
       else await this.#listen();
-      this.#enableJoins(rpc);
+      await this.#enableJoins(rpc);
     } catch (error) {
-      if (!this.isAlone) {
+      if (!this.isAlone || hasJoinSecret) {
         await this.#driver.stop();
         throw error;
       }
@@ -217,7 +228,7 @@ export class Cluster implements Membership {
     await this.#setup.store.replace(MET_FILE, new Uint8Array());
   }
 
-  #enableJoins(rpc: Rpc): void {
+  async #enableJoins(rpc: Rpc): Promise<void> {
     const { clock, random, log, findToken = () => undefined } = this.#setup;
     const [swim, keys] = [this.#swim, this.keys];
     const sync = new KeySync({
@@ -228,8 +239,9 @@ export class Cluster implements Membership {
       onCaughtUp: (member) => this.#driver.input({ kind: "sync", with: member }),
     });
     this.#keyChanges = new KeyChanges({ swim, clock, random, log, keys, sync });
-    this.#join = new Join({
-      offers: new EncryptedOffers({ swim, rpc, keys, sync, findToken }),
+    const offers = new EncryptedOffers({ swim, rpc, keys, sync, findToken });
+    const join = new Join({
+      offers,
       swim,
       clock,
       log,
@@ -243,7 +255,13 @@ export class Cluster implements Membership {
       handOver: (why) => this.#handOver(why),
       rejectJoin: (token) => this.#setup.rejectJoin?.(token),
     });
+    this.#join = join;
     this.#cancelAddressWatch = this.#address.watch(clock);
+    const [setup, driver] = [this.#setup, this.#driver];
+    if (setup.options.autoJoin === undefined) return;
+    const { openAutoJoin } = await import("./auto-join/open-auto-join.ts");
+    const components = { setup, cluster: this, swim, driver, rpc, join, offers };
+    this.#autoJoin = await openAutoJoin(setup.options.autoJoin, components);
   }
 
   /**
@@ -252,6 +270,7 @@ export class Cluster implements Membership {
    */
   async close(): Promise<void> {
     if (this.#state !== "open") return this.kill();
+    this.#autoJoin?.close();
     this.#driver.input({ kind: "leave" });
     await this.#handOver("leaving");
     let gone = false;
@@ -267,6 +286,7 @@ export class Cluster implements Membership {
   async kill(): Promise<void> {
     this.#state = "closed";
     this.#cancelAddressWatch();
+    this.#autoJoin?.close();
     this.#keyChanges?.close();
     await this.#driver.stop();
     await this.keys.flush();
@@ -286,7 +306,8 @@ export class Cluster implements Membership {
     if (splitHostPort(rpcAddress) === undefined) {
       throw new Error(`address ${JSON.stringify(rpcAddress)} is not host:port`);
     }
-    await this.#requireJoin().add(rpcAddress, token);
+    const join = this.#requireJoin();
+    await join.add(rpcAddress, { token: token ?? (await this.#autoJoin?.tokenOf(rpcAddress)) });
   }
 
   async remove(id: string): Promise<void> {

@@ -47,10 +47,17 @@ export type OfferHandler = (
   prepare?: (clusterId: string) => Promise<string | undefined>,
 ) => Promise<JoinResponse>;
 
+export interface AddOptions {
+  /** A join token issued by the member that is added. */
+  readonly token?: string | undefined;
+  /** Refuse to add the member unless the offer and the cluster's traffic are encrypted. */
+  readonly needsEncryption?: boolean;
+}
+
 /** Carries join offers and their responses between members. */
 export interface OfferChannel {
   /** `makeOffer` is called just before the offer is sent. */
-  send(rpcAddress: string, makeOffer: () => JoinOffer): Promise<unknown>;
+  send(rpcAddress: string, makeOffer: () => JoinOffer, needsEncryption: boolean): Promise<unknown>;
   serve(handle: OfferHandler): void;
 }
 
@@ -104,7 +111,7 @@ export class Join {
   }
 
   /** Errors have a one-line message for the operator. */
-  async add(rpcAddress: string, token?: string): Promise<void> {
+  async add(rpcAddress: string, options: AddOptions = {}): Promise<void> {
     this.#adding++;
     const { initialized, clusterId } = this.#deps.swim;
     try {
@@ -113,7 +120,7 @@ export class Join {
         // This member was removed while the add was queued. Do not start a new cluster by accident.
         if (initialized && this.#deps.swim.clusterId !== clusterId)
           throw new Error(REMOVED_MEANWHILE);
-        return this.#admit(rpcAddress, token);
+        return this.#admit(rpcAddress, options);
       });
       this.#addQueues[queue] = admitted.then(
         () => {},
@@ -132,7 +139,10 @@ export class Join {
   }
 
   /** Persists the membership on both sides and returns the new member's ID. */
-  async #admit(rpcAddress: string, token: string | undefined): Promise<string> {
+  async #admit(
+    rpcAddress: string,
+    { token, needsEncryption = false }: AddOptions,
+  ): Promise<string> {
     const { swim } = this.#deps;
     await this.#deps.listen().catch((error: unknown) => {
       throw new Error(`this member cannot add members: [cluster] ${errorMessage(error)}`);
@@ -147,7 +157,7 @@ export class Join {
     };
     let response: JoinResponse;
     try {
-      response = parseJoinResponse(await this.#offers.send(rpcAddress, offer));
+      response = parseJoinResponse(await this.#offers.send(rpcAddress, offer, needsEncryption));
     } catch (error) {
       throw new Error(`could not reach member at ${rpcAddress}: ${errorMessage(error)}`);
     }

@@ -90,6 +90,18 @@ export const JOIN_TOKEN_MS = 10 * 60 * 1000;
 /** Maximum number of valid join tokens. Issuing another one revokes the oldest. */
 export const JOIN_TOKENS_MAX = 1_000;
 
+/** Maximum number of addresses that the automatic join polls. Further ones are ignored. */
+export const JOIN_ADDRESSES_MAX = 256;
+/** Timeout for one poll, and the mean pause between polls while a server waits to join. */
+export const JOIN_POLL_MS = 2_000;
+export const JOIN_RETRY_MS = 500;
+/** Timeout for a member to add this server, which includes copying the definitions. */
+export const JOIN_ADD_MS = 90_000;
+/** How long startup waits for the join, if there is a cluster to join. */
+export const JOIN_STARTUP_MS = 45_000;
+/** Mean pause between polls for members that are down and may have moved. */
+export const REJOIN_EVERY_MS = 5_000;
+
 /** Maximum number of task and handler names that a member reports to the doctor. */
 export const INVENTORY_MAX = 2_000;
 

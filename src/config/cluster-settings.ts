@@ -6,6 +6,7 @@
  * place.
  */
 
+import { splitOptionalPort } from "#lib/host-port.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { DaemonConfig } from "./daemon-config.ts";
 import { splitAddress } from "./sections/shared.ts";
@@ -52,6 +53,12 @@ export interface ClusterSettings {
   readonly acceptPlain: boolean;
   /** The TLS files for RPC. If absent, RPC uses plain TCP. */
   readonly rpcTls?: RpcTlsFiles;
+  /** Absent without a join secret. */
+  readonly autoJoin?: {
+    readonly secret: string;
+    readonly addresses: readonly string[];
+    readonly initialMembers: number;
+  };
   readonly redundancy: number;
   readonly delayPerMemberMs: number;
   readonly fullSyncIntervalMs: number;
@@ -74,11 +81,24 @@ export function clusterSettings(config: DaemonConfig): ClusterSettings {
     zone: cluster.zone,
     ...liveClusterSettings(cluster),
     ...(tls === undefined ? {} : { rpcTls: tls }),
+    ...(cluster["join-secret"] === "" ? {} : { autoJoin: autoJoinOf(cluster, rpcBind.port) }),
     redundancy: alert.redundancy,
     delayPerMemberMs: milliseconds(alert["delay-per-member"]) || DELAY_PER_MEMBER_MS,
     fullSyncIntervalMs: milliseconds(alert["full-sync-interval"]) || FULL_SYNC_INTERVAL_MS,
     deduplicateInline: alert["deduplicate-inline"],
   };
+}
+
+function autoJoinOf(
+  cluster: DaemonConfig["cluster"],
+  rpcPort: number,
+): NonNullable<ClusterSettings["autoJoin"]> {
+  const addresses = cluster.join.map((address) => {
+    const { host = address, port = rpcPort } = splitOptionalPort(address) ?? {};
+    return joinAddress(host, Number(port));
+  });
+  const initialMembers = cluster["initial-members"] || new Set(addresses).size;
+  return { secret: cluster["join-secret"], addresses, initialMembers };
 }
 
 /** The address at which other members, InfluxDB and receivers reach the API. */

@@ -117,6 +117,7 @@ export async function wire(
   const engine = openEngine(base, alerting, cluster, functions, taskFailed, closers);
   const tasks = openTasks(base, alerting, engine, cluster, closers);
   const subscribing = openSubscriptions(base, engine, cluster, closers);
+  await cluster.join();
   clusterIdChanged = () => relink(base, subscribing);
 
   sharedOverrides = await openSharedOverrides(base, cluster, closers);

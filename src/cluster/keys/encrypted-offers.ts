@@ -53,16 +53,23 @@ export class EncryptedOffers implements OfferChannel {
     this.#deps = deps;
   }
 
-  async send(address: string, makeOffer: () => JoinOffer): Promise<unknown> {
+  async send(
+    address: string,
+    makeOffer: () => JoinOffer,
+    needsEncryption: boolean,
+  ): Promise<unknown> {
     const { swim, keys, rpc } = this.#deps;
     const needsKey = (): boolean => !keys.isConfigured && keys.state.key !== null;
     const isNew = (): boolean => !swim.initialized && keys.configured.encryptionKeys.length === 0;
     const target = needsKey() || isNew() ? await this.#askPublicKey(address) : undefined;
     await this.#inTurn(async () => {
-      if (isNew() && this.#offering === 0) await this.#chooseFirstKey(target !== undefined);
+      if (isNew() && this.#offering === 0)
+        await this.#chooseFirstKey(needsEncryption || target !== undefined);
       this.#offering++;
     });
     try {
+      if (needsEncryption && !needsKey() && !keys.isConfigured)
+        return refusal("the cluster is not encrypted. Run: kapacitorctl member encrypt");
       if (!needsKey()) return await rpc.callAddress(address, joinOffer.name, makeOffer(), OFFER_MS);
       if (target !== undefined) return await this.#sendEncrypted(target, makeOffer());
       return refusal(
@@ -73,6 +80,11 @@ export class EncryptedOffers implements OfferChannel {
     } finally {
       this.#offering--;
     }
+  }
+
+  /** Resolves when the offers that have arrived are stored or refused. */
+  settled(): Promise<unknown> {
+    return this.#turn;
   }
 
   serve(handle: OfferHandler): void {

@@ -1,11 +1,14 @@
 /** The `[cluster]` and `[rpc]` sections. Zero and empty values select defaults that suit a LAN. */
 
+import { splitOptionalPort } from "#lib/host-port.ts";
 import { duration, flag, integer, text, texts, type ValuesOf } from "../field.ts";
 import { ZONE_BYTES_MAX } from "../limits.ts";
 import { defineSection, inSection } from "../section.ts";
 import { addressProblem, advertiseProblem } from "./shared.ts";
 
 export const ENCRYPTION_KEY_BYTES = 32;
+/** Anybody who records a join can try to guess the secret offline. */
+const JOIN_SECRET_LENGTH_MIN = 16;
 
 const clusterFields = {
   "bind-address": text(":9090", {
@@ -20,6 +23,18 @@ const clusterFields = {
   }),
   "share-by-default": flag(false, {
     doc: "Make new tasks, new templates and configuration changes through the API cluster-wide. Set it on all members. `kapacitord init` sets it.",
+  }),
+  join: texts([], {
+    doc: "RPC addresses of all members, as host or host:port, for joining automatically. A DNS name can stand for several members. The default port is that of `[rpc]`.",
+  }),
+  "join-secret": text("", {
+    redacted: true,
+    doc: "Random secret of at least 16 characters that authenticates the automatic join. Set the same value on all members.",
+  }),
+  "initial-members": integer(0, {
+    min: 0,
+    max: 200,
+    doc: "Number of members that must find each other before they create a new cluster. Default: the number of addresses in `join`, if there are several.",
   }),
   "gossip-members": integer(0, {
     min: 0,
@@ -80,6 +95,7 @@ export const cluster = defineSection({
         yield inSection(
           `encryption-keys: key ${i + 1} is not 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64`,
         );
+    for (const problem of joinProblems(element)) yield inSection(problem);
     const packet = element["udp-packet-max"];
     if (packet !== 0 && packet < 508) yield inSection("udp-packet-max must be 0 or 508 to 9000");
   },
@@ -93,6 +109,21 @@ function* addressProblems(element: {
   if (bind !== undefined) yield `invalid bind-address: ${bind}`;
   const advertised = advertiseProblem(element["advertise-address"]);
   if (advertised !== undefined) yield advertised;
+}
+
+function* joinProblems(element: ClusterSection): Generator<string, void> {
+  const { join, "join-secret": secret } = element;
+  const generate = "generate one with: head -c 32 /dev/urandom | base64";
+  for (const address of join) {
+    const { host = "", port = "1" } = splitOptionalPort(address) ?? {};
+    if (!/^[\w.:%-]+$/.test(host) || Number(port) < 1 || Number(port) > 65_535)
+      yield `join: ${JSON.stringify(address)} is not host or host:port`;
+  }
+  if (secret === "" && join.length > 0) yield `join needs a join-secret; ${generate}`;
+  if (secret !== "" && secret.length < JOIN_SECRET_LENGTH_MIN)
+    yield `join-secret must have at least ${JOIN_SECRET_LENGTH_MIN} characters; ${generate}`;
+  if (new Set(join).size === 1 && element["initial-members"] === 0)
+    yield "join has one address, so set initial-members to the number of members that you start";
 }
 
 function isEncryptionKey(text: string): boolean {

@@ -155,6 +155,11 @@ export interface OpenCluster {
   /** Coordinates work that only one of a task's members performs. */
   readonly duties: SharedDuties;
   /**
+   * Starts the automatic join, if it is configured. Waits for a limited time while there is a
+   * cluster to join. Call it once `defined` works.
+   */
+  join(): Promise<void>;
+  /**
    * Resolves, within a second, when topic states have been fetched from another member. Tasks can
    * start then.
    */
@@ -284,10 +289,12 @@ function loadMembership(
       checkCapabilities(parts(), member, defined);
     },
     needsToken: joinTokens.isRequired,
+    issueToken: () => joinTokens.issue().token,
     findToken: (tokenId) => joinTokens.find(tokenId),
     rejectJoin: (token) => {
       if (joinTokens.consume(token)) return undefined;
-      return token === undefined ? TOKEN_NEEDED : TOKEN_REJECTED;
+      if (token !== undefined) return TOKEN_REJECTED;
+      return settings.autoJoin === undefined ? TOKEN_NEEDED : SECRET_NEEDED;
     },
   });
 }
@@ -297,11 +304,16 @@ const TOKEN_NEEDED =
   "run `kapacitorctl member token` against it and give " +
   "the token to `member add … -token`; or set [cluster] encryption-keys on all members";
 
+const SECRET_NEEDED =
+  "it has a [cluster] join-secret, so it joins only members with the same secret, or with a token: " +
+  "run `kapacitorctl member token` against it and give the token to `member add … -token`";
+
 /** Callers that have a key or a certificate of the cluster need no token. */
 function makeJoinTokens({ settings, apiAuth, run }: OpenClusterOptions): JoinTokens {
   const { encryptionKeys, acceptPlain, rpcTls } = settings;
   const isProven = rpcTls !== undefined || (encryptionKeys.length > 0 && !acceptPlain);
-  return new JoinTokens(apiAuth && !isProven, run.clock, run.random);
+  const isProtected = apiAuth || settings.autoJoin !== undefined;
+  return new JoinTokens(isProtected && !isProven, run.clock, run.random);
 }
 
 /** Waits for a new member to sync the replicated definitions. Rejects on timeout. */
@@ -447,6 +459,7 @@ function facadeOf(
       const equal = tables.map((table) => table.untilEqual(member as MemberId, boundMs));
       return (await Promise.all(equal)).every(Boolean);
     },
+    join: async () => membership.autoJoin?.start(),
     statesTaken: () => topicSync.settled(),
     refreshStates: () => topicSync.refresh(),
     recover: () => ownership.recover(),

@@ -8,6 +8,7 @@ import { pushSilences } from "#alert/replication/calls/push-silences.ts";
 import { readHistory } from "#alert/replication/calls/read-history.ts";
 import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
 import { syncSilences } from "#alert/replication/calls/sync-silences.ts";
+import { autoJoin } from "#cluster/calls/auto-join.ts";
 import { changeSettings } from "#cluster/calls/change-settings.ts";
 import { joinEncrypted } from "#cluster/calls/join-encrypted.ts";
 import { joinKey } from "#cluster/calls/join-key.ts";
@@ -72,4 +73,5 @@ export const CALLS: readonly Call[] = [
   joinEncrypted, // 31
   syncKey, // 32
   readLeases, // 33
+  autoJoin, // 34
 ];

@@ -143,6 +143,7 @@ export class LiveMember {
         this.clusterId = id;
       },
       needsToken: this.tokens.isRequired,
+      issueToken: () => this.tokens.issue().token,
       findToken: (tokenId) => this.tokens.find(tokenId),
       rejectJoin: (token) => (this.tokens.consume(token) ? undefined : "a token is needed"),
       handOver: async (why) => {

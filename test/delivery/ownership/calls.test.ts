@@ -63,6 +63,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "31 join-encrypted",
     "32 sync-key",
     "33 read-leases",
+    "34 auto-join",
   ]);
 });
 
