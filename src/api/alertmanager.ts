@@ -92,6 +92,9 @@ export type AlertQuery = Static<typeof AlertQuery>;
 /** Alertmanager's clients decode an error as a JSON string. 401 and 403 have the usual body. */
 const error = Type.Union([string(), ErrorBody]);
 const ok = { produces: ["text/plain"] };
+const notReady = {
+  503: "The member lacks the cluster's definitions, or has not started its tasks.",
+};
 
 export const endpoints = {
   "GET /api/v2/alerts": {
@@ -152,14 +155,22 @@ export const endpoints = {
     response: AlertmanagerStatus,
     error,
   },
-  "GET /-/healthy": { id: "getHealthy", summary: "Responds with OK.", ...ok },
+  "GET /-/healthy": { id: "getHealthy", summary: "Liveness probe. Needs no credentials.", ...ok },
   "HEAD /-/healthy": { id: "headHealthy", summary: "Needs no credentials.", status: 200 },
   "GET /-/ready": {
     id: "getReady",
-    summary: "Responds with OK. The server listens only once it is ready.",
+    summary: "Readiness probe. Needs no credentials.",
     ...ok,
+    statuses: notReady,
+    textErrors: [503],
   },
-  "HEAD /-/ready": { id: "headReady", summary: "Needs no credentials.", status: 200 },
+  "HEAD /-/ready": {
+    id: "headReady",
+    summary: "Needs no credentials.",
+    status: 200,
+    statuses: notReady,
+    textErrors: [503],
+  },
   "POST /-/reload": {
     id: "reload",
     summary: "Reloads this member's configuration and load directory, like SIGHUP.",

@@ -129,7 +129,6 @@ export function isAllowed(user: Principal, privilege: Privilege, path: string): 
   if (path === "/-/reload") return false;
   switch (part) {
     case "ping":
-    case "-":
       return given.has("api") || reads || given.has("config_api") || writes;
     case "write":
       return writes;

@@ -8,12 +8,14 @@
 
 import { nearestName } from "#lib/did-you-mean.ts";
 import { parseGoDuration } from "#lib/duration.ts";
+import { errorMessage } from "#lib/errors.ts";
 import { ConfigError, FieldError } from "./config-error.ts";
 import { type Draft, decodeField, isTable } from "./decode.ts";
 import type { Field, Fields } from "./field.ts";
 import { goFieldName, parseGoBool, parseGoFloat, parseGoInt } from "./go-values.ts";
 import { LIST_ELEMENTS_MAX } from "./limits.ts";
 import type { ConfigDraft } from "./read-file.ts";
+import { secretValue, takesFile } from "./secret-files.ts";
 import type { Section } from "./section.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -122,7 +124,7 @@ function applyFields(
   for (const [key, spec] of Object.entries(fields)) {
     const target = { key, name: `${prefix}_${variable(key)}`, given };
     try {
-      draft[key] = applyField(spec, draft[key], target);
+      draft[key] = applyField(spec, secretOf(spec, target) ?? draft[key], target);
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       given.errors.push(error);
@@ -136,6 +138,19 @@ interface Target {
   /** The variable. */
   readonly name: string;
   readonly given: EnvironmentContext;
+}
+
+/** Reads the file that `NAME_FILE` names. In a table of strings, `FILE` is an ordinary key. */
+function secretOf(spec: Field<unknown>, { key, name, given }: Target): unknown {
+  const source = `${name}_FILE`;
+  const path = given.variables[source] ?? "";
+  if (path === "" || spec.shape.kind === "text-map" || !takesFile(key, spec)) return undefined;
+  try {
+    if (given.variables[name]) throw new Error(`${name} is also set`);
+    return secretValue(spec, path);
+  } catch (error) {
+    throw new ConfigError(`apply env config: ${source}: ${errorMessage(error)}`, { key, source });
+  }
 }
 
 function applyField(spec: Field<unknown>, value: unknown, target: Target): unknown {

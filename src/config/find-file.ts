@@ -13,7 +13,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { readUserText, TextError } from "#lib/formats/user-text.ts";
 import { ConfigError } from "./config-error.ts";
 import type { Environment } from "./environment.ts";
-import { CONFIG_FILE_BYTES_MAX } from "./limits.ts";
+import { CONFIG_FILE_BYTES_MAX, SECRET_FILE_BYTES_MAX } from "./limits.ts";
 import type { ConfigText } from "./read-file.ts";
 
 /** The system-wide configuration file. */
@@ -60,6 +60,25 @@ export function readConfigFile(path: string): ConfigText {
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
     throw unreadable(error.message, `${path}:${error.line}`);
+  }
+}
+
+/** Reads a file that a `KEY-file` setting names. Throws an `Error` that never quotes its contents. */
+export function readSecretFile(path: string): string {
+  let bytes: Uint8Array | undefined;
+  try {
+    const stats = statSync(path);
+    // A device or a pipe could block forever.
+    if (stats.isFile() && stats.size <= SECRET_FILE_BYTES_MAX) bytes = readFileSync(path);
+  } catch (error) {
+    throw new Error(systemErrorText(error, path));
+  }
+  if (bytes === undefined)
+    throw new Error(`${path} is not a file of at most ${SECRET_FILE_BYTES_MAX} bytes`);
+  try {
+    return readUserText(bytes, path);
+  } catch {
+    throw new Error(`${path} is not UTF-8 text`);
   }
 }
 

@@ -3,6 +3,9 @@
 /** Largest configuration file, bytes. A file of every section with comments is below 40 KiB. */
 export const CONFIG_FILE_BYTES_MAX = 4 * 1024 * 1024;
 
+/** Largest file that holds a secret, bytes. */
+export const SECRET_FILE_BYTES_MAX = 64 * 1024;
+
 /** Instances per host. The ports of the last instance stay below the ephemeral range. */
 export const INSTANCES_MAX = 64;
 

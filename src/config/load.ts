@@ -2,7 +2,8 @@
  * Resolves the configuration from defaults, file, environment and flags, in increasing precedence,
  * and then validates and freezes it.
  *
- * It does no I/O. `find-file.ts` finds the file, and the daemon applies stored overrides later.
+ * It reads only the files of secrets. `find-file.ts` finds the configuration file, and the daemon
+ * applies stored overrides later.
  */
 
 import { ConfigError, throwErrors } from "./config-error.ts";

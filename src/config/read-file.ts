@@ -17,6 +17,7 @@ import { type Draft, decodeTable, describe, isTable } from "./decode.ts";
 import { checkDurations } from "./durations.ts";
 import { valuesOf } from "./field.ts";
 import { LIST_ELEMENTS_MAX } from "./limits.ts";
+import { withSecretFiles } from "./secret-files.ts";
 import type { Section } from "./section.ts";
 import { type FilePosition, KeyPositions } from "./toml/locate.ts";
 import { parseToml, type TomlSyntaxError } from "./toml/parse.ts";
@@ -225,10 +226,10 @@ function readElement(
   { path, reader }: SectionContext,
 ): Draft {
   if (!isTable(value)) return decodeTable(section.fields, value, base, path);
-  const written = withoutRetired(section, value);
-  const table = { ...written, ...section.implied(written) };
   const errors: FieldError[] = [];
   const reject = (problem: FieldError): void => void errors.push(problem);
+  const written = withSecretFiles(section.fields, withoutRetired(section, value), { path, reject });
+  const table = { ...written, ...section.implied(written) };
   const decoded = decodeTable(section.fields, table, base, path, reject);
   const readable = without(table, errors, path);
   checkDurations(section.fields, readable, path, { reject, note: reader.note });

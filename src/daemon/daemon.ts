@@ -34,7 +34,7 @@ export const runDaemon: RunDaemon = async (config, options) => {
         err: errorMessage(error),
       });
     });
-    const loaded = load?.run() ?? Promise.resolve();
+    const loaded = Promise.resolve(load?.run()).then(() => wired.readiness.markStarted());
     reloadable.resolve({ ...wired, settings });
     return {
       loaded,

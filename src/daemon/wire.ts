@@ -14,6 +14,7 @@ import type { WriteChunk } from "#engine/ports.ts";
 import { trustsLocalRequests, usersState } from "#health/doctor/api-exposure.ts";
 import { inventoryOf, sharedDefinitions } from "#health/doctor/local-inventory.ts";
 import { userInventory } from "#health/doctor/user-findings.ts";
+import { Readiness } from "#health/readiness.ts";
 import type { HttpServices } from "#http/services.ts";
 import { serverTls } from "#http/tls.ts";
 import { dataAddresses } from "#ingest/subscriptions/config.ts";
@@ -45,6 +46,7 @@ export interface Wired {
   readonly subscriptions: Subscriptions;
   /** Set if `[load]` is enabled. The directory has not been loaded yet. */
   readonly load: LoadDirectory | undefined;
+  readonly readiness: Pick<Readiness, "markStarted">;
   readonly sideloads: HttpServices["sideloads"];
   readonly overrides: ConfigService;
   /** Receives the settings that need a restart, for the doctor. */
@@ -151,6 +153,12 @@ export async function wire(
   };
   inputs = await openPointInputs(config, inputParts, closers);
   const scrapers = await openScrapers(base.overrides, inputParts, closers);
+  const readiness = new Readiness({
+    ...cluster,
+    isSuspended: () => cluster.suspension.isSuspended,
+    tasksStarted: () => tasks.clusterTasks.settled(),
+  });
+  closers.push(() => readiness.close());
   const parts = {
     base,
     alerting,
@@ -165,6 +173,7 @@ export async function wire(
     scrapers,
     users: users.service,
     reload,
+    readiness,
   };
   await users.caughtUp;
   await openApi(parts, tls, closers);
@@ -172,6 +181,7 @@ export async function wire(
   closers.push(watchDescriptors({ clock: options.clock, log }));
   return {
     subscriptions: subscribing.subscriptions,
+    readiness,
     sideloads: engine.outside.sideloads,
     overrides: base.overrides,
     waitForRestart: (settings) => {

@@ -20,6 +20,8 @@ export interface ListenOptions {
 
 export interface Listening {
   readonly port: number;
+  /** Uses the certificate for new connections. Requests in flight are not interrupted. */
+  setTls(tls: ServerTls): void;
   /**
    * Stops accepting connections, and closes the remaining ones after `graceMs`. `wait` is injected
    * for tests.
@@ -29,7 +31,35 @@ export interface Listening {
 
 /** Starts listening. Throws `Error` if the address is in use or the certificate is invalid. */
 export function listen(app: App, options: ListenOptions): Listening {
-  const server = Bun.serve({
+  let current = options;
+  let server = serve(app, options);
+  const port = server.port ?? options.port;
+  const draining = new Set<Bun.Server<undefined>>();
+  return {
+    port,
+    // The runtime cannot change the certificate of a server, so a new server takes over the port.
+    setTls(tls) {
+      const previous = server;
+      draining.add(previous);
+      void previous.stop().then(() => draining.delete(previous));
+      try {
+        server = serve(app, { ...current, port, tls });
+        current = { ...current, tls };
+      } catch (error) {
+        server = serve(app, { ...current, port });
+        throw error;
+      }
+    },
+    async close(graceMs, wait) {
+      const all = [server, ...draining];
+      await Promise.race([Promise.all(all.map((one) => one.stop())), wait(graceMs)]);
+      await Promise.all(all.map((one) => one.stop(true)));
+    },
+  };
+}
+
+function serve(app: App, options: ListenOptions): Bun.Server<undefined> {
+  return Bun.serve({
     ...(options.host === "" ? {} : { hostname: options.host }),
     port: options.port,
     idleTimeout: IDLE_TIMEOUT_S,
@@ -41,13 +71,6 @@ export function listen(app: App, options: ListenOptions): Listening {
     fetch: (request, bun) => app.handle(request, new ConnectionPeer(request, bun)),
     error: (error) => errorResponse(error),
   });
-  return {
-    port: server.port ?? options.port,
-    async close(graceMs, wait) {
-      await Promise.race([server.stop(), wait(graceMs)]);
-      await server.stop(true);
-    },
-  };
 }
 
 /** Looks up the client's address lazily, because few requests need it. */

@@ -258,6 +258,8 @@ export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDef
   readonly sideloads: { reload(): Promise<void> };
   /** Does what SIGHUP does, and resolves to the errors in the files. */
   readonly reload: () => Promise<readonly string[]>;
+  /** `problem` returns why this member is not ready for traffic, or `undefined`. */
+  readonly readiness: { problem(): string | undefined };
   readonly serviceTests: readonly ServiceTest[];
   readonly logs: LogControl;
   readonly log: Log;

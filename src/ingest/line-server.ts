@@ -6,7 +6,7 @@
  */
 
 import { createServer, type Server, type Socket } from "node:net";
-import { createServer as createTlsServer } from "node:tls";
+import { createServer as createTlsServer, Server as TlsServer } from "node:tls";
 import { binding } from "#lib/bind-error.ts";
 import { CONNECTIONS_MAX, TEXT_LINE_BYTES_MAX } from "./limits.ts";
 import { splitBind } from "./sockets.ts";
@@ -66,6 +66,11 @@ export class LineServer {
     });
     const bound = this.#server.address();
     return typeof bound === "object" ? (bound?.port ?? 0) : 0;
+  }
+
+  /** Uses the certificate for new connections. */
+  setTls(tls: NonNullable<LineServerOptions["tls"]>): void {
+    if (this.#server instanceof TlsServer) this.#server.setSecureContext(tls);
   }
 
   async close(): Promise<void> {

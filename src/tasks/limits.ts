@@ -16,6 +16,8 @@ export const LOAD_RETRY_MS = 30_000;
 export const LOAD_RETRIES_MAX = 20;
 /** Delay between further retries, in ms. An upgrade may take a day. */
 export const LOAD_LATER_MS = 10 * 60_000;
+/** How often a load directory on a Kubernetes volume is checked for updates. */
+export const LOAD_POLL_MS = 1_000;
 
 /** Longest ID in UTF-16 units. IDs become keys, URL paths and topic names. */
 export const ID_LENGTH_MAX = 1024;

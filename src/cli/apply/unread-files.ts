@@ -15,6 +15,9 @@ const SCRIPTS = new Set([FOLDERS.template, FOLDERS.task]);
 /** Includes `.txt`, which Notepad appends. Other files, such as README.md, are ignored silently. */
 const DEFINITION = /\.(tick|ya?ml|json|txt)$/i;
 
+/** Kubernetes keeps the files of a ConfigMap in folders such as `..data`, and links to them. */
+const VOLUME_INTERNALS = "..";
+
 /** Returns one warning per file, with the fix. */
 export function unreadFiles(directory: string): readonly string[] {
   const entries = readdirSync(directory, { withFileTypes: true }).toSorted((a, b) =>
@@ -56,6 +59,7 @@ function checkFolder(directory: string, folder: string): readonly string[] {
   const isRead = SCRIPTS.has(folder) ? /\.(tick|ya?ml|json)$/i : /\.(ya?ml|json)$/i;
   const extensions = SCRIPTS.has(folder) ? ".tick or .yaml" : ".yaml";
   return readdirSync(join(directory, folder), { recursive: true, encoding: "utf8" })
+    .filter((path) => !path.startsWith(VOLUME_INTERNALS))
     .filter((path) => DEFINITION.test(path) || isInRules(directory, folder, path))
     .toSorted(compareBytes)
     .flatMap((path) => {

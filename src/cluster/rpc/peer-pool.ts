@@ -30,7 +30,7 @@ import { TICK_MS } from "./limits.ts";
 import { Peer, type PeerDeps } from "./peer.ts";
 import { RpcError } from "./rpc-error.ts";
 import { type Listening, type RpcSockets, systemSockets } from "./sockets.ts";
-import { type RpcTls, tlsSockets } from "./tls-sockets.ts";
+import { type RpcTls, type TlsSockets, tlsSockets } from "./tls-sockets.ts";
 
 /** The part of the membership that the pool needs. The view may change at any time. */
 export interface PoolMembership {
@@ -77,6 +77,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
   readonly #clockListeners: ClockListener[] = [];
   readonly #encryptedListeners: (() => void)[] = [];
   readonly #peers = new Map<MemberId, Peer>();
+  readonly #tlsSockets: TlsSockets | undefined;
   readonly #connections: Connections;
   readonly #peerDeps: PeerDeps;
   readonly #throttle: DialThrottle;
@@ -94,6 +95,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
       this.#byName.set(call.name, call);
       this.#byNumber.set(call.number, call);
     }
+    this.#tlsSockets = options.tls && tlsSockets(clock, options.tls, (name) => this.#count(name));
     this.#connections = this.#makeConnections(random);
     this.#connections.setKeys(options.encryptionKeys ?? [], options.acceptPlain ?? false);
     this.#peerDeps = this.#makePeerDeps(random);
@@ -220,6 +222,11 @@ export class PeerPool implements Rpc, EncryptionStatus {
     else for (const peer of this.#peers.values()) peer.dropWaiting("encryption was turned off");
   }
 
+  /** Replaces the certificates of a pool that was created with TLS. */
+  setTls(tls: RpcTls): void {
+    if (!this.#closed) this.#tlsSockets?.setTls(tls);
+  }
+
   isEncrypted(): boolean {
     return this.#options.tls !== undefined || !this.#connections.acceptsPlain;
   }
@@ -330,9 +337,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
       clock: this.#clock,
       random,
       log: this.#log,
-      sockets:
-        options.sockets ??
-        (options.tls === undefined ? systemSockets : tlsSockets(this.#clock, options.tls, count)),
+      sockets: options.sockets ?? this.#tlsSockets ?? systemSockets,
       boot: options.boot,
       view: () => this.#view(),
       isRemoved: (member) => options.isRemoved?.(member) === true,

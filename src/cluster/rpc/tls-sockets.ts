@@ -42,60 +42,95 @@ interface Accepted {
   cancel?: Cancel;
 }
 
+export interface TlsSockets extends RpcSockets {
+  /** Uses the certificates for new connections. Existing connections stay open. */
+  setTls(tls: RpcTls): void;
+}
+
 /** `count` is called with a counter name for each rejected peer. */
 export function tlsSockets(
   clock: Clock,
-  { ca, cert, key }: RpcTls,
+  initial: RpcTls,
   count: (counter: string) => void,
-): RpcSockets {
-  const tls = { ca, cert, key, rejectUnauthorized: true };
+): TlsSockets {
+  let tls: ClientTls = { ...initial, rejectUnauthorized: true };
+  let relisten = (_next: ClientTls): void => {};
   return {
     listen(bind, accept) {
-      const shaking = new Set<TlsSocket>();
-      const settled = (socket: TlsSocket & { data: Accepted }): void => {
-        shaking.delete(socket);
-        socket.data.cancel?.();
+      let server = listenWith({ clock, tls, count }, bind, accept);
+      const { port } = server;
+      // The runtime cannot change the certificate of a listener, so a new one takes over the port.
+      relisten = (next) => {
+        server.stop(false);
+        try {
+          server = listenWith({ clock, tls: next, count }, { ...bind, port }, accept);
+        } catch (error) {
+          server = listenWith({ clock, tls, count }, { ...bind, port }, accept);
+          throw error;
+        }
       };
-      const server = Bun.listen<Accepted>({
-        hostname: bind.host === "" ? "0.0.0.0" : bind.host,
-        port: bind.port,
-        tls: { ...tls, requestCert: true },
-        socket: {
-          open(socket) {
-            socket.data = {};
-            if (shaking.size >= ACCEPTED_MAX) {
-              count("rpc_connections_refused_full");
-              socket.terminate();
-              return;
-            }
-            shaking.add(socket);
-            socket.data.cancel = clock.after(HELLO_TIMEOUT_MS, () => {
-              count("rpc_tls_timeouts");
-              socket.terminate();
-            });
-          },
-          handshake(socket, ok) {
-            settled(socket);
-            if (ok && socket.authorized) socket.data.connection = accept(sinkOf(socket));
-            else {
-              count("rpc_tls_refused");
-              socket.terminate();
-            }
-          },
-          data: (socket, chunk) => socket.data.connection?.received(chunk),
-          drain: (socket) => socket.data.connection?.drained(),
-          close(socket) {
-            settled(socket);
-            socket.data.connection?.close(CLOSED_BY_PEER, "peer");
-          },
-          error: (socket, error) =>
-            socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`, "peer"),
-        },
-      });
-      return { port: server.port, stop: () => server.stop(true) };
+      return { port, stop: () => server.stop(true) };
     },
     dial: (_clock, address, opened) => dialEach(address, opened, connectWith(clock, tls)),
+    setTls(files) {
+      const next = { ...files, rejectUnauthorized: true };
+      relisten(next);
+      tls = next;
+    },
   };
+}
+
+interface ListenerDeps {
+  readonly clock: Clock;
+  readonly tls: ClientTls;
+  count(counter: string): void;
+}
+
+function listenWith(
+  { clock, tls, count }: ListenerDeps,
+  ...[bind, accept]: Parameters<RpcSockets["listen"]>
+): Bun.TCPSocketListener<Accepted> {
+  const shaking = new Set<TlsSocket>();
+  const settled = (socket: TlsSocket & { data: Accepted }): void => {
+    shaking.delete(socket);
+    socket.data.cancel?.();
+  };
+  return Bun.listen<Accepted>({
+    hostname: bind.host === "" ? "0.0.0.0" : bind.host,
+    port: bind.port,
+    tls: { ...tls, requestCert: true },
+    socket: {
+      open(socket) {
+        socket.data = {};
+        if (shaking.size >= ACCEPTED_MAX) {
+          count("rpc_connections_refused_full");
+          socket.terminate();
+          return;
+        }
+        shaking.add(socket);
+        socket.data.cancel = clock.after(HELLO_TIMEOUT_MS, () => {
+          count("rpc_tls_timeouts");
+          socket.terminate();
+        });
+      },
+      handshake(socket, ok) {
+        settled(socket);
+        if (ok && socket.authorized) socket.data.connection = accept(sinkOf(socket));
+        else {
+          count("rpc_tls_refused");
+          socket.terminate();
+        }
+      },
+      data: (socket, chunk) => socket.data.connection?.received(chunk),
+      drain: (socket) => socket.data.connection?.drained(),
+      close(socket) {
+        settled(socket);
+        socket.data.connection?.close(CLOSED_BY_PEER, "peer");
+      },
+      error: (socket, error) =>
+        socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`, "peer"),
+    },
+  });
 }
 
 interface ClientTls {

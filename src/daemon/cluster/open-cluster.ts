@@ -48,6 +48,7 @@ import type { Statistic } from "#http/services.ts";
 import type { PeerLeases } from "#ingest/posted-alerts/calls/read-leases.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
+import { keepReloading } from "#lib/reloading.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { AnyTableCodec, Store } from "#storage/store.ts";
 import type { TaskReplication } from "#tasks/cluster/task-replication.ts";
@@ -159,6 +160,9 @@ export interface OpenCluster {
    * cluster to join. Call it once `defined` works.
    */
   join(): Promise<void>;
+  isWaitingToJoin(): boolean;
+  /** True if this member has ever fetched the definitions of its current cluster. */
+  hasSynced(): boolean;
   /**
    * Resolves, within a second, when topic states have been fetched from another member. Tasks can
    * start then.
@@ -202,7 +206,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
     followSuspension(suspension, membership, alerts);
     const problem = addressProblem(settings, membership);
     for (const warning of exposureWarnings(settings, membership)) log.warn(warning);
-    const rpc = makeRpc(options, log, membership);
+    const rpc = makeRpc(options, log, membership, closers);
     const { clock, random } = run;
     const services = {
       clock,
@@ -355,7 +359,14 @@ function addressProblem(settings: ClusterSettings, membership: Cluster): Error |
   return problem;
 }
 
-function makeRpc({ settings, run }: OpenClusterOptions, log: Log, membership: Cluster): PeerPool {
+function makeRpc(
+  { settings, run }: OpenClusterOptions,
+  log: Log,
+  membership: Cluster,
+  closers: Closers,
+): PeerPool {
+  const { rpcTls: files } = settings;
+  const tls = files && readRpcTls(files);
   const rpc = new PeerPool(run.clock, run.random, log, {
     bind: settings.rpcBind,
     boot: membership.boot,
@@ -363,8 +374,20 @@ function makeRpc({ settings, run }: OpenClusterOptions, log: Log, membership: Cl
     acceptsMembers: () => membership.acceptsTraffic,
     isRemoved: (member) => membership.isRemoved(member),
     onRemoved: (by) => membership.checkRemoval(by),
-    ...(settings.rpcTls === undefined ? {} : { tls: readRpcTls(settings.rpcTls) }),
+    ...(tls === undefined ? {} : { tls }),
   });
+  if (files !== undefined && tls !== undefined) {
+    closers.push(
+      keepReloading({
+        clock: run.clock,
+        log,
+        what: "TLS certificate",
+        initial: tls,
+        read: () => readRpcTls(files),
+        apply: (next) => rpc.setTls(next),
+      }),
+    );
+  }
   const { keys } = membership;
   const applyKeys = (): void => {
     const { encryptionKeys, acceptPlain } = keys.traffic;
@@ -460,6 +483,8 @@ function facadeOf(
       return (await Promise.all(equal)).every(Boolean);
     },
     join: async () => membership.autoJoin?.start(),
+    isWaitingToJoin: () => membership.autoJoin?.isWaiting === true,
+    hasSynced: () => replication.hasSynced,
     statesTaken: () => topicSync.settled(),
     refreshStates: () => topicSync.refresh(),
     recover: () => ownership.recover(),

@@ -4,7 +4,6 @@
  * An input that cannot be opened is logged and skipped. Closing flushes the buffered points.
  */
 
-import { readFileSync } from "node:fs";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { PartitionedEngine } from "#engine/ports.ts";
@@ -143,7 +142,7 @@ function listenerSpecs(sections: Sections, deps: PointInputDeps): readonly Liste
           bind: section["bind-address"],
           clock,
           points: batches(section, log),
-          tls: section["tls-enabled"] ? pemOf(section.certificate) : undefined,
+          tls: section["tls-enabled"] ? { path: section.certificate, log } : undefined,
           refused: section["log-point-errors"] ? firstFew(log) : () => {},
         });
       },
@@ -188,10 +187,4 @@ function firstFew(log: Log): (error: string) => void {
   return (err) => {
     if (left-- > 0) log.warn("point rejected", { err });
   };
-}
-
-/** Reads a PEM file that holds both the certificate and the key. */
-function pemOf(path: string): { readonly cert: string; readonly key: string } {
-  const pem = readFileSync(path, "utf8");
-  return { cert: pem, key: pem };
 }

@@ -13,9 +13,10 @@ import { listen } from "#http/server.ts";
 import { serviceTestsOf } from "#http/service-tests/service-tester.ts";
 import type { HttpServices, Statistic } from "#http/services.ts";
 import { embeddedPages } from "#http/static/web-pages.ts";
-import type { ServerTls } from "#http/tls.ts";
+import { type ServerTls, serverTls } from "#http/tls.ts";
 import { binding } from "#lib/bind-error.ts";
 import type { Closers } from "#lib/closers.ts";
+import { keepReloading } from "#lib/reloading.ts";
 import type { BacktestService } from "#tasks/backtest/backtest-service.ts";
 import { errorHints } from "#tasks/lint/error-hints.ts";
 import { kafkaHints } from "#tasks/lint/kafka-hints.ts";
@@ -57,6 +58,7 @@ export interface ApiDeps {
   readonly scrapers: PointInputs;
   readonly users: UserService;
   readonly reload: HttpServices["reload"];
+  readonly readiness: HttpServices["readiness"];
 }
 
 export async function openApi(
@@ -77,7 +79,20 @@ export async function openApi(
       (ms) => new Promise((done) => void run.clock.after(ms, done)),
     ),
   );
-  log.with({ service: "http" }).info("listening on", {
+  const httpLog = log.with({ service: "http" });
+  if (tls !== undefined) {
+    closers.push(
+      keepReloading({
+        clock: run.clock,
+        log: httpLog,
+        what: "TLS certificate",
+        initial: tls,
+        read: () => serverTls(config) ?? tls,
+        apply: (next) => listening.setTls(next),
+      }),
+    );
+  }
+  httpLog.info("listening on", {
     addr: `${address.host}:${listening.port}`,
     protocol: tls === undefined ? "http" : "https",
   });
@@ -181,6 +196,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     metrics: engine.outside.prometheus,
     sideloads: engine.outside.sideloads,
     reload: parts.reload,
+    readiness: parts.readiness,
     logs: {
       setLevel: (level) => logWriter.setLevel(level),
       subscribe: (listener) => logWriter.subscribe(listener),

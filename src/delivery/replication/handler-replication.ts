@@ -191,6 +191,11 @@ export class HandlerReplication implements HandlerDefinitions {
     return this.#replication.untilEqual(member, boundMs);
   }
 
+  /** False until the first sync in the current cluster. */
+  get hasSynced(): boolean {
+    return this.#replication.hasSynced;
+  }
+
   /** Checksum of the table, for comparison with other members. */
   get digest(): string {
     return this.#replication.digest;

@@ -2,7 +2,7 @@
 
 import { administrator, type Principal } from "#auth/permissions.ts";
 import { ApiError, asCoded } from "../errors.ts";
-import { isDataWrite, V2_WRITE } from "../route.ts";
+import { isDataWrite, PROBES, V2_WRITE } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { authenticate, authorize, basicOfToken, isOpenForProfiling } from "./authenticate.ts";
 import { isDirectToLoopback } from "./local-request.ts";
@@ -39,6 +39,8 @@ export async function checkAccess(
   const path = belowRoot(target.path);
   if (services.settings.pprofEnabled && isOpenForProfiling(path, target.query)) return UNRESTRICTED;
   if (request.method === "HEAD") return UNRESTRICTED;
+  // Kubernetes and load balancers probe with GET, and have no credentials.
+  if (request.method === "GET" && PROBES.has(path)) return UNRESTRICTED;
   const authorization = request.headers.get("authorization");
   // The web UI calls `/sessions` without credentials to find out whether it must sign in, and to
   // sign in.

@@ -9,9 +9,16 @@ const ok = (): Response =>
 export const management = [
   route("GET /-/healthy", ok),
   route("HEAD /-/healthy", () => {}),
-  // The API starts listening last, so a server that responds is ready.
-  route("GET /-/ready", ok),
-  route("HEAD /-/ready", () => {}),
+  route("GET /-/ready", (_call, { readiness }) => {
+    const problem = readiness.problem();
+    if (problem !== undefined) throw new ApiError(503, `not ready: ${problem}`, "text");
+    return ok();
+  }),
+  route(
+    "HEAD /-/ready",
+    (_call, { readiness }) =>
+      new Response(null, { status: readiness.problem() === undefined ? 200 : 503 }),
+  ),
   route("POST /-/reload", async (call, services) => {
     call.keepOpen();
     const errors = await services.reload();

@@ -1,7 +1,11 @@
 /** Listens for OpenTSDB's telnet and HTTP protocols on one port. */
 
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
-import type { Clock } from "#lib/clock.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import { keepReloading } from "#lib/reloading.ts";
 import { LineServer } from "../line-server.ts";
 import type { PointBatches } from "../point-batches.ts";
 import { OpentsdbHttp } from "./http.ts";
@@ -11,7 +15,8 @@ export interface OpentsdbOptions {
   readonly bind: string;
   readonly points: PointBatches;
   readonly clock: Clock;
-  readonly tls: { readonly cert: string; readonly key: string } | undefined;
+  /** Enables TLS. The PEM file holds both the certificate and its key. */
+  readonly tls: { readonly path: string; readonly log: Log } | undefined;
   /** Called with the reason when a point is rejected. */
   readonly refused: (error: string) => void;
 }
@@ -20,17 +25,28 @@ export class OpentsdbListener {
   readonly #points: PointBatches;
   readonly #server: LineServer;
   readonly #refused: (error: string) => void;
+  readonly #cancelReload: Cancel = () => {};
 
   constructor({ bind, points, clock, tls, refused }: OpentsdbOptions) {
     const http = new OpentsdbHttp(points, clock, refused);
     this.#points = points;
     this.#refused = refused;
+    const initial = tls && readPem(tls.path);
     this.#server = new LineServer({
       bind,
-      tls,
+      tls: initial,
       line: (text) => this.#respond(text),
       wait: () => (points.isFull ? points.capacity() : undefined),
       takesOver: (socket: Socket, first) => http.takesOver(socket, first),
+    });
+    if (tls === undefined || initial === undefined) return;
+    this.#cancelReload = keepReloading({
+      clock,
+      log: tls.log,
+      what: "TLS certificate",
+      initial,
+      read: () => readPem(tls.path),
+      apply: (next) => this.#server.setTls(next),
     });
   }
 
@@ -40,6 +56,7 @@ export class OpentsdbListener {
   }
 
   async close(): Promise<void> {
+    this.#cancelReload();
     await this.#server.close();
     await this.#points.close();
   }
@@ -63,4 +80,15 @@ export class OpentsdbListener {
     this.#refused(point.error);
     return `put: illegal argument: ${point.error}\n`;
   }
+}
+
+function readPem(path: string): { readonly cert: string; readonly key: string } {
+  const pem = readFileSync(path, "utf8");
+  try {
+    if (new X509Certificate(pem).checkPrivateKey(createPrivateKey(pem)))
+      return { cert: pem, key: pem };
+  } catch {
+    // Reported below, without OpenSSL's code.
+  }
+  throw new Error(`${path} does not contain a PEM certificate and its private key`);
 }

@@ -68,6 +68,11 @@ export class ClusterTasks implements LocalTasks {
     await this.#markDirty([...this.#templateKeys(), ...this.#taskKeys()]);
   }
 
+  /** Resolves when all changes that have arrived so far have been applied. */
+  async settled(): Promise<void> {
+    await this.#pass;
+  }
+
   close(): void {
     this.#closed = true;
   }

@@ -1,6 +1,6 @@
 /**
  * Syncs templates, tasks, people, rotas and handlers with the files in the load directory, at
- * startup and on SIGHUP.
+ * startup, on SIGHUP, and when Kubernetes updates the directory.
  *
  * `load-run.ts` has the rules of one pass.
  */
@@ -10,6 +10,7 @@ import type { Log } from "#lib/log.ts";
 import { LOAD_LATER_MS, LOAD_RETRIES_MAX, LOAD_RETRY_MS } from "../limits.ts";
 import type { LoadServices } from "./load-run.ts";
 import { LoadRun } from "./load-run.ts";
+import { watchVolumes } from "./volume-watch.ts";
 
 export interface LoadReport {
   readonly loaded: number;
@@ -25,6 +26,7 @@ export class LoadDirectory {
   readonly #log: Log;
   #running: Promise<unknown> = Promise.resolve();
   #cancelRetry: Cancel = () => {};
+  #cancelWatch: Cancel = () => {};
   #retries = 0;
   #errors = 0;
   #closed = false;
@@ -43,6 +45,9 @@ export class LoadDirectory {
   /** Syncs all definitions with the files. Concurrent calls run one at a time. Never rejects. */
   run(): Promise<LoadReport> {
     this.#retries = 0;
+    this.#cancelWatch();
+    if (!this.#closed)
+      this.#cancelWatch = watchVolumes(this.#path, this.#deps.clock, () => void this.run());
     return this.#enqueue();
   }
 
@@ -50,6 +55,7 @@ export class LoadDirectory {
   async close(): Promise<void> {
     this.#closed = true;
     this.#cancelRetry();
+    this.#cancelWatch();
     await this.#running;
   }
 

@@ -226,7 +226,8 @@ describe("permissions", async () => {
     ["POST", "/api/v2/alerts", ["write_points", "all"]],
     ["POST", "/api/v2/silences", ["respond", "api", "all"]],
     ["DELETE", "/api/v2/silence/x", ["respond", "api", "all"]],
-    ["GET", "/-/ready", permissions],
+    ["GET", "/-/healthy", ["", ...permissions]],
+    ["GET", "/-/ready", ["", ...permissions]],
     ["HEAD", "/-/ready", ["", ...permissions]],
     ["POST", "/-/reload", ["all"]],
   ])("%s %s is allowed for %p", async (method, path, expected) => {

@@ -405,6 +405,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
     ]),
     sideloads: { reload: () => Promise.resolve() },
     reload: async () => [],
+    readiness: { problem: () => undefined },
     logs: {
       setLevel: (level) => levels.push(level),
       recent: () =>
