@@ -34,6 +34,8 @@ const LOWER = ["lib", "model"];
  */
 const SHARED_WITH_PAGES = [
   "alert/level.ts",
+  "alert/alert-filter.ts",
+  "alert/filter-syntax.ts",
   "tasks/threshold-rules/rule.ts",
   "tasks/threshold-rules/to-script.ts",
   "tasks/threshold-rules/to-prom-script.ts",

@@ -13,7 +13,7 @@ import type { HandlerSpec } from "./handler.ts";
 import type { HandlerCondition, HandlerReport } from "./handler-report.ts";
 import type { AlertTimeline } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
-import type { Silence, SilenceDraft } from "./silences/silence.ts";
+import type { Matchable, Silence, SilenceDraft } from "./silences/silence.ts";
 import type { TraceEvaluation } from "./trace.ts";
 import type { Wait } from "./waits.ts";
 
@@ -349,7 +349,10 @@ export interface TopicReads {
    * Fetches the timelines of a topic's alerts from an owner, by event ID. Returns `undefined` if
    * this member is an owner, or no owner responds.
    */
-  timelines(topic: string, id?: string): Promise<ReadonlyMap<string, AlertTimeline> | undefined>;
+  timelines(
+    topic: string,
+    ids?: readonly string[],
+  ): Promise<ReadonlyMap<string, AlertTimeline> | undefined>;
   /** Returns every member that may own the topic, in rank order. */
   owners(topic: string): Promise<readonly OwnerReport[]>;
   /**
@@ -514,6 +517,8 @@ export interface SilenceDefinitions {
   /** Returns all silences, including expired ones, in order of creation. */
   list(): readonly Silence[];
   get(id: string): Silence | undefined;
+  /** Returns the IDs of up to `most` active silences that match, in order of creation. */
+  matching(event: Matchable, most?: number): readonly string[];
   /** With `id`, the call can be repeated: it changes nothing if that silence has not expired. */
   create(draft: SilenceDraft, id?: string): Promise<SilenceEdit>;
   /**

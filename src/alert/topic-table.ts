@@ -181,7 +181,8 @@ export class TopicTable {
 
   events(id: string, minLevel: Level): readonly EventState[] | undefined {
     const topic = this.#topics.get(id);
-    return topic && [...topic.states.values()].filter((state) => state.level >= minLevel);
+    const all = topic && Array.from(topic.states.values());
+    return minLevel === OK ? all : all?.filter((state) => state.level >= minLevel);
   }
 
   event(id: string, eventId: string): EventState | undefined {

@@ -3,7 +3,7 @@
 import type { Static } from "@sinclair/typebox";
 import { Ack } from "./acks.ts";
 import { type Endpoints, pattern, query } from "./endpoint.ts";
-import { duration, integer, oneOf, string, time } from "./scalars.ts";
+import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import {
   Level,
   LevelCounts,
@@ -81,12 +81,30 @@ export const ListedEvent = named("ListedEvent", {
   handlers: nullable(list(HandlerOutcome)),
   acknowledged: nullable(Ack),
   next: list(PendingEscalation, "Pending escalations, earliest first."),
+  similar: optional(
+    integer(
+      "With by-state, if there are several pages: the matching alerts with this state, topic and level.",
+    ),
+  ),
 });
 export type ListedEvent = Static<typeof ListedEvent>;
+
+const StateCounts = object({ firing: integer(), silenced: integer(), resolved: integer() });
+export type StateCounts = Static<typeof StateCounts>;
+
+export const EventStates = named("EventStates", {
+  all: StateCounts,
+  levels: LevelCounts,
+  unacknowledged: integer("The critical firing alerts that nobody has acknowledged."),
+  silences: map(integer("The number of silenced alerts, by the ID of the silence.")),
+  matching: StateCounts,
+});
+export type EventStates = Static<typeof EventStates>;
 
 export const EventList = named("EventList", {
   total: integer("Includes the events beyond the limit of the list."),
   levels: LevelCounts,
+  states: optional(EventStates),
   events: list(ListedEvent),
 });
 export type EventList = Static<typeof EventList>;
@@ -111,15 +129,26 @@ export type Evaluation = Static<typeof Evaluation>;
 
 const minLevel = { "min-level": string("OK (default), INFO, WARNING or CRITICAL.") };
 
+const EventQuery = query({
+  ...minLevel,
+  pattern: string("Glob pattern for topic IDs. Default: all."),
+  recovered: duration("Also lists alerts that were resolved within this duration."),
+  id: string("Only alerts with this ID."),
+  filter: string("A filter of the Alerts page, such as host=~web.* critical."),
+  matcher: list(string(), "Silence matchers such as tag:host=~web.*. All must match."),
+  limit: integer("Maximum number of events. Default and maximum: 20000."),
+  offset: integer("Number of events to skip."),
+  "by-state": boolean(
+    "Adds `states`, where only `matching` depends on filter and matcher. Pages firing, silenced and resolved alerts separately, taking each topic and level in turn. Firing health alerts are on every page.",
+  ),
+});
+export type EventQuery = Static<typeof EventQuery>;
+
 export const endpoints = {
   "GET /alerts/events": {
     id: "listEvents",
     summary: "Lists the events of all topics, most severe and newest first, with their outcomes.",
-    query: query({
-      ...minLevel,
-      pattern: string("Glob pattern for topic IDs. Default: all."),
-      recovered: duration("Also lists alerts that were resolved within this duration."),
-    }),
+    query: EventQuery,
     response: EventList,
     errors: [400],
     cacheable: true,

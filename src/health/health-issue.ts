@@ -12,6 +12,7 @@ export const ISSUE_KINDS: readonly string[] = [
   "member",
   "disk",
   "memory",
+  "limit",
   "clock",
   "rule",
   "rota",

@@ -90,6 +90,13 @@ export const FOREIGN_ORIGINS_LOGGED_MAX = 100;
 /** How many events `/alerts/events` lists, most severe first. The rest are only counted. */
 export const EVENTS_LISTED_MAX = 20_000;
 
+/** The number of cached threshold suggestions of the on-call report, and how long each is used. */
+export const SUGGESTIONS_CACHED_MAX = 100;
+export const SUGGESTIONS_CACHED_MS = 60 * 60 * 1000;
+
+/** Terms in the `filter` of `/alerts/events`. Each is tested against every alert. */
+export const FILTER_TERMS_MAX = 64;
+
 /** Task IDs in one `/cluster/tasks` request. It covers a page of the web UI and fits into a URL. */
 export const TASK_RUNS_MAX = 200;
 

@@ -49,6 +49,7 @@ import type { TaskService } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { TemplateService } from "#tasks/template-service.ts";
 import type { CpuProfile } from "./profile/cpu-profile.ts";
+import type { SuggestionCache } from "./report/suggestion-cache.ts";
 import type { PageFiles } from "./static/web-pages.ts";
 
 export interface VersionInfo {
@@ -229,6 +230,7 @@ export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDef
   readonly recordings: RecordingService;
   readonly replays: ReplayService;
   readonly backtests: Pick<BacktestService, "run" | "progressOf">;
+  readonly suggestions: SuggestionCache;
   readonly membership: Membership;
   /** Whether notifications are suspended because this member was removed from its cluster. */
   readonly suspension: { readonly isSuspended: boolean; resume(): Promise<void> };

@@ -9,6 +9,8 @@ import type { Clock } from "./clock.ts";
 
 /** The default length of a time slice. */
 const SLICE_MS = 5;
+/** The number of items that `each` visits between two looks at the clock. */
+const RUN_LENGTH = 32;
 
 /** The tasks that have yielded, in FIFO order. */
 const waiting = new WeakMap<Clock, (() => void)[]>();
@@ -45,6 +47,18 @@ export class TimeSlice {
   /** True if the slice is used up. Hot loops can check this to avoid an `await`. */
   get isDue(): boolean {
     return this.#clock.monoMs() - this.#sinceMs >= this.#lengthMs;
+  }
+
+  /** Visits the items in order, and yields in between whenever the slice is used up. */
+  async each<T>(items: readonly T[], visit: (item: T) => void): Promise<void> {
+    const visitRun = (first: number): void => {
+      const end = Math.min(items.length, first + RUN_LENGTH);
+      for (let i = first; i < end; i++) visit(items[i] as T);
+    };
+    for (let first = 0; first < items.length; first += RUN_LENGTH) {
+      visitRun(first);
+      if (this.isDue) await this.yieldIfDue();
+    }
   }
 
   /** Yields if the slice is used up, and then starts a new slice. */

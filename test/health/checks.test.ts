@@ -5,6 +5,7 @@ import { CRITICAL, OK } from "#alert/level.ts";
 import type { IngressCount, TaskWork } from "#engine/ports.ts";
 import { AlertRates } from "#health/alert-rates.ts";
 import { InputCheck } from "#health/checks/inputs.ts";
+import { LimitCheck } from "#health/checks/limits.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
 import { Debouncer } from "#health/debounce.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -121,4 +122,17 @@ test("an enabled task that does not run is named with the reason, a disabled one
   const [trouble, ...others] = new Tasks().troubles.check(0);
   expect(trouble?.message).toBe("The task dead is not running: no such field");
   expect(others).toEqual([]);
+});
+
+test("a queue that drops events is reported until an hour after its last drop", () => {
+  const dropped = { events: 0, "keep-all": 0, history: 0 };
+  const limits = new LimitCheck({ dropped: () => dropped, member: () => ({ id: "1", name: "a" }) });
+  const at = (minute: number) => [...limits.check(minute * MINUTE)].map(({ name }) => name);
+  expect(at(0)).toEqual([]);
+  dropped.events = 3;
+  expect(at(1)).toEqual(["a:events"]);
+  Object.assign(dropped, { events: 4, history: 1 });
+  expect(at(30)).toEqual(["a:events", "a:history"]);
+  expect(at(89)).toHaveLength(2);
+  expect(at(90)).toEqual([]);
 });

@@ -9,7 +9,7 @@ import { type Alert, alertOf } from "../../src/ui/alerts/alert.ts";
 import { compileFilter } from "../../src/ui/alerts/filter/filter.ts";
 import { listingOf } from "../../src/ui/alerts/listing.ts";
 import { silencesOf } from "../../src/ui/silences/draft.ts";
-import { matchesAll } from "../../src/ui/silences/matchers.ts";
+import { matchesAll } from "./matches-all.ts";
 
 /** Use today's date, because times on other days are formatted with their date. */
 const NOW = new Date().setHours(3, 12, 0, 0);

@@ -14,8 +14,10 @@ import {
   levelsOf,
   listingOf,
   NO_GROUPING,
+  namedCounts,
 } from "../../src/ui/alerts/listing.ts";
-import { matchesAll, parseMatchers } from "../../src/ui/silences/matchers.ts";
+import { parseMatchers } from "../../src/ui/silences/matchers.ts";
+import { matchesAll } from "./matches-all.ts";
 
 function alert(id: string, level: LevelName = "CRITICAL", more: Partial<ListedEvent> = {}): Alert {
   return alertOf({
@@ -101,7 +103,7 @@ describe("while the list is frozen", () => {
 
 test("alerts are counted by level, and changes are highlighted except on the first load", () => {
   const firing = [alert("a"), alert("b", "WARNING"), alert("c", "WARNING")];
-  expect(countByLevel(firing).map(({ count, name }) => `${count} ${name}`)).toEqual([
+  expect(namedCounts(countByLevel(firing)).map(({ count, name }) => `${count} ${name}`)).toEqual([
     "1 critical",
     "2 warnings",
   ]);

@@ -40,7 +40,9 @@ async function alertList(scale: number): Promise<Figures> {
   };
   const pinged = pings();
   for (let i = 0; i < PAGE_REQUESTS; i++) {
-    const list = await daemon.request("/alerts/events?min-level=INFO&recovered=1d&limit=1000");
+    const list = await daemon.request(
+      "/alerts/events?min-level=INFO&recovered=1d&by-state=true&limit=1000",
+    );
     total = Number(Reflect.get(Object(list), "total"));
   }
   isDone = true;

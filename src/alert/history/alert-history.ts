@@ -73,6 +73,11 @@ export class AlertHistory implements HistoryReads {
     return this.#log.close();
   }
 
+  /** See `HistoryLog`. */
+  get overflows(): number {
+    return this.#log.overflows;
+  }
+
   counters(): Readonly<Record<string, number>> {
     return this.#log.counters();
   }

@@ -75,6 +75,8 @@ export class HistoryLog {
   #flying = 0;
   #isClosed = false;
   #lost = 0;
+  /** The number of entries that were dropped because the buffer was full. */
+  overflows = 0;
   #failures = 0;
 
   /** Reads the heads from disk. Throws `StorageError`. */
@@ -107,6 +109,7 @@ export class HistoryLog {
     if (this.#deps.retentionMs === 0) return;
     if (this.#waiting.length >= HISTORY_WAITING_MAX) {
       this.#lost++;
+      this.overflows++;
       return;
     }
     this.#waiting.push(entry);

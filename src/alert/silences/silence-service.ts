@@ -19,6 +19,7 @@ import {
   checkSilence,
   editedSilence,
   inOurTime,
+  type Matchable,
   type Silence,
   type SilenceChange,
   type SilenceDraft,
@@ -88,6 +89,10 @@ export class SilenceService implements SilenceDefinitions {
 
   get(id: string): Silence | undefined {
     return this.#deps.silences.get(id);
+  }
+
+  matching(event: Matchable, most?: number): readonly string[] {
+    return this.#deps.silences.matching(event, this.#deps.clock.now(), most);
   }
 
   create(draft: SilenceDraft, id?: string): Promise<SilenceEdit> {

@@ -17,6 +17,7 @@ import {
   SILENCES_KEPT_MAX,
   SILENCES_MAX,
 } from "../limits.ts";
+import { type IndexKey, indexKeysOf, SilenceIndex } from "./silence-index.ts";
 
 /** One condition on an event. A silence applies if all of its matchers match. */
 export interface SilenceMatcher {
@@ -108,7 +109,8 @@ export function checkSilence(draft: SilenceDraft, now: Time): string | undefined
   return isLong ? `author and comment have at most ${SILENCE_TEXT_MAX} characters` : undefined;
 }
 
-function matcherProblem(matcher: SilenceMatcher): string | undefined {
+/** Validates a matcher. Returns an error message or `undefined`. */
+export function matcherProblem(matcher: SilenceMatcher): string | undefined {
   const { name, value, isRegex } = matcher;
   const shown = JSON.stringify(name);
   if (!/^(topic|id|level|tag:.+)$/s.test(name)) {
@@ -171,7 +173,10 @@ interface Entry extends SilenceChange {
    * matches nothing.
    */
   readonly tests: readonly ((event: Matchable) => boolean)[] | undefined;
+  readonly keys: readonly IndexKey[];
 }
+
+const NONE: readonly string[] = [];
 
 export class Silences {
   readonly #byId = new Map<string, Entry>();
@@ -180,6 +185,8 @@ export class Silences {
    * them.
    */
   #near: readonly Entry[] = [];
+  /** The index of `#near`, built when an event needs it. */
+  #index: SilenceIndex | undefined;
   #validFromMs = 0;
   #validToMs = Number.POSITIVE_INFINITY;
   #rebuilds = 0;
@@ -240,7 +247,9 @@ export class Silences {
 
   /** Stores a version unconditionally. */
   put({ silence, version }: SilenceChange): void {
-    this.#byId.set(silence.id, { silence, version, tests: compileAll(silence) });
+    const tests = compileAll(silence);
+    const keys = tests === undefined ? [] : indexKeysOf(silence.matchers);
+    this.#byId.set(silence.id, { silence, version, tests, keys });
     this.#validToMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -270,12 +279,24 @@ export class Silences {
   covering(event: AlertEvent, now: Time): string | undefined {
     // Events from a partitioned source are still sent, because no other member has them.
     if (this.#isSuspended && event.isDivided !== true) return SUSPENDED;
-    if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#rebuildCache(now.ms);
-    for (const { silence, tests } of this.#near) {
+    return this.matching(event, now, 1)[0];
+  }
+
+  /** Returns the IDs of up to `most` active silences that match, in insertion order. */
+  matching(event: Matchable, now: Time, most = Number.POSITIVE_INFINITY): readonly string[] {
+    this.changesUntil(now);
+    if (this.#near.length === 0) return NONE;
+    this.#index ??= new SilenceIndex(
+      this.#near.map(({ keys }) => keys),
+      readerOf,
+    );
+    const ids: string[] = [];
+    for (const position of this.#index.candidates(event)) {
+      const { silence, tests } = this.#near[position] as Entry;
       if (silenceStatus(silence, now) !== "active") continue;
-      if (tests?.every((test) => test(event)) === true) return silence.id;
+      if (tests?.every((test) => test(event)) === true && ids.push(silence.id) === most) break;
     }
-    return undefined;
+    return ids;
   }
 
   /** Rebuilds the cache of active silences, and computes how long it stays valid. */
@@ -292,6 +313,7 @@ export class Silences {
       }
     }
     this.#near = near;
+    this.#index = undefined;
     this.#validFromMs = nowMs;
     this.#validToMs = validTo;
   }

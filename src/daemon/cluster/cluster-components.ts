@@ -341,7 +341,7 @@ function makeTopicReads(parts: Stamped, ownership: OwnershipService): ClusterTop
       handlers: alerts.reports.handlerReports(topic).length,
     }),
     health: () => alerts.reports.handlerHealth(),
-    timelines: (topic, id) => alerts.reports.timelines(topic, id),
+    timelines: (topic, ids) => alerts.reports.timelines(topic, ids),
     isShared,
   });
 }

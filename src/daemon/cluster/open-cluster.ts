@@ -127,6 +127,8 @@ export interface OpenCluster {
    */
   readonly suspension: Suspension;
   readonly ownership: Ownership;
+  /** The number of pending events that were dropped because there were too many. */
+  droppedEvents(): number;
   readonly handlers: HandlerDefinitions;
   readonly topics: Topics;
   /** Checks the connectivity between members. */
@@ -457,6 +459,7 @@ function facadeOf(
     ...more,
     membership,
     ownership,
+    droppedEvents: () => ownership.counters()["held_full"] ?? 0,
     handlers: replication,
     health: parts.health,
     watch: parts.watch,

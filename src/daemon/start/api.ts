@@ -9,6 +9,7 @@ import { withAlertFindings } from "#health/doctor/alert-findings.ts";
 import { apiWarnings, checksUsers, usersState } from "#health/doctor/api-exposure.ts";
 import { createApp } from "#http/app.ts";
 import { statisticsOf } from "#http/metrics/statistics.ts";
+import { SuggestionCache } from "#http/report/suggestion-cache.ts";
 import { listen } from "#http/server.ts";
 import { serviceTestsOf } from "#http/service-tests/service-tester.ts";
 import type { HttpServices, Statistic } from "#http/services.ts";
@@ -171,6 +172,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     recordings,
     replays,
     backtests,
+    suggestions: new SuggestionCache(clock),
     membership: cluster.membership,
     joinTokens: cluster.joinTokens,
     suspension: cluster.suspension,

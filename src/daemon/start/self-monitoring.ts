@@ -7,6 +7,7 @@ import { byteSize } from "#config/sections/shared.ts";
 import type { AlertRates } from "#health/alert-rates.ts";
 import { evictionIssues } from "#health/checks/evictions.ts";
 import { InputCheck } from "#health/checks/inputs.ts";
+import { LimitCheck } from "#health/checks/limits.ts";
 import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues } from "#health/checks/members.ts";
 import { PrometheusCheck } from "#health/checks/prometheus.ts";
@@ -50,6 +51,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   );
   const tasks = taskCheck(parts);
   const rotas = new RotaCheck(rotaSources(parts), () => run.clock.now().ms);
+  const limits = limitCheck(parts);
   const lateMs = milliseconds(alert["late-after"]);
   const members = { watch: cluster.watch, view: () => cluster.membership.view() };
   const watch = new SelfMonitoring({
@@ -65,6 +67,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     immediate: [
       () => machine.check(),
       () => evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
+      (nowMs) => limits.check(nowMs),
       (nowMs) => rotas.check(nowMs),
       () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"]),
     ],
@@ -90,6 +93,17 @@ function localMember({ membership }: OpenCluster): { readonly id: string; readon
   const { members, localId } = membership.view();
   const name = members.find(({ id }) => id === localId)?.apiAddress ?? localId;
   return { id: localId, name };
+}
+
+function limitCheck({ alerting, cluster }: MonitoredComponents): LimitCheck {
+  return new LimitCheck({
+    dropped: () => ({
+      events: cluster.droppedEvents() + alerting.alerts.reports.counters().earlyEventsDropped,
+      "keep-all": alerting.alerts.reports.orderedOverflows(),
+      history: alerting.history.overflows,
+    }),
+    member: () => localMember(cluster),
+  });
 }
 
 function inputCheck({ base, engine, subscribing, inputs }: MonitoredComponents): InputCheck {

@@ -32,7 +32,7 @@ import {
   readTopics,
 } from "./calls/read-topics.ts";
 import { InlineTopicReads } from "./inline-topic-reads.ts";
-import { READ_EVENTS_MAX } from "./limits.ts";
+import { READ_EVENTS_MAX, READ_PAGE_EVENTS } from "./limits.ts";
 
 export interface ClusterTopicsDeps {
   readonly clock: Clock;
@@ -55,7 +55,10 @@ export interface ClusterTopicsDeps {
   /** Returns the health of the local handlers. If absent, responses omit it. */
   readonly health?: () => readonly HandlerHealth[];
   /** Returns the timelines of a topic's alerts by event ID. If absent, responses omit them. */
-  readonly timelines?: (topic: string, id?: string) => ReadonlyMap<string, AlertTimeline>;
+  readonly timelines?: (
+    topic: string,
+    ids?: readonly string[],
+  ) => ReadonlyMap<string, AlertTimeline>;
 }
 
 export class ClusterTopics implements TopicReads {
@@ -114,8 +117,15 @@ export class ClusterTopics implements TopicReads {
 
   async events(topic: string, minLevel: Level): Promise<readonly EventState[] | undefined> {
     if (!this.#deps.isShared(topic)) return this.#inline.events(topic, minLevel);
-    const response = await this.#fromOwner(topic, { what: "events", topic, minLevel });
-    return response?.states ?? this.#deps.local.events(topic, minLevel);
+    // A page can repeat an alert of the previous one, if another owner has taken over.
+    const states = new Map<string, EventState>();
+    for (let from: number | undefined = 0; from !== undefined; ) {
+      const response = await this.#fromOwner(topic, { what: "events", topic, minLevel, from });
+      if (response === undefined) return this.#deps.local.events(topic, minLevel);
+      for (const state of response.states) states.set(state.id, state);
+      from = (response.following ?? 0) > from ? response.following : undefined;
+    }
+    return [...states.values()];
   }
 
   async event(topic: string, id: string): Promise<EventState | undefined> {
@@ -126,9 +136,12 @@ export class ClusterTopics implements TopicReads {
 
   async timelines(
     topic: string,
-    id?: string,
+    ids?: readonly string[],
   ): Promise<ReadonlyMap<string, AlertTimeline> | undefined> {
-    const request = { what: "stories", topic, ...(id === undefined ? {} : { id }) } as const;
+    // Release 1.0.0 knows only `id`.
+    const [id, ...more] = ids ?? [];
+    const only = id === undefined ? {} : more.length === 0 ? { id } : { ids: [id, ...more] };
+    const request = { what: "stories", topic, ...only } as const;
     return (await this.#fromOwner(topic, request))?.stories;
   }
 
@@ -230,7 +243,10 @@ export class ClusterTopics implements TopicReads {
       return duties === undefined ? nothing : { ...nothing, known: true, duties };
     }
     if (request.what === "stories") {
-      const timelines = this.#deps.timelines?.(topic, request.id);
+      const timelines = this.#deps.timelines?.(
+        topic,
+        request.id === undefined ? request.ids : [request.id],
+      );
       return timelines === undefined ? nothing : { ...nothing, known: true, stories: timelines };
     }
     if (request.what === "topic") {
@@ -241,9 +257,15 @@ export class ClusterTopics implements TopicReads {
       const state = local.event(topic, request.id);
       return state === undefined ? nothing : { ...nothing, known: true, states: [state] };
     }
-    const states = local.events(topic, request.minLevel);
-    if (states === undefined) return nothing;
-    return { ...nothing, known: true, states: states.slice(0, READ_EVENTS_MAX) };
+    const { from, minLevel } = request;
+    // Pages count alerts of all levels, so that a change of level does not move the later ones.
+    const all = local.events(topic, from === undefined ? minLevel : OK);
+    if (all === undefined) return nothing;
+    if (from === undefined)
+      return { ...nothing, known: true, states: all.slice(0, READ_EVENTS_MAX) };
+    const following = from + READ_PAGE_EVENTS;
+    const states = all.slice(from, following).filter(({ level }) => level >= minLevel);
+    return { ...nothing, known: true, states, ...(following < all.length && { following }) };
   }
 }
 

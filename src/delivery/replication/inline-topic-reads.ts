@@ -74,7 +74,9 @@ export class InlineTopicReads {
     const own = local.list("", OK).map(({ id }) => id);
     const ids = new Set([...own, ...peers.flatMap(({ topics }) => [...topics.keys()])]);
     return [...ids].flatMap((id) => {
-      const known = isShared(id) ? undefined : this.#merge(id, peers);
+      if (isShared(id)) return [];
+      if (isOnlyHere(id, peers)) return local.isClosed?.(id) === true ? [] : (local.get(id) ?? []);
+      const known = this.#merge(id, peers);
       return known === undefined ? [] : [infoOf(id, known)];
     });
   }
@@ -89,7 +91,12 @@ export class InlineTopicReads {
   }
 
   async events(topic: string, minLevel: Level): Promise<readonly EventState[] | undefined> {
-    const known = await this.#mergedTopic(topic);
+    const { local } = this.#deps;
+    const peers = await this.#peerTopics();
+    if (isOnlyHere(topic, peers)) {
+      return local.isClosed?.(topic) === true ? undefined : local.events(topic, minLevel);
+    }
+    const known = this.#merge(topic, peers);
     if (known === undefined) return undefined;
     return [...known.states.values()]
       .map(({ state }) => state)
@@ -101,7 +108,8 @@ export class InlineTopicReads {
    * member or the alert is unknown.
    */
   async memberWithNewest(topic: string, id?: string): Promise<MemberId | undefined> {
-    const known = await this.#mergedTopic(topic);
+    const peers = await this.#peerTopics();
+    const known = isOnlyHere(topic, peers) ? undefined : this.#merge(topic, peers);
     return (id === undefined ? known?.newest : known?.states.get(id))?.member;
   }
 
@@ -146,6 +154,11 @@ export class InlineTopicReads {
       }),
     );
   }
+}
+
+/** True if there is nothing to merge, which saves a pass over all alerts of the topic. */
+function isOnlyHere(topic: string, peers: readonly PeerTopics[]): boolean {
+  return peers.every(({ topics }) => !topics.has(topic));
 }
 
 function infoOf(id: string, { collected, states }: MergedTopic): TopicInfo {

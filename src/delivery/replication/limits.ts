@@ -20,7 +20,10 @@ export const COMPARED_FOR_MS = 21 * HOUR_MS;
 /** Timeout for one page of checksums or event states. */
 export const STATE_TIMEOUT_MS = 10_000;
 
-/** Maximum number of events read from another member for one API request. */
+/** The events in one page that an API request reads from another member. */
+export const READ_PAGE_EVENTS = 1_000;
+
+/** Maximum events in a response without pages: of inline topics, or for an older release. */
 export const READ_EVENTS_MAX = 20_000;
 
 /** How long the inline topics of other members are cached. */

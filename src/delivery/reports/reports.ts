@@ -114,14 +114,10 @@ export class Reports implements DeliveryReports {
     return handler && testHandler(handler, this.#context.clock);
   }
 
-  /** Returns the timelines of the topic's traced alerts by event ID. `only` selects one alert. */
-  timelines(topic: string, only?: string): ReadonlyMap<string, AlertTimeline> {
+  /** Returns the timelines of the topic's traced alerts by event ID, or those of `only`. */
+  timelines(topic: string, only?: readonly string[]): ReadonlyMap<string, AlertTimeline> {
     const timelines = new Map<string, AlertTimeline>();
-    if (only !== undefined) {
-      const timeline = this.timeline(topic, only);
-      return timeline === undefined ? timelines : timelines.set(only, timeline);
-    }
-    for (const { id } of this.#context.topics.events(topic, OK) ?? []) {
+    for (const id of only ?? this.#context.topics.events(topic, OK)?.map((one) => one.id) ?? []) {
       const timeline = this.timeline(topic, id);
       if (timeline !== undefined) timelines.set(id, timeline);
     }
@@ -188,6 +184,11 @@ export class Reports implements DeliveryReports {
       handlerStatistic(report, off.has(report.kind)),
     );
     return [whole, ...handlers, ...this.#deps.counts.all()];
+  }
+
+  /** The number of events that the full queue of `keep: all` handlers has dropped. */
+  orderedOverflows(): number {
+    return this.#deps.ordered.overflows;
   }
 
   counters(): { readonly earlyEventsDropped: number; readonly topicStoreFailures: number } {

@@ -81,6 +81,8 @@ export class OrderedRetryQueue {
   readonly #backoff: ReceiverBackoff;
   #silenceVersion = Number.NaN;
   #givenUp = 0;
+  /** The number of events that were dropped because the queue was full. */
+  overflows = 0;
 
   constructor(host: OrderedQueueDeps) {
     this.#deps = host;
@@ -301,6 +303,7 @@ export class OrderedRetryQueue {
   #add(given: AlertEvent, handler: string, lastSentLevel: Level): Entry {
     if (this.size >= ORDERED_EVENTS_MAX) {
       const [oldest] = this.#table.all();
+      this.overflows++;
       if (oldest !== undefined) this.#giveUp(oldest);
     }
     const event = plain(given);

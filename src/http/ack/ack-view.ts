@@ -88,7 +88,8 @@ async function loadFiringAlert(
 ): Promise<FiringAlertView> {
   const { acks, delivery, topicReads } = services;
   const { topic, id } = claim;
-  const timeline = (await topicReads.timelines(topic, id))?.get(id) ?? delivery.timeline(topic, id);
+  const timeline =
+    (await topicReads.timelines(topic, [id]))?.get(id) ?? delivery.timeline(topic, id);
   const ack = acks.of(claim, state);
   const last = acks.last(claim);
   const hasEnded = last?.ended === "worse" && isOfIncident(last, state);

@@ -3,16 +3,16 @@
 import { dataTimeOf, type EventState, firingSince } from "#alert/event.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { RESERVED_LABELS } from "#alert/silences/label-matchers.ts";
-import { coverageOf, silenceStatus } from "#alert/silences/silence.ts";
+import { coverageOf } from "#alert/silences/silence.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { AlertmanagerAlert, AlertmanagerGroup, AlertQuery } from "#api/alertmanager.ts";
 import { compareBytes, sorted } from "#lib/formats/json.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { compileRegex, regexError } from "#tick/lambda/regex.ts";
+import { findAlerts, type ListedAlert } from "../alert-list/find-alerts.ts";
 import { badRequest } from "../errors.ts";
 import { EVENTS_LISTED_MAX } from "../limits.ts";
-import { findAlerts, type ListedAlert } from "../resources/events.ts";
 import type { Sent } from "../response.ts";
 import type { HttpServices } from "../services.ts";
 import { parseFilter } from "./filter.ts";
@@ -44,10 +44,6 @@ export async function selectAlerts(
     routingOf(services),
   ]);
   const now = services.clock.now();
-  const silences = services.silences
-    .list()
-    .filter((silence) => silenceStatus(silence, now) === "active")
-    .map((silence) => ({ id: silence.id, covers: coverageOf(silence) }));
   const slice = new TimeSlice(services.clock);
   const selected: RoutedAlert[] = [];
   for (const found of firing.sort((a, b) => b.state.level - a.state.level)) {
@@ -55,7 +51,7 @@ export async function selectAlerts(
     if (slice.isDue) await slice.yieldIfDue();
     const matchable = { tags: {}, ...found.state, topic: found.topic };
     if (!passesFilter(matchable)) continue;
-    const silencedBy = silences.filter(({ covers }) => covers(matchable)).map(({ id }) => id);
+    const silencedBy = services.silences.matching(matchable);
     if (!(silencedBy.length > 0 ? silenced : active)) continue;
     const all = routing.destinationsOf(found);
     const destinations = all.filter(isWanted);

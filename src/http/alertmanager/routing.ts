@@ -12,7 +12,7 @@ import { compileEventMatch, type EventMatch, MATCHES_ALL } from "#alert/match.ts
 import { RESERVED_LABELS } from "#alert/silences/label-matchers.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import type { ListedAlert } from "../resources/events.ts";
+import type { ListedAlert } from "../alert-list/find-alerts.ts";
 import type { HttpServices } from "../services.ts";
 
 export interface Destination {

@@ -8,6 +8,7 @@ import type { BacktestReport } from "#api/backtests.ts";
 import type { Vars } from "#api/tasks.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { firstOf, type Interruption } from "#oncall/report/interruptions.ts";
@@ -21,6 +22,8 @@ import {
   startText,
   waitEdit,
 } from "#tasks/threshold-rules/add-for-clause.ts";
+import { readRule } from "#tasks/threshold-rules/from-script.ts";
+import { ThresholdPositions } from "#tasks/threshold-rules/threshold-positions.ts";
 import { NOISY_RULES_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
 
@@ -75,7 +78,7 @@ export async function noisyRules(
   return rules;
 }
 
-type Suggestion = Pick<NoisyRule, "change" | "why">;
+export type Suggestion = Pick<NoisyRule, "change" | "why">;
 
 async function changeFor(
   id: string,
@@ -92,7 +95,9 @@ async function changeFor(
   const delay = suggestDelay(wakes, Number(BigInt(before) - BigInt(after)) / 1e6);
   if (delay === undefined) {
     if (!canBacktest) return { why: "its alerts last too long for a delay to help" };
-    const threshold = await thresholdFor(task, wakes, services, signal);
+    const threshold = hasThreshold(task, services)
+      ? await thresholdFor(task, wakes, services, signal)
+      : { why: NO_THRESHOLD };
     if (threshold.change !== undefined) return threshold;
     return hoursFor(task, alert, wakes, zone) ?? threshold;
   }
@@ -106,6 +111,7 @@ async function changeFor(
   };
 }
 
+const NO_THRESHOLD = "a delay would not help, and its script has no simple threshold to change";
 const DELAY_IS_A_VAR = "the delay is set by a var of the script";
 
 /** Suggests limiting the rule to office hours if its night alerts needed no action. */
@@ -144,6 +150,16 @@ function alertOf(task: StoredTask, wakes: readonly Interruption[], { language }:
   }
 }
 
+/** True if an alert node only compares a field with numbers. A backtest can improve no other rule. */
+function hasThreshold({ script, vars }: StoredTask, { language }: HttpServices): boolean {
+  const positions = new ThresholdPositions(script, Object.keys(vars));
+  return language
+    .evaluate(script, language.parseVars(vars))
+    .nodes.filter(({ type }) => type.method === "alert")
+    .map((node) => readRule(node, positions))
+    .some(({ isWhole, rule }) => isWhole && rule.levels.length > 0);
+}
+
 /** The longest range that the editor offers for a backtest. */
 const BACKTEST_RANGE_MS = 7 * DAY_MS;
 
@@ -159,15 +175,27 @@ async function thresholdFor(
   const recent = wakes.filter(({ beganMs }) => beganMs >= startMs);
   if (recent.length < 2) return { why: "it raised too few alerts in the last 7 days to evaluate" };
   const { dbrps, id, script, vars } = task;
-  const [start, stop] = [formatTime(Math.floor(startMs), 0), formatTime(Math.floor(stopMs), 0)];
-  let report: BacktestReport;
+  const alerts = recent.map((wake) => [wake.id, wake.level, wake.beganMs, wake.overMs]);
+  const key = Bun.SHA256.hash(encodeJson([id, script, vars, dbrps, alerts.map(String)]), "base64");
   try {
-    const body = { id, script, vars: vars as Vars, dbrps, start, stop };
-    const packed = await services.backtests.run(body, "report", signal);
-    report = JSON.parse(Buffer.from(Bun.gunzipSync(packed)).toString()) as BacktestReport;
+    const backtest = () => backtestThreshold(task, recent, { startMs, stopMs }, services, signal);
+    return await services.suggestions.get(key, backtest);
   } catch (error) {
     return { why: `cannot query past data: ${errorMessage(error)}` };
   }
+}
+
+async function backtestThreshold(
+  { dbrps, id, script, vars }: StoredTask,
+  recent: readonly Interruption[],
+  { startMs, stopMs }: { readonly startMs: number; readonly stopMs: number },
+  { backtests }: HttpServices,
+  signal: AbortSignal,
+): Promise<Suggestion> {
+  const [start, stop] = [formatTime(Math.floor(startMs), 0), formatTime(Math.floor(stopMs), 0)];
+  const body = { id, script, vars: vars as Vars, dbrps, start, stop };
+  const packed = await backtests.run(body, "report", signal);
+  const report = JSON.parse(Buffer.from(Bun.gunzipSync(packed)).toString()) as BacktestReport;
   const past = recent.map((wake) => ({
     id: wake.id,
     from: wake.beganMs,

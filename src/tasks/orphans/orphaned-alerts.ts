@@ -109,11 +109,11 @@ export class OrphanedAlerts {
   /** Fetches from other members what `why` needs to know about these alerts. */
   async learn(alerts: readonly OpenAlert[]): Promise<void> {
     const tasks = new Set<string>();
-    for (const alert of alerts) {
+    await new TimeSlice(this.#deps.clock).each(alerts, (alert) => {
       const known = this.#elsewhere.get(alert.state.task ?? "");
       const isKnown = known?.has !== undefined && !this.#isOld(known);
       if (!isKnown && this.#reason(alert) !== undefined) tasks.add(alert.state.task ?? "");
-    }
+    });
     await Promise.all([...tasks].map((task) => this.#queryMembers(task)));
   }
 

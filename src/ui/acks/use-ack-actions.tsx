@@ -17,6 +17,8 @@ export interface AckActions {
   /** The current user's name. Empty until they have entered one. */
   readonly name: string;
   readonly acknowledge: (alerts: readonly Alert[]) => void;
+  /** Acknowledges alerts that have to be loaded first. */
+  readonly acknowledgeAll: (load: () => Promise<readonly Alert[]>) => void;
   readonly unacknowledge: (alerts: readonly Alert[]) => void;
   readonly reassign: (alerts: readonly Alert[], handler: string) => void;
   readonly addNote: (alert: Alert, comment: string) => void;
@@ -60,6 +62,12 @@ export function useAckActions(refresh: () => void): AckActions {
     acknowledge: (alerts) =>
       run((user) =>
         change(`Could not acknowledge ${all(alerts)}`, alerts, { action: "take", user }),
+      ),
+    acknowledgeAll: (load) =>
+      run((user) =>
+        runAction("Could not acknowledge all alerts", async () =>
+          setUnreached(await postChange(await load(), { action: "take", user })),
+        ),
       ),
     unacknowledge: (alerts) =>
       change(`Could not unacknowledge ${all(alerts)}`, alerts, { action: "give back" }),

@@ -1,6 +1,7 @@
 /** A row of the alert list, for one alert or a fold of similar alerts. */
 
 import type { ComponentChildren } from "preact";
+import { propertyOf } from "#alert/alert-filter.ts";
 import { isUnacknowledged } from "../acks/ack-format.ts";
 import { statusLines } from "../acks/status-lines.ts";
 import { formatDuration, pluralize } from "../components/format.ts";
@@ -8,7 +9,7 @@ import { LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
 import { LevelTimeline } from "../components/level-timeline.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { type Alert, type Fold, propertyOf, shortTopic } from "./alert.ts";
+import { type Alert, type Fold, shortTopic } from "./alert.ts";
 import { useChanges } from "./changes.ts";
 import { termFor } from "./filter/filter.ts";
 
@@ -68,14 +69,14 @@ export function AlertRow({ fold, hours, marks, refine, unfold, ...parts }: RowPr
           <a href={linkTo("event", { topic: first.topic, id: first.id })} dir="auto">
             {escapeHidden(first.title)}
           </a>
-          {all.length === 1 ? (
+          {fold.size === 1 ? (
             <Tags alert={first} refine={refine} />
           ) : (
             <span class="tags">
               <button type="button" class="link" onClick={() => unfold(fold.key)}>
-                and {pluralize(all.length - 1, "similar alert")}
+                and {pluralize(fold.size - 1, "similar alert")}
               </button>
-              {commonTags(all).map((word) => (
+              {commonTags(all, fold.size === all.length).map((word) => (
                 <Name key={word}>{word}</Name>
               ))}
             </span>
@@ -84,7 +85,7 @@ export function AlertRow({ fold, hours, marks, refine, unfold, ...parts }: RowPr
         <LevelTimeline runs={all.flatMap(({ runs }) => runs)} {...hours} />
         <span class="since">
           <Time at={began} text={formatDuration(lasted)} />
-          {all.length === 1 && changes > 1 && <small>{changes} changes</small>}
+          {fold.size === 1 && changes > 1 && <small>{changes} changes</small>}
         </span>
         {statusCell ?? <NotificationsCell alerts={all} now={hours.to} />}
         {action}
@@ -111,11 +112,11 @@ function Tags({ alert, refine }: { alert: Alert; refine: (word: string) => void 
   );
 }
 
-/** Returns the topic and the tags that all the alerts have in common. */
-function commonTags(alerts: readonly Alert[]): readonly string[] {
+/** Returns the topic, and the common tags if all alerts of the row are known. */
+function commonTags(alerts: readonly Alert[], isComplete: boolean): readonly string[] {
   const [first] = alerts;
   if (first === undefined) return [];
-  const same = Object.keys(first.tags ?? {}).filter((key) =>
+  const same = Object.keys((isComplete && first.tags) || {}).filter((key) =>
     alerts.every((alert) => propertyOf(alert, key) === propertyOf(first, key)),
   );
   return [shortTopic(first.topic), ...same.map((key) => termFor(key, propertyOf(first, key)))];

@@ -11,6 +11,7 @@ import { AlertSilence } from "../silences/alert-silence.tsx";
 import { covers, defaultMatchers } from "../silences/draft.ts";
 import { type Alert, type Fold, singleRow } from "./alert.ts";
 import { AlertRow, type TimeRange } from "./alert-row.tsx";
+import { loadUnacknowledged } from "./load-alerts.ts";
 import type { AlertSelection } from "./selection/use-selection.ts";
 
 /** Props that all rows share. */
@@ -28,7 +29,8 @@ export interface SilenceDraft {
 
 interface FiringRowProps extends SharedRowProps {
   readonly fold: Fold;
-  readonly firing: readonly Alert[];
+  /** The list's filter, which also selects the row's alerts on other pages. */
+  readonly filter: string;
   readonly selection: AlertSelection;
   readonly ackActions: AckActions;
   readonly isFresh: boolean;
@@ -39,12 +41,12 @@ interface FiringRowProps extends SharedRowProps {
 }
 
 export function FiringRow(props: FiringRowProps) {
-  const { fold, firing, selection, ackActions, isFresh, draft, change, onDone, ...parts } = props;
+  const { fold, filter, selection, ackActions, isFresh, draft, change, onDone, ...parts } = props;
   const isFormOpen = draft?.fold.key === fold.key;
   const isCovered = draft !== undefined && covers(draft.fold.first, draft.chosen, fold.first);
   const marks = [isCovered ? "covered" : "", isFresh ? "fresh" : ""].join(" ");
   const toggleForm = (): void => {
-    const chosen = defaultMatchers(fold.first, fold.all.length > 1);
+    const chosen = defaultMatchers(fold.first, fold.size > 1);
     change(isFormOpen ? undefined : { fold, chosen });
   };
   return (
@@ -53,7 +55,7 @@ export function FiringRow(props: FiringRowProps) {
       pick={{ isPicked: selection.has(fold.all), toggle: () => selection.toggle(fold.all) }}
       action={
         <span class="acts">
-          <AckButton alerts={fold.all} ackActions={ackActions} />
+          <AckButton {...{ fold, filter, ackActions }} />
           <button type="button" class="act" aria-expanded={isFormOpen} onClick={toggleForm}>
             Silence
           </button>
@@ -64,7 +66,6 @@ export function FiringRow(props: FiringRowProps) {
         <AlertSilence
           alert={fold.first}
           chosen={draft.chosen}
-          covered={firing.filter((one) => covers(fold.first, draft.chosen, one)).length}
           choose={(chosen) => change({ fold, chosen })}
           onCancel={() => change(undefined)}
           onDone={onDone}
@@ -75,7 +76,20 @@ export function FiringRow(props: FiringRowProps) {
 }
 
 /** Offers Acknowledge, or Unacknowledge if the current user is the assignee. */
-function AckButton({ alerts, ackActions }: { alerts: readonly Alert[]; ackActions: AckActions }) {
+function AckButton({
+  fold,
+  filter,
+  ackActions,
+}: Pick<FiringRowProps, "fold" | "filter" | "ackActions">) {
+  const { all: alerts, first, size } = fold;
+  if (size > alerts.length) {
+    const load = () => loadUnacknowledged(first.level, { topic: first.topic, filter });
+    return (
+      <button type="button" class="act" onClick={() => ackActions.acknowledgeAll(load)}>
+        Acknowledge all
+      </button>
+    );
+  }
   const unacknowledged = alerts.filter(isUnacknowledged);
   if (unacknowledged.length > 0) {
     return (

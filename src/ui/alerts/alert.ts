@@ -85,15 +85,6 @@ export function shortTopic(topic: string): string {
   return /^main:(.+):[a-z]+\d+$/i.exec(topic)?.[1] ?? topic;
 }
 
-/** Returns the value that a filter term such as `dc=eu` is compared with. */
-export function propertyOf({ topic, id, level, tags, acknowledged }: Alert, name: string): string {
-  if (name === "topic") return topic;
-  if (name === "id") return id;
-  if (name === "level") return level.toLowerCase();
-  if (tags !== null && Object.hasOwn(tags, name)) return tags[name] ?? "";
-  return name === "who" ? (acknowledged?.user ?? "") : "";
-}
-
 /** Whether a notification was sent, or another member is responsible for sending it. */
 export function wasNotified({ handlers }: Alert): boolean {
   return handlers.some(({ outcome }) => outcome === "told" || outcome === "elsewhere");
@@ -149,21 +140,26 @@ export interface Fold {
   /** The newest alert. */
   readonly first: Alert;
   readonly all: readonly Alert[];
+  /** Includes the similar alerts on other pages. */
+  readonly size: number;
 }
 
 /** This many alerts with the same topic and level are folded until the user expands them. */
 const FOLDED_MIN = 6;
 
+/** `isWholePage` is false for the alerts of one group, to which the server's counts do not apply. */
 export function foldSimilar(
   alerts: readonly Alert[],
   unfolded: ReadonlySet<string>,
+  isWholePage: boolean,
 ): readonly Fold[] {
   const alike = Map.groupBy(alerts, ({ topic, level }) => JSON.stringify([topic, level]));
   const folds = [...alike].flatMap(([key, all]): Fold[] => {
     const [first] = all;
     if (first === undefined) return [];
-    const isFolded = all.length >= FOLDED_MIN && !unfolded.has(key);
-    return isFolded ? [{ key, first, all }] : all.map(singleRow);
+    const size = (isWholePage ? first.similar : undefined) ?? all.length;
+    const isFolded = size >= FOLDED_MIN && !unfolded.has(key);
+    return isFolded ? [{ key, first, all, size }] : all.map(singleRow);
   });
   return sortRows(folds);
 }
@@ -173,15 +169,18 @@ export function withoutFolding(alerts: readonly Alert[]): readonly Fold[] {
   return sortRows(alerts.map(singleRow));
 }
 
-export const singleRow = (alert: Alert): Fold => ({ key: alert.key, first: alert, all: [alert] });
+export const singleRow = (alert: Alert): Fold => ({
+  key: alert.key,
+  first: alert,
+  all: [alert],
+  size: 1,
+});
 
 /** Sorts by level, then by size, then newest first. */
 function sortRows(folds: Fold[]): readonly Fold[] {
   return folds.sort(
     (a, b) =>
-      rankOf(b.first) - rankOf(a.first) ||
-      b.all.length - a.all.length ||
-      b.first.beganMs - a.first.beganMs,
+      rankOf(b.first) - rankOf(a.first) || b.size - a.size || b.first.beganMs - a.first.beganMs,
   );
 }
 

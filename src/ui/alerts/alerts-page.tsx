@@ -3,10 +3,9 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { DAY_MS } from "#lib/time-units.ts";
-import { useAckActions } from "../acks/use-ack-actions.tsx";
+import { type AckActions, useAckActions } from "../acks/use-ack-actions.tsx";
 import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
-import { pluralize } from "../components/format.ts";
 import { FiringCountChart, LevelTimeline } from "../components/level-timeline.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
@@ -30,8 +29,9 @@ import { FilterBar } from "./filter/filter-bar.tsx";
 import { HandlerWarnings } from "./handler-warnings.tsx";
 import { HealthAlerts, SingleReceiverTip } from "./health-alerts.tsx";
 import { LevelCounts } from "./level-counts.tsx";
-import { allOf, formatAnnouncement, type Group } from "./listing.ts";
+import { allOf, countByLevel, formatAnnouncement, type Group } from "./listing.ts";
 import { type Alerts, useAlerts } from "./load-alerts.ts";
+import { Pager } from "./pager.tsx";
 import { BulkActions } from "./selection/bulk-actions.tsx";
 import { useSelection } from "./selection/use-selection.ts";
 import { Crosshair, TableHeader } from "./table-header.tsx";
@@ -39,15 +39,15 @@ import { UnackedBanner } from "./unacked-banner.tsx";
 import { useListing } from "./use-listing.ts";
 
 export function AlertsPage({ route }: { route: Route }) {
-  const polled = useAlerts();
+  const polled = useAlerts(route.query.get("q") ?? "", pageOf(route));
   const { data, at, refresh } = polled;
   useEffect(() => {
-    setTitle(data?.firing.length === 0 ? "No firing alerts" : "Alerts");
+    setTitle(data?.counts.all.firing === 0 ? "No firing alerts" : "Alerts");
   }, [data]);
   if (data === undefined) return <Loading what="alerts" loadError={polled.loadError} />;
-  const isQuiet = data.firing.length === 0;
-  const hasNothing = isQuiet && data.tasks?.tasks === 0 && data.resolved.length === 0;
-  const isNew = hasNothing && data.silenced.length === 0;
+  const isQuiet = data.counts.all.firing === 0;
+  const { resolved, silenced } = data.counts.all;
+  const isNew = isQuiet && data.tasks?.tasks === 0 && resolved + silenced === 0;
   return (
     <>
       <StaleWarning polled={polled} />
@@ -58,6 +58,11 @@ export function AlertsPage({ route }: { route: Route }) {
       {data.hasOneReceiver && <SingleReceiverTip />}
     </>
   );
+}
+
+function pageOf({ query }: Route): number {
+  const page = Number(query.get("page"));
+  return Number.isSafeInteger(page) && page > 1 ? page : 1;
 }
 
 interface ListProps {
@@ -79,18 +84,19 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
     newCount: news,
     fresh,
     resort: settle,
-  } = useListing(alerts, { filter, by, unfolded }, list);
+  } = useListing(alerts, { filter: alerts.isPaged ? "" : filter, by, unfolded }, list);
   useListKeys(list, field);
   const ackActions = useAckActions(refresh);
   const selection = useSelection(alerts.firing);
   const isSelecting = selection.alerts.length > 0;
 
-  const { firing } = alerts;
-  const isQuiet = firing.length === 0;
+  const { counts, firing, isPaged } = alerts;
+  const isQuiet = counts.all.firing === 0;
   const all = useMemo(() => allOf(alerts), [alerts]);
   const shown = listing.groups.flatMap((group) => group.alerts);
   const hours: TimeRange = { from: now - DAY_MS, to: now };
-  const change = (words: Readonly<Record<string, string>>): void => updateRoute(route, words);
+  const change = (words: Readonly<Record<string, string>>): void =>
+    updateRoute(route, { page: "", ...words });
   const parts: SharedRowProps = {
     hours,
     refine: (word) => change({ q: toggleTerm(filter, word) }),
@@ -105,22 +111,29 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
     settle();
     scrollTo({ top: 0 });
   };
-  const found = filter.trim() === "" ? "" : `${shown.length} of ${firing.length}`;
-  const hasRows = !isQuiet || listing.resolved.length + listing.silenced.length > 0;
+  const { silenced, resolved } = listing;
+  const matching = isPaged
+    ? counts.matching
+    : { firing: shown.length, silenced: silenced.length, resolved: resolved.length };
+  const found = filter.trim() === "" ? "" : `${matching.firing} of ${counts.all.firing}`;
+  const hasRows = !isQuiet || resolved.length + silenced.length > 0;
   return (
     <>
-      {!isQuiet && <Summary {...{ alerts, now }} take={ackActions.acknowledge} />}
+      {!isQuiet && <Summary {...{ alerts, now, ackActions }} />}
       <div class="page">
         <ErrorMessage text={errorText} />
         {ackActions.feedback}
       </div>
       {!isQuiet && (
         <div class={`above ${isSelecting ? "selecting" : ""}`}>
-          <FilterBar {...{ filter, by, firing, all, found, field, change }} />
+          <FilterBar {...{ filter, by, firing, all, found, field, change }} hasCounts={!isPaged} />
           {isSelecting && (
             <BulkActions {...{ selection, ackActions, now }} health={alerts.health} onDone={done} />
           )}
         </div>
+      )}
+      {isPaged && (
+        <Pager page={pageOf(route)} counts={matching} go={(to) => change({ page: String(to) })} />
       )}
       <p class="unseen" role="status">
         {formatAnnouncement(firing, fresh)}
@@ -145,7 +158,7 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
             </button>
           </p>
         )}
-        {!isQuiet && shown.length === 0 && (
+        {!isQuiet && matching.firing === 0 && (
           <p class="none">
             No firing alerts match this filter.{" "}
             <button type="button" class="link" onClick={() => change({ q: "" })}>
@@ -161,7 +174,7 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
                 {(fold) => (
                   <FiringRow
                     key={fold.key}
-                    {...{ fold, firing, selection, ackActions, draft, ...parts }}
+                    {...{ fold, filter, selection, ackActions, draft, ...parts }}
                     isFresh={fresh.has(fold.first.key)}
                     change={setDraft}
                     onDone={done}
@@ -171,13 +184,13 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
             </div>
           )}
         </WindowedGroups>
-        <DimmedSection name="Silenced" items={listing.silenced}>
+        <DimmedSection name="Silenced" items={silenced} count={matching.silenced}>
           {(alert) => (
             <SilencedRow
               key={alert.key}
               {...{ alert, ...parts }}
               silence={alerts.silences.get(alert.silence)}
-              covered={alerts.silenced.filter(({ silence }) => silence === alert.silence).length}
+              covered={counts.silences[alert.silence] ?? 1}
               end={(id) =>
                 runAction("Could not expire the silence", () =>
                   call("DELETE /alerts/silences/:id", { params: { id } }),
@@ -186,7 +199,7 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
             />
           )}
         </DimmedSection>
-        <DimmedSection name="Resolved" items={listing.resolved}>
+        <DimmedSection name="Resolved" items={resolved} count={matching.resolved}>
           {(alert) => <ResolvedRow key={alert.key} {...{ alert, ...parts }} />}
         </DimmedSection>
         <Crosshair hours={hours} />
@@ -198,21 +211,18 @@ function AlertList({ alerts, now, refresh, route }: ListProps) {
 interface SummaryProps {
   readonly alerts: Alerts;
   readonly now: number;
-  readonly take: (alerts: readonly Alert[]) => void;
+  readonly ackActions: AckActions;
 }
 
 /** The counts by level, and warnings about unacknowledged alerts and failing handlers. */
-function Summary({ alerts, now, take }: SummaryProps) {
+function Summary({ alerts, now, ackActions }: SummaryProps) {
   return (
     <section class="now">
       <h1 class="level-counts">
-        <LevelCounts alerts={alerts.firing} />
+        <LevelCounts counts={alerts.counts.levels} />
       </h1>
-      <UnackedBanner {...{ firing: alerts.firing, now, take }} />
+      <UnackedBanner {...{ alerts, now, ackActions }} />
       {alerts.isHealthKnown && <HandlerWarnings health={alerts.health} firing={alerts.firing} />}
-      {alerts.unlisted > 0 && (
-        <p class="aside">{pluralize(alerts.unlisted, "lower-level alert")} not shown.</p>
-      )}
     </section>
   );
 }
@@ -228,7 +238,7 @@ function GroupHead({ group, by, hours }: { group: Group; by: string; hours: Time
     <div class="row group">
       <h2 class="level-counts">
         <Name>{groupName(name, by)}</Name>
-        {alerts.length > 1 && <LevelCounts alerts={alerts} />}
+        {alerts.length > 1 && <LevelCounts counts={countByLevel(alerts)} />}
       </h2>
       {alerts.length > 1 && <LevelTimeline runs={alerts.flatMap(({ runs }) => runs)} {...hours} />}
     </div>
@@ -239,16 +249,18 @@ function GroupHead({ group, by, hours }: { group: Group; by: string; hours: Time
 function DimmedSection(props: {
   readonly name: string;
   readonly items: readonly Alert[];
+  /** Includes the alerts on other pages. */
+  readonly count: number;
   readonly children: (alert: Alert) => ComponentChildren;
 }) {
-  const { name, items, children } = props;
+  const { name, items, count, children } = props;
   if (items.length === 0) return null;
   return (
     <>
       <h2 class="row quiet-head">
         <span />
         <span>
-          {name} <span class="faint">{items.length}</span>
+          {name} <span class="faint">{count}</span>
         </span>
       </h2>
       <Windowed items={items} class="quiet">

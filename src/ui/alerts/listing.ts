@@ -3,10 +3,11 @@
  * interacts with it.
  */
 
+import { propertyOf } from "#alert/alert-filter.ts";
 import type { LevelName } from "#alert/level.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { type Alert, type Fold, foldSimilar, propertyOf, rankOf, withoutFolding } from "./alert.ts";
+import { type Alert, type Fold, foldSimilar, rankOf, withoutFolding } from "./alert.ts";
 import { compileFilter } from "./filter/filter.ts";
 import type { Alerts } from "./load-alerts.ts";
 
@@ -55,14 +56,15 @@ function groupsOf(
   unfolded: ReadonlySet<string>,
 ): readonly Group[] {
   if (by === NO_GROUPING) return [{ name: undefined, alerts: shown, folds: withoutFolding(shown) }];
-  if (by === "") return [{ name: undefined, alerts: shown, folds: foldSimilar(shown, unfolded) }];
+  if (by === "")
+    return [{ name: undefined, alerts: shown, folds: foldSimilar(shown, unfolded, true) }];
   const groups = [...Map.groupBy(shown, (alert) => propertyOf(alert, by))];
   // When grouping by assignee, unacknowledged alerts come first.
   const calls = (name: string): number => (by === "who" && name === "" ? 1 : 0);
   const worst = (alerts: readonly Alert[]): number => Math.max(...alerts.map(rankOf));
   return groups
     .sort(([n, a], [m, b]) => calls(m) - calls(n) || worst(b) - worst(a) || b.length - a.length)
-    .map(([name, alerts]) => ({ name, alerts, folds: foldSimilar(alerts, unfolded) }));
+    .map(([name, alerts]) => ({ name, alerts, folds: foldSimilar(alerts, unfolded, false) }));
 }
 
 export interface FrozenListing {
@@ -98,10 +100,18 @@ const COUNTED = [
   ["INFO", "info", "info"],
 ] as const satisfies readonly (readonly [LevelName, string, string])[];
 
-/** Counts alerts by level, most severe first. Levels without alerts are omitted. */
-export function countByLevel(alerts: readonly Alert[]) {
+export type LevelCounts = Readonly<Partial<Record<LevelName, number>>>;
+
+export function countByLevel(alerts: readonly Alert[]): LevelCounts {
+  const counts: Partial<Record<LevelName, number>> = {};
+  for (const { level } of alerts) counts[level] = (counts[level] ?? 0) + 1;
+  return counts;
+}
+
+/** Names the counts, most severe first. Levels without alerts are omitted. */
+export function namedCounts(counts: LevelCounts) {
   return COUNTED.map(([level, one, more]) => {
-    const count = alerts.filter((alert) => alert.level === level).length;
+    const count = counts[level] ?? 0;
     return { level, count, name: count === 1 ? one : more };
   }).filter(({ count }) => count > 0);
 }

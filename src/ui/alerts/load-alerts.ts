@@ -1,15 +1,19 @@
 /** Loads the data of the Alerts page. */
 
-import { useMemo } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
+import { UNACKNOWLEDGED } from "#alert/alert-filter.ts";
+import type { LevelName } from "#alert/level.ts";
 import type { Member } from "#api/cluster.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
 import type { Silence } from "#api/silences.ts";
-import type { EventList } from "#api/topics.ts";
+import type { EventList, EventStates } from "#api/topics.ts";
+import { isUnacknowledged } from "../acks/ack-format.ts";
 import { call } from "../api/api.ts";
 import { type Polled, usePolled } from "../api/polled.ts";
 import { loadRuns, summarizeRuns, TASKS_PER_REQUEST_MAX } from "../tasks/runs.ts";
 import { listTasks, type Task, type TaskCounts } from "../tasks/task.ts";
 import { type Alert, alertOf, HEALTH_TOPIC } from "./alert.ts";
+import { countByLevel } from "./listing.ts";
 
 export interface Alerts {
   /** Firing health alerts. They are not included in the other lists. */
@@ -20,8 +24,12 @@ export interface Alerts {
   readonly firing: readonly Alert[];
   readonly silenced: readonly Alert[];
   readonly resolved: readonly Alert[];
-  /** The number of alerts that the server omitted because of its limit. */
-  readonly unlisted: number;
+  /** Includes the alerts on other pages. */
+  readonly counts: EventStates;
+  /** True if there are too many alerts for one page. The server has then applied the filter. */
+  readonly isPaged: boolean;
+  /** Changes when the list is of another filter or page. */
+  readonly view: string;
   readonly health: readonly HandlerHealth[];
   /** False until `health` has loaded. */
   readonly isHealthKnown: boolean;
@@ -67,6 +75,53 @@ function splitAlerts(list: EventList): AlertLists {
 }
 
 const EVERY_MS = 2000;
+/** The number of firing, of silenced and of resolved alerts on one page. */
+export const PAGE_SIZE = 1000;
+
+/** A member of an older release sends no counts, but also ignores the page size. */
+function countsOf(list: EventList): EventStates {
+  if (list.states !== undefined) return list.states;
+  const { firing, silenced, resolved } = splitAlerts(list);
+  const all = { firing: firing.length, silenced: silenced.length, resolved: resolved.length };
+  const critical = firing.filter((one) => one.level === "CRITICAL" && isUnacknowledged(one));
+  const levels = countByLevel(firing);
+  return { all, matching: all, levels, unacknowledged: critical.length, silences: {} };
+}
+
+const isTooLong = ({ states }: EventList): boolean =>
+  Object.values(states?.all ?? {}).some((count) => count > PAGE_SIZE);
+
+/** Leaves a short list unfiltered, so that the page can filter it with each key press. */
+function useList(filter: string, page: number): Polled<EventList> & { readonly view: string } {
+  const last = useRef<Polled<EventList> & { readonly view: string }>(undefined);
+  const all = { "min-level": "INFO", recovered: "1d", "by-state": true, limit: PAGE_SIZE };
+  const some = { ...all, filter, offset: (page - 1) * PAGE_SIZE };
+  const isNarrowed = filter !== "" || page > 1;
+  const wasLong = last.current?.data !== undefined && isTooLong(last.current.data);
+  const load = async (signal: AbortSignal): Promise<EventList> => {
+    const get = (isLong: boolean) =>
+      call("GET /alerts/events", { query: isLong ? some : all, signal });
+    const list = await get(wasLong);
+    return isNarrowed && isTooLong(list) !== wasLong ? get(!wasLong) : list;
+  };
+  const key = wasLong && isNarrowed ? `alerts ${page} ${filter}` : "alerts";
+  const polled = usePolled(key, load, EVERY_MS);
+  if (polled.data !== undefined) last.current = { ...polled, view: key };
+  // The previous list stays on the screen while another filter or page loads.
+  const { data, at = 0, view = "" } = last.current ?? {};
+  return { ...polled, data, at, view };
+}
+
+/** Loads the unacknowledged firing alerts of a level from all pages. */
+export async function loadUnacknowledged(
+  level: LevelName,
+  { topic, filter = "" }: { readonly topic?: string; readonly filter?: string } = {},
+): Promise<readonly Alert[]> {
+  const matcher = [`level=${level}`, ...(topic === undefined ? [] : [`topic=${topic}`])];
+  const query = { "by-state": true, matcher, filter: `${UNACKNOWLEDGED} ${filter}` };
+  const { firing } = splitAlerts(await call("GET /alerts/events", { query }));
+  return firing.filter((one) => isUnacknowledged(one) && one.topic === (topic ?? one.topic));
+}
 
 /** Data that is loaded only when it is shown. */
 type Extras = Pick<Alerts, "silences" | "tasks" | "members">;
@@ -74,12 +129,12 @@ type Extras = Pick<Alerts, "silences" | "tasks" | "members">;
 const NOTHING: Extras = { silences: new Map(), tasks: undefined, members: [] };
 
 /** Returns the alert list as soon as it has loaded, without waiting for the other requests. */
-export function useAlerts(): Polled<Alerts> {
-  const polled = usePolled("alerts", loadEvents, EVERY_MS);
+export function useAlerts(filter: string, page: number): Polled<Alerts> {
+  const polled = useList(filter, page);
   const health = usePolled("health", (signal) => call("GET /alerts/health", { signal }), EVERY_MS);
   const list = polled.data;
-  const parts = list && splitAlerts(list);
-  const [isQuiet, isSilenced] = [parts?.firing.length === 0, (parts?.silenced.length ?? 0) > 0];
+  const all = list && countsOf(list).all;
+  const [isQuiet, isSilenced] = [all?.firing === 0, (all?.silenced ?? 0) > 0];
   const around = usePolled(
     `around alerts ${isQuiet} ${isSilenced}`,
     (signal) => loadExtras(isQuiet, isSilenced, signal),
@@ -91,20 +146,19 @@ export function useAlerts(): Polled<Alerts> {
     return {
       ...splitAlerts(list),
       ...(around.data ?? NOTHING),
-      unlisted: list.total - list.events.length,
+      counts: countsOf(list),
+      isPaged: isTooLong(list),
+      view: polled.view,
       health: handlers,
       hasOneReceiver: receivers === 1,
       isHealthKnown: receivers !== undefined,
     };
-  }, [list, health.data, around.data]);
+  }, [list, polled.view, health.data, around.data]);
   const refresh = (): void => {
     for (const one of [polled, health, around]) one.refresh();
   };
   return { ...polled, data, loadError: polled.loadError ?? health.loadError, refresh };
 }
-
-const loadEvents = (signal: AbortSignal): Promise<EventList> =>
-  call("GET /alerts/events", { query: { "min-level": "INFO", recovered: "1d" }, signal });
 
 async function loadExtras(
   isQuiet: boolean,

@@ -2,34 +2,40 @@
 
 import { receiverName } from "#alert/receiver-name.ts";
 import { formatDue, isUnacknowledged, nextEscalation } from "../acks/ack-format.ts";
+import type { AckActions } from "../acks/use-ack-actions.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { Name, truncateMessage } from "../components/name.tsx";
-import type { Alert } from "./alert.ts";
+import { type Alerts, loadUnacknowledged } from "./load-alerts.ts";
 
 interface Props {
-  readonly firing: readonly Alert[];
+  readonly alerts: Alerts;
   readonly now: number;
-  readonly take: (alerts: readonly Alert[]) => void;
+  readonly ackActions: AckActions;
 }
 
-export function UnackedBanner({ firing, now, take }: Props) {
+export function UnackedBanner({ alerts: { firing, counts }, now, ackActions }: Props) {
   const unacknowledged = firing.filter(
     (alert) => alert.level === "CRITICAL" && isUnacknowledged(alert),
   );
+  const count = counts.unacknowledged;
+  if (count === 0) return null;
   const [first] = unacknowledged;
-  if (first === undefined) return null;
+  const take = (): void =>
+    count === unacknowledged.length
+      ? ackActions.acknowledge(unacknowledged)
+      : ackActions.acknowledgeAll(() => loadUnacknowledged("CRITICAL"));
   const next = nextEscalation(unacknowledged);
-  const isOne = unacknowledged.length === 1;
+  const isOne = count === 1;
   return (
     <p class="error-message unacked-banner">
       <StatusIcon name="waiting" />
       <span>
         <b>
-          {isOne ? (
+          {isOne && first !== undefined ? (
             <q>{truncateMessage(first.title)}</q>
           ) : (
-            pluralize(unacknowledged.length, "critical alert")
+            pluralize(count, "critical alert")
           )}{" "}
           {isOne ? "is" : "are"} unacknowledged.
         </b>{" "}
@@ -38,7 +44,7 @@ export function UnackedBanner({ firing, now, take }: Props) {
             <Name>{receiverName(next.handler)}</Name> will be notified {formatDue(next, now)}.{" "}
           </>
         )}
-        <button type="button" class="link" onClick={() => take(unacknowledged)}>
+        <button type="button" class="link" onClick={take}>
           {isOne ? "Acknowledge" : "Acknowledge all"}
         </button>
       </span>

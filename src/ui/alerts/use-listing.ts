@@ -3,7 +3,6 @@
 import type { RefObject } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { LevelName } from "#alert/level.ts";
-import type { Alert } from "./alert.ts";
 import {
   type FrozenListing,
   freezeRows,
@@ -32,7 +31,7 @@ export function useListing(
   const { filter, by, unfolded } = wanted;
   const now = useMemo(() => listingOf(alerts, wanted), [alerts, filter, by, unfolded]);
   // Changing the filter or grouping always rebuilds the rows, even while they are frozen.
-  const asked = useMemo(() => ({}), [filter, by, unfolded, round]);
+  const asked = useMemo(() => ({}), [filter, by, unfolded, round, alerts.view]);
   const before = useRef<{ readonly asked: object; readonly listing: Listing }>(undefined);
   const isSame = isInteracting && before.current?.asked === asked;
   if (!isSame) before.current = { asked, listing: now };
@@ -43,14 +42,14 @@ export function useListing(
         : { listing: now, newCount: 0 },
     [isSame, now, alerts],
   );
-  return { ...shown, fresh: useFresh(alerts.firing), resort: () => setRound(round + 1) };
+  return { ...shown, fresh: useFresh(alerts), resort: () => setRound(round + 1) };
 }
 
-function useFresh(firing: readonly Alert[]): ReadonlySet<string> {
-  const levels = useRef<ReadonlyMap<string, LevelName>>(undefined);
+function useFresh({ firing, view }: Alerts): ReadonlySet<string> {
+  const last = useRef<{ view: string; levels: ReadonlyMap<string, LevelName> }>(undefined);
   return useMemo(() => {
-    const fresh = freshSince(levels.current, firing);
-    levels.current = levelsOf(firing);
+    const fresh = freshSince(last.current?.view === view ? last.current.levels : undefined, firing);
+    last.current = { view, levels: levelsOf(firing) };
     return fresh;
-  }, [firing]);
+  }, [firing, view]);
 }

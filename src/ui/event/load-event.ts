@@ -9,8 +9,8 @@ import { type AlertContext, mergeEvaluations } from "./timeline.ts";
 export interface EventData extends Omit<AlertContext, "members" | "values"> {
   readonly alert: Alert;
   readonly details: string;
-  /** All firing alerts, for counting how many a new silence would match. */
-  readonly others: readonly Alert[];
+  /** The number of firing alerts that each silence mutes. */
+  readonly muted: Readonly<Record<string, number>>;
 }
 
 /** Removes the steps of `oncall` handlers, which only delegate to the handlers of people. */
@@ -27,7 +27,7 @@ export async function loadEvent(
 ): Promise<EventData> {
   const [{ state }, list, trace, silences, health, handlers, { acks }] = await Promise.all([
     call("GET /alerts/topics/:topic/events/:event", { params: { topic, event: id }, signal }),
-    call("GET /alerts/events", { query: { "min-level": "INFO", recovered: "1d" }, signal }),
+    call("GET /alerts/events", { query: { "min-level": "INFO", recovered: "1d", id }, signal }),
     call("GET /alerts/topics/:topic/events/:event/trace", { params: { topic, event: id }, signal }),
     call("GET /alerts/silences", { signal }),
     call("GET /alerts/health", { signal }),
@@ -36,7 +36,6 @@ export async function loadEvent(
     ),
     call("GET /alerts/acks", { query: { topic, event: id }, signal }),
   ]);
-  const others = list.events.filter(({ level }) => level !== "OK").map(alertOf);
   const listed = list.events.find((event) => event.topic === topic && event.id === id);
   const bare = {
     topic,
@@ -52,6 +51,8 @@ export async function loadEvent(
     next: [],
   };
   const alert = alertOf(listed ?? bare);
+  const query = { "min-level": "INFO", "by-state": true, limit: 0 };
+  const counts = alert.silence ? await call("GET /alerts/events", { query, signal }) : undefined;
   // Ignore acknowledgements from earlier occurrences of the alert.
   const ack = acks.find(({ since }) => Date.parse(since) >= alert.beganMs);
   return {
@@ -59,7 +60,7 @@ export async function loadEvent(
     ack,
     next: alert.next,
     details: state.details,
-    others,
+    muted: counts?.states?.silences ?? {},
     evaluations: mergeEvaluations(trace.evaluations.toReversed().map(withoutRotas)),
     silences: silences.silences,
     health: health.handlers.filter((one) => one.topic === topic || one.shownIn === topic),

@@ -7,11 +7,11 @@ import { pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { AlertSilence } from "../silences/alert-silence.tsx";
-import { covers, defaultMatchers } from "../silences/draft.ts";
+import { defaultMatchers } from "../silences/draft.ts";
 import type { EventData } from "./load-event.ts";
 
 export function Silencing({ data, refresh }: { data: EventData; refresh: () => void }) {
-  const { alert, others, silences } = data;
+  const { alert, muted, silences } = data;
   const [chosen, setChosen] = useState<ReadonlySet<string>>();
   const silence = silences.find(({ id }) => id === alert.silence);
   const [errorText, setErrorText] = useState("");
@@ -22,7 +22,7 @@ export function Silencing({ data, refresh }: { data: EventData; refresh: () => v
     refresh();
   };
   if (silence !== undefined) {
-    const covered = others.filter((one) => one.silence === silence.id).length;
+    const covered = muted[silence.id] ?? 0;
     return (
       <p class="go aside silenced">
         <StatusIcon name="muted" />
@@ -52,7 +52,6 @@ export function Silencing({ data, refresh }: { data: EventData; refresh: () => v
   return (
     <AlertSilence
       {...{ alert, chosen, choose: setChosen }}
-      covered={Math.max(1, others.filter((one) => covers(alert, chosen, one)).length)}
       onCancel={() => setChosen(undefined)}
       onDone={() => {
         setChosen(undefined);

@@ -1,15 +1,10 @@
 /** Converts the time range and filter of the History page to an API query. */
 
+import { compileMatcher, parseFilterMatcher, splitTerms, unquote } from "#alert/filter-syntax.ts";
 import type { RequestQuery } from "#api/endpoints.ts";
 import type { Matcher } from "#api/silences.ts";
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-import {
-  compileMatcher,
-  parseFilterMatcher,
-  splitTerms,
-  unquote,
-} from "../alerts/filter/matcher.ts";
 import { ApiError } from "../api/api.ts";
 
 export interface Span {

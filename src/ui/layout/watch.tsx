@@ -13,6 +13,7 @@ import { setCritical } from "../components/title.ts";
 import { type CriticalAlert, criticalIn, formatAnnouncement, NewAlertTracker } from "./critical.ts";
 
 const EVERY_MS = 10_000;
+const QUERY = { "min-level": "CRITICAL", "by-state": true, limit: 1000 };
 const SWITCH = "kapacitor.notify";
 /** The maximum number of browser notifications per poll. */
 const SHOWN_MAX = 3;
@@ -21,7 +22,7 @@ const SHOWN_MAX = 3;
 export function useCriticalAlerts(): string {
   const { data } = usePolled(
     "critical",
-    (signal) => call("GET /alerts/events", { query: { "min-level": "CRITICAL" }, signal }),
+    (signal) => call("GET /alerts/events", { query: QUERY, signal }),
     EVERY_MS,
     true,
   );
@@ -32,7 +33,8 @@ export function useCriticalAlerts(): string {
   useEffect(() => {
     if (data === undefined) return;
     const alerts = criticalIn(data);
-    setCritical(alerts.length);
+    const silenced = data.states?.all.silenced;
+    setCritical(silenced === undefined ? alerts.length : data.total - silenced);
     showIcon(alerts.length > 0);
     const fresh = news.current.update(alerts);
     setWords(formatAnnouncement(fresh));

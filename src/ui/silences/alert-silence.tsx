@@ -1,23 +1,25 @@
 /** The form that silences an alert, with matchers chosen from its topic, ID, tags and level. */
 
+import { matcherValue } from "#alert/alert-filter.ts";
 import { type Alert, shortTopic } from "../alerts/alert.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
-import { matcherNames, matchersOf, matcherValue } from "./draft.ts";
+import { matcherNames, matchersOf } from "./draft.ts";
 import { SilenceForm } from "./silence-form.tsx";
+import { useMatchCount } from "./use-match-count.ts";
 
 interface Props {
   readonly alert: Alert;
   readonly chosen: ReadonlySet<string>;
-  readonly covered: number;
   readonly choose: (chosen: ReadonlySet<string>) => void;
   readonly onDone: () => void;
   readonly onCancel: () => void;
 }
 
-export function AlertSilence({ alert, chosen, covered, choose, ...rest }: Props) {
+export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
   const matchers = matchersOf(alert, chosen);
+  const covered = Math.max(Math.min(1, matchers.length), useMatchCount(matchers));
   const covers =
     covered <= 1
       ? "Matches only this alert."

@@ -1,9 +1,10 @@
 /** Builds the matchers, duration and CLI command of a new silence. */
 
+import { matcherValue } from "#alert/alert-filter.ts";
 import type { Matcher } from "#api/silences.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
-import { type Alert, propertyOf } from "../alerts/alert.ts";
+import type { Alert } from "../alerts/alert.ts";
 
 export interface Length {
   readonly name: string;
@@ -43,12 +44,6 @@ export const LENGTHS: readonly [Length, Length, ...Length[]] = [
 /** Returns the matcher names that apply to an alert. */
 export function matcherNames({ tags }: Alert): readonly string[] {
   return ["topic", "id", ...Object.keys(tags ?? {}).map((key) => `tag:${key}`), "level"];
-}
-
-export function matcherValue(alert: Alert, name: string): string {
-  if (!name.startsWith("tag:")) return propertyOf(alert, name);
-  const key = name.slice("tag:".length);
-  return alert.tags !== null && Object.hasOwn(alert.tags, key) ? (alert.tags[key] ?? "") : "";
 }
 
 /** Returns the default matchers: this alert, or its whole topic for a folded row. */

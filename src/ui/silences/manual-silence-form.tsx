@@ -2,15 +2,14 @@
 
 import { useState } from "preact/hooks";
 import type { RecurringSilence } from "#api/silences.ts";
-import type { Alert } from "../alerts/alert.ts";
 import { pluralize } from "../components/format.ts";
 import { formatMatcher } from "./draft.ts";
-import { matchesAll, parseMatchers } from "./matchers.ts";
+import { parseMatchers } from "./matchers.ts";
 import { RecurringSilenceForm } from "./recurring-silence-form.tsx";
 import { SilenceForm } from "./silence-form.tsx";
+import { useMatchCount } from "./use-match-count.ts";
 
 interface Props {
-  readonly firing: readonly Alert[];
   /** The maintenance window to edit. */
   readonly plan?: RecurringSilence;
   readonly close: () => void;
@@ -24,12 +23,11 @@ const formatMatchers = (plan: RecurringSilence | undefined): string =>
     .map((word) => (/\s/.test(word) ? `"${word}"` : word))
     .join(" ");
 
-export function ManualSilenceForm({ firing, plan, close, refresh }: Props) {
+export function ManualSilenceForm({ plan, close, refresh }: Props) {
   const [text, setText] = useState(() => formatMatchers(plan));
   const [isWeekly, setWeekly] = useState(plan !== undefined);
   const { matchers, errorText } = parseMatchers(text);
-  const covered =
-    matchers.length === 0 ? 0 : firing.filter((alert) => matchesAll(alert, matchers)).length;
+  const covered = useMatchCount(matchers);
   const done = (): void => {
     close();
     refresh();

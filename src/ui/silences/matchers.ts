@@ -1,11 +1,7 @@
-/**
- * Parses and evaluates matchers in the CLI's syntax: `topic=disk tag:host=~db.* level!=CRITICAL`.
- */
+/** Parses matchers in the CLI's syntax: `topic=disk tag:host=~db.* level!=CRITICAL`. */
 
+import { parseSilenceMatcher, splitTerms } from "#alert/filter-syntax.ts";
 import type { Matcher } from "#api/silences.ts";
-import type { Alert } from "../alerts/alert.ts";
-import { compileMatcher, parseSilenceMatcher, splitTerms } from "../alerts/filter/matcher.ts";
-import { matcherValue } from "./draft.ts";
 
 export interface ParsedMatchers {
   readonly matchers: readonly Matcher[];
@@ -24,12 +20,4 @@ export function parseMatchers(text: string): ParsedMatchers {
     matchers.push(matcher);
   }
   return { matchers, errorText: "" };
-}
-
-export function matchesAll(alert: Alert, matchers: readonly Matcher[]): boolean {
-  return matchers.every((matcher) =>
-    compileMatcher(matcher)(
-      matcher.name === "level" ? alert.level : matcherValue(alert, matcher.name),
-    ),
-  );
 }

@@ -2,7 +2,6 @@
 
 import { useState } from "preact/hooks";
 import type { RecurringSilence } from "#api/silences.ts";
-import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -12,11 +11,10 @@ import { MatcherList } from "./matcher-list.tsx";
 
 interface Props {
   readonly plans: readonly RecurringSilence[];
-  readonly firing: readonly Alert[];
   readonly refresh: () => void;
 }
 
-export function RecurringSilences({ plans, firing, refresh }: Props) {
+export function RecurringSilences({ plans, refresh }: Props) {
   const { errorText, runAction } = useActionRunner(refresh);
   if (plans.length === 0) return null;
   return (
@@ -29,7 +27,7 @@ export function RecurringSilences({ plans, firing, refresh }: Props) {
         {plans.map((plan) => (
           <RecurringSilenceRow
             key={plan.id}
-            {...{ plan, firing, refresh }}
+            {...{ plan, refresh }}
             onDelete={() =>
               runAction(`Could not delete ${plan.id}`, () =>
                 call("DELETE /silences/plans/:id", { params: { id: plan.id } }),
@@ -47,7 +45,7 @@ interface LineProps extends Omit<Props, "plans"> {
   readonly onDelete: () => void;
 }
 
-function RecurringSilenceRow({ plan, firing, refresh, onDelete }: LineProps) {
+function RecurringSilenceRow({ plan, refresh, onDelete }: LineProps) {
   const [isOpen, setOpen] = useState(false);
   const { id, matchers, hours, zone, author, comment } = plan;
   return (
@@ -75,7 +73,7 @@ function RecurringSilenceRow({ plan, firing, refresh, onDelete }: LineProps) {
           onConfirm={onDelete}
         />
       </span>
-      {isOpen && <ManualSilenceForm {...{ firing, plan, refresh }} close={() => setOpen(false)} />}
+      {isOpen && <ManualSilenceForm {...{ plan, refresh }} close={() => setOpen(false)} />}
     </li>
   );
 }

@@ -2,7 +2,6 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { RecurringSilence, Silence } from "#api/silences.ts";
-import { type Alert, alertOf } from "../alerts/alert.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -28,16 +27,20 @@ const PARTS = [
 interface Loaded {
   readonly plans: readonly RecurringSilence[];
   readonly silences: readonly Silence[];
-  readonly firing: readonly Alert[];
+  /** The number of firing alerts that each silence mutes. */
+  readonly muted: Readonly<Record<string, number>>;
 }
 
 async function load(signal: AbortSignal): Promise<Loaded> {
-  const [{ silences }, { events }, { plans }] = await Promise.all([
+  const [{ silences }, { states }, { plans }] = await Promise.all([
     call("GET /alerts/silences", { signal }),
-    call("GET /alerts/events", { query: { "min-level": "INFO" }, signal }),
+    call("GET /alerts/events", {
+      query: { "min-level": "INFO", "by-state": true, limit: 0 },
+      signal,
+    }),
     call("GET /silences/plans", { signal }),
   ]);
-  return { silences, plans, firing: events.map(alertOf) };
+  return { silences, plans, muted: states?.silences ?? {} };
 }
 
 export function SilencesPage() {
@@ -49,7 +52,7 @@ export function SilencesPage() {
     setTitle("Silences");
   }, []);
   if (data === undefined) return <Loading what="silences" loadError={polled.loadError} />;
-  const { silences, plans, firing } = data;
+  const { silences, plans, muted } = data;
   const end = async (id: string): Promise<void> => {
     try {
       await call("DELETE /alerts/silences/:id", { params: { id } });
@@ -76,9 +79,7 @@ export function SilencesPage() {
           {errorText}
         </p>
       )}
-      {isCreating && (
-        <ManualSilenceForm firing={firing} close={() => setCreating(false)} refresh={refresh} />
-      )}
+      {isCreating && <ManualSilenceForm close={() => setCreating(false)} refresh={refresh} />}
       {silences.length + plans.length === 0 && !isCreating && (
         <>
           <p class="lead">
@@ -88,7 +89,7 @@ export function SilencesPage() {
           <Command text={'kapacitor silence add -for 2h -comment "new disk" tag:host=db1'} />
         </>
       )}
-      <RecurringSilences {...{ plans, firing, refresh }} />
+      <RecurringSilences {...{ plans, refresh }} />
       {PARTS.map(([status, title]) => {
         const found = silences.filter((silence) => silence.status === status);
         if (found.length === 0) return null;
@@ -104,7 +105,8 @@ export function SilencesPage() {
               {found.map((silence) => (
                 <SilenceLine
                   key={silence.id}
-                  {...{ silence, firing, refresh, now: at }}
+                  {...{ silence, refresh, now: at }}
+                  covered={muted[silence.id] ?? 0}
                   end={() => end(silence.id)}
                 />
               ))}
@@ -121,17 +123,16 @@ type Extending = "no" | "asked" | "sending" | "sent";
 
 interface LineProps {
   readonly silence: Silence;
-  readonly firing: readonly Alert[];
+  readonly covered: number;
   readonly now: number;
   readonly refresh: () => void;
   readonly end: () => void;
 }
 
-function SilenceLine({ silence, firing, now, refresh, end }: LineProps) {
+function SilenceLine({ silence, covered, now, refresh, end }: LineProps) {
   const [extending, setExtending] = useState<Extending>("no");
-  const { id, status, matchers, author, comment } = silence;
+  const { status, matchers, author, comment } = silence;
   const [starts, ends] = [Date.parse(silence.starts), Date.parse(silence.ends)];
-  const covered = firing.filter((alert) => alert.silence === id).length;
   const wait =
     status === "active"
       ? `${formatDuration(ends - now)} left`

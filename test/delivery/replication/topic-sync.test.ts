@@ -93,6 +93,14 @@ test("a member that does not own a topic asks an owner what became of its alerts
   expect(await b.reads.timelines("t")).toBeUndefined();
 });
 
+test("a member that does not own a topic reads all of its alerts in pages", async () => {
+  const { a, b } = pair([2]);
+  for (let i = 0; i < 2_500; i++)
+    b.states.mergeState("t", state(`h${i}`, 1, i % 5 ? CRITICAL : OK));
+  expect(await a.reads.events("t", OK)).toHaveLength(2_500);
+  expect(await a.reads.events("t", CRITICAL)).toHaveLength(2_000);
+});
+
 describe("alerts of a script", () => {
   const topic = "main:disk:alert2";
 

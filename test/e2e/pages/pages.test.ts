@@ -300,6 +300,8 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
       (await page.locator("h1").textContent())?.startsWith("10,00"),
     );
     expect(await page.locator(".event").count()).toBeLessThan(200);
+    await page.getByRole("button", { name: "Next" }).click();
+    await page.getByText("Page 2 of 11.").waitFor();
     await page.keyboard.press("/");
     await page.keyboard.type("h7123");
     await page.getByRole("link", { name: "h7123 is lost" }).waitFor();

@@ -35,7 +35,7 @@ const told = (atMs: number): HistoryEvent["ends"][number] => ({
  * A rota of two people, and night-time alerts of the given durations in minutes, an hour apart. The
  * last was an hour ago.
  */
-async function world(lengths: readonly number[], script = SCRIPT) {
+async function world(lengths: readonly number[], script = SCRIPT, more = {}) {
   const fakes = fakeServices();
   const { clock, handlers, oncall } = fakes;
   const now = clock.now().ms;
@@ -93,6 +93,7 @@ async function world(lengths: readonly number[], script = SCRIPT) {
     ...fakes,
     tasks: Object.assign(Object.create(fakes.tasks), { get: () => task }),
     language: tickLanguage(offlineEnvironment()),
+    ...more,
     history: { read: async () => ({ events, isWhole: true }) },
   });
   return async (query = "") => {
@@ -140,7 +141,7 @@ test("explains why there is no suggestion when data is missing", async () => {
   const script = SCRIPT.replace(".topic", '.startWhen(lambda: hour("time") != 5).topic');
   const { body } = await (await world([40, 50, 45], script))("tried=true");
   expect(body.rules[0].change).toBeNull();
-  expect(body.rules[0].why).toStartWith("cannot query past data: ");
+  expect(body.rules[0].why).toEndWith("its script has no simple threshold to change");
 });
 
 test("suggests working hours for long alerts that resolved on their own", async () => {
@@ -162,4 +163,27 @@ test("handles a quiet night, an unknown rota and invalid times", async () => {
   expect((await ask("rota=web")).status).toBe(404);
   expect((await ask("from=yesterday")).status).toBe(400);
   expect((await ask("from=1h&until=2h")).status).toBe(400);
+});
+
+/** Two long alerts, and backtests that record their scripts and return `results` in turn. */
+async function withBacktests(script: string, ...results: readonly (Error | object)[]) {
+  const scripts: string[] = [];
+  const run = async (body: { script: string }) => {
+    const result = results[scripts.push(body.script) - 1];
+    if (result instanceof Error) throw result;
+    return Bun.gzipSync(JSON.stringify(result));
+  };
+  return { scripts, ask: await world([50, 50], script, { backtests: { run } }) };
+}
+
+test("a rule without a threshold is not backtested", async () => {
+  const { ask, scripts } = await withBacktests(SCRIPT.replace('"used" > 95.0', "TRUE"));
+  expect((await ask("tried=true")).body.rules).toHaveLength(1);
+  expect(scripts).toEqual([]);
+});
+
+test("a backtest that has succeeded is not run again", async () => {
+  const { ask, scripts } = await withBacktests(SCRIPT, new Error("timeout"), { alerts: [] });
+  for (let i = 0; i < 4; i++) await ask("tried=true");
+  expect(scripts).toEqual([SCRIPT, SCRIPT]);
 });

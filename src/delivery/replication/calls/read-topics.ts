@@ -28,10 +28,21 @@ const ReadRequest = tagged("what", {
   /** Reads the alerts of inline topics, without details. Older releases reject this request. */
   inline: Type.Object({ what: Type.Literal("inline") }),
   topic: Type.Object({ what: Type.Literal("topic"), topic: Text }),
-  /** `id` limits the result to one event. Older releases ignore it, or reject the request. */
-  stories: Type.Object({ what: Type.Literal("stories"), topic: Text, id: Type.Optional(Text) }),
+  /** `id` or `ids` limits the result. Older releases ignore them, or reject the request. */
+  stories: Type.Object({
+    what: Type.Literal("stories"),
+    topic: Text,
+    id: Type.Optional(Text),
+    ids: Type.Optional(listOf(Text, ITEMS_MAX)),
+  }),
   duties: Type.Object({ what: Type.Literal("duties"), topic: Text }),
-  events: Type.Object({ what: Type.Literal("events"), topic: Text, minLevel: LevelSchema }),
+  /** `from` asks for one page. Older releases ignore it, and send no `following`. */
+  events: Type.Object({
+    what: Type.Literal("events"),
+    topic: Text,
+    minLevel: LevelSchema,
+    from: Type.Optional(Count),
+  }),
   event: Type.Object({ what: Type.Literal("event"), topic: Text, id: Text }),
 });
 export type ReadRequest = Static<typeof ReadRequest>;
@@ -50,6 +61,8 @@ export interface ReadResponse {
   readonly known: boolean;
   readonly topics: readonly TopicInfo[];
   readonly states: readonly EventState[];
+  /** The `from` of the next page of an `events` request, if there is one. */
+  readonly following?: number;
   /** Set only for `duties` requests. */
   readonly duties?: OwnerDuties;
   /** Set only for `stories` requests. */
@@ -78,6 +91,7 @@ const WireResponse = Type.Object({
   known: Flag,
   topics: listOf(tuple({ id: Text, level: LevelSchema, collected: Count }), ITEMS_MAX),
   ...stateList(ITEMS_MAX),
+  following: Type.Optional(Count),
   duties: Type.Optional(Type.Object({ handlers: Count, pending: Count, sending: Count })),
   stories: Type.Optional(listOf(TimelineSchema, ITEMS_MAX)),
   next: Planned,
@@ -94,6 +108,7 @@ export const readTopics = defineCall<ReadRequest, ReadResponse>({
     known: raw.known,
     topics: raw.topics,
     states: statesOf(raw),
+    ...(raw.following !== undefined && { following: raw.following }),
     ...(raw.duties && { duties: raw.duties }),
     ...(raw.stories && { stories: withPlanned(raw.stories, raw) }),
     ...(raw.health && { health: raw.health }),
@@ -102,12 +117,13 @@ export const readTopics = defineCall<ReadRequest, ReadResponse>({
 });
 
 export function encodeReadResponse(response: ReadResponse): unknown {
-  const { known, topics, states, duties, stories, health, inline } = response;
+  const { known, topics, states, following, duties, stories, health, inline } = response;
   return {
     known,
     topics: topics.map(encodeTopic),
     states: states.map(encodeState),
     ...encodeExtras(states),
+    ...(following === undefined ? {} : { following }),
     ...(duties === undefined ? {} : { duties }),
     ...(stories === undefined ? {} : { stories: [...stories].map(encodeTimeline) }),
     ...encodePlanned(stories),

@@ -22,16 +22,18 @@ interface Props {
   readonly all: readonly Alert[];
   /** The match count, such as "2 of 9". Empty if there is no filter. */
   readonly found: string;
+  /** See `FilterField`. */
+  readonly hasCounts: boolean;
   readonly field: RefObject<HTMLInputElement | null>;
   readonly change: (words: Readonly<Record<string, string>>) => void;
 }
 
-export function FilterBar({ filter, by, firing, all, found, field, change }: Props) {
+export function FilterBar({ filter, by, firing, all, found, hasCounts, field, change }: Props) {
   const names = ["", "topic", ...groupKeys(firing, GROUPS), "who", NO_GROUPING];
   return (
     <search class="finder">
       <FilterField
-        {...{ value: filter, alerts: all, found, field }}
+        {...{ value: filter, alerts: all, found, hasCounts, field }}
         onChange={(q) => change({ q })}
       />
       <fieldset class="choice">

@@ -10,11 +10,13 @@ interface Props {
   readonly alerts: readonly Alert[];
   /** The match count, such as "3 of 40". Empty if there is no filter. */
   readonly found: string;
+  /** False if `alerts` is only one page, so that the counts of suggestions would be too low. */
+  readonly hasCounts: boolean;
   readonly field: Ref<HTMLInputElement>;
   readonly onChange: (value: string) => void;
 }
 
-export function FilterField({ value, alerts, found, field, onChange }: Props) {
+export function FilterField({ value, alerts, found, hasCounts, field, onChange }: Props) {
   const id = useId();
   const [before, setBefore] = useState<string>();
   const [at, setAt] = useState(-1);
@@ -85,7 +87,7 @@ export function FilterField({ value, alerts, found, field, onChange }: Props) {
             }}
           >
             <span>{text}</span>
-            <span>{count}</span>
+            <span>{hasCounts ? count : ""}</span>
           </div>
         ))}
       </div>

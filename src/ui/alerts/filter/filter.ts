@@ -1,23 +1,14 @@
-/**
- * The filter syntax of the alert list, such as `topic=disk host=~web.* critical text`. All terms must
- * match. A value that no alert has exactly is treated as a prefix.
- */
+/** Applies, edits and completes the filter of the alert list. */
 
+import { AlertFilter, propertyOf, UNACKNOWLEDGED } from "#alert/alert-filter.ts";
+import { splitTerms } from "#alert/filter-syntax.ts";
 import { isUnacknowledged } from "../../acks/ack-format.ts";
+import type { Alert } from "../alert.ts";
 
-import { matcherValue } from "../../silences/draft.ts";
-import { type Alert, propertyOf } from "../alert.ts";
-import { compileMatcher, parseFilterMatcher, splitTerms, unquote } from "./matcher.ts";
-
-const UNACKNOWLEDGED = "unacknowledged";
-/** `nobody` is the keyword of earlier releases, and may be in bookmarked URLs. */
-const UNACKNOWLEDGED_KEYWORDS = [UNACKNOWLEDGED, "nobody"];
-
-type Predicate = (alert: Alert) => boolean;
-
-export function compileFilter(text: string, alerts: readonly Alert[]): Predicate {
-  const tests = splitTerms(text).map((word) => compileTerm(word, alerts));
-  return (alert) => tests.every((test) => test(alert));
+export function compileFilter(text: string, alerts: readonly Alert[]): (alert: Alert) => boolean {
+  const filter = new AlertFilter(text);
+  for (const alert of alerts) filter.observe(alert);
+  return (alert) => filter.matches(alert);
 }
 
 /** Adds the term to the filter, or removes it if it is already there. */
@@ -32,28 +23,6 @@ export function termFor(name: string, value: string): string {
   // After `=`, a leading tilde would start a regex.
   const operator = value.startsWith("~") ? ":" : "=";
   return `${name}${operator}${/[\s"]/.test(value) ? `"${value.replaceAll('"', "")}"` : value}`;
-}
-
-function compileTerm(word: string, alerts: readonly Alert[]): Predicate {
-  const matcher = parseFilterMatcher(word);
-  if (matcher === undefined) {
-    const plain = unquote(word).toLowerCase();
-    return (alert) =>
-      alert.level.toLowerCase() === plain ||
-      (UNACKNOWLEDGED_KEYWORDS.includes(plain) && isUnacknowledged(alert)) ||
-      alert.title.toLowerCase().includes(plain) ||
-      alert.id.toLowerCase().includes(plain);
-  }
-  const { name, value, isRegex, isEqual } = matcher;
-  const read = (alert: Alert): string =>
-    name === "level" ? alert.level : matcherValue(alert, name);
-  const isExact = compileMatcher({ ...matcher, isEqual: true });
-  if (isRegex || alerts.some((alert) => isExact(read(alert)))) {
-    const matches = compileMatcher(matcher);
-    return (alert) => matches(read(alert));
-  }
-  const prefix = name === "level" ? value.toUpperCase() : value;
-  return (alert) => read(alert).startsWith(prefix) === isEqual;
 }
 
 export interface Suggestion {

@@ -1,6 +1,11 @@
 /** The matcher syntax that silences and the alert filters share, such as `tag:host=~web.*`. */
 
-import type { Matcher } from "#api/silences.ts";
+interface Matcher {
+  readonly name: string;
+  readonly value: string;
+  readonly isRegex: boolean;
+  readonly isEqual: boolean;
+}
 
 const MATCHER = /^([^=!~]+)(=~|!~|!=|=)(.*)$/s;
 const SILENCE_NAME = /^(?:topic|id|level|tag:.+)$/s;
@@ -14,15 +19,16 @@ export function splitTerms(text: string): readonly string[] {
 
 export const unquote = (text: string): string => text.replaceAll('"', "");
 
-function parseMatcher(term: string): Matcher | undefined {
-  const [, name, operator = "", value = ""] = MATCHER.exec(unquote(term)) ?? [];
+/** Parses one matcher, in which quotes have no special meaning. */
+export function parseMatcher(text: string): Matcher | undefined {
+  const [, name, operator = "", value = ""] = MATCHER.exec(text) ?? [];
   if (name === undefined) return undefined;
   return { name, value, isRegex: operator.endsWith("~"), isEqual: operator.startsWith("=") };
 }
 
 /** Returns undefined unless the term is a matcher on `topic`, `id`, `level` or `tag:KEY`. */
 export function parseSilenceMatcher(term: string): Matcher | undefined {
-  const matcher = parseMatcher(term);
+  const matcher = parseMatcher(unquote(term));
   return matcher !== undefined && SILENCE_NAME.test(matcher.name) ? matcher : undefined;
 }
 
@@ -30,22 +36,25 @@ export function parseSilenceMatcher(term: string): Matcher | undefined {
 export function parseFilterMatcher(term: string): Matcher | undefined {
   if (term.startsWith('"')) return parseSilenceMatcher(term);
   const [, name, value = ""] = SHORTHAND.exec(term) ?? [];
-  if (name === undefined) return parseMatcher(term);
+  if (name === undefined) return parseMatcher(unquote(term));
   return { name, value: unquote(value), isRegex: false, isEqual: true };
 }
 
 /**
- * Tests a value as the server does: a regex must match the whole value, and levels are upper case.
- * A regex that the browser cannot compile matches nothing.
+ * Tests a value as a silence does: a regex must match the whole value, and levels are upper case.
+ * A regex that cannot be compiled matches nothing.
  */
-export function compileMatcher(matcher: Matcher): (found: string) => boolean {
+export function compileMatcher(
+  matcher: Matcher,
+  compileRegex = (pattern: string): { test(text: string): boolean } => new RegExp(pattern, "u"),
+): (found: string) => boolean {
   const { name, value, isRegex, isEqual } = matcher;
   if (!isRegex) {
     const wanted = name === "level" ? value.toUpperCase() : value;
     return (found) => (found === wanted) === isEqual;
   }
   try {
-    const regex = new RegExp(`^(?:${value})$`, "u");
+    const regex = compileRegex(`^(?:${value})$`);
     return (found) => regex.test(found) === isEqual;
   } catch {
     return () => false;
