@@ -66,7 +66,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   template: ["lib"],
   tick: LOWER,
   alert: [...LOWER, "template", "tick", "type:alertmanager"],
-  alertmanager: [...LOWER, "template", "alert"],
+  alertmanager: [...LOWER, "template", "tick", "alert"],
   oncall: [...LOWER, "template", "tick", "alert"],
   delivery: [...LOWER, "template", "tick", "alert", "alertmanager", "oncall", "storage", "cluster"],
   engine: [...LOWER, "template", "tick", "alert"],

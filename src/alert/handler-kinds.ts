@@ -90,7 +90,8 @@ export class HandlerKinds {
   staticErrors({ kind, options }: Pick<CheckedHandler, "kind" | "options">): readonly string[] {
     const { services = { section: () => undefined } } = this.#options;
     const own = kind.staticErrors?.(options, services) ?? [];
-    const disabled = this.#isDisabled(kind) ? [`-disable-handlers turns ${kind.kind} off`] : [];
+    const name = this.#disabledName(kind, options);
+    const disabled = name === undefined ? [] : [`-disable-handlers turns ${name} off`];
     return [
       ...disabled,
       ...addressErrors(options),
@@ -126,7 +127,7 @@ export class HandlerKinds {
         ...sending.value,
         match: steps === undefined ? match : withRecoveries(match),
       };
-      return { ok: true, handler: { ...handler, ...this.#disabledMark(kind) } };
+      return { ok: true, handler: { ...handler, ...this.#disabledMark(handler) } };
     } catch (error) {
       const hint = error instanceof TickError && error.hint !== undefined ? `; ${error.hint}` : "";
       return refuse(`invalid match expression: ${errorMessage(error)}${hint}`);
@@ -152,7 +153,7 @@ export class HandlerKinds {
     if (!options.ok) throw new Error(options.error);
     const keepsAll = kind.keepsAll === true;
     const handler = { kind, options: options.value, match: MATCHES_ALL, keepsAll };
-    return { ...handler, ...this.#disabledMark(kind) };
+    return { ...handler, ...this.#disabledMark(handler) };
   }
 
   #unknownKind(name: string): string {
@@ -161,8 +162,16 @@ export class HandlerKinds {
     return `unsupported action kind ${JSON.stringify(name)}${advice}`;
   }
 
-  #disabledMark(kind: HandlerKind): Pick<CheckedHandler, "isDisabled"> {
-    return this.#isDisabled(kind) ? { isDisabled: true } : {};
+  #disabledMark({
+    kind,
+    options,
+  }: Pick<CheckedHandler, "kind" | "options">): Pick<CheckedHandler, "isDisabled"> {
+    return this.#disabledName(kind, options) === undefined ? {} : { isDisabled: true };
+  }
+
+  #disabledName(kind: HandlerKind, options: unknown): string | undefined {
+    const { disabled } = this.#options;
+    return [kind.kind, kind.sendsAs?.(options)].find((name) => name && disabled?.has(name));
   }
 
   #isDisabled({ kind }: HandlerKind): boolean {

@@ -216,6 +216,8 @@ export interface HandlerKind<Options = unknown> {
   };
   /** Absent for kinds that have no service to test. */
   readonly test?: HandlerTest;
+  /** Names the kind whose service these options use, so that `-disable-handlers` covers it. */
+  sendsAs?(options: Options): string | undefined;
   /** Returns the options that are templates, so that they can be validated. */
   templates?(options: Options): HandlerTemplates;
   /** Checks beyond the schema and the templates; returns an error text or undefined. */

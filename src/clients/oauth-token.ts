@@ -28,12 +28,23 @@ const LIFETIME_DEFAULT_S = 60;
 /** Maximum length of a token response, in characters. */
 const RESPONSE_LENGTH_MAX = 65_536;
 
+/** Sends the form of a token request. */
+export type PostForm = (
+  url: string,
+  form: URLSearchParams,
+  signal: AbortSignal,
+) => Promise<Response>;
+
+const postDirectly: PostForm = (url, body, signal) => fetch(url, { method: "POST", body, signal });
+
 export class OauthToken {
+  readonly #post: PostForm;
   readonly #settings: OauthSettings;
   readonly #clock: Clock;
   #cached: { readonly token: string; readonly until: number } | undefined;
 
-  constructor(settings: OauthSettings, clock: Clock) {
+  constructor(settings: OauthSettings, clock: Clock, post = postDirectly) {
+    this.#post = post;
     this.#settings = settings;
     this.#clock = clock;
   }
@@ -66,7 +77,7 @@ export class OauthToken {
     const abort = new AbortController();
     const cancel = this.#clock.after(TOKEN_TIMEOUT_MS, () => abort.abort(new Error("timed out")));
     try {
-      const response = await fetch(tokenUrl, { method: "POST", body, signal: abort.signal });
+      const response = await this.#post(tokenUrl, body, abort.signal);
       const text = (await response.text()).slice(0, RESPONSE_LENGTH_MAX);
       if (response.ok) return tokenIn(text);
       const error = `the token server answered with status ${response.status}`;

@@ -7,6 +7,7 @@
  * each individually. A connection is discarded after a failure.
  */
 
+import type { ConnectionOptions } from "node:tls";
 import type SMTPConnection from "nodemailer/lib/smtp-connection";
 import type { SMTPConnectionCustomAuthContext } from "nodemailer/lib/smtp-connection";
 import type { Clock } from "#lib/clock.ts";
@@ -20,6 +21,7 @@ import {
   textOf,
 } from "./send-error.ts";
 import { abortable, SharedConnection } from "./shared-connection.ts";
+import { negotiateLogin, type SaslSettings } from "./smtp-login.ts";
 
 export interface SmtpSettings {
   readonly host: string;
@@ -34,6 +36,14 @@ export interface SmtpSettings {
   /** Accept any certificate. */
   readonly insecureSkipVerify: boolean;
   readonly idleMs: number;
+  /** Overrides the use of STARTTLS whenever the server offers it. */
+  readonly startTls?: "required" | "never";
+  /** Further TLS options, such as the contents of certificates. */
+  readonly tls?: ConnectionOptions;
+  /** The name in EHLO. Defaults to this machine's. */
+  readonly hello?: string;
+  /** If set, the mechanism is chosen by `negotiateLogin`. */
+  readonly sasl?: SaslSettings;
 }
 
 export interface Mail {
@@ -44,6 +54,10 @@ export interface Mail {
   readonly only?: readonly string[];
   readonly subject: string;
   readonly html: string;
+  /** A plain-text alternative. With it, an empty `html` is left out. */
+  readonly text?: string;
+  /** Further headers, which replace those with the same names. */
+  readonly headers?: Readonly<Record<string, string>>;
   /** Attached as a second part, `alert.json`. */
   readonly json?: string;
   /**
@@ -74,6 +88,10 @@ const QUIT_TIMEOUT_MS = 2_000;
 const REPLY_BYTES_MAX = 65_536;
 
 const HTML_TYPE = "text/html; charset=UTF-8";
+const TEXT_TYPE = "text/plain; charset=UTF-8";
+
+/** The name under which nodemailer knows `negotiateLogin`. */
+const NEGOTIATED = "NEGOTIATED";
 
 export class SmtpClient {
   readonly #settings: SmtpSettings;
@@ -124,11 +142,17 @@ export class SmtpClient {
   async #open(): Promise<SMTPConnection> {
     const { default: Connection } = await import("nodemailer/lib/smtp-connection");
     const { host, port, implicitTls, insecureSkipVerify, username } = this.#settings;
-    const connection = new Connection({
+    const { startTls, tls, hello, sasl, password } = this.#settings;
+    const isProtected = (): boolean => connection.secure || isLocal(host);
+    const connection: SMTPConnection = new Connection({
       host,
       port,
       secure: implicitTls,
-      tls: { rejectUnauthorized: !insecureSkipVerify },
+      requireTLS: startTls === "required",
+      ignoreTLS: startTls === "never",
+      tls: { rejectUnauthorized: !insecureSkipVerify, ...tls },
+      ...(hello && { name: hello }),
+      ...(sasl && { customAuth: { [NEGOTIATED]: negotiateLogin(sasl, password, isProtected) } }),
       connectionTimeout: CONNECT_TIMEOUT_MS,
       dnsTimeout: CONNECT_TIMEOUT_MS,
       greetingTimeout: CONNECT_TIMEOUT_MS,
@@ -148,13 +172,13 @@ export class SmtpClient {
   }
 
   async #authenticate(connection: SMTPConnection): Promise<void> {
-    const { username, password, host } = this.#settings;
-    if (!connection.secure && !isLocal(host)) {
+    const { username, password, host, sasl } = this.#settings;
+    if (sasl === undefined && !connection.secure && !isLocal(host)) {
       throw permanentError("the server offers no TLS, and the password is not sent unencrypted");
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     connection.once("error", reject);
-    const method = this.#token && "XOAUTH2";
+    const method = sasl ? NEGOTIATED : this.#token && "XOAUTH2";
     connection.login({ user: username, pass: password, ...(method && { method }) }, (error) =>
       error ? reject(error) : resolve(),
     );
@@ -164,7 +188,12 @@ export class SmtpClient {
   async #compose(mail: Mail): Promise<Buffer> {
     const { default: MimeNode } = await import("nodemailer/lib/mime-node");
     const domain = /@([^\s<>@]+)>?\s*$/.exec(mail.from)?.[1] ?? "localhost";
-    const node = new MimeNode(mail.json === undefined ? HTML_TYPE : "multipart/mixed", {
+    const parts = [
+      ...(mail.text === undefined ? [] : [[TEXT_TYPE, mail.text] as const]),
+      ...(mail.text !== undefined && mail.html === "" ? [] : [[HTML_TYPE, mail.html] as const]),
+    ];
+    const bodyType = parts.length > 1 ? "multipart/alternative" : parts[0]?.[0];
+    const node = new MimeNode(mail.json === undefined ? bodyType : "multipart/mixed", {
       disableFileAccess: true,
       disableUrlAccess: true,
       newline: "\r\n",
@@ -178,8 +207,12 @@ export class SmtpClient {
       { key: "Subject", value: mail.subject },
       { key: "Message-ID", value: `<${mail.id}@${domain}>` },
     ]);
-    const body = mail.json === undefined ? node : node.createChild(HTML_TYPE);
-    body.setHeader("Content-Transfer-Encoding", "quoted-printable").setContent(mail.html);
+    for (const [key, value] of Object.entries(mail.headers ?? {})) node.setHeader(key, value);
+    const body = mail.json === undefined ? node : node.createChild(bodyType);
+    for (const [type, content] of parts) {
+      const part = parts.length > 1 ? body.createChild(type) : body;
+      part.setHeader("Content-Transfer-Encoding", "quoted-printable").setContent(content);
+    }
     if (mail.json !== undefined) {
       node.createChild("application/json", { filename: "alert.json" }).setContent(mail.json);
     }

@@ -87,3 +87,6 @@ export const URLS_KEPT_MAX = 256;
 
 /** How many characters a voice call reads out: about half a minute. */
 export const SPOKEN_TEXT_MAX = 400;
+
+/** The size of a file that a `*_file` key of an Alertmanager receiver names, in bytes. */
+export const SECRET_FILE_MAX = 1_048_576;

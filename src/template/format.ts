@@ -11,7 +11,7 @@ import type { Int64 } from "#lib/int64.ts";
 import { formatFloat } from "./float-format.ts";
 import { FORMAT_WIDTH_MAX, TEMPLATE_OUTPUT_MAX, VALUE_DEPTH_MAX } from "./limits.ts";
 import { ValueError } from "./template-error.ts";
-import { GoFloat, kindOf, mapKeys, typeName } from "./values.ts";
+import { GoFloat, kindOf, mapKeys, namedTypeOf, typeName } from "./values.ts";
 
 /** Formats a value with `%v`. Unlike in a template action, nil prints as `<nil>`. */
 export function display(value: unknown): string {
@@ -190,6 +190,9 @@ function starOperand(cursor: Cursor): number | undefined {
 function formatOperand(spec: Verb, value: unknown, depth: number): string {
   if (depth > VALUE_DEPTH_MAX) throw new ValueError("value is nested too deeply");
   if (spec.verb === "T") return pad(spec, typeName(value));
+  const stringer = namedTypeOf(value)?.methods["String"];
+  if (stringer !== undefined && !spec.sharp)
+    return formatText(spec, String(stringer[1](value as never, [])), value);
   const v = kindOf(value);
   switch (v.kind) {
     case "nil":

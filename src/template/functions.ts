@@ -8,6 +8,7 @@
 
 import { compareBytes, encodeJson, encodeJsonString, encodeNumber } from "#lib/formats/json.ts";
 import type { Int64 } from "#lib/int64.ts";
+import { textOf } from "./arguments.ts";
 import { sprint, sprintf, sprintln } from "./format.ts";
 import { escapeHtml, escapeJs, escapeQuery } from "./html/escapes.ts";
 import { VALUE_DEPTH_MAX } from "./limits.ts";
@@ -18,9 +19,12 @@ import {
   type KindedValue,
   kindOf,
   mapKeys,
+  type NamedType,
+  namedTypeOf,
   propertyOf,
   SafeJs,
   typeName,
+  withType,
 } from "./values.ts";
 
 export interface TemplateFunction {
@@ -57,7 +61,7 @@ export const BUILTINS: TemplateFunctions = {
   not: fn(1, 1, ([arg]) => !isTrue(arg)),
   or: fn(1, MANY, (args) => args.find(isTrue) ?? args[args.length - 1]),
   print: fn(0, MANY, sprint),
-  printf: fn(1, MANY, ([format, ...args]) => sprintf(textArgument(format), args)),
+  printf: fn(1, MANY, ([format, ...args]) => sprintf(textOf(format), args)),
   println: fn(0, MANY, sprintln),
   slice: fn(1, 4, slice),
   urlquery: fn(0, MANY, (args) => escapeQuery(sprint(args))),
@@ -73,7 +77,7 @@ export const JSON_FUNCTIONS: TemplateFunctions = {
  * Encodes JSON without building an intermediate value, because the default alert details do this
  * for every event.
  */
-function writeJson(value: unknown, depth: number): string {
+export function writeJson(value: unknown, depth = 0): string {
   if (depth > VALUE_DEPTH_MAX) throw new ValueError("value is nested too deeply");
   if (typeof value === "string") return encodeJsonString(value);
   if (value instanceof GoFloat) return encodeNumber(value.value);
@@ -142,12 +146,6 @@ function object(
   return Object.fromEntries(keys.map((key) => [key, jsonValue(of[key], depth + 1)]));
 }
 
-function textArgument(value: unknown): string {
-  const v = kindOf(value);
-  if (v.kind === "string") return v.value;
-  throw new ValueError(`wrong type for value; expected string; got ${typeName(value)}`);
-}
-
 /** Template data never contains functions, so `call` always fails with Go's message. */
 function call([of]: readonly unknown[]): never {
   if (kindOf(of).kind === "nil") throw new ValueError("call of nil");
@@ -204,7 +202,10 @@ function slice([of, ...bounds]: readonly unknown[]): unknown {
   const [from = 0, to = size] = bounds.map((bound) => toIndex(bound, size));
   if (from > to) throw new ValueError(`invalid slice index: ${from} > ${to}`);
   if (bytes !== undefined) return new TextDecoder().decode(bytes.subarray(from, to));
-  return v.kind === "slice" ? v.value.slice(from, to) : "";
+  if (v.kind !== "slice") return "";
+  const type = namedTypeOf(of);
+  const part = v.value.slice(from, to);
+  return type === undefined ? part : withType(type as NamedType<unknown[]>, part);
 }
 
 function length(of: unknown): number {

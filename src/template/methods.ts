@@ -18,9 +18,18 @@ import {
 import { DAY_MS } from "#lib/time-units.ts";
 import { namedZone } from "#lib/zones/named-zone.ts";
 import { localZone, type TimeZone } from "#lib/zones/time-zone.ts";
+import { textOf, timeOf } from "./arguments.ts";
 import { ValueError } from "./template-error.ts";
 import { formatLayout, MONTHS, WEEKDAYS } from "./time-layout.ts";
-import { GoDuration, GoFloat, GoNamedInt, GoTime, kindOf, typeName } from "./values.ts";
+import {
+  GoDuration,
+  GoFloat,
+  GoNamedInt,
+  GoTime,
+  kindOf,
+  namedTypeOf,
+  typeName,
+} from "./values.ts";
 
 /** A method bound to a value. `parameters` is its number of arguments. */
 export interface Method {
@@ -41,7 +50,9 @@ export function methodOf(value: unknown, name: string): Method | undefined {
   if (value instanceof GoNamedInt && name === "String") {
     return { parameters: 0, call: () => value.name };
   }
-  return undefined;
+  const methods = namedTypeOf(value)?.methods;
+  const entry = methods !== undefined && Object.hasOwn(methods, name) ? methods[name] : undefined;
+  return entry && { parameters: entry[0], call: (args) => entry[1](value as never, args) };
 }
 
 type Entry<T> = readonly [parameters: number, call: (of: T, args: readonly unknown[]) => unknown];
@@ -134,7 +145,7 @@ function roundedTo(ns: Int64, step: Int64): Int64 {
 }
 
 /** Go's `In` takes a `*Location`, which a template cannot create, so ours takes a zone name. */
-function zoneOf(name: string): TimeZone {
+export function zoneOf(name: string): TimeZone {
   const zone = name === "Local" ? localZone() : namedZone(name);
   if (zone !== undefined) return zone;
   throw new ValueError(
@@ -142,12 +153,6 @@ function zoneOf(name: string): TimeZone {
     // An empty name usually comes from a tag that this event lacks.
     name === "" ? undefined : { code: "unknown-zone" },
   );
-}
-
-function textOf(value: unknown): string {
-  const v = kindOf(value);
-  if (v.kind === "string") return v.value;
-  throw new ValueError(`wrong type for value; expected string; got ${typeName(value)}`);
 }
 
 function wholeOf(value: unknown): number {
@@ -160,10 +165,7 @@ function durationOf(value: unknown): Int64 {
   const v = kindOf(value);
   if (v.kind === "duration") return v.value.ns;
   if (v.kind === "int") return v.value;
+  // Go converts a constant such as 3600e9 to the type of the parameter.
+  if (v.kind === "float" && Number.isSafeInteger(v.value)) return v.value;
   throw new ValueError(`wrong type for value; expected time.Duration; got ${typeName(value)}`);
-}
-
-function timeOf(value: unknown): GoTime {
-  if (value instanceof GoTime) return value;
-  throw new ValueError(`wrong type for value; expected time.Time; got ${typeName(value)}`);
 }

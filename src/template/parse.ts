@@ -17,6 +17,20 @@ import { GoFloat } from "./values.ts";
 /** Template bodies by name. The main body is stored under the template's own name. */
 export type Trees = ReadonlyMap<string, readonly TemplateNode[]>;
 
+/** A source text, and its name in error messages. */
+export interface Origin {
+  readonly name: string;
+  readonly source: string;
+}
+
+/** Finds the source of a tree that was parsed separately from the main template. */
+export type OriginOf = (tree: string) => Origin | undefined;
+
+/** True for a body that has only white space. It never replaces another definition. */
+export function isBlank(nodes: readonly TemplateNode[]): boolean {
+  return nodes.every((node) => node.kind === "text" && node.text.trim() === "");
+}
+
 /**
  * `functions` lists the callable names, and `variables` the predefined variables. Throws
  * `TemplateError`.
@@ -77,10 +91,8 @@ class Parser {
   /** Registers a template. A second non-empty definition of the same name is an error. */
   #add(name: string, body: readonly TemplateNode[]): void {
     const known = this.#trees.get(name);
-    const empty = (nodes: readonly TemplateNode[]): boolean =>
-      nodes.every((n) => n.kind === "text" && n.text.trim() === "");
-    if (known === undefined || empty(known)) this.#trees.set(name, body);
-    else if (!empty(body)) {
+    if (known === undefined || isBlank(known)) this.#trees.set(name, body);
+    else if (!isBlank(body)) {
       this.#fail(`template: multiple definition of template ${quoteGo(name)}`);
     }
   }

@@ -22,6 +22,7 @@ import { display } from "./format.ts";
 import type { TemplateFunctions } from "./functions.ts";
 import { TEMPLATE_CALL_DEPTH_MAX, TEMPLATE_OUTPUT_MAX, TEMPLATE_STEPS_MAX } from "./limits.ts";
 import { methodOf } from "./methods.ts";
+import type { OriginOf } from "./parse.ts";
 import {
   positionOf,
   TemplateError,
@@ -43,6 +44,7 @@ export interface ProgramSource {
   readonly source: string;
   readonly trees: ReadonlyMap<string, readonly TemplateNode[]>;
   readonly functions: TemplateFunctions;
+  readonly originOf?: OriginOf;
   /**
    * Enables lint mode for sample data: all branches are executed, and errors are reported here
    * instead of thrown.
@@ -364,7 +366,7 @@ class Compiler {
   }
 
   #failure(at: number, describe: () => string): Fail {
-    const { name, source } = this.#input;
+    const { name, source } = this.#input.originOf?.(this.#executing) ?? this.#input;
     const executing = this.#executing;
     return (text, detail) => {
       const { line, column } = positionOf(source, at);

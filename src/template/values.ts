@@ -139,6 +139,38 @@ export class SafeJs {
   }
 }
 
+/** Go's `template.HTML` or `template.URL`: a string that is trusted in that HTML context. */
+export class SafeText {
+  readonly content: "html" | "url";
+  readonly text: string;
+  constructor(content: "html" | "url", text: string) {
+    this.content = content;
+    this.text = text;
+  }
+}
+
+/** A slice or map type with methods. A `String` method also determines how a value prints. */
+export interface NamedType<T = never> {
+  readonly name: string;
+  readonly methods: Readonly<
+    Record<
+      string,
+      readonly [parameters: number, call: (of: T, args: readonly unknown[]) => unknown]
+    >
+  >;
+}
+
+const NAMED_TYPE = Symbol("Go type");
+
+/** Gives an array or a `GoStringMap` a named type. The value is changed in place. */
+export function withType<T extends object>(type: NamedType<T>, value: T): T {
+  return Object.assign(value, { [NAMED_TYPE]: type });
+}
+
+export function namedTypeOf(value: unknown): NamedType | undefined {
+  return typeof value === "object" && value !== null ? Reflect.get(value, NAMED_TYPE) : undefined;
+}
+
 /** A value tagged with its Go kind. */
 export type KindedValue =
   | { readonly kind: "nil" }
@@ -186,7 +218,8 @@ function kindOfObject(value: object): KindedValue {
   if (value instanceof GoStruct) return { kind: "struct", value };
   if (value instanceof GoNamedInt) return { kind: "named", value };
   if (value instanceof GoStringMap) return { kind: "map", value: value.entries, ofStrings: true };
-  if (value instanceof SafeJs) return { kind: "string", value: value.text };
+  if (value instanceof SafeJs || value instanceof SafeText)
+    return { kind: "string", value: value.text };
   return { kind: "map", value: value as Readonly<Record<string, unknown>>, ofStrings: false };
 }
 
@@ -194,6 +227,8 @@ const exactInt = (value: number): Int64 => (Number.isSafeInteger(value) ? value 
 
 /** Go's name of a value's type, as `%T` and error texts print it. */
 export function typeName(value: unknown): string {
+  const named = namedTypeOf(value);
+  if (named !== undefined) return named.name;
   const v = kindOf(value);
   switch (v.kind) {
     case "nil":

@@ -6,6 +6,7 @@ import type { References } from "../receivers/fields.ts";
 import { GLOBAL } from "../receivers/global.ts";
 import type { ReceiverType } from "../receivers/receiver-type.ts";
 import { isReceiverType, RECEIVER_TYPES, type ReceiverTypeName } from "../receivers/registry.ts";
+import { NotificationTemplates } from "../templates/notification-templates.ts";
 import { ConfigMap, type ConfigValue } from "./reader.ts";
 
 export interface Integration {
@@ -32,6 +33,11 @@ export interface Receivers {
   readonly receivers: ReadonlyMap<string, Receiver>;
   /** `global.resolve_timeout`, if it is set. */
   readonly resolveTimeoutMs: number | undefined;
+  /**
+   * Templates in receivers that cannot be rendered, as `FILE:LINE: REASON`. Alertmanager loads such
+   * a file too, so they are not errors.
+   */
+  readonly warnings: readonly string[];
 }
 
 export interface ReceiverContext {
@@ -39,6 +45,14 @@ export interface ReceiverContext {
   readonly templates?: readonly TemplateFile[];
   /** The directory of the configuration file on the server, if it has one. */
   readonly directory?: string;
+}
+
+/** What all integrations of a file share. */
+interface Shared {
+  readonly global: ConfigMap;
+  readonly templates: NotificationTemplates;
+  readonly directory: string | undefined;
+  readonly warnings: string[];
 }
 
 const SUFFIX = "_configs";
@@ -52,6 +66,8 @@ export function readReceivers(
   const global = root.map("global", GLOBAL.keys) ?? new ConfigMap(root.value, new Map());
   GLOBAL.read(global, { templates: [], files: [] });
   const receivers = new Map<string, Receiver>();
+  const templates = new NotificationTemplates(context.templates ?? []);
+  const shared: Shared = { global, templates, directory: context.directory, warnings: [] };
   for (const value of root.list("receivers")) {
     const map = receiverMap(value);
     const name = map.require("name").text();
@@ -60,11 +76,15 @@ export function readReceivers(
     const integrations = [...map.entries].flatMap(([key, entries]) => {
       const type = key.slice(0, -SUFFIX.length);
       if (!isReceiverType(type)) return [];
-      return entries.list().map((entry, i) => readIntegration(type, i, entry, global, context));
+      return entries.list().map((entry, i) => readIntegration(type, i, entry, shared));
     });
     receivers.set(name, { name, labels: map.textMap("labels"), integrations, line: value.line });
   }
-  return { receivers, resolveTimeoutMs: global.durationMs("resolve_timeout") };
+  return {
+    receivers,
+    resolveTimeoutMs: global.durationMs("resolve_timeout"),
+    warnings: shared.warnings,
+  };
 }
 
 /** Alertmanager's types of integration that have no counterpart here. */
@@ -83,8 +103,7 @@ function readIntegration(
   typeName: ReceiverTypeName,
   index: number,
   value: ConfigValue,
-  global: ConfigMap,
-  { templates = [], directory }: ReceiverContext,
+  { global, templates: library, directory, warnings }: Shared,
 ): Integration {
   const type: ReceiverType = RECEIVER_TYPES[typeName];
   const own = value.map(["send_resolved", ...type.shape.keys]);
@@ -92,6 +111,11 @@ function readIntegration(
   const references: References = { templates: [], files: [] };
   type.shape.read(map, references);
   const config = Object.fromEntries([...map.entries].map(([key, one]) => [key, one.toJson()]));
+  for (const { text, at } of references.templates) {
+    const problem = library.problem(text);
+    if (problem !== undefined) warnings.push(`${at.file}:${at.line}: ${at.path}: ${problem}`);
+  }
+  const templates = library.filesFor(references.templates.map(({ text }) => text));
   const isRelative = references.files.some((file) => !file.startsWith("/"));
   return {
     name: `${typeName}-${index}`,

@@ -12,8 +12,11 @@ export type Secret = { readonly value: string } | { readonly file: string };
 export interface TemplateText {
   readonly name: string;
   readonly source: string;
-  readonly isHtml: boolean;
+  /** The default of the key, which is sent if the source fails. */
+  readonly fallback: string;
 }
+
+export type SecretTemplate = TemplateText | { readonly file: string };
 
 /** The templates and files that a configuration refers to, collected while it is read. */
 export interface References {
@@ -99,7 +102,7 @@ export function required<T>(field: Field<T>): Field<NonNullable<T>> {
 }
 
 /** The error does not quote the URL, because it may be a secret. */
-function checkUrl(value: ConfigValue | undefined): void {
+export function checkUrl(value: ConfigValue | undefined): void {
   if (value === undefined || /^https?:$/.test(URL.parse(value.text())?.protocol ?? "")) return;
   value.fail("expected a URL that starts with http:// or https://");
 }
@@ -133,34 +136,27 @@ export const secretUrl: Field<Secret | undefined> = {
   },
 };
 
-export function templateAt(
-  at: ConfigValue,
-  name: string,
-  source: string,
-  references: References,
-  isHtml = false,
-): TemplateText {
-  const text = { name, source, isHtml };
+function templateAt(at: ConfigValue, text: TemplateText, references: References): TemplateText {
   references.templates.push({ text, at });
   return text;
 }
 
-export function template(initial = "", isHtml = false): Field<TemplateText> {
+export function template(initial = ""): Field<TemplateText> {
   return {
     read(map, key, references) {
-      const at = map.entries.get(key) ?? map.value;
-      return templateAt(at, key, map.text(key) ?? initial, references, isHtml);
+      const text = { name: key, source: map.text(key) ?? initial, fallback: initial };
+      return templateAt(map.entries.get(key) ?? map.value, text, references);
     },
   };
 }
 
 /** A template that calls one of the default templates unless the key is set. */
-export function templateOr(name: string, isHtml = false): Field<TemplateText> {
-  return template(`{{ template "${name}" . }}`, isHtml);
+export function templateOr(name: string): Field<TemplateText> {
+  return template(`{{ template "${name}" . }}`);
 }
 
 /** A secret whose value is a template. The content of its file is not. */
-export const secretTemplate: Field<TemplateText | { readonly file: string } | undefined> = {
+export const secretTemplate: Field<SecretTemplate | undefined> = {
   hasFile: true,
   read(map, key, references) {
     const found = secret.read(map, key, references);
@@ -168,20 +164,35 @@ export const secretTemplate: Field<TemplateText | { readonly file: string } | un
   },
 };
 
-export const templateMap: Field<ReadonlyMap<string, TemplateText>> = {
-  read(map, key, references) {
-    const entries = [...(map.get(key)?.entries() ?? [])];
-    return new Map(
-      entries.map(([name, at]) => [name, templateAt(at, `${key}.${name}`, at.text(), references)]),
-    );
-  },
-};
+/** Templates by name. A name in any case replaces its entry in `defaults`. */
+export function templateMap(
+  defaults: Readonly<Record<string, string>> = {},
+): Field<ReadonlyMap<string, TemplateText>> {
+  return {
+    read(map, key, references) {
+      const unset = new Map(Object.entries(defaults));
+      const found = new Map<string, TemplateText>();
+      const add = (at: ConfigValue, text: TemplateText): void => {
+        found.set(text.name, templateAt(at, text, references));
+      };
+      for (const [name, at] of map.get(key)?.entries() ?? []) {
+        const [known = "", fallback = ""] =
+          [...unset].find(([other]) => other.toLowerCase() === name.toLowerCase()) ?? [];
+        unset.delete(known);
+        add(at, { name: known || name, source: at.text(), fallback });
+      }
+      for (const [name, source] of unset) add(map.value, { name, source, fallback: source });
+      return found;
+    },
+  };
+}
 
 /** Nested maps and lists in which every string is a template. */
 export const templateTree: Field<ConfigJson | undefined> = {
   read(map, key, references) {
     const collect = (at: ConfigValue): void => {
-      if (at.kind === "text") templateAt(at, key, at.text(), references);
+      if (at.kind === "text")
+        templateAt(at, { name: key, source: at.text(), fallback: "" }, references);
       else
         for (const child of at.kind === "list" ? at.list() : at.entries().values()) collect(child);
     };

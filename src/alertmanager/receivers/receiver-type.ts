@@ -16,5 +16,3 @@ export interface ReceiverType<Config = unknown> {
     | Readonly<Record<string, string>>
     | ((own: ConfigMap, global: ConfigMap) => Readonly<Record<string, string>>);
 }
-
-export type ConfigOf<T> = T extends ReceiverType<infer Config> ? Config : never;

@@ -1,12 +1,35 @@
 /** The supported types of integration. A receiver lists those of a type under `TYPE_configs`. */
 
+import { discord, msteams, msteamsv2, telegram } from "./chat.ts";
+import { email } from "./email.ts";
+import type { ValueOf } from "./fields.ts";
+import { opsgenie, pagerduty, pushover, sns, victorops } from "./paging.ts";
 import type { ReceiverType } from "./receiver-type.ts";
+import { slack } from "./slack.ts";
 import { webhook } from "./webhook.ts";
 
-export const RECEIVER_TYPES = { webhook } satisfies Record<string, ReceiverType>;
+export const RECEIVER_TYPES = {
+  discord,
+  email,
+  msteams,
+  msteamsv2,
+  opsgenie,
+  pagerduty,
+  pushover,
+  slack,
+  sns,
+  telegram,
+  victorops,
+  webhook,
+} satisfies Record<string, ReceiverType>;
 
 export type ReceiverTypeName = keyof typeof RECEIVER_TYPES;
 
 export function isReceiverType(name: string): name is ReceiverTypeName {
   return Object.hasOwn(RECEIVER_TYPES, name);
 }
+
+/** The decoded keys of one type of integration. */
+export type ConfigOf<Name extends ReceiverTypeName> = ValueOf<
+  (typeof RECEIVER_TYPES)[Name]["shape"]
+>;

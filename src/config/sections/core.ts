@@ -63,8 +63,14 @@ export const alert = defineSection({
       numbers: true,
       doc: "Maximum disk space for alert history. Give bytes, or a number with the suffix k, m or g. The oldest entries are deleted first.",
     }),
+    "secret-dirs": texts(["/etc/alertmanager"], {
+      doc: "Directories from which receivers of alertmanager.yml may read files, such as `password_file`. Anyone who can define a handler can send these files elsewhere.",
+    }),
   },
   validate([element]) {
+    const relative = element?.["secret-dirs"].find((dir) => !isAbsolute(dir));
+    if (relative !== undefined)
+      return inSection(`secret-dirs: ${JSON.stringify(relative)} is not an absolute path`);
     for (const key of ["history-max-size", "disk-free-min", "memory-free-min"] as const) {
       const size = element?.[key] ?? "";
       if (byteSize(size) === undefined)

@@ -10,8 +10,17 @@ import { parsePrometheusDuration, SECOND } from "#lib/duration.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { type HostPortText, splitAtPort } from "#lib/host-port.ts";
 import type { Time } from "#lib/time.ts";
+import { numberOf, of, ofText, textOf } from "#template/arguments.ts";
 import type { TemplateFunction, TemplateFunctions } from "#template/functions.ts";
 import { escapeQuery } from "#template/html/escapes.ts";
+import {
+  humanize,
+  humanize1024,
+  humanizeDuration,
+  humanizePercentage,
+  humanizeTimestamp,
+  timeOfSeconds,
+} from "#template/humanize.ts";
 import { ValueError } from "#template/template-error.ts";
 import {
   GoDuration,
@@ -23,14 +32,6 @@ import {
   typeName,
 } from "#template/values.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";
-import {
-  humanize,
-  humanize1024,
-  humanizeDuration,
-  humanizePercentage,
-  humanizeTimestamp,
-  timeOfSeconds,
-} from "./humanize.ts";
 
 /** A series of a result, at one time. */
 export interface PromSample {
@@ -118,48 +119,12 @@ export function prometheusFunctions(world: TemplateDeps): TemplateFunctions {
 /** Matches the first letter of a word. */
 const WORD = /(^|(?![0-9A-Za-z_])[\0-\x7f]|\s)(\p{L})/gu;
 
-const of = (count: number, call: TemplateFunction["call"]): TemplateFunction => ({
-  min: count,
-  max: count,
-  call,
-});
-
 const ofNumber = (call: (value: number) => string): TemplateFunction =>
   of(1, ([value]) => call(numberOf(value)));
-
-const ofText = (call: (text: string) => string): TemplateFunction =>
-  of(1, ([text]) => call(textOf(text)));
 
 function sampleValue({ labels, value }: PromSample): GoStruct {
   const fields = { Labels: labelMap(labels), Value: new GoFloat(value) };
   return new GoStruct("*template.sample", fields);
-}
-
-function textOf(value: unknown): string {
-  const v = kindOf(value);
-  if (v.kind === "string") return v.value;
-  throw new ValueError(`wrong type for value; expected string; got ${typeName(value)}`);
-}
-
-/** Also accepts numeric strings. */
-function numberOf(value: unknown): number {
-  const v = kindOf(value);
-  switch (v.kind) {
-    case "int":
-    case "float":
-      return Number(v.value);
-    case "duration":
-      return Number(v.value.ns) / SECOND;
-    case "string": {
-      const number = v.value.trim() === "" ? Number.NaN : Number(v.value);
-      if (!Number.isNaN(number) || v.value === "NaN") return number;
-      const infinite = /^([+-]?)Inf(inity)?$/i.exec(v.value);
-      if (infinite !== null) return infinite[1] === "-" ? -Infinity : Infinity;
-      throw new ValueError(`${JSON.stringify(v.value)} is no number`);
-    }
-    default:
-      throw new ValueError(`can't convert ${typeName(value)} to float`);
-  }
 }
 
 function listOf(value: unknown): readonly unknown[] {

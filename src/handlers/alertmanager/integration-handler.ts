@@ -3,56 +3,129 @@
 import type { Handler, HandlerServices } from "#alert/handler.ts";
 import { ConfigError, configFromJson } from "#alertmanager/config/reader.ts";
 import type { IntegrationOptions } from "#alertmanager/integration.ts";
-import { commonPairs, statusOf } from "#alertmanager/notification.ts";
-import { webhook } from "#alertmanager/receivers/webhook.ts";
-import { sorted } from "#lib/formats/json.ts";
-import { formatTime } from "#lib/time.ts";
-import { JSON_HEADERS, sendHttp } from "../http/http-sender.ts";
-import { jsonBody } from "../service-handler.ts";
+import type { References, Shape } from "#alertmanager/receivers/fields.ts";
+import {
+  type ConfigOf,
+  isReceiverType,
+  RECEIVER_TYPES,
+  type ReceiverTypeName,
+} from "#alertmanager/receivers/registry.ts";
+import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
+import { SendError } from "#clients/send-error.ts";
+import { suggest } from "#lib/did-you-mean.ts";
+import { rejectingTemplateErrors } from "../options/option-template.ts";
+import { Attempt, groupOf, sha256 } from "./attempt.ts";
+import { discord, msteams, msteamsv2, telegram } from "./chat.ts";
+import { email } from "./email.ts";
+import { pagerduty } from "./pagerduty.ts";
+import { opsgenie, pushover, sns, victorops } from "./paging.ts";
+import { SecretFiles } from "./secret-files.ts";
+import type { Sender } from "./sender.ts";
+import { slack } from "./slack.ts";
+import { webhook } from "./webhook.ts";
 
-function read({ config }: Partial<IntegrationOptions>) {
-  const map = configFromJson("config", config).map(webhook.shape.keys);
-  return webhook.shape.read(map, { templates: [], files: [] });
+type Options = Partial<IntegrationOptions>;
+
+const SHAPES: { readonly [Name in ReceiverTypeName]: { readonly shape: Shape<ConfigOf<Name>> } } =
+  RECEIVER_TYPES;
+
+const SENDERS: { readonly [Name in ReceiverTypeName]: (config: ConfigOf<Name>) => Sender } = {
+  discord,
+  email,
+  msteams,
+  msteamsv2,
+  opsgenie,
+  pagerduty,
+  pushover,
+  slack,
+  sns,
+  telegram,
+  victorops,
+  webhook,
+};
+
+interface Integration {
+  readonly sender: Sender;
+  readonly references: References;
+  readonly templates: NotificationTemplates;
 }
 
-export function optionsProblem(options: Partial<IntegrationOptions>): string | undefined {
+/** Throws `ConfigError`. */
+function readIntegration({ type = "", config, templates = [] }: Options): Integration {
+  if (!isReceiverType(type))
+    return configFromJson("type", type).fail(suggest(type, Object.keys(RECEIVER_TYPES)));
+  const references: References = { templates: [], files: [] };
+  const files = templates.map(({ name = "template", text = "" }) => ({ name, text }));
+  const sender = senderOf(type, config, references);
+  return { sender, references, templates: new NotificationTemplates(files) };
+}
+
+function senderOf<Name extends ReceiverTypeName>(
+  type: Name,
+  config: unknown,
+  references: References,
+): Sender {
+  const { shape } = SHAPES[type];
+  return SENDERS[type](shape.read(configFromJson("config", config).map(shape.keys), references));
+}
+
+export function optionsProblem(options: Options): string | undefined {
   try {
-    read(options);
-    return options.type === "webhook" ? undefined : "type: expected webhook";
+    readIntegration(options);
+    return undefined;
   } catch (error) {
     if (error instanceof ConfigError) return error.message;
     throw error;
   }
 }
 
-export function openIntegration(
-  options: Partial<IntegrationOptions>,
-  services: HandlerServices,
-): Handler {
-  const { url, max_alerts } = read(options);
+export function sendsAs(options: Options): string {
+  return readIntegration(options).sender.kind;
+}
+
+export function templateProblems(options: Options): readonly string[] {
+  const { references, templates } = readIntegration(options);
+  return references.templates.flatMap(({ text }) => {
+    const problem = templates.problem(text);
+    return problem === undefined ? [] : [`${text.name}: ${problem}`];
+  });
+}
+
+/** Offline commands have no configuration, so they cannot check paths. */
+export function fileProblems(options: Options, services: HandlerServices): readonly string[] {
+  if (services.section("alert") === undefined) return [];
+  const files = new SecretFiles(services, options.directory);
+  return readIntegration(options).references.files.flatMap((file) => files.problem(file) ?? []);
+}
+
+export function openIntegration(options: Options, services: HandlerServices): Handler {
+  const { sender, references, templates } = readIntegration(options);
+  const opened = sender.open(services);
+  const account = sha256(JSON.stringify([sender.kind, sender.account]));
+  const recipient = sha256(JSON.stringify([account, sender.destination]));
+
+  const readFiles = async (): Promise<ReadonlyMap<string, string>> => {
+    const files = new SecretFiles(services, options.directory);
+    const read = references.files.map(async (file) => [file, await files.read(file)] as const);
+    return new Map(await Promise.all(read));
+  };
+
   return {
-    async send({ event: { groupNotification: whole } }, signal) {
-      if (whole === undefined) return { kind: "rejected", error: "the event has no alert group" };
-      if ("file" in url) return { kind: "rejected", error: "url_file is not supported" };
-      const group = { ...whole, alerts: whole.alerts.slice(0, max_alerts || undefined) };
-      const body = jsonBody({
-        receiver: group.receiver,
-        status: statusOf(group),
-        alerts: group.alerts.map((alert) => ({
-          ...alert,
-          startsAt: formatTime(alert.startsAt.ms, alert.startsAt.ns),
-          endsAt: formatTime(alert.endsAt.ms, alert.endsAt.ns),
-        })),
-        groupLabels: sorted(group.groupLabels),
-        commonLabels: sorted(commonPairs(group, "labels")),
-        commonAnnotations: sorted(commonPairs(group, "annotations")),
-        externalURL: group.externalURL,
-        version: "4",
-        groupKey: group.groupKey,
-        truncatedAlerts: whole.alerts.length - group.alerts.length,
-      });
-      const request = { service: "webhook", url: url.value, headers: JSON_HEADERS, body };
-      return sendHttp(services, request, signal);
-    },
+    receiver: () => account,
+    receivers: () => [recipient],
+    send: (delivery, signal) =>
+      rejectingTemplateErrors(async () => {
+        try {
+          const files = await readFiles();
+          const group = groupOf(delivery.event, services.server.publicUrl ?? "");
+          const now = services.clock.now();
+          return await opened.send(new Attempt({ delivery, group, templates, files, now }), signal);
+        } catch (error) {
+          if (!(error instanceof SendError)) throw error;
+          const kind = error.retryable ? "retry" : "rejected";
+          return { kind, error: `${options.type}: ${error.message}` };
+        }
+      }),
+    close: () => opened.close?.(),
   };
 }

@@ -28,7 +28,13 @@ export interface HttpRequest extends ResponseRules {
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string;
+  /** The default is POST. */
+  readonly method?: "GET" | "PUT";
   readonly tls?: TlsSettings;
+  /** Chooses the proxy for a URL, or `false` for none. By default, the environment decides. */
+  proxy?(url: URL): ProxySettings | false;
+  /** The default is true. */
+  readonly followsRedirects?: boolean;
   /** A rejection with this status counts as sent. */
   readonly toleratedStatus?: number;
   /**
@@ -48,10 +54,16 @@ export interface HttpRequest extends ResponseRules {
   onSuccess?(received: ReceiverResponse): HttpRequest | undefined;
 }
 
+export interface ProxySettings {
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
 /** Shared by the whole process, like the runtime's connection limit. */
 const gate = new RequestGate();
 
 export const JSON_HEADERS = { "Content-Type": "application/json" } as const;
+export const FORM_HEADERS = { "Content-Type": "application/x-www-form-urlencoded" } as const;
 
 interface UrlParts {
   readonly protocol: string;
@@ -143,7 +155,10 @@ function redact({ secrets = [], url }: HttpRequest, text: string): string {
  */
 export async function fetchGuarded(
   services: AddressGuard,
-  request: Pick<HttpRequest, "url" | "headers" | "body" | "tls"> & { readonly method?: "GET" },
+  request: Pick<
+    HttpRequest,
+    "url" | "headers" | "body" | "method" | "tls" | "proxy" | "followsRedirects"
+  >,
   signal: AbortSignal,
 ): Promise<Response> {
   const { method = "POST", tls } = request;
@@ -160,8 +175,10 @@ export async function fetchGuarded(
       signal,
     };
     if (tls !== undefined) init.tls = tls;
+    const proxy = request.proxy?.(new URL(url));
+    if (proxy !== undefined) init.proxy = proxy && (await allowedProxy(services, proxy));
     const response = await fetch(target.url, init);
-    const next = redirection(response, url);
+    const next = request.followsRedirects === false ? undefined : redirection(response, url);
     if (next === undefined) return response;
     await response.body?.cancel();
     if (next.origin !== URL.parse(url)?.origin) headers = withoutCredentials(headers);
@@ -183,6 +200,15 @@ async function pinned(
   const direct = new URL(url);
   direct.hostname = address.includes(":") ? `[${address}]` : address;
   return { url: direct.href, headers: { Host: url.host } };
+}
+
+/** A handler chooses its proxy, so blocked addresses apply to the proxy too. */
+async function allowedProxy(
+  services: AddressGuard,
+  { url, headers }: ProxySettings,
+): Promise<Bun.FetchProxyOption> {
+  const target = isRestricted(services) ? await pinned(services, new URL(url)) : { url };
+  return { url: target.url, headers: sendableHeaders(headers), respectNoProxy: false };
 }
 
 /**

@@ -26,6 +26,10 @@ export const alertmanagerReceiver = defineHandler<Partial<IntegrationOptions>>({
     directory: textOption("Base directory of relative paths in `*_file` keys."),
   }),
   external: true,
+  hasAckButton: true,
+  sendsAs: (options) => implementation().sendsAs(options),
   check: (options) => implementation().optionsProblem(options),
+  checkHere: (options, services) => implementation().fileProblems(options, services)[0],
+  staticErrors: (options) => implementation().templateProblems(options),
   open: (options, services) => implementation().openIntegration(options, services),
 });

@@ -30,7 +30,7 @@ import { truncate } from "../text/truncate.ts";
  * Discord rejects empty strings but accepts missing ones. All embed texts together are limited to
  * 6,000 characters.
  */
-const CONTRACT = {
+export const CONTRACT = {
   service: "Discord",
   account: ["url"],
   maxLengths: { content: 2_000, description: 4_096, title: 256, username: 80 },

@@ -22,7 +22,7 @@ import {
 import { shortKey, truncate, truncateToBytes } from "../text/truncate.ts";
 
 /** PagerDuty's Events API v1 uses 403 for rate limiting. */
-const CONTRACT = {
+export const CONTRACT = {
   service: "PagerDuty",
   slower: [403],
   account: ["url", "service-key"],

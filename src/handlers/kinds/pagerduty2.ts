@@ -24,7 +24,7 @@ import {
 import { shortKey, truncate } from "../text/truncate.ts";
 
 /** PagerDuty's Events API v2 uses 429 or 403 for rate limiting. An event may be 512 KB. */
-const CONTRACT = {
+export const CONTRACT = {
   service: "PagerDuty2",
   slower: [403],
   account: ["url", "routing-key"],

@@ -34,6 +34,7 @@ import { parseTextTemplate, type Template } from "#template/template.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import { eventJson } from "../event-json.ts";
 import { type HttpRequest, JSON_HEADERS, sendHttp } from "../http/http-sender.ts";
+import { withTimeout } from "../http/timeout.ts";
 import { TEMPLATE_FILE_MAX } from "../limits.ts";
 import { rejectingTemplateErrors } from "../options/option-template.ts";
 import { secretsOfHeaders, tokensIn } from "../options/secrets.ts";
@@ -338,22 +339,4 @@ function basicAuth(endpoint: SectionReader): Headers {
   if (username === "" || password === "") return {};
   const token = Buffer.from(`${username}:${password}`).toString("base64");
   return { Authorization: `Basic ${token}` };
-}
-
-/** Runs with a signal that also fires after `limitMs`. */
-async function withTimeout(
-  services: HandlerServices,
-  limitMs: number,
-  signal: AbortSignal,
-  run: (signal: AbortSignal) => Promise<Outcome>,
-): Promise<Outcome> {
-  const abort = new AbortController();
-  const cancel = services.clock.after(limitMs, () =>
-    abort.abort(new Error(`no answer within ${limitMs / 1000}s`)),
-  );
-  try {
-    return await run(AbortSignal.any([signal, abort.signal]));
-  } finally {
-    cancel();
-  }
 }

@@ -12,6 +12,7 @@ import { CRITICAL, INFO, type Level, OK } from "#alert/level.ts";
 import { flagOption, optionsSchema, textOption } from "#alert/options.ts";
 import { RECEIPT_PATH } from "#lib/http/ack-path.ts";
 import { isSuccess } from "../http/http-outcome.ts";
+import { FORM_HEADERS } from "../http/http-sender.ts";
 import { valueAt } from "../http/response.ts";
 import type { SectionReader } from "../options/section-reader.ts";
 import {
@@ -30,7 +31,7 @@ import {
 import { truncate } from "../text/truncate.ts";
 
 /** Pushover rejects texts that are too long. `status` in the response is 1 on success. */
-const CONTRACT = {
+export const CONTRACT = {
   service: "Pushover",
   account: ["url", "token"],
   maxLengths: { message: 1_024, title: 250, url: 512, url_title: 100 },
@@ -121,8 +122,6 @@ export const pushover = defineHandler<Options>({
     return { ...handler, forwardsAcks: given.emergency === true };
   },
 });
-
-const FORM_HEADERS = { "Content-Type": "application/x-www-form-urlencoded" } as const;
 
 function messageRequest(given: Options, section: SectionReader, event: AlertEvent): ServiceRequest {
   const { maxLengths } = CONTRACT;

@@ -36,7 +36,7 @@ const TRANSIENT_ERROR =
 const RATE_LIMIT_ERROR = /^(ratelimited|rate_limited|message_limit_exceeded)$/;
 
 /** Slack allows 3,000 characters per section block, and slightly over 13,000 per message. */
-const CONTRACT = {
+export const CONTRACT = {
   service: "Slack",
   account: ["url", "token"],
   // A webhook always posts to its own channel.
@@ -208,10 +208,11 @@ function recolourRequest(
   return { ...common, url: common.url.replace(/chat\.postMessage$/, "chat.update"), body };
 }
 
-function remember(
-  firstMessages: Map<string, FirstMessage>,
+/** Evicts the oldest message when there are too many. */
+export function remember<Posted>(
+  firstMessages: Map<string, Posted>,
   id: string,
-  message: FirstMessage,
+  message: Posted,
 ): void {
   firstMessages.set(id, message);
   const [oldest] = firstMessages.keys();

@@ -52,12 +52,12 @@ type SmtpOptions = Static<typeof options>;
 const RECIPIENTS_MAX = 1_000;
 
 /** The port for implicit TLS. */
-const IMPLICIT_TLS_PORT = 465;
+export const IMPLICIT_TLS_PORT = 465;
 
 /** OAuth tokens are refreshed this long before they expire. */
 const TOKEN_MARGIN_MS = 60_000;
 
-const clients = new SharedClients<SmtpSettings, SmtpClient>(
+export const smtpClients = new SharedClients<SmtpSettings, SmtpClient>(
   (settings, clock) => new SmtpClient(settings, clock),
 );
 
@@ -100,7 +100,7 @@ export const smtp = defineHandler<SmtpOptions>({
     return templateErrors(toTemplates(section?.texts("toTemplates") ?? [], "[smtp] to-templates"));
   },
   open(given, services) {
-    const lease = clients.lease(services);
+    const lease = smtpClients.lease(services);
     const own = { to: given.to ?? [], templates: parseAll(given["to-field"] ?? []) };
     const recipientTracker = new RecipientTracker();
     return {
@@ -194,7 +194,7 @@ function eventData(event: AlertEvent): GoStruct {
   });
 }
 
-function addressProblem(to: readonly string[]): Outcome | undefined {
+export function addressProblem(to: readonly string[]): Outcome | undefined {
   if (to.length === 0) return { kind: "rejected", error: "smtp: no recipients" };
   if (to.length > RECIPIENTS_MAX) {
     return { kind: "rejected", error: `smtp: more than ${RECIPIENTS_MAX} recipients` };

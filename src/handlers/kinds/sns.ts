@@ -6,9 +6,11 @@
 
 import { eventKey } from "#alert/event.ts";
 import { levelName } from "#alert/level.ts";
+import type { AwsKeys } from "#clients/cloud/aws-credentials.ts";
 import { awsUrl } from "#clients/cloud/aws-url.ts";
 import { formatTime } from "#lib/time.ts";
 import type { ReceiverResponse } from "../http/response.ts";
+import type { Contract, ServiceRequest } from "../service-handler.ts";
 import { shortKey, truncate, truncateToBytes } from "../text/truncate.ts";
 import { rejected, textKind } from "../text-kind.ts";
 
@@ -26,6 +28,22 @@ function errorIn({ body }: ReceiverResponse): readonly [code: string, message: s
   return [inside("Code"), inside("Message")];
 }
 
+export const CONTRACT = {
+  service: "SNS",
+  account: ["url", "access-key-id", "topic-arn"],
+  maxLengths: { message: MESSAGE_MAX, subject: SUBJECT_MAX },
+  parseError(response) {
+    const [code, message] = errorIn(response);
+    if (code === "") return undefined;
+    const kind = RATE_LIMIT_ERROR.test(code)
+      ? "slower"
+      : response.status >= 500
+        ? "retry"
+        : "rejected";
+    return { kind, reason: `${code}: ${message}` };
+  },
+} as const satisfies Contract;
+
 export const sns = textKind({
   kind: "sns",
   doc: "Publishes the message to an Amazon SNS topic.",
@@ -34,21 +52,7 @@ export const sns = textKind({
     topicARN: ["topic-arn", "ARN of the SNS topic."],
     subject: ["subject", "Subject line for email subscribers."],
   },
-  contract: {
-    service: "SNS",
-    account: ["url", "access-key-id", "topic-arn"],
-    maxLengths: { message: MESSAGE_MAX, subject: SUBJECT_MAX },
-    parseError(response) {
-      const [code, message] = errorIn(response);
-      if (code === "") return undefined;
-      const kind = RATE_LIMIT_ERROR.test(code)
-        ? "slower"
-        : response.status >= 500
-          ? "retry"
-          : "rejected";
-      return { kind, reason: `${code}: ${message}` };
-    },
-  },
+  contract: CONTRACT,
   build(ask, { event }, section, nowMs) {
     const topic = ask("topic-arn");
     const region = section.text("region") || topic.split(":")[3] || "";
@@ -61,42 +65,55 @@ export const sns = textKind({
       Version: "2010-03-31",
       TopicArn: topic,
       Message: truncateToBytes(event.message, MESSAGE_MAX),
-      Subject: truncate(subject.replace(/[\p{Cc}\s]+/gu, " ").trim(), SUBJECT_MAX),
+      Subject: subjectLine(subject),
     });
     if (topic.endsWith(".fifo")) {
       body.set("MessageGroupId", fifoId(event.id));
       body.set("MessageDeduplicationId", fifoId(eventKey(event)));
     }
-    const secret = section.text("secret-access-key");
     const sessionToken = section.text("session-token");
-    const { RequestSigner } = require("aws4") as typeof import("aws4");
-    const signer = new RequestSigner(
-      {
-        service: "sns",
-        region,
-        host: url.host,
-        path: url.pathname,
-        method: "POST",
-        headers: { "Content-Type": "application/x-www-form-urlencoded; charset=utf-8" },
-        body: body.toString(),
-      },
-      {
-        accessKeyId: section.text("access-key-id"),
-        secretAccessKey: secret,
-        ...(sessionToken === "" ? {} : { sessionToken }),
-      },
-    );
-    signer.datetime = formatTime(Math.trunc(nowMs / 1000) * 1000, 0).replace(/[:-]/g, "");
-    const { headers = {} } = signer.sign();
-    const sent = Object.entries(headers).filter(([name]) => !/^(host|content-length)$/i.test(name));
-    return {
-      url: url.href,
-      headers: Object.fromEntries(sent.map(([name, value]) => [name, String(value)])),
-      body: body.toString(),
-      secrets: [secret, sessionToken],
+    const keys = {
+      accessKeyId: section.text("access-key-id"),
+      secretAccessKey: section.text("secret-access-key"),
+      ...(sessionToken === "" ? {} : { sessionToken }),
     };
+    return signedRequest({ url, region, keys }, body, nowMs);
   },
 });
+
+/** Converts a text to the single short line that SNS accepts. */
+export function subjectLine(text: string): string {
+  return truncate(text.replace(/[\p{Cc}\s]+/gu, " ").trim(), SUBJECT_MAX);
+}
+
+export function signedRequest(
+  { url, region, keys }: { readonly url: URL; readonly region: string; readonly keys: AwsKeys },
+  body: URLSearchParams,
+  nowMs: number,
+): ServiceRequest {
+  const { RequestSigner } = require("aws4") as typeof import("aws4");
+  const signer = new RequestSigner(
+    {
+      service: "sns",
+      region,
+      host: url.host,
+      path: url.pathname,
+      method: "POST",
+      headers: { "Content-Type": "application/x-www-form-urlencoded; charset=utf-8" },
+      body: body.toString(),
+    },
+    keys,
+  );
+  signer.datetime = formatTime(Math.trunc(nowMs / 1000) * 1000, 0).replace(/[:-]/g, "");
+  const { headers = {} } = signer.sign();
+  const sent = Object.entries(headers).filter(([name]) => !/^(host|content-length)$/i.test(name));
+  return {
+    url: url.href,
+    headers: Object.fromEntries(sent.map(([name, value]) => [name, String(value)])),
+    body: body.toString(),
+    secrets: [keys.secretAccessKey, keys.sessionToken ?? ""],
+  };
+}
 
 /** Base64, because these IDs may contain only ASCII letters, digits and punctuation. */
 function fifoId(text: string): string {

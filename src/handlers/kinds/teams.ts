@@ -22,7 +22,7 @@ import { cutBytes, fittingBody, truncate } from "../text/truncate.ts";
  * Teams rejects messages over 28 KB. Workflows respond with 202. Legacy connectors respond with 200
  * even on failure, with the real status in the body.
  */
-const CONTRACT = {
+export const CONTRACT = {
   service: "Teams",
   account: ["channel-url"],
   maxLengths: { body: 28_000 },
@@ -107,9 +107,19 @@ function isWorkflow(url: string): boolean {
 function adaptiveCard(event: AlertEvent, text: string): string {
   const wrapped = { type: "TextBlock", wrap: true };
   const title = { ...wrapped, weight: "Bolder", size: "Medium", color: STYLES[event.level] };
-  return encodeJson({
+  const body = [
+    { ...title, text: escapeValues(titleOf(event), event, MARKDOWN) },
+    // Markdown ignores a single line feed.
+    { ...wrapped, text: text.replace(/\r?\n/g, "\n\n") },
+  ];
+  return encodeJson(adaptiveMessage(body, summaryOf(event)));
+}
+
+/** Wraps the elements of an Adaptive Card in the message that a workflow expects. */
+export function adaptiveMessage(body: readonly object[], summary?: string): object {
+  return {
     type: "message",
-    summary: summaryOf(event),
+    summary,
     attachments: [
       {
         contentType: "application/vnd.microsoft.card.adaptive",
@@ -119,15 +129,11 @@ function adaptiveCard(event: AlertEvent, text: string): string {
           type: "AdaptiveCard",
           version: "1.4",
           msteams: { width: "Full" },
-          body: [
-            { ...title, text: escapeValues(titleOf(event), event, MARKDOWN) },
-            // Markdown ignores a single line feed.
-            { ...wrapped, text: text.replace(/\r?\n/g, "\n\n") },
-          ],
+          body,
         },
       },
     ],
-  });
+  };
 }
 
 function messageCard(event: AlertEvent, text: string): string {

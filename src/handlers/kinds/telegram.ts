@@ -7,7 +7,7 @@ import { flagOption, optionsSchema, textOption } from "#alert/options.ts";
 import { Calls } from "#engine/calls.ts";
 import { flag } from "#engine/properties.ts";
 import { secondsAt, textAt, valueAt } from "../http/response.ts";
-import { type SectionReader, sectionElements } from "../options/section-reader.ts";
+import { sectionElements } from "../options/section-reader.ts";
 import {
   defined,
   handlerProperty,
@@ -34,7 +34,7 @@ import {
 import { truncate } from "../text/truncate.ts";
 
 /** Telegram's length limit excludes markup. The retry delay is in the response body. */
-const CONTRACT = {
+export const CONTRACT = {
   service: "Telegram",
   account: ["url", "token", "chat-id"],
   destination: ["message-thread-id"],
@@ -145,7 +145,8 @@ export const telegram = defineHandler<Static<typeof options>>({
           // reject them.
           ...(mode === "" || isLong ? plain(event) : formatted(event, mode)),
         };
-        return request(section, message, event, (to) => moved.set(chat, to));
+        const bot = { url: section.text("url"), token: section.text("token") };
+        return messageRequest(bot, message, event, (to) => moved.set(chat, to));
       },
     );
   },
@@ -153,23 +154,26 @@ export const telegram = defineHandler<Static<typeof options>>({
 
 type Message = Readonly<Record<string, unknown>>;
 
+/** What is sent if Telegram rejects the markup or the button. */
+type PlainMessage = Pick<AlertEvent, "message" | "ackUrl">;
+
 /** Builds the request, with a fallback in case Telegram rejects its format. */
-function request(
-  section: SectionReader,
+export function messageRequest(
+  bot: { readonly url: string; readonly token: string },
   message: Message,
-  event: AlertEvent,
+  event: PlainMessage,
   movedTo: (chat: string) => void,
 ): ServiceRequest {
-  const token = section.text("token");
+  const { token } = bot;
   return {
-    url: `${section.text("url")}${token}/sendMessage`,
+    url: `${bot.url}${token}/sendMessage`,
     body: sortedJsonBody(message),
     secrets: [token],
     fallback({ value }) {
       const other = fallbackMessage(value, message, event);
       if (other === undefined) return undefined;
       if (other["chat_id"] !== message["chat_id"]) movedTo(String(other["chat_id"]));
-      return request(section, other, event, movedTo);
+      return messageRequest(bot, other, event, movedTo);
     },
   };
 }
@@ -178,7 +182,7 @@ function request(
 function fallbackMessage(
   response: unknown,
   message: Message,
-  event: AlertEvent,
+  event: PlainMessage,
 ): Message | undefined {
   const reason = textAt(response, "description");
   const chat = valueAt(response, "parameters", "migrate_to_chat_id");

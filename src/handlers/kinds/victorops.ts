@@ -25,7 +25,7 @@ import {
 import { truncate } from "../text/truncate.ts";
 
 /** Splunk On-Call can report an error with status 200 and `"result": "failure"`. */
-const CONTRACT = {
+export const CONTRACT = {
   service: "VictorOps",
   account: ["url", "api-key"],
   destination: ["routing-key"],

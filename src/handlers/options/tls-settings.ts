@@ -5,10 +5,14 @@
 import type { SectionReader } from "./section-reader.ts";
 
 export interface TlsSettings {
-  readonly ca?: ReturnType<typeof Bun.file>;
-  readonly cert?: ReturnType<typeof Bun.file>;
-  readonly key?: ReturnType<typeof Bun.file>;
+  readonly ca?: ReturnType<typeof Bun.file> | string;
+  readonly cert?: ReturnType<typeof Bun.file> | string;
+  readonly key?: ReturnType<typeof Bun.file> | string;
   readonly rejectUnauthorized?: boolean;
+  readonly servername?: string;
+  /** Protocol numbers, such as 0x0303 for TLS 1.2. */
+  readonly minVersion?: number;
+  readonly maxVersion?: number;
 }
 
 /** Returns `undefined` if all options have their defaults. */

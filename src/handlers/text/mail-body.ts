@@ -32,7 +32,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
 };
 
 /** Reverses the escaping of HTML templates. */
-function unescapeHtml(html: string): string {
+export function unescapeHtml(html: string): string {
   return html.replace(/&#?\w+;/g, (entity) => ENTITIES[entity] ?? entity);
 }
 

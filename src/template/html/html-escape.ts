@@ -9,7 +9,7 @@
 import { quoteGo } from "#lib/formats/go-quote.ts";
 import { type ActionNode, type BranchNode, describePipe, type TemplateNode } from "../ast.ts";
 import { TEMPLATE_CALL_DEPTH_MAX } from "../limits.ts";
-import type { Trees } from "../parse.ts";
+import type { Origin, OriginOf, Trees } from "../parse.ts";
 import { positionOf, TemplateError } from "../template-error.ts";
 import { attributeKind } from "./html-attributes.ts";
 import { ContextError, HTML_TEXT, type HtmlContext } from "./html-context.ts";
@@ -19,6 +19,7 @@ import {
   cssValue,
   type Escaper,
   htmlAttribute,
+  htmlContent,
   htmlName,
   htmlText,
   htmlUnquoted,
@@ -35,8 +36,18 @@ import { beforeAction, readText } from "./html-text.ts";
 /**
  * Returns the trees with escapers added. The main template keeps its name. Throws `TemplateError`.
  */
-export function escapeTrees(name: string, source: string, trees: Trees): Trees {
-  return new HtmlEscaping(name, source, trees).all();
+export function escapeTrees(
+  name: string,
+  source: string,
+  trees: Trees,
+  originOf?: OriginOf,
+): Trees {
+  return new HtmlEscaping(name, source, trees, originOf).all();
+}
+
+/** Returns the name of the template from which an escaped tree was derived. */
+export function baseName(derived: string): string {
+  return derived.replace(/\$\{".*$/, "");
 }
 
 interface Escaped {
@@ -49,7 +60,9 @@ type Exits = { readonly context: HtmlContext; readonly at: number }[];
 
 class HtmlEscaping {
   readonly #name: string;
-  readonly #source: string;
+  readonly #originOf: OriginOf | undefined;
+  /** The source of the tree that is being escaped. */
+  #origin: Origin;
   readonly #trees: Trees;
   readonly #done = new Map<string, readonly TemplateNode[]>();
   /**
@@ -58,16 +71,20 @@ class HtmlEscaping {
    */
   readonly #ends = new Map<string, HtmlContext>();
 
-  constructor(name: string, source: string, trees: Trees) {
+  constructor(name: string, source: string, trees: Trees, originOf: OriginOf | undefined) {
     this.#name = name;
-    this.#source = source;
+    this.#origin = { name, source };
+    this.#originOf = originOf;
     this.#trees = trees;
   }
 
   all(): Trees {
     const main = this.#list(this.#trees.get(this.#name) ?? [], HTML_TEXT, []);
     if (main.context.state !== "text") {
-      throw this.#error(this.#source.length, `ends in a non-text context: ${show(main.context)}`);
+      throw this.#error(
+        this.#origin.source.length,
+        `ends in a non-text context: ${show(main.context)}`,
+      );
     }
     this.#done.set(this.#name, main.nodes);
     return this.#done;
@@ -137,7 +154,7 @@ class HtmlEscaping {
       }
       const equal =
         first.name === "html"
-          ? node.escapers.includes(htmlText)
+          ? node.escapers.includes(htmlText) || node.escapers.includes(htmlContent)
           : node.escapers.includes(urlEscape) || node.escapers.includes(urlNormalize);
       return equal ? { ...command, operands: [{ ...first, name: "print" }, ...rest] } : command;
     });
@@ -182,7 +199,10 @@ class HtmlEscaping {
       throw this.#error(node.at, "templates are called from too many contexts");
     }
     this.#ends.set(name, context);
+    const caller = this.#origin;
+    this.#origin = this.#originOf?.(node.name) ?? caller;
     const escaped = this.#list(body, context, []);
+    this.#origin = caller;
     this.#done.set(name, escaped.nodes);
     this.#ends.set(name, escaped.context);
     return { nodes: [{ ...node, name }], context: escaped.context };
@@ -197,9 +217,9 @@ class HtmlEscaping {
   }
 
   #error(at: number, text: string): TemplateError {
-    const { line, column } = positionOf(this.#source, at);
+    const { line, column } = positionOf(this.#origin.source, at);
     return new TemplateError(
-      `html/template:${this.#name}:${line}:${column}: ${text}`,
+      `html/template:${this.#origin.name}:${line}:${column}: ${text}`,
       line,
       column,
     );
@@ -230,6 +250,7 @@ function escapersFor(context: HtmlContext, shown: string): Escaper[] {
 function innerEscapers(context: HtmlContext, shown: string): Escaper[] {
   switch (context.state) {
     case "text":
+      return [htmlContent];
     case "rcdata":
       return [htmlText];
     case "tag":

@@ -8,7 +8,7 @@
 import { encodeJson } from "#lib/formats/json.ts";
 import { sprint } from "../format.ts";
 import { plainJson } from "../functions.ts";
-import { SafeJs } from "../values.ts";
+import { SafeJs, SafeText } from "../values.ts";
 import { escapeHtml, percentEncode } from "./escapes.ts";
 
 /** Escapers are applied in sequence, and the last result is written to the output. */
@@ -22,7 +22,19 @@ function text(value: unknown): string {
   return value === null || value === undefined ? "" : sprint([value]);
 }
 
-export const htmlText: Escaper = (value) => escapeHtml(text(value)).replaceAll("+", "&#43;");
+function isSafe(value: unknown, content: SafeText["content"]): value is SafeText {
+  return value instanceof SafeText && value.content === content;
+}
+
+/** For places that cannot contain elements. Trusted HTML keeps its entities. */
+export const htmlText: Escaper = (value) => {
+  const escaped = escapeHtml(text(value)).replaceAll("+", "&#43;");
+  return isSafe(value, "html") ? escaped.replaceAll("&amp;", "&") : escaped;
+};
+
+/** For the content of an element, where trusted HTML is not escaped. */
+export const htmlContent: Escaper = (value) =>
+  isSafe(value, "html") ? value.text : htmlText(value);
 
 /** Quoted attribute values are escaped like text. */
 export const htmlAttribute: Escaper = htmlText;
@@ -62,7 +74,7 @@ const RESERVED = /[A-Za-z0-9\-._~!#$&*+,/:;=?@[\]]/;
 /** For the start of a URL. Allows only relative URLs and the schemes http, https and mailto. */
 export const urlFilter: Escaper = (value) => {
   const address = text(value);
-  return safeScheme(address) ? address : `#${UNSAFE}`;
+  return isSafe(value, "url") || safeScheme(address) ? address : `#${UNSAFE}`;
 };
 
 function safeScheme(address: string): boolean {
@@ -78,7 +90,8 @@ export const urlNormalize: Escaper = (value) =>
   );
 
 /** For a URL after `?` or `#`. Escapes all reserved characters. */
-export const urlEscape: Escaper = (value) => lowerPercent(text(value), UNRESERVED);
+export const urlEscape: Escaper = (value) =>
+  isSafe(value, "url") ? urlNormalize(value) : lowerPercent(text(value), UNRESERVED);
 
 /** As in Go, contextual escaping uses lowercase hex digits, unlike `urlquery`. */
 function lowerPercent(plain: string, keep: RegExp): string {

@@ -4,8 +4,8 @@
  */
 
 import { formatTimeGo } from "#lib/time.ts";
-import { sprintf } from "#template/format.ts";
-import { GoFloat } from "#template/values.ts";
+import { sprintf } from "./format.ts";
+import { GoFloat } from "./values.ts";
 
 const LARGE = ["k", "M", "G", "T", "P", "E", "Z", "Y"];
 const SMALL = ["m", "u", "n", "p", "f", "a", "z", "y"];

@@ -1,0 +1,69 @@
+/** The keys of the integrations with Discord, Microsoft Teams and Telegram. */
+
+import {
+  flag,
+  integer,
+  nested,
+  oneOf,
+  required,
+  secret,
+  secretUrl,
+  shape,
+  templateOr,
+  text,
+  url,
+} from "./fields.ts";
+import { HTTP_CONFIG } from "./http-config.ts";
+
+const WEBHOOK = { webhook_url: required(secretUrl), http_config: nested(HTTP_CONFIG) };
+
+export const discord = {
+  sendResolved: true,
+  shape: shape({
+    ...WEBHOOK,
+    title: templateOr("discord.default.title"),
+    message: templateOr("discord.default.message"),
+    content: templateOr("discord.default.content"),
+    username: text(),
+    avatar_url: text(),
+  }),
+};
+
+export const msteams = {
+  sendResolved: true,
+  shape: shape({
+    ...WEBHOOK,
+    title: templateOr("msteams.default.title"),
+    summary: templateOr("msteams.default.summary"),
+    text: templateOr("msteams.default.text"),
+  }),
+};
+
+export const msteamsv2 = {
+  sendResolved: true,
+  shape: shape({
+    ...WEBHOOK,
+    title: templateOr("msteamsv2.default.title"),
+    text: templateOr("msteamsv2.default.text"),
+  }),
+};
+
+export const telegram = {
+  sendResolved: true,
+  globals: { api_url: "telegram_api_url", bot_token: "telegram_bot_token" },
+  shape: shape(
+    {
+      api_url: url("https://api.telegram.org"),
+      bot_token: required(secret),
+      chat_id: required(secret),
+      message_thread_id: integer,
+      message: templateOr("telegram.default.message"),
+      disable_notifications: flag(false),
+      parse_mode: oneOf(["HTML", "Markdown", "MarkdownV2", ""], "HTML"),
+      http_config: nested(HTTP_CONFIG),
+    },
+    (_values, map) => {
+      if (map.integer("chat_id") === 0) map.fail("must not be 0", "chat_id");
+    },
+  ),
+};

@@ -1,0 +1,98 @@
+/**
+ * The default templates. They have the names of Alertmanager's, because users call and redefine
+ * them, but their own texts.
+ */
+
+const call = (name: string, data = "."): string => `{{ template "${name}" ${data} }}`;
+
+const SUBJECT = call("__subject");
+const PRODUCT = call("__alertmanager");
+const LINK = call("__alertmanagerURL");
+
+/** Lists the firing and then the resolved alerts, each under a heading. */
+function sections(list: string, heading: (text: string) => string): string {
+  const section = (status: string): string =>
+    `{{ with .Alerts.${status} }}${heading(`${status} ({{ len . }})`)}\n${call(list)}{{ end }}`;
+  return section("Firing") + section("Resolved");
+}
+
+const ACK = "{{ with .AckURL }}Acknowledge: {{ . }}\n{{ end }}";
+const TEXT = sections("__text_alert_list", (text) => text) + ACK;
+const MARKDOWN = sections("__text_alert_list_markdown", (text) => `**${text}**\n`) + ACK;
+
+const ALERT_NAME = '{{ or .Labels.alertname "Alert" }}';
+const OTHER_LABELS = '.Labels.Remove (stringSlice "alertname")';
+
+const EMAIL = `<!DOCTYPE html>
+<html>
+<head><meta charset="utf-8"><title>${SUBJECT}</title></head>
+<body style="font-family:sans-serif;font-size:14px;color:#1b1f23">
+<h2>${SUBJECT}</h2>
+{{ range .Alerts }}<h3 style="color:{{ if eq .Status "firing" }}#b3261e{{ else }}#1a7f37{{ end }}">${ALERT_NAME} is {{ .Status }}</h3>
+{{ range .Annotations.SortedPairs }}<p><b>{{ .Name }}</b>: {{ .Value }}</p>
+{{ end }}<table cellpadding="4">
+{{ range (${OTHER_LABELS}).SortedPairs }}<tr><td>{{ .Name }}</td><td>{{ .Value }}</td></tr>
+{{ end }}</table>
+<p>Started {{ .StartsAt.Format "2006-01-02 15:04:05 MST" }}.{{ with .GeneratorURL }} <a href="{{ . }}">Show the query</a>{{ end }}</p>
+{{ end }}{{ with .AckURL }}<p><a href="{{ . }}">Acknowledge</a></p>
+{{ end }}{{ if .ExternalURL }}<p><a href="${LINK}">Open ${PRODUCT}</a></p>
+{{ end }}</body>
+</html>`;
+
+const DEFINITIONS: Readonly<Record<string, string>> = {
+  __alertmanager: "Kapacitor",
+  __alertmanagerURL: "{{ .ExternalURL }}",
+  __subject:
+    '{{ with .Alerts.Firing }}FIRING ({{ len . }}){{ else }}RESOLVED{{ end }}: {{ or .CommonLabels.alertname "alerts" }}' +
+    '{{ range (.CommonLabels.Remove (stringSlice "alertname")).SortedPairs }} {{ .Name }}={{ .Value }}{{ end }}',
+  __description: "",
+  __text_alert_list:
+    `{{ range . }}${ALERT_NAME}{{ with ${OTHER_LABELS} }} ({{ . }}){{ end }}\n` +
+    "{{ range .Annotations.SortedPairs }}  {{ .Name }}: {{ .Value }}\n{{ end }}" +
+    "{{ with .GeneratorURL }}  {{ . }}\n{{ end }}{{ end }}",
+  __text_alert_list_markdown:
+    `{{ range . }}- **${ALERT_NAME}**{{ with ${OTHER_LABELS} }} ({{ . }}){{ end }}\n` +
+    "{{ range .Annotations.SortedPairs }}  - {{ .Name }}: {{ .Value }}\n{{ end }}" +
+    "{{ with .GeneratorURL }}  - [Show the query]({{ . }})\n{{ end }}{{ end }}\n",
+  "discord.default.content": "",
+  "discord.default.title": SUBJECT,
+  "discord.default.message": MARKDOWN,
+  "email.default.subject": SUBJECT,
+  "email.default.html": EMAIL,
+  "msteams.default.summary": SUBJECT,
+  "msteams.default.title": SUBJECT,
+  "msteams.default.text": MARKDOWN,
+  "msteamsv2.default.title": SUBJECT,
+  "msteamsv2.default.text": MARKDOWN,
+  "opsgenie.default.message": SUBJECT,
+  "opsgenie.default.description": TEXT,
+  "opsgenie.default.source": LINK,
+  "pagerduty.default.description": SUBJECT,
+  "pagerduty.default.client": PRODUCT,
+  "pagerduty.default.clientURL": LINK,
+  "pagerduty.default.instances": call("__text_alert_list"),
+  "pushover.default.title": SUBJECT,
+  "pushover.default.message": TEXT,
+  "pushover.default.url": LINK,
+  "slack.default.title": SUBJECT,
+  "slack.default.username": PRODUCT,
+  "slack.default.fallback": call("slack.default.title"),
+  "slack.default.callbackid": "",
+  "slack.default.pretext": "",
+  "slack.default.titlelink": LINK,
+  "slack.default.iconemoji": "",
+  "slack.default.iconurl": "",
+  "slack.default.text": "",
+  "slack.default.footer": "{{ with .AckURL }}<{{ . }}|Acknowledge>{{ end }}",
+  "slack.default.color": "{{ if .Alerts.Firing }}danger{{ else }}good{{ end }}",
+  "sns.default.subject": SUBJECT,
+  "sns.default.message": TEXT,
+  "telegram.default.message": TEXT,
+  "victorops.default.state_message": TEXT,
+  "victorops.default.entity_display_name": SUBJECT,
+  "victorops.default.monitoring_tool": PRODUCT,
+};
+
+export const DEFAULT_TEMPLATES: string = Object.entries(DEFINITIONS)
+  .map(([name, body]) => `{{ define "${name}" }}${body}{{ end }}`)
+  .join("\n");

@@ -1,0 +1,154 @@
+/** One attempt to notify an integration: its alert group, rendered templates and secrets. */
+
+import { createHash } from "node:crypto";
+import type { AlertEvent } from "#alert/event.ts";
+import type { Delivery } from "#alert/handler.ts";
+import { levelName, OK } from "#alert/level.ts";
+import type { ConfigJson } from "#alertmanager/config/reader.ts";
+import {
+  type GroupNotification,
+  type NotifiedAlert,
+  statusOf,
+} from "#alertmanager/notification.ts";
+import type { Secret, SecretTemplate, TemplateText } from "#alertmanager/receivers/fields.ts";
+import { templateData } from "#alertmanager/templates/data.ts";
+import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
+import { parseJson } from "#lib/formats/json.ts";
+import { parseYaml } from "#lib/formats/yaml.ts";
+import { type Time, ZERO_TIME } from "#lib/time.ts";
+import { TemplateError } from "#template/template-error.ts";
+
+export interface AttemptDeps {
+  readonly delivery: Delivery;
+  readonly group: GroupNotification;
+  readonly templates: NotificationTemplates;
+  /** The contents of all files of the integration, by path. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly now: Time;
+}
+
+export class Attempt {
+  readonly group: GroupNotification;
+  readonly isFiring: boolean;
+  readonly now: Time;
+  /** Every secret that was used so far, for redacting errors. */
+  readonly secrets: string[] = [];
+  readonly #deps: AttemptDeps;
+  #data: unknown;
+
+  constructor(deps: AttemptDeps) {
+    this.#deps = deps;
+    this.group = deps.group;
+    this.isFiring = statusOf(deps.group) === "firing";
+    this.now = deps.now;
+  }
+
+  get event(): AlertEvent {
+    return this.#deps.delivery.event;
+  }
+
+  /** The ID of the incident. It equals Alertmanager's, so open incidents survive a migration. */
+  get incidentKey(): string {
+    return sha256(this.group.groupKey);
+  }
+
+  /** Returns an attempt that sees only the first alerts. */
+  withFirstAlerts(count: number): Attempt {
+    const group = { ...this.group, alerts: this.group.alerts.slice(0, count) };
+    return new Attempt({ ...this.#deps, group });
+  }
+
+  /** If the template fails, reports the error and renders the key's default instead. */
+  text(text: TemplateText, isHtml = false): string {
+    try {
+      return this.strictText(text, isHtml);
+    } catch (error) {
+      if (!(error instanceof TemplateError)) throw error;
+      this.#deps.delivery.onTemplateError?.(error.message);
+      if (text.fallback === text.source) return this.#builtIn(text, isHtml);
+      return this.text({ ...text, source: text.fallback }, isHtml);
+    }
+  }
+
+  /** For addresses and keys, which have no useful default. Throws `TemplateError`. */
+  strictText(text: TemplateText, isHtml = false, templates = this.#deps.templates): string {
+    const { group, now } = this;
+    this.#data ??= templateData(group, this.event.ackUrl);
+    return templates.render(
+      text,
+      this.#data,
+      { now, routeLabels: group.routeLabels ?? {} },
+      isHtml,
+    );
+  }
+
+  /** A template file has redefined a default template, and that definition fails. */
+  #builtIn(text: TemplateText, isHtml: boolean): string {
+    return this.strictText(text, isHtml, new NotificationTemplates([]));
+  }
+
+  texts(map: ReadonlyMap<string, TemplateText>): Record<string, string> {
+    return Object.fromEntries([...map].map(([name, text]) => [name, this.text(text)]));
+  }
+
+  /** Renders every string, and replaces one that is valid JSON or YAML with its value. */
+  tree(name: string, value: ConfigJson): unknown {
+    const render = (source: string): string => this.text({ name, source, fallback: "" });
+    if (typeof value === "string") return structured(render(value));
+    if (Array.isArray(value)) return value.map((item) => this.tree(name, item));
+    const entries = Object.entries(value);
+    return Object.fromEntries(entries.map(([key, item]) => [render(key), this.tree(name, item)]));
+  }
+
+  /** Returns a value that is not confidential. An absent one is empty. */
+  value(given: Secret | SecretTemplate | undefined): string {
+    if (given === undefined) return "";
+    if ("file" in given) return this.#deps.files.get(given.file) ?? "";
+    return "value" in given ? given.value : this.strictText(given);
+  }
+
+  secret(given: Secret | SecretTemplate | undefined): string {
+    const value = this.value(given);
+    this.secrets.push(value);
+    return value;
+  }
+}
+
+function structured(text: string): unknown {
+  // JSON is the common case, and parses much faster than YAML.
+  const json = parseJson(text);
+  try {
+    const value = json.ok ? json.value : parseYaml(text);
+    const isComment = value === null && text.includes("#");
+    return typeof value === "string" || isComment ? text : value;
+  } catch {
+    return text;
+  }
+}
+
+export function sha256(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
+/** Returns the event's alert group, or makes one for an event that did not pass a route. */
+export function groupOf(event: AlertEvent, externalURL: string): GroupNotification {
+  if (event.groupNotification !== undefined) return event.groupNotification;
+  const alerts = (event.parts ?? [{ event }]).map((part) => alertOf(part.event));
+  const groupKey = `${event.topic}:${event.id}`;
+  return { receiver: event.topic, groupKey, groupLabels: {}, externalURL, alerts };
+}
+
+function alertOf(event: AlertEvent): NotifiedAlert {
+  const { id, level, message, tags, time } = event;
+  const isFiring = level !== OK;
+  const severity = isFiring ? { severity: levelName(level).toLowerCase() } : {};
+  return {
+    status: isFiring ? "firing" : "resolved",
+    labels: { alertname: event.taskName || id, ...severity, ...tags },
+    annotations: { summary: message },
+    startsAt: { ms: time.ms - Math.trunc(Number(event.duration) / 1e6), ns: time.ns },
+    endsAt: isFiring ? ZERO_TIME : time,
+    generatorURL: event.url ?? "",
+    fingerprint: sha256(id).slice(0, 16),
+  };
+}

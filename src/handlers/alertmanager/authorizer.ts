@@ -1,0 +1,95 @@
+/** Produces the `Authorization` header that an `http_config` asks for. */
+
+import type { HandlerServices } from "#alert/handler.ts";
+import type { HttpConfig, OAuth2Config } from "#alertmanager/receivers/http-config.ts";
+import { OauthToken, type PostForm } from "#clients/oauth-token.ts";
+import { permanentError } from "#clients/send-error.ts";
+import { BlockedAddress } from "../http/allowed-address.ts";
+import { FORM_HEADERS, fetchGuarded } from "../http/http-sender.ts";
+import type { Attempt } from "./attempt.ts";
+import { type Connection, connectionOf } from "./connection.ts";
+
+/** A token is refreshed this long before it expires. */
+const TOKEN_MARGIN_MS = 10_000;
+
+export class Authorizer {
+  readonly #config: HttpConfig;
+  readonly #services: HandlerServices;
+  /** `settings` has the contents of the files, so that a change discards the token. */
+  #oauth: { readonly settings: string; readonly token: OauthToken } | undefined;
+
+  constructor(config: HttpConfig, services: HandlerServices) {
+    this.#config = config;
+    this.#services = services;
+  }
+
+  /** Returns the value of the header, if there is one. Throws `SendError`. */
+  async header(attempt: Attempt): Promise<string | undefined> {
+    const { basic_auth, authorization, bearer_token, oauth2 } = this.#config;
+    if (basic_auth !== undefined)
+      return basic(attempt.value(basic_auth.username), attempt.secret(basic_auth.password));
+    if (oauth2 !== undefined) return `Bearer ${await this.#token(oauth2, attempt).get()}`;
+    const credentials = attempt.secret(authorization?.credentials ?? bearer_token);
+    if (credentials === "") return undefined;
+    return `${authorization?.type.trim() || "Bearer"} ${credentials}`;
+  }
+
+  /** Discards the OAuth token after the receiver has refused it. Returns false if there is none. */
+  invalidate(): boolean {
+    this.#oauth?.token.invalidate();
+    return this.#oauth !== undefined;
+  }
+
+  #token(config: OAuth2Config, attempt: Attempt): OauthToken {
+    const clientSecret = attempt.secret(config.client_secret);
+    const connection = connectionOf(config, attempt);
+    const settings = JSON.stringify([clientSecret, connection.tls]);
+    if (this.#oauth?.settings === settings) return this.#oauth.token;
+    const token = new OauthToken(
+      {
+        tokenUrl: config.token_url,
+        clientId: config.client_id,
+        clientSecret,
+        scopes: config.scopes,
+        parameters: config.endpoint_params,
+        expiryMarginMs: TOKEN_MARGIN_MS,
+      },
+      this.#services.clock,
+      tokenRequest(this.#services, connection),
+    );
+    this.#oauth = { settings, token };
+    return token;
+  }
+}
+
+function basic(username: string, password: string): string {
+  return `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
+}
+
+/**
+ * Token servers must accept the client's credentials as Basic authentication (RFC 6749), but some
+ * accept them only in the form. This tries both.
+ */
+function tokenRequest(services: HandlerServices, connection: Connection): PostForm {
+  return async (url, form, signal) => {
+    const post = (body: URLSearchParams, more: Readonly<Record<string, string>>) => {
+      const request = { ...connection, url, headers: { ...FORM_HEADERS, ...more } };
+      return fetchGuarded(services, { ...request, body: body.toString() }, signal).catch(
+        (error) => {
+          throw error instanceof BlockedAddress ? permanentError(error.message) : error;
+        },
+      );
+    };
+    const rest = new URLSearchParams(form);
+    const take = (name: string): string => {
+      rest.delete(name);
+      return encodeURIComponent(form.get(name) ?? "");
+    };
+    const first = await post(rest, {
+      Authorization: basic(take("client_id"), take("client_secret")),
+    });
+    if (first.status < 400 || first.status >= 429) return first;
+    await first.body?.cancel();
+    return post(form, {});
+  };
+}

@@ -1,0 +1,103 @@
+/** Posts an alert group to Discord, Microsoft Teams and Telegram. */
+
+import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
+import { CONTRACT as DISCORD } from "../kinds/discord.ts";
+import { adaptiveMessage, CONTRACT as TEAMS } from "../kinds/teams.ts";
+import { messageRequest, CONTRACT as TELEGRAM } from "../kinds/telegram.ts";
+import { joinUrl, jsonBody } from "../service-handler.ts";
+import { unescapeHtml } from "../text/mail-body.ts";
+import { fittingBody, truncate } from "../text/truncate.ts";
+import type { Attempt } from "./attempt.ts";
+import { checkedUrl, httpSender, type Sender, withoutEmpty } from "./sender.ts";
+
+export function discord(config: ConfigOf<"discord">): Sender {
+  const { maxLengths } = DISCORD;
+  return httpSender(config, {
+    kind: "discord",
+    account: [config.webhook_url],
+    rules: DISCORD,
+    build(attempt) {
+      const embed = {
+        title: truncate(attempt.text(config.title), maxLengths.title),
+        description: truncate(attempt.text(config.message), maxLengths.description),
+        color: attempt.isFiring ? 0x992d22 : 0x2ecc71,
+      };
+      const username = truncate(config.username, maxLengths.username);
+      const body = jsonBody({
+        content: truncate(attempt.text(config.content), maxLengths.content),
+        embeds: [embed],
+        ...withoutEmpty({ username, avatar_url: config.avatar_url }),
+      });
+      return [{ url: checkedUrl("webhook_url", attempt.value(config.webhook_url)), body }];
+    },
+  });
+}
+
+const TEAMS_TITLE_MAX = 1_000;
+
+/** `cardOf` returns a function that builds the card, with as much of the text as fits. */
+function teams(
+  config: ConfigOf<"msteamsv2">,
+  cardOf: (attempt: Attempt, title: string) => (text: string) => object,
+): Sender {
+  return httpSender(config, {
+    kind: "teams",
+    account: [config.webhook_url],
+    rules: TEAMS,
+    build(attempt) {
+      const card = cardOf(attempt, truncate(attempt.text(config.title), TEAMS_TITLE_MAX));
+      const text = attempt.text(config.text);
+      const body = fittingBody(text, TEAMS.maxLengths.body, (part) => jsonBody(card(part)));
+      return [{ url: checkedUrl("webhook_url", attempt.value(config.webhook_url)), body }];
+    },
+  });
+}
+
+export function msteams(config: ConfigOf<"msteams">): Sender {
+  return teams(config, (attempt, title) => {
+    const card = {
+      "@context": "http://schema.org/extensions",
+      "@type": "MessageCard",
+      title,
+      summary: truncate(attempt.text(config.summary), TEAMS_TITLE_MAX),
+      themeColor: attempt.isFiring ? "8C1A1A" : "2DC72D",
+    };
+    return (text) => ({ ...card, text });
+  });
+}
+
+export function msteamsv2(config: ConfigOf<"msteamsv2">): Sender {
+  return teams(config, ({ isFiring }, title) => (text) => {
+    const block = { type: "TextBlock", wrap: true };
+    const style = { weight: "Bolder", size: "Medium", style: "heading" };
+    const heading = { ...block, ...style, text: title, color: isFiring ? "Attention" : "Good" };
+    return adaptiveMessage([heading, { ...block, text }]);
+  });
+}
+
+export function telegram(config: ConfigOf<"telegram">): Sender {
+  const isHtml = config.parse_mode === "HTML";
+  const max = TELEGRAM.maxLengths.text;
+  return httpSender(config, {
+    kind: "telegram",
+    account: [config.api_url, config.bot_token, config.chat_id],
+    destination: [config.message_thread_id],
+    rules: TELEGRAM,
+    build(attempt) {
+      const text = attempt.text(config.message, isHtml);
+      const plain = isHtml ? unescapeHtml(text.replace(/<[^<>]*>/g, "")) : text;
+      // The limit excludes markup. Truncating inside markup would make Telegram reject the message.
+      const fits = plain.length <= max;
+      const message = withoutEmpty({
+        chat_id: attempt.value(config.chat_id),
+        text: fits ? text : truncate(plain, max),
+        parse_mode: fits && config.parse_mode,
+        message_thread_id: config.message_thread_id,
+        disable_notification: config.disable_notifications,
+        disable_web_page_preview: true,
+      });
+      const bot = { url: joinUrl(config.api_url, "bot"), token: attempt.secret(config.bot_token) };
+      return [messageRequest(bot, message, { message: plain }, () => {})];
+    },
+  });
+}

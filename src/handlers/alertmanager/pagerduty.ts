@@ -1,0 +1,84 @@
+/** Triggers and resolves one PagerDuty incident for each alert group. */
+
+import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
+import { permanentError } from "#clients/send-error.ts";
+import { CONTRACT as V1 } from "../kinds/pagerduty.ts";
+import { CONTRACT as V2 } from "../kinds/pagerduty2.ts";
+import { jsonBody } from "../service-handler.ts";
+import { truncate } from "../text/truncate.ts";
+import type { Attempt } from "./attempt.ts";
+import { httpSender, type Sender, withoutEmpty } from "./sender.ts";
+
+type Config = ConfigOf<"pagerduty">;
+/** Builds an event with the given details. */
+type EventOf = (details: unknown) => object;
+
+const V1_PATH = "/generic/2010-04-15/create_event.json";
+
+const DEFAULT_DETAILS = {
+  firing: "{{ toJson .Alerts.Firing }}",
+  resolved: "{{ toJson .Alerts.Resolved }}",
+  num_firing: "{{ len .Alerts.Firing }}",
+  num_resolved: "{{ len .Alerts.Resolved }}",
+};
+
+/** A `service_key` selects version 1 of the Events API. */
+export function pagerduty(config: Config): Sender {
+  const isV1 = config.service_key !== undefined;
+  const key = config.service_key ?? config.routing_key;
+  const url = isV1 ? new URL(V1_PATH, config.url).href : config.url;
+  const details = Object.assign({}, DEFAULT_DETAILS, config.details);
+  return httpSender(config, {
+    kind: isV1 ? "pagerduty" : "pagerduty2",
+    account: [url, key],
+    rules: isV1 ? V1 : V2,
+    build(attempt) {
+      const secret = attempt.secret(key);
+      if (secret === "") throw permanentError(`${isV1 ? "service" : "routing"}_key is empty`);
+      const eventOf = (isV1 ? eventV1 : eventV2)(config, attempt, secret);
+      const body = jsonBody(eventOf(attempt.tree("details", details)));
+      if (Buffer.byteLength(body) <= V2.maxLengths.body) return [{ url, body }];
+      return [{ url, body: jsonBody(eventOf({ error: "omitted: too much data for PagerDuty" })) }];
+    },
+  });
+}
+
+function clientOf(config: Config, attempt: Attempt): object {
+  return { client: attempt.text(config.client), client_url: attempt.text(config.client_url) };
+}
+
+function eventV1(config: Config, attempt: Attempt, service_key: string): EventOf {
+  const event = withoutEmpty({
+    service_key,
+    incident_key: attempt.incidentKey,
+    event_type: attempt.isFiring ? "trigger" : "resolve",
+    description: truncate(attempt.text(config.description), V1.maxLengths.description),
+    ...(attempt.isFiring && clientOf(config, attempt)),
+  });
+  return (details) => ({ ...event, details });
+}
+
+function eventV2(config: Config, attempt: Attempt, routing_key: string): EventOf {
+  const rendered = (item: Config["images" | "links"][number]): Record<string, string> =>
+    attempt.texts(new Map(Object.entries(item)));
+  const event = withoutEmpty({
+    routing_key,
+    dedup_key: attempt.incidentKey,
+    event_action: attempt.isFiring ? "trigger" : "resolve",
+    ...clientOf(config, attempt),
+    // PagerDuty rejects an event with an empty address.
+    images: config.images.map(rendered).filter((image) => image["src"] !== ""),
+    links: config.links.map(rendered).filter((link) => link["href"] !== ""),
+  });
+  const payload = {
+    summary: truncate(attempt.text(config.description), V2.maxLengths.summary),
+    source: attempt.text(config.source.source === "" ? config.client : config.source),
+    severity: attempt.text(config.severity) || "error",
+    ...withoutEmpty({
+      class: attempt.text(config.class),
+      component: attempt.text(config.component),
+      group: attempt.text(config.group),
+    }),
+  };
+  return (custom_details) => ({ ...event, payload: { ...payload, custom_details } });
+}

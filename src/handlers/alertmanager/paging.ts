@@ -1,0 +1,201 @@
+/** Notifies Opsgenie, VictorOps, Pushover and Amazon SNS of an alert group. */
+
+import { commonPairs } from "#alertmanager/notification.ts";
+import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
+import { environmentKeys } from "#clients/cloud/aws-credentials.ts";
+import { awsUrl } from "#clients/cloud/aws-url.ts";
+import { permanentError } from "#clients/send-error.ts";
+import { FORM_HEADERS } from "../http/http-sender.ts";
+import { ALERT_LIMITS } from "../kinds/opsgenie-alert.ts";
+import { CONTRACT as PUSHOVER } from "../kinds/pushover.ts";
+import { CONTRACT as SNS, signedRequest, subjectLine } from "../kinds/sns.ts";
+import { CONTRACT as VICTOROPS } from "../kinds/victorops.ts";
+import { sectionElements } from "../options/section-reader.ts";
+import { joinUrl, jsonBody, sortedJsonBody } from "../service-handler.ts";
+import { truncate, truncateToBytes } from "../text/truncate.ts";
+import { type Attempt, sha256 } from "./attempt.ts";
+import { checkedUrl, httpSender, type Request, type Sender, withoutEmpty } from "./sender.ts";
+
+export function opsgenie(config: ConfigOf<"opsgenie">): Sender {
+  return httpSender(config, {
+    kind: "opsgenie2",
+    account: [config.api_url, config.api_key],
+    destination: config.responders,
+    rules: { service: "Opsgenie" },
+    build(attempt) {
+      const headers = { Authorization: `GenieKey ${attempt.secret(config.api_key)}` };
+      const url = joinUrl(config.api_url, "v2/alerts");
+      const alias = attempt.incidentKey;
+      const change = (path: string, fields: object): Request => ({
+        url: `${url}/${alias}/${path}?identifierType=alias`,
+        headers,
+        body: jsonBody(fields),
+      });
+      const source = attempt.text(config.source);
+      if (!attempt.isFiring) return [change("close", { source })];
+      const message = truncate(attempt.text(config.message), ALERT_LIMITS.message);
+      const description = truncate(attempt.text(config.description), ALERT_LIMITS.description);
+      const details = { ...commonPairs(attempt.group, "labels"), ...attempt.texts(config.details) };
+      const optional = withoutEmpty({
+        description,
+        responders: respondersOf(config, attempt),
+        tags: commaList(attempt.text(config.tags)),
+        note: truncate(attempt.text(config.note), ALERT_LIMITS.note),
+        priority: attempt.text(config.priority),
+        entity: truncate(attempt.text(config.entity), ALERT_LIMITS.entity),
+        actions: commaList(attempt.text(config.actions)),
+      });
+      const create = {
+        url,
+        headers,
+        body: jsonBody({ alias, message, details, source, ...optional }),
+      };
+      if (!config.update_alerts) return [create];
+      const updates = [change("message", { message }), change("description", { description })];
+      return [create, ...updates.map((request): Request => ({ ...request, method: "PUT" }))];
+    },
+  });
+}
+
+function commaList(text: string): readonly string[] {
+  return text
+    .trim()
+    .split(",")
+    .filter((item) => item !== "");
+}
+
+function respondersOf({ responders }: ConfigOf<"opsgenie">, attempt: Attempt): readonly object[] {
+  return responders.flatMap((responder) => {
+    const { type: given = "", ...names } = attempt.texts(new Map(Object.entries(responder)));
+    const type = given.toLowerCase();
+    if (type === "teams")
+      return commaList(names["name"] ?? "").map((name) => ({ name, type: "team" }));
+    const named = withoutEmpty(names);
+    return Object.keys(named).length === 0 ? [] : [{ ...named, type }];
+  });
+}
+
+export function victorops(config: ConfigOf<"victorops">): Sender {
+  return httpSender(config, {
+    kind: "victorops",
+    account: [config.api_url, config.api_key],
+    destination: [config.routing_key],
+    rules: VICTOROPS,
+    build(attempt) {
+      const parts = [attempt.secret(config.api_key), attempt.strictText(config.routing_key)];
+      const type = attempt.text(config.message_type);
+      const firingType = /^(INFO|WARNING)$/.test(type) ? type : "CRITICAL";
+      const body = sortedJsonBody({
+        ...attempt.texts(config.custom_fields),
+        message_type: attempt.isFiring ? firingType : "RECOVERY",
+        entity_id: attempt.incidentKey,
+        entity_display_name: attempt.text(config.entity_display_name),
+        state_message: truncate(
+          attempt.text(config.state_message),
+          VICTOROPS.maxLengths.state_message,
+        ),
+        monitoring_tool: attempt.text(config.monitoring_tool),
+      });
+      return [{ url: joinUrl(config.api_url, parts.map(encodeURIComponent).join("/")), body }];
+    },
+  });
+}
+
+export function pushover(config: ConfigOf<"pushover">): Sender {
+  const { maxLengths } = PUSHOVER;
+  const seconds = (ms: number): string => String(Math.trunc(ms / 1000));
+  return httpSender(config, {
+    kind: "pushover",
+    account: [config.token],
+    destination: [config.user_key, config.device],
+    rules: PUSHOVER,
+    build(attempt, services) {
+      const message = attempt.text(config.message, config.html).trim() || "(no details)";
+      const link = attempt.text(config.url);
+      const fields = withoutEmpty({
+        token: attempt.secret(config.token),
+        user: attempt.secret(config.user_key),
+        title: truncate(attempt.text(config.title), maxLengths.title),
+        message: truncate(message, maxLengths.message),
+        // Omit an overlong URL, because a truncated one is useless.
+        url: link.length > maxLengths.url ? "" : link,
+        url_title: truncate(attempt.text(config.url_title), maxLengths.url_title),
+        priority: attempt.text(config.priority),
+        retry: seconds(config.retry),
+        expire: seconds(config.expire),
+        ttl: config.ttl > 0 && seconds(config.ttl),
+        device: attempt.text(config.device),
+        sound: attempt.text(config.sound),
+        html: config.html && "1",
+        monospace: config.monospace && "1",
+      });
+      const form = new URLSearchParams(Object.entries(fields).map(([k, v]) => [k, String(v)]));
+      // Alertmanager has no key for the address of the API.
+      const url = sectionElements(services, "pushover")[0]?.text("url") ?? "";
+      return [{ url, headers: FORM_HEADERS, body: form.toString() }];
+    },
+  });
+}
+
+/** The limit of an SMS, in bytes. */
+const SMS_MAX = 1_600;
+
+export function sns(config: ConfigOf<"sns">): Sender {
+  const { access_key: accessKeyId, secret_key: secretAccessKey } = config.sigv4;
+  return httpSender(config, {
+    kind: "sns",
+    account: [config.api_url, accessKeyId, config.topic_arn],
+    destination: [config.phone_number, config.target_arn],
+    rules: SNS,
+    build(attempt) {
+      const { env } = process;
+      const keys = accessKeyId === "" ? environmentKeys(env) : { accessKeyId, secretAccessKey };
+      if (keys === undefined)
+        throw permanentError(
+          "set access_key and secret_key in sigv4, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        );
+      const form = snsForm(config, attempt);
+      const arn = form.get("TopicArn") ?? form.get("TargetArn") ?? "";
+      const region = config.sigv4.region || env["AWS_REGION"] || arn.split(":")[3] || "";
+      if (!/^[\w-]+$/.test(region)) throw permanentError("set a valid region in sigv4");
+      const address = attempt.strictText(config.api_url) || awsUrl("sns", region);
+      const url = new URL(checkedUrl("api_url", address));
+      return [signedRequest({ url, region, keys }, form, attempt.now.ms)];
+    },
+  });
+}
+
+function snsForm(config: ConfigOf<"sns">, attempt: Attempt): URLSearchParams {
+  const [topic, phone] = [
+    attempt.strictText(config.topic_arn),
+    attempt.strictText(config.phone_number),
+  ];
+  const whole = attempt.text(config.message);
+  const message = truncateToBytes(whole, phone === "" ? SNS.maxLengths.message : SMS_MAX);
+  const isFifo = topic.endsWith(".fifo");
+  const fields = withoutEmpty({
+    Action: "Publish",
+    Version: "2010-03-31",
+    TopicArn: topic,
+    PhoneNumber: phone,
+    TargetArn: attempt.strictText(config.target_arn),
+    Message: message,
+    Subject: subjectLine(attempt.text(config.subject)),
+    MessageGroupId: isFifo && attempt.incidentKey,
+    // With the group's key alone, SNS would drop every change within five minutes.
+    MessageDeduplicationId: isFifo && sha256(JSON.stringify(attempt.group)),
+  });
+  const form = new URLSearchParams(Object.entries(fields).map(([k, v]) => [k, String(v)]));
+  const attributes = {
+    ...attempt.texts(config.attributes),
+    ...(message !== whole && { truncated: "true" }),
+  };
+  // SNS rejects an attribute without a value.
+  for (const [i, [name, value]] of Object.entries(withoutEmpty(attributes)).entries()) {
+    const entry = `MessageAttributes.entry.${i + 1}`;
+    form.set(`${entry}.Name`, name);
+    form.set(`${entry}.Value.DataType`, "String");
+    form.set(`${entry}.Value.StringValue`, String(value));
+  }
+  return form;
+}

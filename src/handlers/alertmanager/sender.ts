@@ -1,0 +1,113 @@
+/** What each type of integration implements, and the part that all HTTP integrations share. */
+
+import type { HandlerServices } from "#alert/handler.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { HttpConfig } from "#alertmanager/receivers/http-config.ts";
+import { permanentError } from "#clients/send-error.ts";
+import { mergeHeaders } from "#lib/http/http-headers.ts";
+import type { ResponseRules } from "../http/http-outcome.ts";
+import { type HttpRequest, JSON_HEADERS, sendHttp } from "../http/http-sender.ts";
+import { withTimeout } from "../http/timeout.ts";
+import { secretsOfHeaders } from "../options/secrets.ts";
+import type { ServiceRequest } from "../service-handler.ts";
+import type { Attempt } from "./attempt.ts";
+import { Authorizer } from "./authorizer.ts";
+import { connectionOf, headersOf } from "./connection.ts";
+
+export interface Sender {
+  /** The handler kind for the same service. */
+  readonly kind: string;
+  /** The values by which the service limits requests. They may contain secrets. */
+  readonly account: readonly unknown[];
+  /** Further values that identify the recipient within the account. */
+  readonly destination?: readonly unknown[];
+  open(services: HandlerServices): OpenSender;
+}
+
+export interface OpenSender {
+  /** May throw `SendError` or `TemplateError`. */
+  send(attempt: Attempt, signal: AbortSignal): Promise<Outcome>;
+  close?(): Promise<void>;
+}
+
+export type Request = ServiceRequest & Pick<HttpRequest, "method">;
+
+export interface HttpIntegration extends Omit<Sender, "open"> {
+  readonly rules: ResponseRules;
+  /** Returns the requests, which are sent in order until one fails. */
+  build(attempt: Attempt, services: HandlerServices): readonly Request[];
+}
+
+export function httpSender(
+  config: { readonly http_config: HttpConfig; readonly timeout?: number },
+  { rules, build, ...identity }: HttpIntegration,
+): Sender {
+  const { http_config: http, timeout = 0 } = config;
+  const open = (services: HandlerServices): OpenSender => {
+    const authorizer = new Authorizer(http, services);
+
+    const sendOne = async (
+      built: Request,
+      attempt: Attempt,
+      signal: AbortSignal,
+      isLast = false,
+    ): Promise<Outcome> => {
+      const Authorization = await authorizer.header(attempt);
+      const headers = {
+        ...headersOf(http.http_headers, attempt),
+        ...(Authorization && { Authorization }),
+      };
+      let isRefused = false;
+      const complete = ({ fallback, onSuccess, ...own }: Request): HttpRequest => ({
+        checksBody: true,
+        ...rules,
+        ...own,
+        ...connectionOf(http, attempt),
+        followsRedirects: http.follow_redirects,
+        headers: mergeHeaders(headers, JSON_HEADERS, own.headers),
+        secrets: () => [...attempt.secrets, ...secretsOfHeaders(headers), ...secretsOf(own)],
+        fallback(response) {
+          isRefused = response.status === 401;
+          const next = fallback?.(response);
+          return next && complete(next);
+        },
+        ...(onSuccess && { onSuccess: (response) => void onSuccess(response) }),
+      });
+      const outcome = await sendHttp(services, complete(built), signal);
+      const hasNewToken = isRefused && authorizer.invalidate() && !isLast;
+      return hasNewToken ? sendOne(built, attempt, signal, true) : outcome;
+    };
+
+    const sendAll = async (attempt: Attempt, signal: AbortSignal): Promise<Outcome> => {
+      for (const request of build(attempt, services)) {
+        const outcome = await sendOne(request, attempt, signal);
+        if (outcome.kind !== "sent") return outcome;
+      }
+      return SENT;
+    };
+
+    return {
+      send: (attempt, signal) =>
+        timeout > 0
+          ? withTimeout(services, timeout, signal, (limited) => sendAll(attempt, limited))
+          : sendAll(attempt, signal),
+    };
+  };
+  return { ...identity, open };
+}
+
+function secretsOf({ secrets = [] }: Pick<Request, "secrets">): readonly string[] {
+  return typeof secrets === "function" ? secrets() : secrets;
+}
+
+/** Drops empty strings, empty lists and `false`, which Alertmanager leaves out of its requests. */
+export function withoutEmpty(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
+  const isEmpty = (value: unknown): boolean => !value || (Array.isArray(value) && !value.length);
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isEmpty(value)));
+}
+
+/** Returns a URL from a secret. The error does not quote it. Throws `SendError`. */
+export function checkedUrl(key: string, text: string): string {
+  if (/^https?:$/.test(URL.parse(text)?.protocol ?? "")) return text;
+  throw permanentError(`${key} is not a URL that starts with http:// or https://`);
+}

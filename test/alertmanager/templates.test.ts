@@ -1,0 +1,94 @@
+import { expect, test } from "bun:test";
+import { templateData } from "#alertmanager/templates/data.ts";
+import { DEFAULT_TEMPLATES } from "#alertmanager/templates/defaults.ts";
+import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
+import { parseTime } from "#lib/time.ts";
+import { FIRING, group, RESOLVED } from "./receiver-support.ts";
+import { FILE, HTML_CASES, TEXT_CASES } from "./template-cases.ts";
+
+const context = { now: parseTime("2024-03-31T03:00:00.5Z"), routeLabels: { team: "db" } };
+
+function render(
+  source,
+  { isHtml = false, files = [{ name: "t/own.tmpl", text: FILE }], of = group() } = {},
+) {
+  return new NotificationTemplates(files).render(
+    { name: "text", source },
+    templateData(of),
+    context,
+    isHtml,
+  );
+}
+
+test.each([
+  ...TEXT_CASES,
+  // Added after Alertmanager 0.25.
+  [
+    '{{ .CommonLabels }}|{{ .CommonLabels.SortedPairs }}|{{ .CommonLabels.Values.Join "+" }}',
+    "alertname=DiskFull, env=prod|alertname=DiskFull, env=prod|DiskFull+prod",
+  ],
+  ['{{ (index .Alerts 1).EndsAt | tz "Europe/Paris" | date "15:04 MST" }}', "04:00 CEST"],
+  [
+    "{{ (index .Alerts 0).StartsAt | since | humanizeDuration }} {{ now.Unix }}",
+    "2h 30m 0s 1711854000",
+  ],
+  [
+    '{{ append (list 1 "a") (dict "k" .GroupLabels) | toJson }}',
+    '[1,"a",{"k":{"alertname":"DiskFull"}}]',
+  ],
+  ['{{ base64encode "a??>" }} {{ base64decode "YT8_Pg==" }}', "YT8_Pg== a??>"],
+  [
+    '{{ trimSpace " a\\n" }}{{ urlUnescape "b+%C3%BC" }} {{ routeLabels "team" }}{{ routeLabels "toString" }}',
+    "ab ü db",
+  ],
+])("text %s", (source, expected) => {
+  expect(render(source)).toBe(expected);
+});
+
+test.each([...HTML_CASES, ['<a href="{{ "tel:1" | safeUrl }}">', '<a href="tel:1">']])(
+  "HTML %s",
+  (source, expected) => {
+    expect(render(source, { isHtml: true })).toBe(expected);
+  },
+);
+
+test("toJson uses the names of the webhook body", () => {
+  expect(JSON.parse(render("{{ toJson .Alerts.Firing }}"))).toEqual([
+    { ...FIRING, startsAt: "2024-03-31T00:30:00.5Z", endsAt: "0001-01-01T00:00:00Z" },
+  ]);
+});
+
+test("a later file replaces a definition unless its own is blank, and a file is a template", () => {
+  const files = ["one", "two", " "].map((text, i) => ({
+    name: `d/${i}.tmpl`,
+    text: `file{{ define "text" }}${text}{{ end }}`,
+  }));
+  expect(render('{{ template "text" }} {{ template "0.tmpl" }}', { files })).toBe("two file");
+});
+
+test.each([false, true])("an error names the file that has it (HTML: %p)", (isHtml) => {
+  const files = [{ name: "t/a.tmpl", text: '{{ define "a" }}\n\n{{ .Nope }}{{ end }}' }];
+  expect(() => render('{{ template "a" . }}', { files, isHtml })).toThrow(
+    /^template: t\/a.tmpl:3:3: .*can't evaluate field Nope/,
+  );
+});
+
+test("functions cannot build unbounded strings", () => {
+  const source =
+    '{{ $s := "aaaaaaaa" }}{{ range 99 }}{{ $s = join $s (stringSlice $s $s) }}{{ end }}';
+  expect(() => render(source)).toThrow("the result is too long");
+});
+
+test("every default template renders as text and as HTML", () => {
+  const names = [...DEFAULT_TEMPLATES.matchAll(/define "(.*?)"/g)].map(([, name]) => name);
+  expect(names.length).toBeGreaterThan(40);
+  for (const name of names) {
+    const source = `{{ template "${name}" ${/alert_list|instances/.test(name) ? ".Alerts" : "."} }}`;
+    for (const isHtml of [false, true])
+      expect(render(source, { files: [], isHtml })).not.toMatch(/no value|Zgotmpl/);
+  }
+  const subject = (alerts) =>
+    render('{{ template "__subject" . }}', { files: [], of: group(alerts) });
+  expect(subject([FIRING, RESOLVED])).toBe("FIRING (1): DiskFull env=prod");
+  expect(subject([RESOLVED])).toBe("RESOLVED: DiskFull env=prod instance=db-2:9100");
+});
