@@ -29,31 +29,32 @@ export function globalHandlers(
   const isOnce = isRecord(alert) && alert["global-once"] === true;
   let stateChangesOnly = false;
   for (const kind of kinds.kinds()) {
-    const flags =
-      kind.globalSection === undefined ? undefined : flagsOf(services, kind.globalSection);
-    if (flags === undefined || kind.tick === undefined) continue;
+    const element = globalElement(services, kind);
+    if (element === undefined || kind.tick === undefined) continue;
     // This applies to the whole node, even if the node uses the kind itself.
-    stateChangesOnly ||= flags.stateChangesOnly;
+    stateChangesOnly ||= element["state-changes-only"] === true;
     if (!named.has(kind.tick.property.name)) added.push(kind);
   }
   return { kinds: added, stateChangesOnly, isOnce };
 }
 
+/** Returns the options of a kind's global handler. Most kinds need none. */
+export function globalOptionsOf(services: HandlerServices, kind: HandlerKind): Element | undefined {
+  const element = globalElement(services, kind);
+  return element && kind.globalOptions?.(element);
+}
+
+type Element = Readonly<Record<string, unknown>>;
+
 /**
- * Returns the flags of a section that is enabled and global. In a list of sections, only the
- * default element counts.
+ * Returns a section that is enabled and global. In a list of sections, only the default element
+ * counts, unless handlers select the element by name.
  */
-function flagsOf(
-  services: HandlerServices,
-  name: string,
-): { readonly stateChangesOnly: boolean } | undefined {
-  const section = services.section(name);
-  const elements: readonly unknown[] = Array.isArray(section) ? section : [section];
-  for (const element of elements) {
-    if (!isRecord(element)) continue;
-    if (element["enabled"] !== true || element["global"] !== true) continue;
-    if (elements.length > 1 && element["default"] !== true) continue;
-    return { stateChangesOnly: element["state-changes-only"] === true };
-  }
-  return undefined;
+function globalElement(services: HandlerServices, kind: HandlerKind): Element | undefined {
+  if (kind.globalSection === undefined) return undefined;
+  const elements: readonly unknown[] = [services.section(kind.globalSection)].flat();
+  const isUsable = (element: Element): boolean =>
+    kind.globalOptions !== undefined ||
+    (element["enabled"] === true && (elements.length === 1 || element["default"] === true));
+  return elements.filter(isRecord).find((one) => one["global"] === true && isUsable(one));
 }

@@ -188,6 +188,11 @@ export interface HandlerKind<Options = unknown> {
    * when it has none.
    */
   readonly globalSection?: string;
+  /**
+   * For a section whose elements are chosen by name, and have no `enabled` or `default`: the options
+   * that select the global element.
+   */
+  globalOptions?(element: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>>;
   /** False for `publish` and `aggregate`, which stay inside the process and run on every owner. */
   readonly external: boolean;
   /**

@@ -40,7 +40,7 @@ export const CONFIG_ARGS = {
 export const INIT_ARGS = {
   notify: string(
     "ADDRESS",
-    "Receiver for all alerts: a webhook URL, an ntfy topic URL or an email address. Use KIND=URL for self-hosted services.",
+    "Receiver for all alerts: a webhook URL, an ntfy topic URL, pagerduty=KEY or an email address. Use KIND=URL for self-hosted services.",
   ),
   "mail-server": string(
     "SERVER",

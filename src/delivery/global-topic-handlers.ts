@@ -7,7 +7,7 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { globalHandlers } from "#alert/global-handlers.ts";
+import { globalHandlers, globalOptionsOf } from "#alert/global-handlers.ts";
 import type { HandlerServices } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
 import type { EventMatch, MatchVerdict } from "#alert/match.ts";
@@ -45,8 +45,10 @@ export class GlobalTopicHandlers {
     for (const [topic, task] of Object.entries(SOURCES)) {
       for (const id of this.#attached) if (!wanted.has(id)) detach(topic, id);
       for (const [id, kind] of wanted) {
-        if (this.#attached.includes(id)) continue;
-        const spec = { topic, id, kind: kind.kind, match: "", options: null };
+        const options = globalOptionsOf(services, kind) ?? null;
+        // Options come from the configuration, so a handler that has any is attached again.
+        if (this.#attached.includes(id) && options === null) continue;
+        const spec = { topic, id, kind: kind.kind, match: "", options };
         const checked = kinds.check(spec);
         const match = this.#matchOf(topic, id, task);
         attach(spec, checked.ok ? { ok: true, handler: { ...checked.handler, match } } : checked);

@@ -7,7 +7,7 @@
 
 import { type DisabledServices, sectionOf } from "#alert/disabled-services.ts";
 
-import { globalHandlers } from "#alert/global-handlers.ts";
+import { globalHandlers, globalOptionsOf } from "#alert/global-handlers.ts";
 import type { HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
 import { tinyDuration } from "#alert/options.ts";
@@ -157,7 +157,7 @@ export class HandlerManager implements HandlerTable {
     const checked = calls.map((call) => kinds.inline(call));
     const globals = globalHandlers(kinds, services, calls);
     for (const kind of globals.kinds) {
-      const handler = kinds.inlineOf(kind, {});
+      const handler = kinds.inlineOf(kind, globalOptionsOf(services, kind) ?? {});
       const id = inlineId(kind.kind, checked.length);
       const match = globals.isOnce ? globalDedup.unless(topic, named, id) : handler.match;
       checked.push({ ...handler, match });

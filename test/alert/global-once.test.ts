@@ -105,6 +105,17 @@ describe("a webhook of Slack that gets all alerts", () => {
   });
 });
 
+const httppost = [
+  { endpoint: "other", url: "https://hooks.example/b", global: false },
+  { endpoint: "all", url: HOOK, global: true },
+];
+
+test("the global one of several webhooks gets the alerts of tasks", () => {
+  const toEndpoint = (endpoint: string) => [{ kind: "post", options: { endpoint } }];
+  expect(told({ sections: { httppost }, handlers: toEndpoint("other") })).toEqual(["post0"]);
+  expect(told({ sections: { httppost }, handlers: toEndpoint("all") })).toEqual([]);
+});
+
 const smtp = { enabled: true, global: true, to: ["you@example.com"], toTemplates: [] };
 const ntfy = { enabled: true, global: true, url: "https://push.example", topic: "alerts" };
 const opsgenie2 = { enabled: true, global: true, url: "https://og.example", teams: ["a"] };
@@ -131,9 +142,15 @@ test("a script that names another person mails nobody else", () => {
 test("every kind that can get all alerts knows its receiver", () => {
   const kinds = HANDLER_KINDS.filter(({ globalSection }) => globalSection !== undefined);
   expect(kinds.length).toBeGreaterThan(10);
-  for (const { kind, globalSection = "" } of kinds) {
-    const section = { enabled: true, global: true, url: HOOK, to: ["a@example.com"] };
-    const handlers = [{ kind }];
+  for (const { kind, globalSection = "", globalOptions } of kinds) {
+    const section = {
+      enabled: true,
+      global: true,
+      url: HOOK,
+      to: ["a@example.com"],
+      endpoint: "e",
+    };
+    const handlers = [{ kind, options: globalOptions?.(section) ?? {} }];
     expect([kind, told({ sections: { [globalSection]: section }, handlers })]).toEqual([kind, []]);
   }
 });
@@ -147,6 +164,7 @@ describe("alerts that no task raises", () => {
     ["a health alert reaches it too", {}, health, ["global:slack"]],
     ["a rule's alert is left to its inline topic", {}, { ...posted, taskName: "rule" }, []],
     ["a handler for the same receiver takes precedence", { handlers: [same] }, posted, ["own"]],
+    ["so does a global webhook", { sections: { httppost } }, posted, ["global:post"]],
     ["nothing changes without global-once", { isOnce: false }, posted, []],
   ])("%s", (_title, given, alert, handlers) => {
     const service = opened(given);

@@ -34,6 +34,7 @@ const NAMES: Readonly<Record<string, string>> = {
   HANDLER: "slack0",
   HOST: "localhost",
   COMMAND: "version",
+  DIRECTORY: "alerts",
 };
 
 /** Lines whose reader knows more than they say. */
@@ -66,6 +67,12 @@ const FILES = `
 \`\`\`yaml storm.yaml
 topic: cpu
 id: storm
+kind: slack
+\`\`\`
+
+\`\`\`yaml alerts/handlers/chat.yaml
+topic: cpu
+id: chat
 kind: slack
 \`\`\`
 

@@ -51,6 +51,7 @@ const INFORMATIONAL_CHECKS: ReadonlySet<string> = new Set([
   "rota",
   "alert",
   "secrets",
+  "scale",
 ]);
 
 function summary(found: DoctorReport, problemCount: number, notes: number): string {

@@ -1,4 +1,4 @@
-/** `vet`: checks scripts without a server. Not in upstream. */
+/** `vet`: checks scripts and directories of definitions without a server. Not in upstream. */
 
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, repeatable } from "../arguments/definitions.ts";
@@ -18,10 +18,14 @@ export type VetArgs = Parsed<typeof ARGS>;
 
 export const vet: Command = command({
   name: "vet",
-  summary: "Check TICKscripts for errors.",
-  description: `Prints all errors in the scripts, each with its position and a hint. FILE can be - for standard input. No server is needed
-except with -ask. The exit code is 1 if there is an error.`,
-  examples: ["kapacitor vet *.tick", "kapacitor vet -udf movingAverage cpu.tick"],
+  summary: "Check TICKscripts or a directory for errors.",
+  description: `Prints all errors in the scripts, each with its position and a hint. FILE can be - for standard input, or a directory as
+for apply, in which all definitions are checked. No server is needed except with -ask. The exit code is 1 if there is an error.`,
+  examples: [
+    "kapacitor vet *.tick",
+    "kapacitor vet alerts",
+    "kapacitor vet -udf movingAverage cpu.tick",
+  ],
   json: '{"faults": [{"file", "line", "char", "message", "source", "hint"}]}; unknown values are omitted',
   args: ARGS,
   offline: true,

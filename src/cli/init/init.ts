@@ -159,8 +159,11 @@ async function testReceiver(
 ): Promise<string | undefined> {
   if (receiver === undefined) return undefined;
   const { tryReceiver } = await import("#daemon/offline/try-receiver.ts");
-  const failure = await tryReceiver(config, receiver.kind);
-  if (failure !== undefined) return `the test notification to ${receiver.kind} failed: ${failure}`;
+  for (const options of receiver.tests ?? [{}]) {
+    const failure = await tryReceiver(config, receiver.kind, options);
+    if (failure !== undefined)
+      return `the test notification to ${receiver.kind} failed: ${failure}`;
+  }
   await printStatus(shell, "success", `${receiver.kind} accepted a test notification`);
   return undefined;
 }

@@ -3,6 +3,7 @@
  * version.
  */
 
+import { declaredSections } from "#config/load.ts";
 import { RULE_DEFAULTS } from "#config/sections/prometheus-rules.ts";
 import type { Receiver } from "./receiver.ts";
 
@@ -22,7 +23,7 @@ export interface InitialSettings {
   readonly recordings?: string;
   readonly receiver?: Receiver;
   /**
-   * Sets `global-once`, `share-by-default` and more severities. Packages omit them, because an
+   * Sets `global-once`, `redundancy`, `share-by-default` and more severities. Packages omit them, because an
    * upgrade replaces their file and must not change behaviour.
    */
   readonly isNewInstallation?: true;
@@ -96,6 +97,8 @@ function recommended({ isNewInstallation }: Answers): string {
 [alert]
   # A receiver with "global = true" gets every alert, except those that another handler already sends to it.
   global-once = true
+  # In a cluster, three members own each topic, however many members there are.
+  redundancy = 3
 
 [cluster]
   # Tasks, templates and settings that are defined through the API apply to all members of a cluster.
@@ -111,11 +114,10 @@ function receiver({ receiver }: Answers): string {
   if (receiver === undefined) return "";
   const { kind, isList, settings } = receiver;
   const lines = Object.entries(settings).map(([key, value]) => `  ${key} = ${quoted(value)}\n`);
+  const { fields = {} } = declaredSections().find(({ name }) => name === kind) ?? {};
+  const enable = (key: string): string => (key in fields ? `  ${key} = true\n` : "");
   return `
 [${isList ? `[${kind}]` : kind}]
-  enabled = true
-${lines.join("")}  # Send every level change of every alert here. Remove these two lines to use the receiver only through handlers.
-  global = true
-  state-changes-only = true
-`;
+${enable("enabled")}${lines.join("")}  # Send every alert here. Remove "global" to use the receiver only through handlers.
+${enable("global")}${enable("state-changes-only")}`;
 }

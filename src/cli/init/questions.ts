@@ -35,7 +35,7 @@ export async function askReceiver(
   for (;;) {
     const notify = await promptOrThrow(
       ask,
-      "Where should notifications go? Enter a Slack, Discord, Teams or Google Chat webhook URL, an ntfy topic URL, or an email address",
+      "Where should notifications go? Enter a webhook URL (Slack, Discord, Teams, Google Chat or your own), an ntfy topic URL, pagerduty=KEY, or an email address",
       "set up later",
     );
     try {

@@ -1,5 +1,6 @@
-/** Checks script files for the errors that the server would report. */
+/** Checks scripts and directories for the errors that the server would report. */
 
+import { statSync } from "node:fs";
 import type { Udf } from "#api/scripts.ts";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
@@ -19,27 +20,51 @@ import {
   formatDiagnostic,
 } from "./diagnostics.ts";
 import { type ScriptFile, scriptFiles } from "./script-files.ts";
+import type { Findings } from "./vet-directory.ts";
 
 export async function vetFiles(args: VetArgs, context: CommandContext): Promise<void> {
   const { environment } = context;
-  const paths = args.rest;
+  const directories = args.rest.filter(isDirectory);
+  const paths = args.rest.filter((path) => !directories.includes(path));
   const named = args.udf.map(namedUdf);
   const known = args.ask ? (await context.api.call("GET /udfs")).udfs.map(knownUdf) : [];
   const { offlineEnvironment } = await import("#daemon/offline/offline.ts");
   const language = offlineEnvironment(named, known);
-  const diagnostics: FileDiagnostic[] = [];
-  const warnings: string[] = [];
-  for await (const file of scriptFiles(paths, environment)) {
-    const found = vetOne(file, language);
-    diagnostics.push(...found);
-    if (found.length === 0 && file.kind === "script") warnings.push(...warningsIn(file, language));
+  const findings: Findings[] = [];
+  if (paths.length > 0 || directories.length === 0)
+    for await (const file of scriptFiles(paths, environment))
+      findings.push(vetFile(file, language));
+  for (const directory of directories) {
+    const { vetDirectory } = await import("./vet-directory.ts");
+    const vetScript = (name: string, text: string): Findings =>
+      vetFile({ kind: "script", name, text }, language);
+    findings.push(
+      await vetDirectory(directory, { language, nowMs: environment.nowMs(), vetScript }),
+    );
   }
+  const diagnostics = findings.flatMap((found) => found.diagnostics);
+  const warnings = findings.flatMap((found) => found.warnings);
   const lines = await Promise.all(diagnostics.map(lineOf));
   report(context, { faults: diagnostics.map(diagnosticJson) }, lines);
   // Warnings may be intentional, so they do not affect the exit code.
   if (context.output === "table")
     for (const warning of warnings) await printWarning(environment, warning);
   if (diagnostics.length > 0) throw new ProblemsFound();
+}
+
+/** A path that cannot be read is reported as a file. */
+function isDirectory(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+function vetFile(file: ScriptFile, language: TickEnvironment): Findings {
+  const diagnostics = vetOne(file, language);
+  const isValid = diagnostics.length === 0 && file.kind === "script";
+  return { diagnostics, warnings: isValid ? warningsIn(file, language) : [] };
 }
 
 function warningsIn(

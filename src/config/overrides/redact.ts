@@ -47,8 +47,9 @@ export function viewSection(section: Section, value: unknown): readonly ElementV
 }
 
 function viewOptions(fields: Fields, element: unknown): Readonly<Record<string, unknown>> {
+  const isUsed = (value: unknown): boolean => value !== false && isSet(value);
   const options = [...fieldsByApiName(fields)]
-    .filter(([, { key, spec }]) => !spec.later || (isTable(element) && isSet(element[key])))
+    .filter(([, { key, spec }]) => !spec.later || (isTable(element) && isUsed(element[key])))
     .sort(([a], [b]) => compareBytes(a, b))
     .map(([name, { key, spec }]) => {
       const value = isTable(element) ? element[key] : undefined;

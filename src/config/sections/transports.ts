@@ -36,6 +36,11 @@ const httppostFields = {
     redacted: true,
     doc: "Secret used to sign alert requests. The X-Kapacitor-Signature header carries the HMAC-SHA256 signature.",
   }),
+  global: flag(false, {
+    later: true,
+    doc: "Send every alert to this endpoint, unless the script has its own `post` handler. Only one endpoint can be global.",
+  }),
+  "state-changes-only": { ...stateChangesOnlyField(), later: true },
 };
 
 export type HttppostConfig = ValuesOf<typeof httppostFields>;
@@ -52,6 +57,9 @@ export const httppost = defineListSection({
       const name = JSON.stringify(element.endpoint);
       return [
         element.url === "" ? `httppost ${name}: must specify url` : undefined,
+        element.global && element !== elements.find(({ global }) => global)
+          ? `httppost ${name}: only one endpoint can be global`
+          : undefined,
         templateProblem(element, "alert-template"),
         templateProblem(element, "row-template"),
       ].filter((problem) => problem !== undefined);

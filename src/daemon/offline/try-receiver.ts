@@ -14,6 +14,7 @@ import { systemClock } from "../process/system.ts";
 export async function tryReceiver(
   config: DaemonConfig,
   service: string,
+  options: Readonly<Record<string, unknown>> = {},
 ): Promise<string | undefined> {
   const services: HandlerServices = {
     clock: systemClock,
@@ -23,5 +24,7 @@ export async function tryReceiver(
     publish: () => {},
   };
   const test = handlerTests(HANDLER_KINDS, services).find(({ name }) => name === service);
-  return test === undefined ? `${service} cannot be tested` : test.run(test.options);
+  return test === undefined
+    ? `${service} cannot be tested`
+    : test.run({ ...test.options, ...options });
 }

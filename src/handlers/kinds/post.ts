@@ -84,6 +84,8 @@ export const post = defineHandler<PostOptions>({
       event: { message: "test httppost message" },
     })),
   },
+  globalSection: "httppost",
+  globalOptions: ({ endpoint }) => ({ endpoint }),
   tick: {
     property: {
       name: "post",

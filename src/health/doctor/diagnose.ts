@@ -10,6 +10,7 @@ import { shownStatus } from "#cluster/shown-status.ts";
 import { clockProblems } from "./clocks.ts";
 import { pathHint } from "./hints.ts";
 import { inventoryProblems } from "./inventory.ts";
+import { redundancyFindings } from "./redundancy-findings.ts";
 import {
   type Fault,
   type MemberFacts,
@@ -82,6 +83,7 @@ class Diagnosis {
       ...this.#views(),
       ...this.#agreement(),
       ...singleFailureDomain(this.#view),
+      ...redundancyFindings(this.#view),
       ...this.#clocks(),
       ...this.#paths(),
       ...this.#inventories(),

@@ -96,7 +96,7 @@ export interface Problem {
   /**
    * A path check's name, or `member`, `cluster`, `version`, `keys`, `clock`, `redundancy`, `task`,
    * `handler`, `section`, `restart`, `source`, `rota`, `alert`, `alerting`, `configuration`,
-   * `delivery`, `encryption`, `secrets`.
+   * `delivery`, `encryption`, `secrets`, `scale`.
    */
   readonly check: string;
   readonly problem: string;

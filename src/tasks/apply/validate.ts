@@ -6,16 +6,28 @@ import { HandlerBody } from "#api/handlers.ts";
 import { SilenceBody } from "#api/silences.ts";
 import type { Kind } from "#definitions/definition.ts";
 import { checkedSpec, draftOf } from "../definition-bodies.ts";
-import { type DefinitionError, errorOf, rowsOf, tasksOfTemplates } from "../definition-set.ts";
+import {
+  type DefinitionError,
+  errorOf,
+  rowsOf,
+  type SetDeps,
+  tasksOfTemplates,
+} from "../definition-set.ts";
 import { checked } from "../request-body.ts";
 import { invalid } from "../task-error.ts";
 import type { DefinitionServices } from "./ports.ts";
 import { type Step, taskSetOf } from "./steps.ts";
 
+export interface ValidationDeps extends SetDeps {
+  readonly handlers: Pick<DefinitionServices["handlers"], "get" | "check">;
+  readonly plans: Pick<DefinitionServices["plans"], "check">;
+  readonly oncall: Pick<DefinitionServices["oncall"], "check">;
+}
+
 /** A silence is identified by its index. `isForced` accepts handlers of disabled services. */
 export async function definitionErrors(
   set: DefinitionSet,
-  services: DefinitionServices,
+  services: ValidationDeps,
   isForced = false,
 ): Promise<readonly DefinitionError[]> {
   const { handlers = [], silences = [], plans = [], people = [], rotas = [] } = set;

@@ -16,6 +16,8 @@ import { INIT_ARGS } from "#cli/kapacitord-commands.ts";
 import { loadConfig } from "#config/load.ts";
 import { preflightErrors } from "#daemon/preflight.ts";
 
+const KEY = "0123456789abcdef".repeat(2);
+
 describe("notification targets", () => {
   test.each([
     [
@@ -50,6 +52,15 @@ describe("notification targets", () => {
     ],
     ["https://ntfy.sh/alerts", "ntfy", "topic", "alerts"],
     ["ntfy=http://push.example:8080/alerts/", "ntfy", "url", "http://push.example:8080"],
+    ["https://example.com/hook", "httppost", "url", "https://example.com/hook"],
+    ["webhook=https://hooks.slack.com/x", "httppost", "url", "https://hooks.slack.com/x"],
+    [`pagerduty=${KEY}`, "pagerduty2", "routing-key", KEY],
+    [
+      `https://events.eu.pagerduty.com/integration/${KEY}/enqueue`,
+      "pagerduty2",
+      "url",
+      "https://events.eu.pagerduty.com/v2/enqueue",
+    ],
     ["you@example.com", "smtp", "host", "localhost"],
   ])("%s", (text, kind, key, value) => {
     const receiver = readReceiver(text);
@@ -70,7 +81,8 @@ describe("notification targets", () => {
   test.each([
     ["slack", '"slack" is not a valid receiver address'],
     ["hooks.slack.com/services/x", "use https://hooks.slack.com/services/x"],
-    ["https://example.com/hook", "example.com is not a known receiver"],
+    ["pagerduty=short", "32-character key"],
+    ["https://acme.pagerduty.com/service-directory/P1", "32-character key"],
     ["pigeon=https://example.com/", "pigeon is not a known receiver"],
     ["slack=ftp://example.com/", "is not a valid receiver address"],
     ["https://ntfy.sh/", "has no topic"],
@@ -82,6 +94,8 @@ describe("notification targets", () => {
 test.each([
   ["", {}],
   ["a webhook", { notify: "https://hooks.slack.com/services/T/B/X" }],
+  ["a plain webhook", { notify: "https://example.com/hook" }],
+  ["PagerDuty", { notify: `pagerduty=${KEY}` }],
   ["mail", { notify: 'o"dd@example.com', mailServer: "smtp://u:p%22@mail.example:25" }],
   [
     "ntfy and an InfluxDB elsewhere",
@@ -98,12 +112,14 @@ test.each([
   expect([config.data_dir, notes]).toEqual(['/a "b"', []]);
   expect(config.http["bind-address"]).toBe("influxdb" in given ? ":9092" : "127.0.0.1:9092");
   expect(config.alert["global-once"]).toBe(true);
+  expect(config.alert.redundancy).toBe(3);
   expect(config.cluster["share-by-default"]).toBe(true);
 });
 
 test("a packaged file keeps receivers that are duplicated on purpose", () => {
   const { config } = loadConfig({ file: { path: "k.conf", text: initialConfig(PACKAGED) } });
   expect(config.alert["global-once"]).toBe(false);
+  expect(config.alert.redundancy).toBe(0);
   expect(config.cluster["share-by-default"]).toBe(false);
 });
 
@@ -129,6 +145,32 @@ describe("the file", () => {
   const own = (): string => join(home, ".kapacitor/kapacitor.conf");
   const read = (path = own()) =>
     loadConfig({ file: { path, text: readFileSync(path, "utf8") } }).config;
+
+  test("is written after a webhook or PagerDuty has accepted a test, which leaves no incident open", async () => {
+    const received: unknown[] = [];
+    using server = Bun.serve({
+      hostname: "127.0.0.1",
+      port: 0,
+      async fetch(request) {
+        const { message, event_action, routing_key } = await request.json();
+        received.push([new URL(request.url).pathname, message ?? event_action, routing_key]);
+        return Response.json({ status: "success" }, { status: 202 });
+      },
+    });
+    const shell = { environment: { HOME: home }, out() {}, err: expect.unreachable };
+    for (const notify of [
+      `${server.url}hook`,
+      `pagerduty=${server.url}integration/${KEY}/enqueue`,
+    ]) {
+      const words = ["-no-start", "-force", "-config", join(home, "k.conf"), "-notify", notify];
+      expect(await initialise(parse(words, INIT_ARGS), shell)).toBe(0);
+    }
+    expect(received).toEqual([
+      ["/hook", "test httppost message", undefined],
+      ["/v2/enqueue", "trigger", KEY],
+      ["/v2/enqueue", "resolve", KEY],
+    ]);
+  });
 
   test("belongs to the user, and is not overwritten", async () => {
     expect(await init([])).toMatchObject({ code: 0, said: `wrote ${own()}\n` });

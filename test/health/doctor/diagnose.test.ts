@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberId, MemberStatus, MemberView } from "#cluster/ports.ts";
 import { type CollectedReport, diagnose } from "#health/doctor/diagnose.ts";
+import { redundancyFindings } from "#health/doctor/redundancy-findings.ts";
 import type { MemberFacts, MemberReport, PathCheck, PathCheckName } from "#health/doctor/report.ts";
 import { singleFailureDomain } from "#health/doctor/single-failure-domain.ts";
 
@@ -266,6 +267,16 @@ describe("clocks", () => {
     ]);
     expect(seen(-3_600_000, 3_600_000)).toHaveLength(2);
   });
+});
+
+test.each([
+  [[0, 0, 0, 0], 0],
+  [[3, 3, 3, 3, 3], 0],
+  [[0, 0, 0, 0, 0], 1],
+  [[3, 3, 3, 3, 0], 1],
+])("members with the redundancies %j get %d recommendations", (settings, count) => {
+  const members = settings.map((redundancy) => ({ ...viewed(A), redundancy }));
+  expect(redundancyFindings({ members })).toHaveLength(count);
 });
 
 describe("members in a single failure domain", () => {

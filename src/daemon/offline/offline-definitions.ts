@@ -1,0 +1,67 @@
+/**
+ * An empty server against which `vet` validates definitions. It omits the checks that depend on a
+ * configuration, such as whether a receiver is enabled.
+ */
+
+import type { HandlerSpec } from "#alert/handler.ts";
+import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { tinyDuration } from "#alert/options.ts";
+import { readRecurringSilence } from "#alert/silences/recurring-silence.ts";
+import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { silentLog } from "#lib/log.ts";
+import type { SharedTable } from "#lib/shared-records.ts";
+import { OncallService } from "#oncall/oncall-service.ts";
+import type { ValidationDeps } from "#tasks/apply/validate.ts";
+import { tickLanguage } from "#tasks/tick-language.ts";
+import type { TickEnvironment } from "#tick/environment.ts";
+import { SystemRandom, systemClock } from "../process/system.ts";
+
+export { invalidDefinitions } from "#tasks/apply/vet.ts";
+
+export function emptyServer(environment: TickEnvironment): ValidationDeps {
+  const [clock, random] = [systemClock, new SystemRandom()];
+  const kinds = new HandlerKinds(HANDLER_KINDS, { clock, isTaken: () => false });
+  const check = (spec: HandlerSpec): string | undefined => {
+    const checked = kinds.check(spec);
+    if (!checked.ok) return checked.error;
+    return tinyDuration(checked.handler.kind.options, checked.handler.options);
+  };
+  const none = (): undefined => undefined;
+  return {
+    language: tickLanguage(environment),
+    clock,
+    random,
+    tasks: { get: none, *slices() {} },
+    templates: { get: none },
+    handlers: { get: none, check },
+    plans: {
+      check(given) {
+        const read = readRecurringSilence(given);
+        return read.ok ? undefined : read.error;
+      },
+    },
+    oncall: new OncallService({
+      clock,
+      random,
+      log: silentLog,
+      people: emptyTable(),
+      rotas: emptyTable(),
+      swaps: emptyTable(),
+      calendarLinks: emptyTable(),
+      check,
+      whyMute: none,
+      unsupported: none,
+      uses: () => [],
+      send: needsServer,
+    }),
+  };
+}
+
+function emptyTable<T extends object>(): SharedTable<T> {
+  const [put, get] = [needsServer, () => undefined];
+  return { size: 0, get, list: () => [], put, delete: put, onChange() {} };
+}
+
+function needsServer(): never {
+  throw new Error("validation cannot change or send anything");
+}
