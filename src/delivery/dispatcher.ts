@@ -122,12 +122,7 @@ export class Dispatcher {
       this.#finish(ticket, { kind: "refused" });
       return;
     }
-    // After a crash, older events may be in the queue although this one was never attempted.
-    if (
-      handler.keepsAll &&
-      trigger.resendTo === undefined &&
-      ordered.isBehind(trigger, handlerId)
-    ) {
+    if (handler.keepsAll && !trigger.isReminder && ordered.wouldOvertake(trigger, handlerId)) {
       ordered.keep(trigger, handlerId, levels.of(trigger), "behind others");
       this.#trace(trigger, handlerId, BEHIND);
       this.#finish(ticket, { kind: "deferred" });
@@ -245,7 +240,8 @@ export class Dispatcher {
     this.#close(send);
     if (isBegun && send.request !== undefined) {
       record.markUnsure(send.event);
-      this.#rememberRequest(send);
+      // Another member has sent the same key, and a notification that follows it may precede ours.
+      this.#rememberRequest(send, addDuration(send.key.ms, send.key.ns, 1));
     }
     const reason = isBegun ? SENT_ELSEWHERE : `${ANOTHER_OWNER} is sending it`;
     this.#trace(trigger, handler.identity.id, stopped("own", reason));
@@ -384,11 +380,11 @@ export class Dispatcher {
   }
 
   /** See `crossed-requests.ts`. */
-  #rememberRequest(send: Send): void {
+  #rememberRequest(send: Send, key = send.key): void {
     const { clock, ownership, records } = this.#context;
     const { event, record, request } = send;
     if (event.isReminder === true || !ownership.isShared(event.topic)) return;
-    record.ownRequest = { key: send.key, level: event.level, endedAtMs: clock.now().ms };
+    record.ownRequest = { key, level: event.level, endedAtMs: clock.now().ms };
     if (record.sent !== request?.before) records.checkCrossing(record);
   }
 

@@ -1,6 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { NotificationGroup } from "#delivery/grouping/notification-group.ts";
 import { NotificationLog } from "#delivery/log/notification-log.ts";
+import { LogRecord } from "#delivery/log/record.ts";
 import { encodeLogEntry, readLogEntry } from "#delivery/ownership/protocol/log-entry.ts";
 import { logTo } from "#lib/log.ts";
 
@@ -64,4 +66,22 @@ test("a level that another member skipped without knowing the last notification 
     sent: sent(500, CRITICAL),
   });
   expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
+});
+
+test.each([
+  ["at about the same time", 100, true],
+  ["an interval apart", 3_000, false],
+])("two members send a group's messages %s", (_, apartMs, isResent) => {
+  const group = new NotificationGroup({ by: [], waitMs: 0, intervalMs: 3_000 }, "", "t", "h");
+  const sent = (id, level, atMs) => {
+    const record = new LogRecord({}, id);
+    const time = { ms: 1, ns: 0 };
+    record.accept({ key: time, time, level, worst: level, atMs, groupLevel: level });
+    record.finish({ time, level });
+    group.update(record, atMs, atMs);
+    return record;
+  };
+  sent("resolved", OK, 10_000);
+  const firing = sent("firing", CRITICAL, 10_000 + apartMs);
+  expect(group.staleRecord).toBe(isResent ? firing : undefined);
 });

@@ -6,6 +6,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { GroupPolicy } from "#alert/group-policy.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import type { Sent } from "#alert/ports.ts";
 import type { Cancel } from "#lib/clock.ts";
 import type { LogRecord } from "../log/record.ts";
@@ -18,6 +19,12 @@ interface GroupEntry {
   /** The alert fires, or its recovery is still to be sent. */
   readonly isOpen: boolean;
   readonly sent: Sent | undefined;
+}
+
+interface GroupMessage {
+  readonly level: Level;
+  readonly atMs: number;
+  readonly record: LogRecord;
 }
 
 export class NotificationGroup {
@@ -42,7 +49,9 @@ export class NotificationGroup {
   cancelTimer: Cancel | undefined;
 
   /** The last message that the receiver accepted, and one of its records. */
-  last: { readonly level: Level; readonly atMs: number; readonly record: LogRecord } | undefined;
+  last: GroupMessage | undefined;
+  /** A message with another level that left at about the same time, and so may have arrived last. */
+  #crossed: GroupMessage | undefined;
   /** When a firing alert was last sent, and when the last reminder began. Wall clock, ms. */
   firingAtMs = 0;
   reminderAtMs = 0;
@@ -105,9 +114,16 @@ export class NotificationGroup {
     const atMs = Math.min(sent.atMs, nowMs);
     this.sentAt = Math.max(this.sentAt, now - (nowMs - atMs));
     if (sent.level !== OK) this.firingAtMs = Math.max(this.firingAtMs, atMs);
-    if (atMs < Math.min(this.last?.atMs ?? 0, nowMs)) return;
-    this.last =
-      sent.groupLevel === undefined ? undefined : { level: sent.groupLevel, atMs, record };
+    const { groupLevel } = sent;
+    const message = groupLevel === undefined ? undefined : { level: groupLevel, atMs, record };
+    const { last } = this;
+    const isLast = atMs >= Math.min(last?.atMs ?? 0, nowMs);
+    // One member keeps the interval, so messages that are closer together come from two.
+    const windowMs = Math.min(CROSSED_REQUEST_WINDOW_MS, this.#policy.intervalMs / 2);
+    const isClose = last !== undefined && Math.abs(atMs - last.atMs) < windowMs;
+    if (isClose && last.level !== groupLevel) this.#crossed = isLast ? last : message;
+    else if (isLast && !isClose) this.#crossed = undefined;
+    if (isLast) this.last = message;
   }
 
   remove(record: LogRecord): void {
@@ -133,7 +149,10 @@ export class NotificationGroup {
    * before its recovery is sent.
    */
   get staleRecord(): LogRecord | undefined {
-    const { last } = this;
+    return this.#recordToCorrect(this.last) ?? this.#recordToCorrect(this.#crossed);
+  }
+
+  #recordToCorrect(last: GroupMessage | undefined): LogRecord | undefined {
     if (last === undefined) return undefined;
     if (last.level !== OK) {
       return this.#open === 0 && last.record.sentLevel === OK ? last.record : undefined;

@@ -113,7 +113,8 @@ export class NotificationLog {
     // Events that `match` rejects have no completion, so an old completion may belong to an earlier
     // firing of the alert.
     const state = source === "live" ? undefined : this.#deps.stateOf(record.topic, record.id);
-    const isEarlier = state && state.level !== OK && isLater(firingSince(state), decided.time);
+    const hasFired = state !== undefined && (state.level !== OK || state.incident !== undefined);
+    const isEarlier = hasFired && isLater(firingSince(state), decided.time);
     // This member sent an older event afterwards, so the receiver no longer has that level.
     const isUndone =
       !isNewSend && sent && own && own.level !== sent.level && isLater(sent.time, own.time);

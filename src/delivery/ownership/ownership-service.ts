@@ -193,7 +193,7 @@ export class OwnershipService implements Ownership {
    * because an event without handlers is settled unsent.
    */
   recover(): void {
-    this.#input(({ inline }) => inline.announcements.ready());
+    this.#input(({ inline }) => inline.ready());
     const { isClosed = () => false } = this.#deps;
     const rows = this.#closedTopics.keep(this.#unsettled, isClosed);
     this.#unsettled = [];

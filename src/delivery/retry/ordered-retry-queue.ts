@@ -172,6 +172,17 @@ export class OrderedRetryQueue {
     );
   }
 
+  /**
+   * True if an older event of the alert is unsent when this one gets its turn. Owners release their
+   * queues independently, so the newer one can come first. Only a rejected event may be overtaken.
+   */
+  wouldOvertake(event: AlertEvent, handler: string): boolean {
+    const [first] = this.#queueOf(event, handler);
+    if (first === undefined || first === this.#find(event, handler)) return false;
+    if (first.refusals > 0) return event.resendTo === undefined && this.isBehind(event, handler);
+    return isBefore(first.event, event);
+  }
+
   /** Queues an event that cannot be sent now. `lastSentLevel` is the alert's level before the event. */
   keep(event: AlertEvent, handler: string, lastSentLevel: Level, obstacle: Obstacle): void {
     const entry = this.#find(event, handler) ?? this.#add(event, handler, lastSentLevel);

@@ -43,6 +43,7 @@ class Side {
       isLinked: () => this.linked,
       tell: (_member, announcement) => this.told.push(announcement),
       changed: (topics) => this.changed.push(...topics),
+      met: () => {},
     });
   }
 

@@ -92,6 +92,21 @@ describe("every event is sent in order", () => {
     expect(told()).toEqual(["1", "2", "3"]);
   });
 
+  test("when another owner, which lacks the first event, releases the second", async () => {
+    const { service, raise, pass, silence, told, clock } = begin();
+    silence(4.7);
+    await raise(CRITICAL, OK);
+    await pass(4.5);
+    // The silence ends between two ticks of this member's queue.
+    clock.advance(300);
+    const time = { ms: 1_002_000, ns: 0 };
+    const late = { time: { ...time, ns: 7 }, resend: { time }, resendTo: spec().id };
+    service.publish({ ...event({ level: OK, message: "2" }), ...late }, "cluster");
+    await quiet();
+    await pass(3);
+    expect(told()).toEqual(["1", "2"]);
+  });
+
   test("after a restart", async () => {
     const first = begin();
     first.silence(3600);

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { sized } from "#test/support/full.ts";
-import { randomPlan } from "./plan.ts";
+import { overloadedPlan, randomPlan } from "./plan.ts";
 import { violationsOf } from "./promises.ts";
 import { simulate } from "./simulation.ts";
 import { headline } from "./story.ts";
@@ -40,4 +40,12 @@ test.each([
   ["the sweep does not count what waits for the next tick", 29, 3],
 ])("%s", (_, seed, members) => {
   expect(wrongHistories(seed, members).filter((text) => text.startsWith("at rest"))).toEqual([]);
+});
+
+// A member that was away may repeat a level here, which the manual allows.
+const LOSSES = ["last word", "gap", "order", "group level", "at rest"];
+
+test.each(seeds(sized(1, 100)))("overloaded members lose nothing with seed %i", (seed) => {
+  const violations = violationsOf(simulate(overloadedPlan(seed)));
+  expect(violations.filter(({ promise }) => LOSSES.includes(promise)).map(headline)).toEqual([]);
 });

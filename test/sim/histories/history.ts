@@ -54,6 +54,16 @@ export class History {
     );
   }
 
+  wasAway(member: number, fromMs: number, toMs = Number.POSITIVE_INFINITY): boolean {
+    return this.episodes.some(
+      (one) =>
+        "member" in one &&
+        one.member === member &&
+        one.atMs <= toMs &&
+        one.atMs + one.forMs >= fromMs,
+    );
+  }
+
   #concerns(episode: Episode): boolean {
     const { handler, series } = this;
     if ("task" in episode && episode.task !== series.task) return false;

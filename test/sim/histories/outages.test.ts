@@ -80,6 +80,38 @@ describe.each([0, 1, 2])("with member %i", (member) => {
     ]);
   });
 
+  test("restarted during a slow request, that request is not repeated", () => {
+    const ticks = ticksOf({
+      handler: {},
+      levels: [CRITICAL, OK],
+      disturbances: [
+        { kind: "receiver", handler: "h", fault: "slow", atMs: 0, forMs: 3_000 },
+        { kind: "restart", member, atMs: 1_100, forMs: 3_000 },
+      ],
+    });
+    expect(ticks).toEqual([0, 1]);
+  });
+
+  test("back during a request that then fails, only one member retries a script's handler", () => {
+    const ticks = ticksOf({
+      levels: [OK, OK, WARNING, WARNING, WARNING, OK],
+      disturbances: [
+        { kind: "kill", member, atMs: 500, forMs: 2_500 },
+        { kind: "receiver", handler: SCRIPT, fault: "hangs", atMs: 1_500, forMs: 1_000 },
+      ],
+    });
+    expect(ticks).toEqual([2, 5]);
+  });
+
+  test("restarted after a recovery, a recovery from a level that match rejects is sent", () => {
+    const ticks = ticksOf({
+      handler: { task: "each", match: "changed() == TRUE AND level() != WARNING" },
+      levels: [OK, CRITICAL, OK, OK, OK, OK, WARNING, WARNING, OK],
+      disturbances: [{ kind: "restart", member, atMs: 0, forMs: 3_500 }],
+    });
+    expect(ticks).toEqual([1, 2, 8]);
+  });
+
   test("back first after a crash of all, a queue is sent in order", () => {
     const ticks = ticksOf({
       handler: { keep: "all" },

@@ -86,6 +86,8 @@ export interface Plan {
   readonly calmMs: number;
   /** Kills the member that performs this storage operation, counted from the first tick. */
   readonly killAtOperation?: number;
+  /** Every member stalls again and again for up to this long, as on an overloaded machine. */
+  readonly stallMaxMs?: number;
 }
 
 const TICKS = 50;
@@ -113,6 +115,42 @@ export function randomPlan(seed: number, members: number): Plan {
   disturbances.push(...randomOutages(random, members));
   disturbances.sort((a, b) => a.atMs - b.atMs);
   return { seed, members, handlers, series, disturbances, isWriteRetried, calmMs: CALM_MS };
+}
+
+/**
+ * A plan for three members on an overloaded machine, with several outages in a row. Scripts are not
+ * edited, because docs/decisions.md lists that as a known limit.
+ */
+export function overloadedPlan(seed: number): Plan {
+  const plan = randomPlan(seed, 3);
+  const random = new SeededRandom(~seed);
+  const handlers = plan.handlers.map((one): HandlerPlan => {
+    const { id, task, match } = one;
+    return one.isInline || random.float() < 0.6 ? one : { id, task, match, keep: "all" };
+  });
+  const disturbances: Disturbance[] = (["silence", "silence", "receiver", "receiver"] as const)
+    .map((kind) => ({
+      ...randomAction(random, kind, handlers, 3),
+      atMs: random.below(TICKS * TICK_MS),
+      forMs: 1_000 + random.below(9_000),
+    }))
+    .concat(plan.disturbances.filter((one) => !("member" in one) && random.float() < 0.3))
+    .filter(
+      (one) => one.kind === "receiver" || !("handler" in one && one.handler.endsWith("inline")),
+    );
+  for (
+    let atMs = random.below(10_000);
+    atMs < TICKS * TICK_MS;
+    atMs += 6_000 + random.below(9_000)
+  ) {
+    const kind = pick(random, ["kill", "restart", "pause"] as const);
+    const members = kind === "kill" && random.float() < 0.3 ? [0, 1, 2] : [random.below(3)];
+    for (const member of members) {
+      disturbances.push({ kind, member, atMs, forMs: 1_000 + random.below(5_000) });
+    }
+  }
+  disturbances.sort((a, b) => a.atMs - b.atMs);
+  return { ...plan, handlers, disturbances, stallMaxMs: pick(random, [100, 400, 900]) };
 }
 
 export function levelAt({ levels }: Series, tick: number): Level {

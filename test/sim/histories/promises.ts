@@ -23,6 +23,10 @@ const WRITE_MS = 200;
 /** The time in which a restarted member learns what it has missed. */
 const CATCH_UP_MS = 5_000;
 
+/** A member that gets a point later than this may be overtaken by the others. */
+const LAG_MAX_MS = 4_000;
+const NEVER = Number.POSITIVE_INFINITY;
+
 const AWAY = ["kill", "restart", "pause"] as const;
 
 const CHECKS: Readonly<Record<string, Check>> = {
@@ -94,6 +98,8 @@ function* duplicates(history: History): Iterable<string> {
     // The only way to correct the level of a group is to send one of its alerts again.
     if (one.group !== undefined && one.group.level !== lastGroupLevel(history, one)) continue;
     if (handler.repeatMs !== undefined && one.level !== OK) continue;
+    // A member that has missed points cannot know that the others have reported the level.
+    if (before.tick !== one.tick && !haveSamePoints(history, before.tick, one.tick)) continue;
     const isSameLevel = nextChange(history, before.tick) > one.tick;
     const isNews = !isSameLevel || !(sendsChanges || escalates(handler));
     if (before.tick === one.tick || !isNews) yield `${describe(one)} repeats ${describe(before)}`;
@@ -117,12 +123,27 @@ function* order(history: History): Iterable<string> {
 function* gaps(history: History): Iterable<string> {
   const { handler, recording, series } = history;
   if (handler.group || escalates(handler) || history.had(["inhibit", "move", "redefine"])) return;
-  if (handler.keep !== "all" && history.had(["silence", "receiver", "kill"])) return;
-  if (history.had(["kill", "restart"]) && !recording.plan.isWriteRetried) return;
-  const ticks = new Set(history.accepted().map(({ tick }) => tick));
+  const accepted = history.accepted();
   for (const [tick, level] of series.levels.entries()) {
     const isChange = level !== (series.levels[tick - 1] ?? OK);
-    if (isChange && history.wants(level) && !ticks.has(tick)) yield `tick ${tick} is missing`;
+    if (!isChange || !history.wants(level)) continue;
+    const next = nextChange(history, tick);
+    if (accepted.some((one) => one.tick !== undefined && one.tick >= tick && one.tick < next))
+      continue;
+    const fromMs = accepted.findLast((one) => (one.tick ?? tick) < tick)?.atMs ?? 0;
+    const toMs = accepted.find((one) => (one.tick ?? tick) > tick)?.atMs;
+    const heldMs = [Math.min(fromMs, tick * TICK_MS) - CATCH_UP_MS, toMs] as const;
+    if (handler.keep !== "all" && history.had(["silence", "receiver"], ...heldMs)) continue;
+    // A member has seen the change if it got this point and the one before it.
+    const witnesses = recording.writes.flatMap((writes, member) => {
+      const isInTime = (writes.get(tick) ?? NEVER) < tick * TICK_MS + LAG_MAX_MS;
+      return (isInTime || recording.plan.members === 1) && writes.has(tick) && writes.has(tick - 1)
+        ? [member]
+        : [];
+    });
+    const survives = (member: number): boolean => !history.wasAway(member, tick * TICK_MS, toMs);
+    const isSafe = witnesses.length === recording.plan.members || witnesses.some(survives);
+    if (isSafe) yield `tick ${tick} is missing`;
   }
 }
 
@@ -233,6 +254,14 @@ function isInDoubt(history: History, before: Notification | undefined, one: Noti
       atMs >= sinceMs && atMs < one.atMs && fault !== undefined && fault !== "slow",
   );
   return hasFailed || history.had(["kill", "pause"], sinceMs - CATCH_UP_MS, one.atMs);
+}
+
+function haveSamePoints({ recording }: History, first: number, last: number): boolean {
+  const ticks = Array.from({ length: last - first + 1 }, (_, i) => first + i);
+  return (
+    recording.plan.members === 1 ||
+    recording.writes.every((writes) => ticks.every((tick) => writes.has(tick)))
+  );
 }
 
 /** The level of the message that the receiver accepted last from the same group. */

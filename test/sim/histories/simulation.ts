@@ -20,6 +20,8 @@ export interface Recording {
   readonly plan: Plan;
   readonly notifications: readonly Notification[];
   readonly episodes: readonly Episode[];
+  /** For each member, when it acknowledged the write of each tick. */
+  readonly writes: readonly ReadonlyMap<number, number>[];
   readonly revisions: ReadonlyMap<string, Revision>;
   /** Warnings and errors that members logged, and the operation at which one was killed. */
   readonly notes: readonly { readonly atMs: number; readonly text: string }[];
@@ -32,6 +34,8 @@ export interface Recording {
 
 const UNCHANGED: Revision = { moves: 0, edits: 0 };
 const RESTART_MS = 300;
+/** How long a member runs between two stalls. */
+const RUN_MAX_MS = 100;
 /** Points come at every tick until all disturbances are over, and then at every tenth. */
 const BUSY_TICKS = 25;
 
@@ -45,6 +49,7 @@ class Simulation {
   readonly #receivers: Receivers;
   readonly #operator: Client;
   readonly #writers: readonly Client[];
+  readonly #writes: readonly Map<number, number>[];
   readonly #episodes: Episode[] = [];
   readonly #notes: { atMs: number; text: string }[] = [];
   readonly #revisions = new Map<string, Revision>();
@@ -74,6 +79,7 @@ class Simulation {
       const ready = cluster.ready();
       return ready[cluster.random.below(Math.max(1, ready.length))];
     });
+    this.#writes = cluster.members.map(() => new Map());
     this.#writers = cluster.members.map(
       (member) => new Client(cluster, () => (this.#isLate(member) ? undefined : member)),
     );
@@ -88,6 +94,7 @@ class Simulation {
     const cluster = this.#cluster;
     this.#setUp();
     for (const one of plan.disturbances) cluster.clock.after(one.atMs, () => this.#disturb(one));
+    for (const member of plan.stallMaxMs === undefined ? [] : cluster.members) this.#stall(member);
     const ticks = Math.max(...plan.series.map(({ levels }) => levels.length));
     for (let tick = 0; tick < ticks + plan.calmMs / TICK_MS; tick++) {
       if (tick < ticks + BUSY_TICKS || tick % 10 === 0) this.#write(tick);
@@ -105,6 +112,7 @@ class Simulation {
       plan,
       notifications,
       episodes: this.#episodes,
+      writes: this.#writes,
       revisions: this.#revisions,
       notes: this.#notes,
       storageOperations: this.#storageOperations,
@@ -132,9 +140,12 @@ class Simulation {
   #write(tick: number): void {
     const { clock, members, random } = this.#cluster;
     const body = new TextEncoder().encode(linesOf(this.#plan, tick, this.#epochMs));
-    const write = ({ engine }: Server): Promise<boolean> =>
-      engine.write({ ...DBRP, precision: "ms", body }).then(({ kind }) => kind === "written");
     for (const member of members) {
+      const write = async ({ engine }: Server): Promise<boolean> => {
+        const { kind } = await engine.write({ ...DBRP, precision: "ms", body });
+        if (kind === "written") this.#writes[member.index]?.set(tick, this.#nowMs);
+        return kind === "written";
+      };
       if (!this.#plan.isWriteRetried && serverOf(member)?.isReady !== true) continue;
       clock.after(random.float() * 5, () => this.#writers[member.index]?.enqueue(write));
     }
@@ -179,7 +190,7 @@ class Simulation {
 
   #restart(member: SimMember, one: Disturbance): void {
     const server = serverOf(member);
-    if (server?.isReady !== true || member.paused) return;
+    if (server?.isReady !== true || (member.paused && !this.#plan.stallMaxMs)) return;
     const { clock } = this.#cluster;
     const episode = { ...one };
     this.#episodes.push(episode);
@@ -198,6 +209,20 @@ class Simulation {
     this.#episodes.push(one);
     member.pause();
     this.#cluster.clock.after(one.forMs, () => member.resume());
+  }
+
+  /** Stalls the member now, and again after it has run for a moment. */
+  #stall(member: SimMember): void {
+    const { clock, random } = this.#cluster;
+    const { series, stallMaxMs = 0 } = this.#plan;
+    if (this.#nowMs > (series[0]?.levels.length ?? 0) * TICK_MS + BUSY_TICKS * TICK_MS) return;
+    member.pause();
+    clock.after(random.float() * stallMaxMs, () => {
+      const isPaused = (one: Episode): boolean =>
+        one.kind === "pause" && one.member === member.index;
+      if (!this.#current().some(isPaused)) member.resume();
+      clock.after(random.float() * RUN_MAX_MS, () => this.#stall(member));
+    });
   }
 
   async #silence(server: Server, one: Disturbance & { kind: "silence" }): Promise<boolean> {

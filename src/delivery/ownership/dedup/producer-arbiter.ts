@@ -8,6 +8,7 @@
  *
  * - The lead reports the same level at another time. The event is dropped.
  * - The lead reports the same event, or is gone. The event is accepted.
+ * - A third producer reports the same change of level. The event is accepted.
  * - The delay ends. The event is accepted and its producer becomes the lead, unless the lead
  *   reported that level shortly before or repeats it less often.
  */
@@ -113,6 +114,7 @@ export class ProducerArbiter {
     }
     const odd = this.#isOdd(entry, event);
     this.#note(entry, event, odd);
+    if (!event.isNew) this.#confirm(entry, event);
     const now = this.#deps.now();
     if (odd && arbitrate) {
       entry.kept = [...entry.kept, { event, at: now }];
@@ -208,7 +210,7 @@ export class ProducerArbiter {
       if (order >= 0 || late) entry.ahead = undefined;
     }
     if (entry.kept.length === 0) return;
-    const decided = entry.kept.filter(({ event }) => event.stamp.level === stamp.level);
+    const decided = entry.kept.filter(({ event }) => isSameChange(stamp, event));
     entry.kept = entry.kept.filter((one) => !decided.includes(one));
     for (const { event } of decided) {
       const same = compareStamps(event.stamp, stamp) === 0 || entry.isScrambled;
@@ -217,6 +219,17 @@ export class ProducerArbiter {
       if (same) take(entry, event);
       this.#deps.decided(event, same ? "take" : "drop");
     }
+  }
+
+  /** Accepts a delayed change that two producers have reported with the same timestamp. */
+  #confirm(entry: Entry, { producer, stamp }: ProducerReport): void {
+    const kept = entry.kept.find(
+      ({ event }) => event.producer !== producer && compareStamps(event.stamp, stamp) === 0,
+    );
+    if (kept === undefined || entry.newest?.level === stamp.level) return;
+    entry.kept = entry.kept.filter((one) => one !== kept);
+    take(entry, kept.event);
+    this.#deps.decided(kept.event, "take");
   }
 
   /**
@@ -233,7 +246,7 @@ export class ProducerArbiter {
   #leadRepeats(entry: Entry, { event, at }: Delayed): boolean {
     const { now, delayMs, isActive } = this.#deps;
     const lead = producerOf(entry, entry.lead);
-    if (lead === undefined || lead.last.level !== event.stamp.level) return false;
+    if (lead === undefined || !isSameChange(lead.last, event)) return false;
     if (!isActive(entry.lead, event.topic)) return false;
     return lead.at >= at - delayMs || this.#isRecent(lead, now());
   }
@@ -313,4 +326,10 @@ function isPair(
 ): boolean {
   if (earlier.level !== stamp.level || compareStamps(earlier, stamp) >= 0) return false;
   return before === undefined || compareStamps(before, earlier) < 0;
+}
+
+/** False if the producer has had another level since the lead's event, so this is a new change. */
+function isSameChange(lead: Stamp, { stamp, before }: ProducerReport): boolean {
+  if (lead.level !== stamp.level) return false;
+  return before === undefined || before.level === stamp.level || compareStamps(before, lead) < 0;
 }

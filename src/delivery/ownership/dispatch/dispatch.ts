@@ -83,7 +83,7 @@ export class Dispatch {
     }
   }
 
-  /** Restores the turn of a member that had passed its events on in order to leave. */
+  /** Restores the turn of a member that was gone. After a restart, it does not know that it passed. */
   cameBack(member: MemberId): void {
     for (const queue of this.queues.all()) {
       for (const send of queue.sends) this.failures.cameBack(send, member);
@@ -103,6 +103,10 @@ export class Dispatch {
       if (via === "notice") queue.holder = undefined;
       queue.holdSince = queue.holder === undefined ? undefined : now;
       queue.renewedAt = now;
+    } else if (isNews && queue.holder === entry.by) {
+      // The holder has finished without telling this member. The same response has its next hold.
+      queue.holder = undefined;
+      queue.holdSince = undefined;
     }
     for (const send of upTo(queue, entry.stamp)) this.#closeIfOlder(send, entry, via);
     this.runner.run(queue);
@@ -212,13 +216,13 @@ export class Dispatch {
    */
   handOver(pending: Iterable<PendingEvent>, claimed: "finish claimed" | "cut claimed off"): void {
     const { self } = this.#deps;
+    const finishing: PendingSend[] = [];
     for (const one of pending) {
       if (one.solo) continue;
       const given: string[] = [];
       for (const send of one.sends) {
         if (!this.#stops(send, claimed)) {
-          // Keep the next owner from starting a send that this member is finishing.
-          if (send.state === "sending") this.sends.sendHold(send);
+          if (send.state === "sending") finishing.push(send);
           continue;
         }
         this.failures.markPassed(send, "for good");
@@ -233,6 +237,8 @@ export class Dispatch {
       };
       this.#deps.outbox.messageOwners(one, message);
     }
+    // The holds come last, because passing on an alert's later event ends the hold on its queue.
+    for (const send of finishing) this.sends.sendHold(send);
   }
 
   /** Aborts every send. The events stay on disk. */
@@ -253,7 +259,8 @@ export class Dispatch {
     const deps = this.#deps;
     const { topic, id, handler } = send.queue;
     const { pending } = send;
-    if (!pending.local) {
+    // A member that starts the task later, or returns with stored events, must not repeat this one.
+    if (!pending.local || (deps.inlineMembers.isOwn(topic) && !deps.isAlone())) {
       const sent = stampOf(result.newest ?? pending.event);
       const stamp = compareStamps(sent, pending.stamp) > 0 ? sent : pending.stamp;
       const entry = { topic, id, handler, stamp, by: deps.self, entry: result.entry };

@@ -41,6 +41,8 @@ export interface AnnouncementsDeps
   tell(member: MemberId, announcement: Announcement): void;
   /** Called when the set of members that run these topics has changed. */
   changed(topics: ReadonlySet<string>): void;
+  /** Called when `knowsGroupsWith` may have become true for a member. */
+  met(): void;
 }
 
 interface Change {
@@ -91,6 +93,12 @@ export class Announcements {
     if (this.#ready) return;
     this.#ready = true;
     for (const member of this.#deps.others()) this.#announce(member);
+    this.#deps.met();
+  }
+
+  /** False after a start, until the tasks run here and the member's list has arrived. */
+  knowsGroupsWith(member: MemberId): boolean {
+    return this.#ready && this.#authors.has(member);
   }
 
   /** Sets a local topic's fingerprint. An empty fingerprint withdraws the topic. */
@@ -140,6 +148,7 @@ export class Announcements {
     this.#authors.set(from, author);
     author.upTo = upTo;
     author.digest = this.#apply(from, topics, after < 0 ? "anew" : "more");
+    if (known === undefined) this.#deps.met();
     return { taken: true, digest: author.digest.toString(16) };
   }
 

@@ -72,6 +72,11 @@ export class InlineTopicMembers {
     return this.#own.has(topic);
   }
 
+  /** Restarts the quiet period of all topics. */
+  stayQuiet(until: number): void {
+    for (const own of this.#own.values()) own.quietUntil = until;
+  }
+
   quietUntil(topic: string): number {
     return this.#own.get(topic)?.quietUntil ?? Number.NEGATIVE_INFINITY;
   }

@@ -12,7 +12,9 @@ import type { Deps } from "../components.ts";
 import { GRACE_MS, INLINE_DRAIN_CHECK_MS, INLINE_QUIET_MS, LEAVE_MAX_MS } from "../limits.ts";
 import { Announcements } from "./announcements.ts";
 
-type InlineTopicSharingDeps = Deps<"dispatch" | "events" | "rebalancer" | "inlineMembers">;
+type InlineTopicSharingDeps = Deps<
+  "dispatch" | "events" | "inbox" | "logSync" | "rebalancer" | "inlineMembers"
+>;
 
 export class InlineTopicSharing {
   readonly #deps: InlineTopicSharingDeps;
@@ -23,6 +25,7 @@ export class InlineTopicSharing {
    */
   readonly #closing = new Map<string, number>();
   #checks = 0;
+  #isReady = false;
 
   constructor(deps: InlineTopicSharingDeps) {
     this.#deps = deps;
@@ -30,6 +33,7 @@ export class InlineTopicSharing {
       ...deps,
       tell: (to, announcement) => deps.outputs.push({ kind: "announce", to, announcement }),
       changed: (topics) => deps.rebalancer.groupsChanged(topics),
+      met: () => deps.inbox.applyEarly(),
     });
   }
 
@@ -53,7 +57,18 @@ export class InlineTopicSharing {
     const result = inlineMembers.open(topic, fingerprint, this.#deps.now() + INLINE_QUIET_MS);
     this.#closing.delete(topic);
     if (result === "full") this.#deps.counts.add("inline_not_shared_full");
-    else if (result === "started") this.#announce(topic, fingerprint);
+    if (result !== "started") return;
+    this.#announce(topic, fingerprint);
+    if (this.#isReady && inlineMembers.isShared(topic)) this.#deps.logSync.joinedGroup();
+  }
+
+  /** Announces the topics. Call it once the tasks have started. */
+  ready(): void {
+    const { inlineMembers, logSync, now } = this.#deps;
+    this.#isReady = true;
+    inlineMembers.stayQuiet(now() + INLINE_QUIET_MS);
+    this.announcements.ready();
+    if (inlineMembers.size > 0) logSync.joinedGroup();
   }
 
   close(topic: string): void {

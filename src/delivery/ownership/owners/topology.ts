@@ -25,8 +25,6 @@ export class Topology {
   readonly #deps: TopologyDeps;
   #view: ClusterView;
   #gone: ReadonlyMap<MemberId, Reason>;
-  /** Members that have announced that they left, regardless of their later status. */
-  readonly #departed = new Set<MemberId>();
   #goneTimerAt = Number.POSITIVE_INFINITY;
 
   /** Computes the initial owners. Timers are set by `start`. */
@@ -82,8 +80,9 @@ export class Topology {
     this.refresh();
     outbox.hurry(member);
     rebalancer.resendTo(member);
-    logSync.linked(member, before !== undefined);
+    // Announce first, so that the member reports all completions that its response lacks.
     inline.announcements.linked(member);
+    logSync.linked(member, before !== undefined);
   }
 
   /** Recomputes which members are gone, and rebalances pending events if that has changed. */
@@ -105,16 +104,11 @@ export class Topology {
   #noteGone(gone: ReadonlyMap<MemberId, Reason>): void {
     const { counts, dispatch, outbox } = this.#deps;
     for (const [member, reason] of gone) {
-      if (reason === "gone_left") this.#departed.add(member);
       if (this.#gone.has(member)) continue;
       counts.add(reason);
       outbox.forget(member);
     }
-    for (const member of this.#departed) {
-      if (gone.has(member)) continue;
-      this.#departed.delete(member);
-      dispatch.cameBack(member);
-    }
+    for (const member of this.#gone.keys()) if (!gone.has(member)) dispatch.cameBack(member);
     this.#gone = gone;
   }
 

@@ -4,9 +4,10 @@
  * Any message can arrive twice, out of order, or before its event.
  */
 
-import { eventKey } from "#alert/event.ts";
+import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
+import { PENDING_EVENTS_MAX } from "../limits.ts";
 import { addSent, type PendingEvent } from "../pending/pending-event.ts";
 import { keyOf } from "../stamp.ts";
 import type {
@@ -19,11 +20,20 @@ import type {
 } from "./peer-messages.ts";
 
 type InboxDeps = Deps<
-  "acceptance" | "dispatch" | "events" | "deduplicator" | "outbox" | "logSyncServer" | "recent"
+  | "acceptance"
+  | "dispatch"
+  | "events"
+  | "inline"
+  | "deduplicator"
+  | "outbox"
+  | "logSyncServer"
+  | "recent"
 >;
 
 export class Inbox {
   readonly #deps: InboxDeps;
+  /** Events of inline topics that arrived before this member knew whether it shares them. */
+  #early: { readonly from: MemberId; readonly apply: () => void }[] = [];
 
   constructor(deps: InboxDeps) {
     this.#deps = deps;
@@ -35,9 +45,34 @@ export class Inbox {
     dispatch.runner.together(() => {
       for (const message of notices) this.#apply(from, message);
       events.forEach((event, i) => {
-        deduplicator.receive(from, event, before?.[i]);
+        const apply = (): void => deduplicator.receive(from, event, before?.[i]);
+        if (!this.#postpones(from, event, apply)) apply();
       });
     });
+  }
+
+  /** Applies the postponed events whose inline topics are known now. */
+  applyEarly(): void {
+    const { dispatch, inline } = this.#deps;
+    const known = Object.groupBy(this.#early, ({ from }) =>
+      inline.announcements.knowsGroupsWith(from) ? "yes" : "no",
+    );
+    this.#early = known.no ?? [];
+    dispatch.runner.together(() => {
+      for (const { apply } of known.yes ?? []) apply();
+    });
+  }
+
+  /**
+   * A member that is starting must not refuse an event and raise it later. The others would count it
+   * as failed, and send at the same time as it does.
+   */
+  #postpones(from: MemberId, { topic }: AlertEvent, apply: () => void): boolean {
+    const { inline, isInline } = this.#deps;
+    if (inline.announcements.knowsGroupsWith(from) || !isInline(topic)) return false;
+    if (this.#early.length >= PENDING_EVENTS_MAX) return false;
+    this.#early.push({ from, apply });
+    return true;
   }
 
   /**
@@ -62,7 +97,9 @@ export class Inbox {
         this.#applyHold(from, message);
         return;
       case "pass":
-        this.#passed(from, message);
+        if (!this.#postpones(from, message.event, () => this.#passed(from, message))) {
+          this.#passed(from, message);
+        }
         return;
       case "settled":
         if (message.dropped === true) this.#dropped(message);

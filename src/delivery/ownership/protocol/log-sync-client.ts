@@ -58,7 +58,7 @@ export class LogSyncClient {
   readonly #syncedAt = new Map<MemberId, number>();
   /** The gate deadline that the timer is set for. */
   #armedFor: number | undefined;
-  /** The membership version, incremented on each change. */
+  /** Incremented when the members or groups change, which outdates the syncs in flight. */
   #table = 0;
   /** Until this active time, disconnected members are waited for too. */
   #waitForAbsentUntil = Number.NEGATIVE_INFINITY;
@@ -113,6 +113,17 @@ export class LogSyncClient {
   stalled(): void {
     const until = this.#deps.now() + this.#waitMs();
     this.#shut({ until, expect: this.#present(), extend: true });
+    this.#requestAll();
+  }
+
+  /**
+   * Call after announcing an inline topic that others run. They report their completions to this
+   * member only from now on, so it needs those that no earlier response had.
+   */
+  joinedGroup(): void {
+    const until = this.#deps.now() + this.#waitMs();
+    this.#shut({ until, expect: this.#present(), extend: false });
+    this.#table++;
     this.#requestAll();
   }
 
