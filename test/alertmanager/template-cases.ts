@@ -12,7 +12,6 @@ export const TEXT_CASES = [
     '{{ template "rows" .Alerts }}{{ template "framed" . }}',
     "db-1:9100=firing;db-2:9100=resolved;[team]",
   ],
-  ['{{ template "slack.default.title" . }}', "own subject"],
   ['[{{ .CommonLabels.nope }}{{ index .CommonLabels "nope" }}]{{ .CommonLabels.env }}', "[]prod"],
   [
     "{{ range (index .Alerts 0).Labels.SortedPairs }}{{ .Name }}:{{ .Value }} {{ end }}",

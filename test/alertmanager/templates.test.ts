@@ -22,6 +22,7 @@ function render(
 
 test.each([
   ...TEXT_CASES,
+  ['{{ template "slack.default.title" . }}', "own subject"],
   // Added after Alertmanager 0.25.
   [
     '{{ .CommonLabels }}|{{ .CommonLabels.SortedPairs }}|{{ .CommonLabels.Values.Join "+" }}',
