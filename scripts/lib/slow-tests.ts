@@ -2,6 +2,7 @@
 
 export const SLOW_TESTS: readonly string[] = [
   "test/e2e/alert-soak.test.ts",
+  "test/e2e/alertmanager-receivers.test.ts",
   "test/e2e/amtool.test.ts",
   "test/e2e/api-fuzz.test.ts",
   "test/e2e/bench.test.ts",

@@ -21,3 +21,6 @@ export const SHARED_RECORD_LENGTH_MAX = 16 * 1024;
 
 /** Maximum nodes of a YAML tree after alias expansion, far more than a megabyte of rules has. */
 export const YAML_NODES_MAX = 200_000;
+
+/** Characters parsed in total while correcting a file that only Go's YAML parser accepts. */
+export const YAML_REPARSE_LENGTH_MAX = 1_048_576;

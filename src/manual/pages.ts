@@ -1,6 +1,7 @@
 /** The pages of the manual by their path below `docs/`. Written by `./scripts/tidy`. */
 
 import alertmanagerApiPage from "../../docs/alertmanager-api.md" with { type: "text" };
+import alertmanagerReceiversPage from "../../docs/alertmanager-receivers.md" with { type: "text" };
 import apiPage from "../../docs/api.md" with { type: "text" };
 import apiReferencePage from "../../docs/api-reference.md" with { type: "text" };
 import authenticationPage from "../../docs/authentication.md" with { type: "text" };
@@ -75,6 +76,7 @@ import webUiPage from "../../docs/web-ui.md" with { type: "text" };
 
 export const PAGES: ReadonlyMap<string, string> = new Map([
   ["alertmanager-api.md", alertmanagerApiPage],
+  ["alertmanager-receivers.md", alertmanagerReceiversPage],
   ["api.md", apiPage],
   ["api-reference.md", apiReferencePage],
   ["authentication.md", authenticationPage],

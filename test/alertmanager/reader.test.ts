@@ -1,6 +1,9 @@
 import { describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import { stringify } from "yaml";
 import { ConfigError, configFromJson, parseConfig } from "#alertmanager/config/reader.ts";
+import { HTTP_CONFIG, TLS_CONFIG } from "#alertmanager/receivers/http-config.ts";
+import { RECEIVER_TYPES } from "#alertmanager/receivers/registry.ts";
 import { encodeUserText } from "#lib/formats/user-text.ts";
 import fc from "#test/support/fc.ts";
 import { fileOf, read } from "./receiver-support.ts";
@@ -36,6 +39,25 @@ describe("reader", () => {
   ])("%j is an error with its line", (text, use, message) => {
     expect(() => use(mapOf(text))).toThrow(message);
   });
+
+  test.each([
+    ['"x\n\ny \\" z\n  "', 'x\ny " z '],
+    ["'it''s\n  k: v\n'", "it's k: v "],
+    ["[\n  x,\n  # comment\ny\n]", ["x", "y"]],
+    ['"x"# comment', "x"],
+    ['"it\\\'s"', "it's"],
+  ])("%j is read as in Go, although it is not valid YAML", (value, expected) => {
+    const map = mapOf(`a:\n  k: ${value}\nb: 1`);
+    expect(map.get("a").toJson()).toEqual({ k: expected });
+    expect(map.get("b").line).toBe(value.split("\n").length + 2);
+  });
+
+  test.each(['a: "x\nb: 1\nwait: "y"\n', "a: 'x\nb: 1\n"])(
+    "the open quote in %j is reported",
+    (text) => {
+      expect(() => mapOf(text)).toThrow(/^a.yml:\d: Missing closing/);
+    },
+  );
 
   test("anchors and merge keys are resolved", () => {
     expect(mapOf("a: &x {p: 1, q: 2}\nb:\n  <<: *x\n  q: 3").textMap("b")).toEqual({
@@ -222,4 +244,26 @@ describe("receivers", () => {
       'alertmanager.yml:5: receivers[0].slack_configs[0].text: template "x" is not defined',
     ]);
   });
+});
+
+test("the manual lists exactly the supported keys", () => {
+  const page = readFileSync(
+    new URL("../../docs/alertmanager-receivers.md", import.meta.url),
+    "utf8",
+  );
+  const types = Object.entries(RECEIVER_TYPES).map(([name, { shape }]) => [
+    `${name}_configs`,
+    shape,
+  ]);
+  for (const [name, { keys }] of [
+    ...types,
+    ["http_config", HTTP_CONFIG],
+    ["tls_config", TLS_CONFIG],
+  ]) {
+    const row = page.split(`\n| \`${name}\` |`)[1].split("\n")[0];
+    const listed = [...row.matchAll(/`(\w+)`(\\\*)?/g)].flatMap(([, key, hasFile]) =>
+      hasFile ? [key, `${key}_file`] : [key],
+    );
+    expect(listed.sort()).toEqual(keys.filter((key) => key !== "http_config").sort());
+  }
 });

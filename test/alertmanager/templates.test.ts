@@ -78,6 +78,8 @@ test("functions cannot build unbounded strings", () => {
   const source =
     '{{ $s := "aaaaaaaa" }}{{ range 99 }}{{ $s = join $s (stringSlice $s $s) }}{{ end }}';
   expect(() => render(source)).toThrow("the result is too long");
+  const nested = "{{ $l := list 1 }}{{ range 90 }}{{ $l = list $l (slice $l 0) }}{{ end }}{{ $l }}";
+  expect(() => render(nested)).toThrow("the result is too long");
 });
 
 test("every default template renders as text and as HTML", () => {

@@ -26,13 +26,19 @@ function receiverFor(url, mailPort) {
   const text = '{{ .Status }} {{ template "rows" .Alerts }} {{ .CommonAnnotations.summary }}';
   const all = (...keys) => Object.fromEntries(keys.map((key) => [key, `${key} ${text}`]));
   const configs = {
-    webhook: { url: `${url}/webhook`, http_config: { basic_auth: { username: "u", password: "p" } } },
+    webhook: {
+      url: `${url}/webhook`,
+      http_config: { basic_auth: { username: "u", password: "p" } },
+    },
     slack: {
       api_url: `${url}/slack`,
       ...all("channel", "username", "title", "title_link", "text", "fallback", "footer", "pretext"),
       link_names: true,
       fields: [all("title", "value"), { ...all("title", "value"), short: true }],
-      actions: [all("type", "text", "url", "name"), { ...all("type", "text", "name", "value", "style"), confirm: all("text", "title") }],
+      actions: [
+        all("type", "text", "url", "name"),
+        { ...all("type", "text", "name", "value", "style"), confirm: all("text", "title") },
+      ],
     },
     pagerduty: {
       url: `${url}/pagerduty`,
@@ -50,7 +56,10 @@ function receiverFor(url, mailPort) {
       tags: "a, b,",
       actions: "c",
       update_alerts: true,
-      responders: [{ type: "teams", name: "a,b" }, { type: "user", username: "c" }],
+      responders: [
+        { type: "teams", name: "a,b" },
+        { type: "user", username: "c" },
+      ],
     },
     victorops: {
       api_url: `${url}/victorops/`,
@@ -60,7 +69,14 @@ function receiverFor(url, mailPort) {
       custom_fields: all("own"),
     },
     discord: { webhook_url: `${url}/discord`, ...all("title", "message") },
-    telegram: { api_url: url, bot_token: "t", chat_id: -5, parse_mode: "Markdown", disable_notifications: true, ...all("message") },
+    telegram: {
+      api_url: url,
+      bot_token: "t",
+      chat_id: -5,
+      parse_mode: "Markdown",
+      disable_notifications: true,
+      ...all("message"),
+    },
     sns: {
       api_url: `${url}/sns/`,
       sigv4: { region: "eu-west-1", access_key: "a", secret_key: "s" },
@@ -77,7 +93,10 @@ function receiverFor(url, mailPort) {
       ...all("text", "html"),
     },
   };
-  const entries = Object.entries(configs).map(([type, one]) => [`${type}_configs`, [{ ...one, send_resolved: true }]]);
+  const entries = Object.entries(configs).map(([type, one]) => [
+    `${type}_configs`,
+    [{ ...one, send_resolved: true }],
+  ]);
   return { name: "team.db", ...Object.fromEntries(entries) };
 }
 
@@ -91,16 +110,31 @@ function comparable({ method, path, headers, body }) {
 
 function comparableMail({ from, to, text }) {
   const lines = text.replaceAll("=\r\n", "").split("\r\n");
-  const kept = lines.filter((line) => /^(From|To|Subject|X-Env|Content-Type: text|text |html )/.test(line));
+  const kept = lines.filter((line) =>
+    /^(From|To|Subject|X-Env|Content-Type: text|text |html )/.test(line),
+  );
   return { from, to, lines: kept.map((line) => line.replace("UTF-8", "utf-8")).sort() };
 }
 
 function suite() {
   test("amtool renders the templates as expected", () => {
-    const flags = [`--template.glob=${saved("own.tmpl", FILE)}`, `--template.data=${saved("data.json", JSON.stringify(dataJson(group())))}`];
-    for (const [type, cases] of [["text", TEXT_CASES], ["html", HTML_CASES]]) {
+    const flags = [
+      `--template.glob=${saved("own.tmpl", FILE)}`,
+      `--template.data=${saved("data.json", JSON.stringify(dataJson(group())))}`,
+    ];
+    for (const [type, cases] of [
+      ["text", TEXT_CASES],
+      ["html", HTML_CASES],
+    ]) {
       const source = cases.map(([one]) => one).join("\n");
-      const { stdout, stderr } = Bun.spawnSync(["amtool", "template", "render", ...flags, `--template.type=${type}`, `--template.text=${source}`]);
+      const { stdout, stderr } = Bun.spawnSync([
+        "amtool",
+        "template",
+        "render",
+        ...flags,
+        `--template.type=${type}`,
+        `--template.text=${source}`,
+      ]);
       expect(`${stdout}${stderr}`.split("\n")).toEqual(cases.map(([, expected]) => expected));
     }
   });
@@ -109,38 +143,78 @@ function suite() {
     const http = new HttpReceiver();
     const sink = await SmtpSink.open();
     http.answer = ({ path }) => {
-      if (path.startsWith("/sns")) return new Response("<PublishResponse><PublishResult><MessageId>1</MessageId></PublishResult></PublishResponse>");
-      return path.startsWith("/bot") ? Response.json({ ok: true, result: { message_id: 1, chat: { id: -5 } } }) : new Response("ok");
+      if (path.startsWith("/sns"))
+        return new Response(
+          "<PublishResponse><PublishResult><MessageId>1</MessageId></PublishResult></PublishResponse>",
+        );
+      return path.startsWith("/bot")
+        ? Response.json({ ok: true, result: { message_id: 1, chat: { id: -5 } } })
+        : new Response("ok");
     };
     const yaml = JSON.stringify({
       templates: [saved("own.tmpl", FILE)],
-      route: { receiver: "team.db", group_by: ["alertname"], group_wait: "0s", group_interval: "2s" },
+      route: {
+        receiver: "team.db",
+        group_by: ["alertname"],
+        group_wait: "0s",
+        group_interval: "2s",
+      },
       receivers: [receiverFor(http.url, sink.port)],
     });
-    const { integrations } = read(yaml, { templates: [{ name: "own.tmpl", text: FILE }] }).receivers.get("team.db");
+    const { integrations } = read(yaml, {
+      templates: [{ name: "own.tmpl", text: FILE }],
+    }).receivers.get("team.db");
     const handlers = integrations.map(({ kind, options }) => open(kind, options, services()));
     const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
     const server = await startServer(
       "prometheus-alertmanager",
-      (directory) => [`--config.file=${saved("config.yml", yaml)}`, `--storage.path=${directory}`, `--web.listen-address=${address}`, `--web.external-url=${group().externalURL}`, "--cluster.listen-address="],
+      (directory) => [
+        `--config.file=${saved("config.yml", yaml)}`,
+        `--storage.path=${directory}`,
+        `--web.listen-address=${address}`,
+        `--web.external-url=${group().externalURL}`,
+        "--cluster.listen-address=",
+      ],
       async () => (await fetch(`http://${address}/-/ready`).catch(() => undefined))?.ok === true,
     );
     const take = () => ({
-      requests: http.received.splice(0).map(comparable).sort((a, b) => a.path.localeCompare(b.path)),
+      requests: http.received
+        .splice(0)
+        .map(comparable)
+        .sort((a, b) => a.path.localeCompare(b.path)),
       mails: sink.mails.splice(0).map(comparableMail),
     });
     try {
-      for (const [status, requests] of [["firing", 10], ["resolved", 8]]) {
+      for (const [status, requests] of [
+        ["firing", 10],
+        ["resolved", 8],
+      ]) {
         const { labels, annotations, generatorURL } = FIRING;
         const endsAt = status === "resolved" ? new Date().toISOString() : undefined;
-        const body = JSON.stringify([{ labels, annotations, generatorURL, startsAt: "2024-03-31T00:30:00.5Z", endsAt }]);
-        await fetch(`http://${address}/api/v2/alerts`, { method: "POST", body, headers: { "Content-Type": "application/json" } });
-        await until(`the ${status} requests`, () => http.received.length === requests && sink.mails.length === 1, 10_000);
+        const body = JSON.stringify([
+          { labels, annotations, generatorURL, startsAt: "2024-03-31T00:30:00.5Z", endsAt },
+        ]);
+        await fetch(`http://${address}/api/v2/alerts`, {
+          method: "POST",
+          body,
+          headers: { "Content-Type": "application/json" },
+        });
+        await until(
+          `the ${status} requests`,
+          () => http.received.length === requests && sink.mails.length === 1,
+          10_000,
+        );
         const theirs = take();
         const { fingerprint } = theirs.requests.at(-1).fields.alerts[0];
-        const alert = { ...FIRING, status, fingerprint, ...(endsAt && { endsAt: parseTime(endsAt) }) };
+        const alert = {
+          ...FIRING,
+          status,
+          fingerprint,
+          ...(endsAt && { endsAt: parseTime(endsAt) }),
+        };
         const groupNotification = { ...group([alert]), receiver: "team.db" };
-        for (const handler of handlers) expect(await send(handler, { groupNotification })).toEqual({ kind: "sent" });
+        for (const handler of handlers)
+          expect(await send(handler, { groupNotification })).toEqual({ kind: "sent" });
         expect(take()).toEqual(theirs);
       }
     } finally {

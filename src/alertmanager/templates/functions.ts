@@ -21,14 +21,14 @@ export interface RenderContext {
 
 export function notificationFunctions(context: () => RenderContext): TemplateFunctions {
   return {
-    append: variadic(1, ([list, ...items]) => appended(list, items)),
+    append: variadic(1, ([list, ...items]) => bounded(appended(list, items))),
     base64decode: ofText(decodeBase64),
     base64encode: ofText(encodeBase64),
     date: of(2, ([layout, time]) => formatLayout(timeOf(time), textOf(layout))),
-    dict: variadic(0, dict),
+    dict: variadic(0, (items) => bounded(dict(items))),
     humanizeDuration: of(1, ([seconds]) => humanizeDuration(numberOf(seconds))),
     join: of(2, ([separator, strings]) => joined(stringsOf(strings), textOf(separator))),
-    list: variadic(0, (items) => [...items]),
+    list: variadic(0, (items) => bounded([...items])),
     match: of(2, ([pattern, text]) => regexOf(pattern).test(textOf(text))),
     now: of(0, () => new GoTime(context().now)),
     reReplaceAll: of(3, ([pattern, replacement, text]) => {
@@ -43,7 +43,7 @@ export function notificationFunctions(context: () => RenderContext): TemplateFun
       const [{ now }, start] = [context(), timeOf(time)];
       return new GoDuration(timeDifference(now.ms, now.ns, start.ms, start.ns));
     }),
-    stringSlice: variadic(0, (items) => items.map(textOf)),
+    stringSlice: variadic(0, (items) => bounded(items.map(textOf))),
     title: ofText(title),
     toJson: of(1, ([value]) => {
       const json = writeJson(value);
@@ -60,6 +60,22 @@ export function notificationFunctions(context: () => RenderContext): TemplateFun
 
 function variadic(min: number, call: TemplateFunction["call"]): TemplateFunction {
   return { min, max: Number.POSITIVE_INFINITY, call };
+}
+
+/** The printed size of each collection that a template has built. */
+const sizes = new WeakMap<object, number>();
+
+/** A list that contains another one twice doubles in size, so a short loop could exhaust memory. */
+function bounded<T extends object>(collection: T): T {
+  const sizeOf = (item: unknown): number => {
+    if (typeof item === "string") return item.length;
+    if (typeof item !== "object" || item === null) return 0;
+    return sizes.get(item) ?? (Array.isArray(item) ? (sizes.get(bounded(item)) ?? 0) : 0);
+  };
+  const size = Object.values(collection).reduce((sum, item) => sum + 1 + sizeOf(item), 0);
+  checkLength(size);
+  sizes.set(collection, size);
+  return collection;
 }
 
 function appended(list: unknown, items: readonly unknown[]): readonly unknown[] {

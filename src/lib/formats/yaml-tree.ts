@@ -31,10 +31,13 @@ export interface YamlFile {
 export class LineError extends Error {
   override name = "LineError";
   readonly line: number;
+  /** The position of a syntax error in the text. */
+  readonly offset: number | undefined;
 
-  constructor(line: number, message: string) {
+  constructor(line: number, message: string, offset?: number) {
     super(message);
     this.line = line;
+    this.offset = offset;
   }
 }
 
@@ -48,7 +51,7 @@ export function parseYamlTree(text: string): YamlFile {
   const [error] = first?.errors ?? [];
   if (error !== undefined) {
     const message = yamlMessage(error).replace(/ at line \d+, column \d+$/, "");
-    throw new LineError(lines.linePos(error.pos[0]).line, message);
+    throw new LineError(lines.linePos(error.pos[0]).line, message, error.pos[0]);
   }
   if (first === undefined) return { tree: undefined, more: undefined };
   const more = second === undefined ? undefined : lines.linePos(second.range?.[0] ?? 0).line;
