@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dataJson } from "#alertmanager/templates/data.ts";
 import { parseTime } from "#lib/time.ts";
+import { point, sharing, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { freePort, until } from "#scripts/lab/lab.ts";
 import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import { FIRING, group, read } from "../alertmanager/receiver-support.ts";
@@ -226,3 +227,49 @@ function suite() {
 
 const missing = missingProgram("prometheus-alertmanager");
 describe.skipIf(missing !== undefined)(`Alertmanager ${missing ?? ""}`, suite);
+
+test("an integration that is defined on one member survives a restart of all three", async () => {
+  const http = new HttpReceiver();
+  const cluster = await TestCluster.open({
+    alert: `${sharing()}\nsecret-dirs = [${JSON.stringify(folder)}]`,
+  });
+  const definition = (url_file) => ({
+    kind: "alertmanager-receiver",
+    options: {
+      type: "webhook",
+      config: { url_file, payload: { text: '{{ template "own" . }}' } },
+      templates: [
+        {
+          name: "a.tmpl",
+          text: '{{ define "own" }}{{ .CommonLabels.host }} {{ .Status }}{{ end }}',
+        },
+      ],
+    },
+  });
+  try {
+    const refused = cluster.tryDefineHandler(
+      cluster.at(0),
+      "t",
+      "h",
+      definition(`${folder}-other/url`),
+    );
+    expect(refused.stderr).toContain("is outside of [alert] secret-dirs");
+    cluster.defineHandler(cluster.at(0), "t", "h", definition(saved("url", http.url)));
+    await cluster.write(point("a", "CRITICAL", 1));
+    await until("the firing notification", () => http.received.length > 0);
+    await cluster.allSent();
+    for (const { process } of cluster.members) await process.kill("SIGTERM");
+    await Promise.all(cluster.members.map(({ process }) => process.start()));
+    await cluster.settled();
+    await cluster.write(point("a", "OK", 2));
+    await until("the recovery", () => http.received.length > 1);
+    await cluster.allSent();
+    expect(http.received.map(({ body }) => JSON.parse(body).text)).toEqual([
+      "a firing",
+      "a resolved",
+    ]);
+  } finally {
+    await cluster.close();
+    http.close();
+  }
+});
