@@ -467,6 +467,15 @@ describe("services", () => {
     });
   });
 
+  test("Opsgenie gets only the details that fit", async () => {
+    await sent("opsgenie", {
+      api_url: http.url,
+      api_key: "k",
+      details: { long: "x".repeat(8_000), own: "a" },
+    });
+    expect(lastJson().details).toEqual({ alertname: "DiskFull", env: "prod", own: "a" });
+  });
+
   test("Telegram escapes HTML, and falls back to plain text", async () => {
     http.answer = ({ body }) =>
       JSON.parse(body).parse_mode

@@ -6,7 +6,7 @@ import { environmentKeys } from "#clients/cloud/aws-credentials.ts";
 import { awsUrl } from "#clients/cloud/aws-url.ts";
 import { permanentError } from "#clients/send-error.ts";
 import { FORM_HEADERS } from "../http/http-sender.ts";
-import { ALERT_LIMITS } from "../kinds/opsgenie-alert.ts";
+import { ALERT_LIMITS, fittingDetails } from "../kinds/opsgenie-alert.ts";
 import { CONTRACT as PUSHOVER } from "../kinds/pushover.ts";
 import { CONTRACT as SNS, signedRequest, subjectLine } from "../kinds/sns.ts";
 import { CONTRACT as VICTOROPS } from "../kinds/victorops.ts";
@@ -35,7 +35,10 @@ export function opsgenie(config: ConfigOf<"opsgenie">): Sender {
       if (!attempt.isFiring) return [change("close", { source })];
       const message = truncate(attempt.text(config.message), ALERT_LIMITS.message);
       const description = truncate(attempt.text(config.description), ALERT_LIMITS.description);
-      const details = { ...commonPairs(attempt.group, "labels"), ...attempt.texts(config.details) };
+      const details = fittingDetails(
+        {},
+        { ...commonPairs(attempt.group, "labels"), ...attempt.texts(config.details) },
+      );
       const optional = withoutEmpty({
         description,
         responders: respondersOf(config, attempt),

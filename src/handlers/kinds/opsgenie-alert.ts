@@ -181,6 +181,14 @@ function detailsOf(event: AlertEvent): Readonly<Record<string, string>> {
     Level: levelName(event.level),
     "Monitoring Tool": "Kapacitor",
   };
+  return fittingDetails(fixed, tags);
+}
+
+/** Returns the fixed details, and those of the tags that fit into the limit. */
+export function fittingDetails(
+  fixed: Readonly<Record<string, string>>,
+  tags: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
   let room = ALERT_LIMITS.details - sizeOf(Object.entries(fixed));
   const fitting = Object.entries(tags).filter((entry) => {
     const size = sizeOf([entry]);
