@@ -341,6 +341,7 @@ export class AlertService implements EventSink, TopicStates {
         if (state.level !== OK || !isFiring) this.#topics.restore(to, state);
       }
       putRecords(to);
+      this.#ownership?.renumberInline?.(from, to);
     };
   }
 

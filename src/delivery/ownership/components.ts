@@ -28,6 +28,7 @@ import { PendingEvents } from "./pending/pending-events.ts";
 import { Persistence } from "./pending/persistence.ts";
 import { Rebalancer } from "./pending/rebalancer.ts";
 import { RecentKeys } from "./pending/recent-keys.ts";
+import { RenumberedTopics } from "./pending/renumbered-topics.ts";
 import type { CoreOptions, CorePorts } from "./ports.ts";
 import { Inbox } from "./protocol/inbox.ts";
 import { LogSyncClient, type LogSyncClientDeps } from "./protocol/log-sync-client.ts";
@@ -99,6 +100,7 @@ export class CoreComponents {
   readonly inlineMembers: InlineTopicMembers;
   readonly completions: Completions;
   readonly journal: Journal;
+  readonly renumbered = new RenumberedTopics();
   readonly recent = new RecentKeys((...raised) => this.disputes.isOverruled(...raised));
 
   // Processing of events and peer messages.

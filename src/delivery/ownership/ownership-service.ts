@@ -275,6 +275,10 @@ export class OwnershipService implements Ownership {
     if (waiting.length > 0) this.#recover(waiting);
   }
 
+  renumberInline(from: string, to: string): void {
+    this.#input(({ events, renumbered }) => renumbered.add(from, to, events.all()));
+  }
+
   closeInline(topic: string): void {
     this.#input(({ inline }) => inline.close(topic));
   }

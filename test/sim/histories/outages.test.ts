@@ -139,16 +139,20 @@ test("an event in flight survives a crash of all members", () => {
   expect(ticks).toEqual([0, 1, 3]);
 });
 
-test("the queue of a script's handler survives a restart of its task on all members", () => {
-  const ticks = ticksOf({
-    levels: [CRITICAL, OK, WARNING, OK, CRITICAL],
-    disturbances: [
-      { kind: "receiver", handler: SCRIPT, fault: "slow", atMs: 0, forMs: 9_000 },
-      { kind: "edit", handler: SCRIPT, atMs: 4_200, forMs: 0 },
-    ],
-  });
-  expect(ticks).toEqual([0, 1, 2, 3, 4]);
-});
+test.each([1, 3])(
+  "on %i members, the queue of a script's handler stays in order when its node is renumbered",
+  (members) => {
+    const ticks = ticksOf({
+      members,
+      levels: [CRITICAL, OK, WARNING, OK, CRITICAL, OK, WARNING],
+      disturbances: [
+        { kind: "receiver", handler: SCRIPT, fault: "slow", atMs: 0, forMs: 19_000 },
+        { kind: "edit", handler: SCRIPT, atMs: 4_200, forMs: 0 },
+      ],
+    });
+    expect(ticks).toEqual([0, 1, 2, 3, 4, 5, 6]);
+  },
+);
 
 test("a silenced alert whose state was lost in a crash of all members is still resolved", () => {
   const history = historyOf({

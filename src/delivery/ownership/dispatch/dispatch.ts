@@ -44,6 +44,7 @@ type DispatchDeps = Deps<
   | "takeoverCheck"
   | "inlineMembers"
   | "producerCopies"
+  | "renumbered"
 >;
 
 /**

@@ -10,6 +10,7 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { wasSentBefore } from "../dedup/resend-event.ts";
+import { INLINE_DRAIN_CHECK_MS } from "../limits.ts";
 import type { PendingSend, SendQueue } from "../pending/pending-event.ts";
 import { compareStamps } from "../stamp.ts";
 import type { Due } from "./takeover-delay.ts";
@@ -22,6 +23,7 @@ type SendQueueRunnerDeps = Deps<
   | "takeoverCheck"
   | "inlineMembers"
   | "producerCopies"
+  | "renumbered"
 >;
 
 /** The reasons for taking over from an owner that is connected but unresponsive. */
@@ -149,18 +151,21 @@ export class SendQueueRunner {
     } else queue.timer = timers.setFor(queue, until, this.#rerun);
   }
 
-  /**
-   * Blocks inline sends until the log sync ends, because another member may run the same task and
-   * may already have sent the event.
-   */
-  #mayClaimLocal({ queue }: PendingSend): "yes" | "held" {
-    const isUnknown = this.#deps.isInline(queue.topic) && this.mayClaim() === "held";
-    return isUnknown ? "held" : "yes";
+  #mayStart({ pending, queue }: PendingSend): "yes" | "held" | "never" {
+    const { isInline, now, renumbered, timers } = this.#deps;
+    if (renumbered.isBehind(pending)) {
+      queue.timer = timers.setFor(queue, now() + INLINE_DRAIN_CHECK_MS, this.#rerun);
+      return "held";
+    }
+    if (!pending.local) return this.mayClaim();
+    // Until the log sync ends, another member may run the same task and have sent the event.
+    return isInline(queue.topic) && this.mayClaim() === "held" ? "held" : "yes";
   }
 
   #claimIfAllowed(send: PendingSend, why: Reason): void {
     const { counts, dispatch } = this.#deps;
-    const may = send.pending.local ? this.#mayClaimLocal(send) : this.mayClaim();
+    const may = this.#mayStart(send);
+    if (may === "yes") this.#blocked.delete(send.queue);
     if (may === "yes" && this.#isLeftToOwners(send)) return;
     if (may === "yes") dispatch.sends.begin(send, why);
     else if (may === "held") {
