@@ -35,6 +35,8 @@ export function encodeAlertData(delivery: Delivery): string {
   if (known?.previousLevel === previousLevel) return known.json;
   const data = alertData(delivery);
   const json = isPlain(event) ? encodePlainJson(data) : encodeJson(data);
+  // A digest belongs to one handler, and would keep all of its events in memory.
+  if (event.parts !== undefined) return json;
   encodedEvents[nextEncoded] = event;
   encoded[nextEncoded] = { previousLevel, json };
   nextEncoded = (nextEncoded + 1) % ENCODED_MAX;
@@ -71,9 +73,17 @@ export function alertData({ event, previousLevel }: Delivery): Readonly<Record<s
 /**
  * Returns the JSON of one event in a digest. Its series are omitted, because the digest has them.
  */
-function partData(part: Delivery): unknown {
-  const { data: _, ...said } = alertData(part);
-  return said;
+function partData({ event, previousLevel }: Delivery): unknown {
+  return {
+    id: event.id,
+    message: event.message,
+    details: event.details,
+    time: formatTime(event.time.ms, event.time.ns),
+    duration: event.duration,
+    level: levelName(event.level),
+    previousLevel: levelName(previousLevel),
+    recoverable: event.recoverable,
+  };
 }
 
 /** Returns only the result rows, as `{"series":[…]}`. */

@@ -14,13 +14,13 @@ export interface Revision extends Pick<EventState, "id" | "level" | "message" | 
   readonly fields: AlertEvent["fields"];
 }
 
-/** Returns the fields that JSON can hold unchanged. */
+/** Returns the fields that JSON can hold unchanged. It is the same object if that is all of them. */
 export function annotationsIn(fields: AlertEvent["fields"]): Annotations {
-  const entries = Object.entries(fields).filter(
-    (entry): entry is [string, string | number] =>
-      typeof entry[1] === "string" || Number.isFinite(entry[1]),
-  );
-  return Object.fromEntries(entries);
+  const fits = (value: unknown): boolean => typeof value === "string" || Number.isFinite(value);
+  if (Object.values(fields).every(fits)) return fields as Annotations;
+  return Object.fromEntries(
+    Object.entries(fields).filter(([, value]) => fits(value)),
+  ) as Annotations;
 }
 
 /** True if the state has exactly these annotations. A different value alone does not count. */

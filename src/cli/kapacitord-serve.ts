@@ -101,6 +101,7 @@ async function serveWith(
       startFailed,
       taskStarting: jitPolicy.taskStarting,
       written: jitPolicy.written,
+      posted: jitPolicy.posted,
     });
   } catch {
     return 1;

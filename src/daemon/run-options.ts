@@ -29,6 +29,8 @@ export interface RunOptions {
   readonly startFailed: (error: unknown) => void;
   /** Called before a task is started. */
   readonly taskStarting?: () => void;
+  /** Called with the number of alerts in each request from Prometheus. */
+  readonly posted?: (alerts: number) => void;
   /** Called with the size of each write, in bytes. */
   readonly written?: (bytes: number) => void;
 }

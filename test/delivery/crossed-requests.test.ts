@@ -78,7 +78,7 @@ test.each([
     const time = { ms: 1, ns: 0 };
     record.accept({ key: time, time, level, worst: level, atMs, groupLevel: level });
     record.finish({ time, level });
-    group.update(record, atMs, atMs);
+    group.update(group.add(record), atMs, atMs);
     return record;
   };
   sent("resolved", OK, 10_000);

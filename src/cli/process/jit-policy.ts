@@ -16,6 +16,7 @@ const WORK_UNITS = 100;
 /** The work units that starting a task counts for. */
 const TASK_UNITS = 5;
 const UNIT_BYTES = 4096;
+const UNIT_ALERTS = 4;
 /** The interval over which CPU time is sampled. */
 const SAMPLE_MS = 5_000;
 /** The CPU time per sample that counts as busy. Joining thirty members takes 200 ms. */
@@ -41,6 +42,11 @@ export class JitPolicy {
   /** Called with the size of each line protocol write that tasks receive. */
   readonly written = (bytes: number): void => {
     if (this.#remaining > 0) this.#addWork(1 + bytes / UNIT_BYTES);
+  };
+
+  /** Called with the number of alerts in each request from Prometheus. */
+  readonly posted = (alerts: number): void => {
+    if (this.#remaining > 0) this.#addWork(alerts / UNIT_ALERTS);
   };
 
   /** Call after startup. From then on, high CPU usage also counts as work. */

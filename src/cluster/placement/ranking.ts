@@ -34,16 +34,15 @@ export function score(topic: string, member: MemberId): bigint {
   const hash = new Fnv();
   hash.bytes(uuidToBytes(member));
   hash.byte(0);
-  hash.bytes(new TextEncoder().encode(topic));
+  hash.text(topic);
   return fmix64(hash.value);
 }
 
 /** Returns a 64-bit checksum of the strings, each terminated by a zero byte. */
 export function digestOf(...texts: readonly string[]): bigint {
   const hash = new Fnv();
-  const encoder = new TextEncoder();
   for (const text of texts) {
-    hash.bytes(encoder.encode(text));
+    hash.text(text);
     hash.byte(0);
   }
   return fmix64(hash.value);
@@ -199,31 +198,35 @@ export function effectiveRedundancy(configured: readonly number[]): number {
   return Math.min(configured.length, Math.max(1, ...configured));
 }
 
-const TWO_32 = 0x1_0000_0000;
 const FNV_PRIME_LOW = 0x1b3;
+const ASCII_MAX = 0x7f;
 
-/**
- * 64-bit FNV-1a in two 32-bit halves. The prime is 2^40 + 0x1b3, so each product is exact in a
- * double.
- */
+/** 64-bit FNV-1a in two 32-bit halves. The prime is 2^40 + 0x1b3. */
 class Fnv {
-  #high = 0xcbf29ce4;
-  #low = 0x84222325;
+  #high = 0xcbf29ce4 | 0;
+  #low = 0x84222325 | 0;
 
   byte(value: number): void {
-    const low = (this.#low ^ value) >>> 0;
-    const product = low * FNV_PRIME_LOW;
-    const carry = Math.floor(product / TWO_32);
-    this.#high = (this.#high * FNV_PRIME_LOW + carry + ((low << 8) >>> 0)) % TWO_32;
-    this.#low = product >>> 0;
+    const low = this.#low ^ value;
+    // Multiplying 16 bits at a time keeps every product a small integer.
+    const carry = ((low >>> 16) * FNV_PRIME_LOW + (((low & 0xffff) * FNV_PRIME_LOW) >>> 16)) >>> 16;
+    this.#high = (Math.imul(this.#high, FNV_PRIME_LOW) + carry + (low << 8)) | 0;
+    this.#low = Math.imul(low, FNV_PRIME_LOW);
   }
 
   bytes(values: Uint8Array): void {
     for (const value of values) this.byte(value);
   }
 
+  /** Adds the text's UTF-8 bytes, without encoding it as long as it is ASCII. */
+  text(text: string): void {
+    let at = 0;
+    while (at < text.length && text.charCodeAt(at) <= ASCII_MAX) this.byte(text.charCodeAt(at++));
+    if (at < text.length) this.bytes(new TextEncoder().encode(text.slice(at)));
+  }
+
   get value(): bigint {
-    return (BigInt(this.#high) << 32n) | BigInt(this.#low);
+    return (BigInt(this.#high >>> 0) << 32n) | BigInt(this.#low >>> 0);
   }
 }
 

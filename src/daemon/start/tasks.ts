@@ -147,6 +147,7 @@ export function openTasks(
     store,
     alerts,
     peers: cluster.peerLeases,
+    posted: run.posted,
     levelOf: (severity) => levelOfSeverity(severity, ruleSettings),
   });
   closers.push(() => receivedAlerts.close());

@@ -19,7 +19,7 @@ import type { LogRecord } from "../log/record.ts";
 import type { EndReason, Notification } from "../notification.ts";
 import { type Addresses, outgoingEvent } from "../outgoing-event.ts";
 import { digestOf } from "./digest.ts";
-import { groupKey, NotificationGroup } from "./notification-group.ts";
+import { type GroupEntry, groupKey, NotificationGroup } from "./notification-group.ts";
 
 export interface GrouperDeps {
   readonly clock: Clock;
@@ -44,7 +44,7 @@ export class Grouper {
   readonly #deps: GrouperDeps;
   readonly #queue: HandlerQueue;
   readonly #groups = new Map<string, NotificationGroup>();
-  readonly #groupOf = new Map<LogRecord, NotificationGroup>();
+  readonly #entries = new Map<LogRecord, GroupEntry>();
   readonly #sources = new Map<Notification, NotificationGroup | Digest>();
 
   constructor(deps: GrouperDeps, queue: HandlerQueue) {
@@ -54,24 +54,41 @@ export class Grouper {
 
   /** Call whenever a record has changed. */
   track(record: LogRecord): NotificationGroup {
-    const { clock, handlerId, policy, topic, wake } = this.#deps;
-    const key = groupKey(policy.by, record.tags);
-    if (this.#groupOf.get(record)?.key !== key) this.untrack(record);
-    const group = this.#groups.get(key) ?? new NotificationGroup(policy, key, topic, handlerId);
-    this.#groups.set(key, group);
-    this.#groupOf.set(record, group);
-    group.update(record, clock.monoMs(), clock.now().ms);
+    const { clock, wake } = this.#deps;
+    let entry = this.#entries.get(record);
+    // The key is built only for new tags, because a record changes several times per notification.
+    if (entry === undefined || entry.tags !== record.tags) entry = this.#place(record, entry);
+    const { group } = entry;
+    group.update(entry, clock.monoMs(), clock.now().ms);
     // While turns are expected, skip this check. It runs again when each turn ends.
     const stale = group.expected.size === 0 ? group.staleRecord : undefined;
     if (stale !== undefined) wake(stale);
     return group;
   }
 
+  /** Puts a record into the group of its tags. */
+  #place(record: LogRecord, known: GroupEntry | undefined): GroupEntry {
+    const { handlerId, policy, topic } = this.#deps;
+    const key = groupKey(policy.by, record.tags);
+    if (known?.group.key === key) return Object.assign(known, { tags: record.tags });
+    this.untrack(record);
+    const group = this.#groups.get(key) ?? new NotificationGroup(policy, key, topic, handlerId);
+    const entry = group.add(record);
+    this.#groups.set(key, group);
+    this.#entries.set(record, entry);
+    return entry;
+  }
+
+  #groupOf(record: LogRecord): NotificationGroup | undefined {
+    return this.#entries.get(record)?.group;
+  }
+
   untrack(record: LogRecord): void {
-    const group = this.#groupOf.get(record);
-    if (group === undefined) return;
-    this.#groupOf.delete(record);
-    group.remove(record);
+    const entry = this.#entries.get(record);
+    if (entry === undefined) return;
+    const { group } = entry;
+    this.#entries.delete(record);
+    group.remove(entry);
     if (group.isEmpty) this.#groups.delete(group.key);
   }
 
@@ -83,13 +100,13 @@ export class Grouper {
   }
 
   unexpect(record: LogRecord): void {
-    this.#groupOf.get(record)?.expected.delete(record);
+    this.#groupOf(record)?.expected.delete(record);
     if (!record.isRemoved) this.track(record);
   }
 
   /** See `Situation.isGroupStale`. */
   isStale(record: LogRecord): boolean {
-    return this.#groupOf.get(record)?.staleRecord === record;
+    return this.#groupOf(record)?.staleRecord === record;
   }
 
   /**
@@ -97,7 +114,7 @@ export class Grouper {
    * flow of new alerts postpones the reminder of an older one by no more than `repeat`.
    */
   repeatAtMs(record: LogRecord, repeatMs: number): number {
-    const { firingAtMs = 0, reminderAtMs = 0 } = this.#groupOf.get(record) ?? {};
+    const { firingAtMs = 0, reminderAtMs = 0 } = this.#groupOf(record) ?? {};
     const sentAtMs = record.sent?.atMs ?? 0;
     if (sentAtMs <= reminderAtMs - repeatMs + 2 * TIMER_TOLERANCE_MS) return reminderAtMs;
     return Math.min(Math.max(firingAtMs, sentAtMs), sentAtMs + repeatMs) + repeatMs;
@@ -106,7 +123,7 @@ export class Grouper {
   /** Starts a round of reminders. The group's other records stay due until they are sent too. */
   beginReminders(record: LogRecord): void {
     const { clock, repeatMs = 0 } = this.#deps;
-    const group = this.#groupOf.get(record);
+    const group = this.#groupOf(record);
     if (group === undefined || this.repeatAtMs(record, repeatMs) === group.reminderAtMs) return;
     group.reminderAtMs = clock.now().ms;
   }
@@ -218,14 +235,18 @@ export class Grouper {
 
   /** Ends the notifications that are not due any more, and removes them from the set. */
   #stillDue(notifications: Set<Notification>): (readonly [Notification, Delivery])[] {
-    return [...notifications].flatMap((notification) => {
+    const due: (readonly [Notification, Delivery])[] = [];
+    for (const notification of [...notifications]) {
       const delivery = notification.delivery();
-      if (delivery !== undefined) return [[notification, delivery] as const];
+      if (delivery !== undefined) {
+        due.push([notification, delivery]);
+        continue;
+      }
       notifications.delete(notification);
       this.#sources.delete(notification);
       notification.ended(SENT, "left out");
-      return [];
-    });
+    }
+    return due;
   }
 
   #compose({ group, parts: notifications }: Digest): Delivery | undefined {
@@ -245,7 +266,7 @@ export class Grouper {
         name: group.name,
         url: topicPageUrl(addresses.publicUrl, topic),
         parts,
-        others: group.othersThan(due.flatMap(([{ record }]) => record ?? [])),
+        others: group.othersThan(due.map(([{ record }]) => record && this.#entries.get(record))),
         ackUrlUntil: (time) => addresses.ackUrl({ topic, id: "", time, shared }),
       },
       policy.texts,

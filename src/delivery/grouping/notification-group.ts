@@ -12,13 +12,17 @@ import type { Cancel } from "#lib/clock.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { Notification } from "../notification.ts";
 
-/** What a record contributed when it was last counted. */
-interface GroupEntry {
+/** A record's place in a group, and what it contributed when it was last counted. */
+export interface GroupEntry {
+  readonly group: NotificationGroup;
+  readonly record: LogRecord;
+  /** The tags that the group's key was built from. */
+  tags: AlertEvent["tags"];
   /** The alert's level if the receiver knows of the alert, otherwise OK. */
-  readonly level: Level;
+  level: Level;
   /** The alert fires, or its recovery is still to be sent. */
-  readonly isOpen: boolean;
-  readonly sent: Sent | undefined;
+  isOpen: boolean;
+  sent: Sent | undefined;
 }
 
 interface GroupMessage {
@@ -33,7 +37,7 @@ export class NotificationGroup {
   /** The alert ID of its messages. */
   readonly id: string;
   readonly name: string;
-  readonly #entries = new Map<LogRecord, GroupEntry>();
+  readonly #entries = new Set<GroupEntry>();
   readonly #counts: [number, number, number, number] = [0, 0, 0, 0];
   #open = 0;
 
@@ -95,16 +99,26 @@ export class NotificationGroup {
     return now >= this.gatherUntil;
   }
 
+  add(record: LogRecord): GroupEntry {
+    const { tags } = record;
+    const entry = { group: this, record, tags, level: OK, isOpen: false, sent: undefined };
+    this.#entries.add(entry);
+    this.#counts[OK]++;
+    return entry;
+  }
+
   /** Recounts a record. `now` is monotonic time, and `nowMs` is wall-clock time. */
-  update(record: LogRecord, now: number, nowMs: number): void {
+  update(entry: GroupEntry, now: number, nowMs: number): void {
+    const { record, sent: before } = entry;
     const { sent } = record;
-    const before = this.#entries.get(record)?.sent;
-    this.#uncount(record);
+    this.#uncount(entry);
     const isKnown = record.sentLevel !== OK || record.isUnsure;
     const level = isKnown ? record.latest.level : OK;
     const owesRecovery = record.pending !== "no" || record.log.handler?.escalation !== undefined;
     const isOpen = level !== OK || (isKnown && owesRecovery);
-    this.#entries.set(record, { level, isOpen, sent });
+    entry.level = level;
+    entry.isOpen = isOpen;
+    entry.sent = sent;
     this.#counts[level]++;
     if (isOpen) this.#open++;
     // Another member's clock may be ahead, or this one's was set back.
@@ -126,16 +140,19 @@ export class NotificationGroup {
     if (isLast) this.last = message;
   }
 
-  remove(record: LogRecord): void {
-    this.#uncount(record);
-    this.#entries.delete(record);
-    this.expected.delete(record);
+  remove(entry: GroupEntry): void {
+    this.#uncount(entry);
+    this.#entries.delete(entry);
+    this.expected.delete(entry.record);
   }
 
-  /** Returns the count and worst level of the firing alerts sent so far, excluding `records`. */
-  othersThan(records: readonly LogRecord[]): { readonly count: number; readonly level: Level } {
+  /** Returns the count and worst level of the firing alerts sent so far, excluding `entries`. */
+  othersThan(entries: readonly (GroupEntry | undefined)[]): {
+    readonly count: number;
+    readonly level: Level;
+  } {
     const counts = [...this.#counts];
-    for (const record of records) (counts[this.#entries.get(record)?.level ?? OK] as number)--;
+    for (const entry of entries) if (entry?.group === this) (counts[entry.level] as number)--;
     const levels = [CRITICAL, WARNING, INFO].filter((level) => (counts[level] ?? 0) > 0);
     return {
       count: levels.reduce((sum: number, level) => sum + (counts[level] ?? 0), 0),
@@ -158,15 +175,13 @@ export class NotificationGroup {
       return this.#open === 0 && last.record.sentLevel === OK ? last.record : undefined;
     }
     if (this.#counts[OK] === this.#entries.size) return undefined;
-    for (const [record, { level }] of this.#entries) if (level !== OK) return record;
+    for (const { record, level } of this.#entries) if (level !== OK) return record;
     return undefined;
   }
 
-  #uncount(record: LogRecord): void {
-    const member = this.#entries.get(record);
-    if (member === undefined) return;
-    this.#counts[member.level]--;
-    if (member.isOpen) this.#open--;
+  #uncount({ level, isOpen }: GroupEntry): void {
+    this.#counts[level]--;
+    if (isOpen) this.#open--;
   }
 }
 

@@ -234,9 +234,11 @@ function spanTo(from: number, to: number): { from: number; to: number } | string
 
 /** The index after the closing quote of the string that starts at `from`, or −1. */
 function stringEnd(text: string, from: number): number {
-  for (let i = from + 1; i < text.length; i++) {
-    if (text[i] === "\\") i++;
-    else if (text[i] === '"') return i + 1;
+  for (let end = text.indexOf('"', from + 1); end >= 0; end = text.indexOf('"', end + 1)) {
+    let start = end;
+    while (text[start - 1] === "\\") start--;
+    // An odd number of backslashes escapes the quote.
+    if ((end - start) % 2 === 0) return end + 1;
   }
   return -1;
 }

@@ -15,7 +15,8 @@ export const alertmanager = [
   route(
     "POST /api/v2/alerts",
     async (call, { receivedAlerts }) => {
-      const read = call.body.map(alertOf);
+      const times = new Map<string, Time>();
+      const read = call.body.map((alert) => alertOf(alert, times));
       await receivedAlerts.take(read.filter((alert) => typeof alert !== "string"));
       const errors = read.flatMap((alert, i) =>
         typeof alert === "string" ? [`alert ${i + 1}: ${alert}`] : [],
@@ -32,20 +33,23 @@ export const alertmanager = [
   ),
 ];
 
-/** Returns the alert, or an error message. */
-function alertOf(given: AlertBody): PostedAlert | string {
+/** Returns the alert, or an error message. `times` caches the times, which alerts usually share. */
+function alertOf(given: AlertBody, times: Map<string, Time>): PostedAlert | string {
   // As in Prometheus, an empty label is the same as a missing one.
-  const labels = Object.entries(given.labels).filter(([, text]) => text !== "");
-  if (labels.length === 0) return "it has no labels";
-  const starts = timeOf(given.startsAt);
+  const values = Object.values(given.labels);
+  if (values.every((text) => text === "")) return "it has no labels";
+  const labels = values.includes("")
+    ? Object.fromEntries(Object.entries(given.labels).filter(([, text]) => text !== ""))
+    : given.labels;
+  const starts = timeOf(given.startsAt, times);
   if (starts === "wrong") return "startsAt must be a time such as 2026-01-31T12:00:00Z";
-  const ends = timeOf(given.endsAt);
+  const ends = timeOf(given.endsAt, times);
   if (ends === "wrong") return "endsAt must be a time such as 2026-01-31T12:00:00Z";
   if (starts !== undefined && ends !== undefined && ends.ms < starts.ms) {
     return "endsAt is before startsAt";
   }
   return {
-    labels: Object.fromEntries(labels),
+    labels,
     annotations: given.annotations ?? {},
     starts,
     ends,
@@ -54,9 +58,13 @@ function alertOf(given: AlertBody): PostedAlert | string {
 }
 
 /** Go clients send the year 1 for an unset time. */
-function timeOf(text: string | null | undefined): Time | undefined | "wrong" {
+function timeOf(
+  text: string | null | undefined,
+  times: Map<string, Time>,
+): Time | undefined | "wrong" {
   if (text === undefined || text === null || text === "") return undefined;
-  const time = parseTime(text);
+  const time = times.get(text) ?? parseTime(text);
   if (time === undefined) return "wrong";
+  times.set(text, time);
   return time.ms === ZERO_TIME.ms ? undefined : time;
 }

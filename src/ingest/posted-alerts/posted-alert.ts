@@ -30,9 +30,15 @@ export function idOf({ labels }: PostedAlert): string {
   return groupIdOf("", { byName: false, tagNames }, values);
 }
 
+/** The last sender, which nearly always sends the next alert too. `start` ends with a slash. */
+let lastSender = { start: "null/", name: "unknown sender" };
+
 export function senderOf({ generatorUrl }: PostedAlert): string {
+  if (generatorUrl.startsWith(lastSender.start)) return lastSender.name;
   const origin = URL.parse(generatorUrl)?.origin ?? "null";
-  return origin === "null" ? "unknown sender" : origin;
+  if (origin === "null") return "unknown sender";
+  lastSender = { start: `${origin}/`, name: origin };
+  return origin;
 }
 
 /** Events from `aggregate` handlers also have no task, but they have no name either. */
@@ -42,7 +48,7 @@ export function isPosted({ task, name = "" }: EventState): boolean {
 
 export function revisionOf(id: string, level: Level, alert: PostedAlert): Revision {
   const { labels, annotations, generatorUrl } = alert;
-  const fields = { ...annotations, ...(generatorUrl === "" ? {} : { generatorURL: generatorUrl }) };
+  const fields = generatorUrl === "" ? annotations : { ...annotations, generatorURL: generatorUrl };
   const message = `${levelName(level)}: ${textOf(labels, annotations) || id}`;
   return { id, level, message, details: detailsOf(fields), fields };
 }
@@ -64,13 +70,18 @@ export function firingEvent(
   revision: Revision,
   times: Pick<AlertEvent, "time" | "dataTime"> & { readonly expiry: Expiry },
 ): AlertEvent {
-  const { id, fields } = revision;
+  const { id, level, message, details, fields } = revision;
   const [name, tags] = [senderOf(alert), alert.labels];
   const { ms, ns } = times.dataTime ?? times.time;
   const columns = ["time", ...Object.keys(fields)];
-  return {
-    ...revision,
-    ...times,
+  const event: AlertEvent = {
+    id,
+    level,
+    message,
+    details,
+    fields,
+    time: times.time,
+    expiry: times.expiry,
     topic: RULES_TOPIC,
     duration: 0,
     name,
@@ -82,6 +93,7 @@ export function firingEvent(
     series: [{ name, tags, columns, values: [[formatTime(ms, ns), ...Object.values(fields)]] }],
     hops: 0,
   };
+  return times.dataTime === undefined ? event : { ...event, dataTime: times.dataTime };
 }
 
 /** Builds the HTML details, which are used as the email body. */
@@ -98,9 +110,11 @@ function detailsOf(fields: Readonly<Record<string, string>>): string {
  * host.
  */
 function textOf(labels: PostedAlert["labels"], annotations: PostedAlert["annotations"]): string {
-  const texts = DESCRIPTIVE_ANNOTATIONS.flatMap((name) => annotations[name] || []);
-  const [first = ""] = texts;
+  const [first = "", second] = DESCRIPTIVE_ANNOTATIONS.map((name) => annotations[name]).filter(
+    Boolean,
+  );
+  if (second === undefined) return first;
   const { alertname: _, severity: _severity, ...others } = labels;
   const isEnough = Object.values(others).some((value) => first.includes(value));
-  return texts.slice(0, isEnough ? 1 : 2).join(" ");
+  return isEnough ? first : `${first} ${second}`;
 }

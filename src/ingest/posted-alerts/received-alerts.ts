@@ -52,6 +52,8 @@ export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers"> {
     settled(): Promise<void>;
   };
   levelOf(severity: string): Level;
+  /** See `RunOptions`. */
+  readonly posted?: ((alerts: number) => void) | undefined;
 }
 
 /** One alert of a request. */
@@ -137,6 +139,7 @@ export class ReceivedAlerts {
 
   /** Resolves when the resulting events are durable. */
   take(alerts: readonly PostedAlert[]): Promise<void> {
+    this.#deps.posted?.(alerts.length);
     this.#waiting++;
     return this.#enqueue(() => this.#receive(alerts)).finally(() => this.#waiting--);
   }

@@ -30,21 +30,29 @@ export interface CompletionRow {
 interface Row {
   readonly topic: string;
   readonly id: string;
-  readonly handlers: Map<string, Completion>;
+  /** A list, because an alert has few handlers, and a `Map` would take 250 bytes. */
+  handlers: readonly HandlerCompletion[];
   /** Sequence number of the last change. */
   changed: number;
 }
 
+interface HandlerCompletion extends Completion {
+  readonly handler: string;
+}
+
 export class Completions {
   readonly #takesOlder: boolean;
-  readonly #rows = new Map<string, Row>();
+  /** By topic and alert ID. */
+  readonly #rows = new Map<string, Map<string, Row>>();
+  #size = 0;
   /**
    * Rows in order of change. A row that changes again is appended, and its earlier entry is
    * skipped.
    */
   #log: { readonly row: Row; readonly sequence: number }[] = [];
   #sequence = 0;
-  #digest = 0n;
+  /** Computed when a peer first needs it, and kept up to date from then on. */
+  #digest: bigint | undefined;
   #evictFrom = 0;
 
   /** `takesOlder` injects a bug for the simulator's tests. */
@@ -53,7 +61,7 @@ export class Completions {
   }
 
   get size(): number {
-    return this.#rows.size;
+    return this.#size;
   }
 
   get sequence(): number {
@@ -61,11 +69,17 @@ export class Completions {
   }
 
   get digest(): string {
+    if (this.#digest === undefined) {
+      this.#digest = 0n;
+      for (const rows of this.#rows.values()) {
+        for (const row of rows.values()) for (const one of row.handlers) this.#toggle(row, one);
+      }
+    }
     return this.#digest.toString(16);
   }
 
   last(topic: string, id: string, handler: string): Completion | undefined {
-    return this.#rows.get(rowKey(topic, id))?.handlers.get(handler);
+    return this.#find(topic, id)?.handlers.find((one) => one.handler === handler);
   }
 
   /** Returns true if the entry is newer. For equal stamps, the smaller member ID wins. */
@@ -87,34 +101,35 @@ export class Completions {
 
   /** Stores the entry unconditionally. On a standalone member, timestamps may run backwards. */
   replace(entry: CompletionEntry): void {
-    const key = rowKey(entry.topic, entry.id);
-    let row = this.#rows.get(key);
-    const known = row?.handlers.get(entry.handler);
-    if (row === undefined) {
-      row = { topic: entry.topic, id: entry.id, handlers: new Map(), changed: 0 };
-      this.#rows.set(key, row);
-    }
-    if (known !== undefined) this.#digest ^= hashOf(row, entry.handler, known);
-    const { stamp, by } = entry;
+    const { topic, id, handler, stamp, by } = entry;
+    const row = this.#find(topic, id) ?? this.#add(topic, id);
     const completion =
-      entry.entry === undefined ? { stamp, by } : { stamp, by, entry: entry.entry };
-    row.handlers.set(entry.handler, completion);
-    this.#digest ^= hashOf(row, entry.handler, completion);
+      entry.entry === undefined
+        ? { handler, stamp, by }
+        : { handler, stamp, by, entry: entry.entry };
+    const at = row.handlers.findIndex((one) => one.handler === handler);
+    const known = at < 0 ? undefined : row.handlers[at];
+    if (known !== undefined) this.#toggle(row, known);
+    row.handlers = known ? row.handlers.with(at, completion) : row.handlers.concat(completion);
+    this.#toggle(row, completion);
     row.changed = ++this.#sequence;
     this.#log.push({ row, sequence: row.changed });
     this.#compact();
   }
 
   row(topic: string, id: string): CompletionRow | undefined {
-    const row = this.#rows.get(rowKey(topic, id));
+    const row = this.#find(topic, id);
     if (row === undefined) return undefined;
-    return { topic, id, handlers: Object.fromEntries(row.handlers) };
+    return {
+      topic,
+      id,
+      handlers: Object.fromEntries(row.handlers.map((one) => [one.handler, one])),
+    };
   }
 
   /** Drops all rows of a topic; returns their IDs. */
   forget(topic: string): readonly string[] {
-    const ids: string[] = [];
-    for (const row of this.#rows.values()) if (row.topic === topic) ids.push(row.id);
+    const ids = [...(this.#rows.get(topic)?.keys() ?? [])];
     for (const id of ids) this.#delete(topic, id);
     return ids;
   }
@@ -124,7 +139,7 @@ export class Completions {
    * limit.
    */
   evict(): CompletionRow | undefined {
-    if (this.#rows.size <= COMPLETION_IDS_MAX) return undefined;
+    if (this.#size <= COMPLETION_IDS_MAX) return undefined;
     for (;;) {
       const oldest = this.#log[this.#evictFrom];
       if (oldest === undefined) return undefined;
@@ -157,19 +172,37 @@ export class Completions {
       if (rows === options.max) return { entries, next: item.sequence + 1 };
       rows++;
       const { topic, id, handlers } = item.row;
-      for (const [handler, one] of handlers) entries.push({ topic, id, handler, ...one });
+      for (const one of handlers) entries.push({ topic, id, ...one });
     }
     return { entries, next: 0 };
   }
 
+  #find(topic: string, id: string): Row | undefined {
+    return this.#rows.get(topic)?.get(id);
+  }
+
+  #add(topic: string, id: string): Row {
+    const rows = this.#rows.get(topic) ?? new Map<string, Row>();
+    const row: Row = { topic, id, handlers: [], changed: 0 };
+    this.#rows.set(topic, rows.set(id, row));
+    this.#size++;
+    return row;
+  }
+
   #delete(topic: string, id: string): void {
-    const row = this.#rows.get(rowKey(topic, id));
-    if (row === undefined) return;
-    for (const [handler, completion] of row.handlers) {
-      this.#digest ^= hashOf(row, handler, completion);
-    }
+    const rows = this.#rows.get(topic);
+    const row = rows?.get(id);
+    if (rows === undefined || row === undefined) return;
+    for (const completion of row.handlers) this.#toggle(row, completion);
     row.changed = 0;
-    this.#rows.delete(rowKey(topic, id));
+    rows.delete(id);
+    if (rows.size === 0) this.#rows.delete(topic);
+    this.#size--;
+  }
+
+  /** Adds a completion to the checksum, or removes it. */
+  #toggle(row: Row, completion: HandlerCompletion): void {
+    if (this.#digest !== undefined) this.#digest ^= hashOf(row, completion);
   }
 
   #isCurrent(item: { readonly row: Row; readonly sequence: number }): boolean {
@@ -177,18 +210,18 @@ export class Completions {
   }
 
   #compact(): void {
-    if (this.#log.length < 1024 || this.#log.length < 4 * this.#rows.size) return;
+    if (this.#log.length < 1024 || this.#log.length < 4 * this.#size) return;
     this.#log = this.#log.filter((item) => this.#isCurrent(item));
     this.#evictFrom = 0;
   }
 }
 
-/** Key of a row in memory and in the store. */
+/** Key of a row in the store. */
 export function rowKey(topic: string, id: string): string {
   return JSON.stringify([topic, id]);
 }
 
-function hashOf(row: Row, handler: string, { stamp, by }: Completion): bigint {
+function hashOf(row: Row, { handler, stamp, by }: HandlerCompletion): bigint {
   const { ms, ns, level } = stamp;
   return digestOf(row.topic, row.id, handler, `${ms}.${ns}.${level}`, by);
 }

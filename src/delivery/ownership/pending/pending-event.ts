@@ -10,7 +10,7 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { ProducerReport } from "../dedup/producer-arbiter.ts";
-import { type SendQueueId, sendQueueKey } from "../protocol/peer-messages.ts";
+import type { SendQueueId } from "../protocol/peer-messages.ts";
 import { compareStamps, type Stamp, stampOf } from "../stamp.ts";
 import { Copies } from "./replica-set.ts";
 
@@ -93,7 +93,6 @@ export interface PendingSend {
 }
 
 export interface SendQueue extends SendQueueId {
-  readonly key: string;
   readonly sends: PendingSend[];
   /** The other owner that has announced a `hold` for this queue. */
   holder: MemberId | undefined;
@@ -167,20 +166,24 @@ export function addSent(pending: PendingEvent, ...handlers: readonly string[]): 
   if (handlers.length > 0) pending.done = pending.done.concat(handlers);
 }
 
-/** All send queues by key. Empty queues are removed. */
+/** All send queues. Empty queues are removed. */
 export class SendQueues {
-  readonly #queues = new Map<string, SendQueue>();
+  /** By topic, handler and alert ID. Three lookups are cheaper than building a combined key. */
+  readonly #topics = new Map<string, Map<string, Map<string, SendQueue>>>();
+  #size = 0;
 
   get size(): number {
-    return this.#queues.size;
+    return this.#size;
   }
 
-  all(): IterableIterator<SendQueue> {
-    return this.#queues.values();
+  *all(): IterableIterator<SendQueue> {
+    for (const handlers of this.#topics.values()) {
+      for (const queues of handlers.values()) yield* queues.values();
+    }
   }
 
-  get(id: SendQueueId): SendQueue | undefined {
-    return this.#queues.get(sendQueueKey(id));
+  get({ topic, handler, id }: SendQueueId): SendQueue | undefined {
+    return this.#topics.get(topic)?.get(handler)?.get(id);
   }
 
   /**
@@ -224,19 +227,23 @@ export class SendQueues {
     if (queue.sends.length > 0) return;
     if (queue.timer !== undefined) queue.timer.live = false;
     queue.timer = undefined;
-    if (this.#queues.get(queue.key) === queue) this.#queues.delete(queue.key);
+    const handlers = this.#topics.get(queue.topic);
+    const queues = handlers?.get(queue.handler);
+    if (handlers === undefined || queues?.get(queue.id) !== queue) return;
+    this.#size--;
+    if (queues.size > 1) queues.delete(queue.id);
+    else if (handlers.size > 1) handlers.delete(queue.handler);
+    else this.#topics.delete(queue.topic);
   }
 
   /** Returns the queue, creating it if necessary. */
   open(id: SendQueueId): SendQueue {
-    const key = sendQueueKey(id);
-    let queue = this.#queues.get(key);
+    let queue = this.get(id);
     if (queue === undefined) {
       queue = {
         topic: id.topic,
         id: id.id,
         handler: id.handler,
-        key,
         sends: [],
         holder: undefined,
         renewedAt: Number.NEGATIVE_INFINITY,
@@ -246,7 +253,10 @@ export class SendQueues {
         timer: undefined,
         pausedUntil: Number.NEGATIVE_INFINITY,
       };
-      this.#queues.set(key, queue);
+      const handlers = this.#topics.get(id.topic) ?? new Map<string, Map<string, SendQueue>>();
+      const queues = handlers.get(id.handler) ?? new Map<string, SendQueue>();
+      this.#topics.set(id.topic, handlers.set(id.handler, queues.set(id.id, queue)));
+      this.#size++;
     }
     return queue;
   }
