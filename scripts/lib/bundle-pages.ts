@@ -9,7 +9,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import type { BunPlugin } from "bun";
 
-const FOLDER = "src/ui";
+const FOLDER = resolve(import.meta.dir, "../../src/ui");
 const OUT = ".cache/ui";
 /**
  * The virtual module through which the daemon imports the assets. See
@@ -30,10 +30,19 @@ export async function bundlePages(out = OUT): Promise<ReadonlyMap<string, string
   rmSync(out, { recursive: true, force: true });
   mkdirSync(out, { recursive: true });
   const files = new Map<string, string>();
-  const add = (name: string, bytes: Uint8Array<ArrayBuffer>): string => {
+  for (const [name, gzipped] of await pageAssets()) {
     const path = resolve(out, `${name.replaceAll("/", "-")}.gz`);
-    writeFileSync(path, Bun.gzipSync(bytes, { level: 9 }));
+    writeFileSync(path, gzipped);
     files.set(name, path);
+  }
+  return files;
+}
+
+/** Returns the URL path and the compressed contents of each asset. Throws the bundler's errors. */
+export async function pageAssets(): Promise<ReadonlyMap<string, Uint8Array>> {
+  const files = new Map<string, Uint8Array>();
+  const add = (name: string, bytes: Uint8Array<ArrayBuffer>): string => {
+    files.set(name, Bun.gzipSync(bytes, { level: 9 }));
     return name;
   };
   const hashed = (stem: string, ending: string, bytes: Uint8Array<ArrayBuffer>): string => {
@@ -79,6 +88,8 @@ async function scripts(): Promise<readonly Bun.BuildArtifact[]> {
     target: "browser",
     format: "esm",
     minify: true,
+    // An installed package has no tsconfig.json.
+    jsx: { runtime: "automatic", importSource: "preact", development: false },
     splitting: true,
     naming: { entry: "app-[hash].[ext]", chunk: "part-[hash].[ext]" },
     define: { "process.env.NODE_ENV": '"production"' },

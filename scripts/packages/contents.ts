@@ -57,33 +57,24 @@ const DOCUMENT = "SPDXRef-DOCUMENT";
 const DEV = "DEV_DEPENDENCY_OF";
 const RUNTIME = "DEPENDENCY_OF";
 
-/** Runtime dependencies and the packages bundled into the web UI, transitively. */
+/** Runtime dependencies, which include those of the web UI, transitively. */
 function packagesInside({
   documentDescribes,
   packages,
   relationships,
 }: SpdxDocument): ReadonlySet<string> {
   const names = new Map(packages.map(({ SPDXID, name }) => [SPDXID, name]));
-  const bundled = bundledPackages();
   const inside = new Set(documentDescribes);
   for (const owner of inside) {
     for (const { spdxElementId, relatedSpdxElement } of relationships) {
       if (relatedSpdxElement !== owner) continue;
       const name = names.get(spdxElementId) ?? "";
       // Some packages depend on a compiler or on types, which are not in the binary.
-      const isTool = name in manifest.devDependencies && !bundled.has(name);
+      const isTool = name in manifest.devDependencies;
       if (!isTool && !name.startsWith("@types/")) inside.add(spdxElementId);
     }
   }
   return inside;
-}
-
-/** Returns the development dependencies that the web UI imports. */
-function bundledPackages(): ReadonlySet<string> {
-  const sources = [...new Bun.Glob("src/ui/**/*.{ts,tsx}").scanSync()];
-  const text = sources.map((path) => readFileSync(path, "utf8")).join("\n");
-  const names = Object.keys(manifest.devDependencies);
-  return new Set(names.filter((name) => new RegExp(`from "${name}["/]`).test(text)));
 }
 
 /** Describes the Debian C library in the container images. */

@@ -17,6 +17,7 @@ export const ON_HOSTS = {
   "kapacitor install-links /usr/bin": "test/packages/hosts.test.ts",
   "kapacitord unit -install": "test/packages/hosts.test.ts",
   "npm install -g ./kapacitor-*.tgz": "test/packages/clone.test.ts",
+  "npm pack": "test/packages/from-source.test.ts",
 } as const;
 
 /** Commands that no test runs verbatim, with the reason. */

@@ -47,20 +47,16 @@ describeFull("in a fresh clone", undefined, () => {
     expect(said).toContain(`\nKapacitor OSS ${manifest.version} `);
   });
 
-  test("npm and bun install the package that the manual makes, and npm the repository itself", async () => {
+  test("npm and bun install the package that the manual makes", async () => {
     const [make = ""] = printed("./scripts/package").split(" ");
     type(`${make} npm`);
     const packages = join(clone, "dist/packages");
-    const job = (bin: string, folder: string, hasPages = true): Promise<string> =>
-      mainJob({ bin, folder: join(work, folder), hasPages });
+    const job = (bin: string, folder: string): Promise<string> =>
+      mainJob({ bin, folder: join(work, folder) });
 
     const prefix = join(work, "prefix");
     type(printed("npm install"), packages, { NPM_CONFIG_PREFIX: prefix });
     expect(await job(join(prefix, "bin"), "npm-job")).toBe("CRITICAL");
-
-    const fromGit = join(work, "git-prefix");
-    type(`npm install -g git+file://${clone}`, work, { NPM_CONFIG_PREFIX: fromGit });
-    expect(await job(join(fromGit, "bin"), "git-job", false)).toBe("CRITICAL");
 
     const project = join(work, "project");
     await Bun.write(join(project, "package.json"), "{}");

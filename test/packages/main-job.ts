@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { daemonLog } from "#scripts/lab/daemon-log.ts";
 import { found, until } from "#test/support/until.ts";
+import manifest from "../../package.json" with { type: "json" };
 import { freePort } from "../../scripts/lab/lab.ts";
 
 export interface Installed {
@@ -16,10 +17,8 @@ export interface Installed {
   readonly seenFolder?: string;
   /** Given to the daemon; the package's own configuration when absent. */
   readonly config?: string;
-  /** The web pages are made by the build; a program that runs from its sources has none. */
-  readonly hasPages?: boolean;
   /** Looks at more while the daemon runs; `client` gives what `kapacitor` prints. */
-  readonly also?: (client: (...words: string[]) => Promise<string>) => Promise<void>;
+  readonly also?: (client: (...words: string[]) => Promise<string>, url: string) => Promise<void>;
 }
 
 const TICK = `stream
@@ -33,7 +32,7 @@ const TICK = `stream
 
 /** Gives the level of the alert as the client prints it. */
 export async function mainJob(installed: Installed): Promise<string> {
-  const { launch = [], bin, folder, seenFolder = folder, config, hasPages = true } = installed;
+  const { launch = [], bin, folder, seenFolder = folder, config } = installed;
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "cpu.tick"), TICK);
   const [api, gossip, rpc] = await Promise.all([1, 2, 3].map(() => freePort("127.0.0.1")));
@@ -78,7 +77,11 @@ export async function mainJob(installed: Installed): Promise<string> {
       );
     });
     const page = await fetch(url, { headers: { Accept: "text/html" } });
-    if ((await page.text()).includes("</html>") !== hasPages) throw new Error("the web pages");
+    const script = /src="(ui\/app-[^"]+)"/.exec(await page.text())?.[1];
+    if (script === undefined || !(await fetch(`${url}/${script}`)).ok)
+      throw new Error("the web UI");
+    const version = await client("version");
+    if (!version.includes(` ${manifest.version} `)) throw new Error(`the version: ${version}`);
     const picture = await fetch(`${url}/docs/pictures/alerts.webp`);
     if (!(await picture.text()).startsWith("RIFF")) throw new Error("the manual's pictures");
     await client("define", "cpu", "-tick", join(seenFolder, "cpu.tick"), "-dbrp", "db.rp");
@@ -88,7 +91,7 @@ export async function mainJob(installed: Installed): Promise<string> {
       body: "cpu usage=95",
     });
     if (!written.ok) throw new Error(await written.text());
-    await installed.also?.(client);
+    await installed.also?.(client, url);
     return await found("the alert", async () => {
       const topics = await client("list", "topics", "installed");
       return /^installed +(\w+)/m.exec(topics)?.[1];

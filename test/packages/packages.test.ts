@@ -75,8 +75,7 @@ test("the list of contents has what is inside, the web pages' packages too, and 
   const contents = JSON.parse(readFileSync(writeContents(work), "utf8")) as {
     readonly packages: readonly { readonly name: string; readonly versionInfo: string }[];
   };
-  const { elysia, bun } = manifest.dependencies;
-  const { preact } = manifest.devDependencies;
+  const { elysia, bun, preact } = manifest.dependencies;
   const versions = new Map(contents.packages.map((one) => [one.name, one.versionInfo]));
   expect(Object.fromEntries(versions)).toMatchObject({ elysia, bun, preact });
   expect(versions.has("typescript")).toBe(false);

@@ -1,7 +1,7 @@
-/** The web UI files embedded by the build. The module does not exist when running from source. */
+/** The web UI files embedded by the build. From source, a preloaded script provides them. */
 
 declare module "kapacitor:pages" {
-  /** Maps each URL path to the path of its gzipped file. */
-  const files: Readonly<Record<string, string>>;
+  /** Maps each URL path to its gzipped contents, or to the path of a file that has them. */
+  const files: Readonly<Record<string, string | Uint8Array<ArrayBuffer>>>;
   export default files;
 }

@@ -59,18 +59,18 @@ function styleIn(page: Uint8Array<ArrayBuffer>): string {
 }
 
 /**
- * The files embedded in the executable. When running from source, `./scripts/dev` provides them.
+ * The files embedded in the executable. From source, a preloaded script provides them.
  */
 export const embeddedPages: PageFiles = async (filePath) => {
-  const path = (await embeddedFiles())[filePath];
-  return path === undefined ? undefined : Bun.file(path).bytes();
+  const file = (await embeddedFiles())[filePath];
+  return typeof file === "string" ? Bun.file(file).bytes() : file;
 };
 
-async function embeddedFiles(): Promise<Readonly<Record<string, string>>> {
+async function embeddedFiles(): Promise<typeof import("kapacitor:pages").default> {
   try {
     return (await import("kapacitor:pages")).default;
   } catch {
-    // Running from source without `./scripts/dev`.
+    // Running from source without such a script.
     return {};
   }
 }
