@@ -23,4 +23,7 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Debian has no package of Helm, which only the full run needs.
+      - if: github.event_name == 'schedule'
+        uses: azure/setup-helm@v4
       - run: .ci/run ${{ github.event_name == 'schedule' && '--full' || '' }}

@@ -23,6 +23,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
 /** Programs that only `--full` needs: a load balancer, vmalert, and those for packages. */
 const HOSTS: Readonly<Record<string, string>> = {
   debootstrap: "debootstrap",
+  "docker-compose": "docker-compose",
   nginx: "nginx",
   podman: "podman",
   rpmbuild: "rpm",

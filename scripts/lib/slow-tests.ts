@@ -19,5 +19,6 @@ export const SLOW_TESTS: readonly string[] = [
   "test/e2e/sources/metrics-in-editor.test.ts",
   "test/e2e/sources/unreliable-prometheus.test.ts",
   "test/packages/from-source.test.ts",
+  "test/packages/kubernetes.test.ts",
   "test/packages/packages.test.ts",
 ];

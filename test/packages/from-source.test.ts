@@ -28,7 +28,7 @@ describe.skipIf(browserMissing() !== undefined)("the complete product is install
     const browser = await openBrowser();
     try {
       const { page, faults } = await openPage(browser, url);
-      await page.goto(`${url}/#tasks/cpu/edit`);
+      await page.goto(`${url}/#editor?id=cpu`);
       await page.locator(".cm-editor").getByText("installed").waitFor();
       expect(faults).toEqual([]);
     } finally {

@@ -1,0 +1,133 @@
+{{- $name := include "kapacitor.name" . }}
+{{- $folders := include "kapacitor.folders" . | splitList " " }}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tlsSecret) }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "kapacitor.labels" . | nindent 4 }}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-members
+  # A new cluster needs all of its members, so no pod can wait for another to be ready.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  # A removed member does not join again with its old data.
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Delete}
+  selector:
+    matchLabels: {{- include "kapacitor.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "kapacitor.selector" . | nindent 8 }}
+      annotations:
+        checksum/config: {{ toToml .Values.config | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      # The variables of service links begin with KAPACITOR_, like settings.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 45
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 9092
+        runAsGroup: 9092
+        fsGroup: 9092
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "topologySpreadConstraints" "affinity" }}
+      {{- with get $.Values $key }}
+      {{ $key }}: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      {{- if not .Values.affinity }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {{- include "kapacitor.selector" . | nindent 20 }}
+      {{- end }}
+      containers:
+        - name: kapacitor
+          image: {{ printf "%s:%v" .Values.image.repository .Values.image.tag | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args: [-config, /etc/kapacitor/config/kapacitor.conf]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - {name: KAPACITOR_HOSTNAME, value: "$(POD_NAME).{{ include "kapacitor.members" . }}"}
+            - {name: KAPACITOR_DATA_DIR, value: /var/lib/kapacitor}
+            - {name: KAPACITOR_HTTP_BIND_ADDRESS, value: ":9092"}
+            - {name: KAPACITOR_LOAD_ENABLED, value: "true"}
+            - {name: KAPACITOR_LOAD_DIR, value: /etc/kapacitor/load}
+            - {name: KAPACITOR_CLUSTER_JOIN_0, value: {{ include "kapacitor.members" . }}}
+            - {name: KAPACITOR_CLUSTER_INITIAL_MEMBERS, value: {{ .Values.replicas | quote }}}
+            - {name: KAPACITOR_CLUSTER_JOIN_SECRET_FILE, value: /etc/kapacitor/join/join-secret}
+            {{- if .Values.tlsSecret }}
+            - {name: KAPACITOR_HTTP_HTTPS_ENABLED, value: "true"}
+            - {name: KAPACITOR_HTTP_HTTPS_CERTIFICATE, value: /etc/kapacitor/tls/tls.crt}
+            - {name: KAPACITOR_HTTP_HTTPS_PRIVATE_KEY, value: /etc/kapacitor/tls/tls.key}
+            {{- end }}
+            {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
+          ports:
+            - {name: api, containerPort: 9092}
+            - {name: rpc, containerPort: 9091}
+            - {name: gossip-tcp, containerPort: 9090}
+            - {name: gossip-udp, containerPort: 9090, protocol: UDP}
+          startupProbe:
+            httpGet: {path: /-/healthy, port: api, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: {path: /-/healthy, port: api, scheme: {{ $scheme }}}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /-/ready, port: api, scheme: {{ $scheme }}}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/kapacitor}
+            - {name: tmp, mountPath: /tmp}
+            - {name: config, mountPath: /etc/kapacitor/config, readOnly: true}
+            - {name: join, mountPath: /etc/kapacitor/join, readOnly: true}
+            {{- range $folders }}
+            - {name: {{ . }}, mountPath: /etc/kapacitor/load{{ if ne . "load" }}/{{ . }}{{ end }}, readOnly: true}
+            {{- end }}
+            {{- if .Values.tlsSecret }}
+            - {name: tls, mountPath: /etc/kapacitor/tls, readOnly: true}
+            {{- end }}
+            {{- range $index, $secret := .Values.secrets }}
+            - {name: secret-{{ $index }}, mountPath: /etc/kapacitor/secrets/{{ $secret }}, readOnly: true}
+            {{- end }}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        - {name: config, configMap: {name: {{ $name }}}}
+        - {name: join, secret: {secretName: {{ .Values.existingJoinSecret | default (printf "%s-join" $name) | quote }}}}
+        {{- range $folders }}
+        - {name: {{ . }}, configMap: {name: {{ get $.Values.existingConfigMaps . | default (printf "%s-%s" $name .) | quote }}}}
+        {{- end }}
+        {{- with .Values.tlsSecret }}
+        - {name: tls, secret: {secretName: {{ quote . }}}}
+        {{- end }}
+        {{- range $index, $secret := .Values.secrets }}
+        - {name: secret-{{ $index }}, secret: {secretName: {{ quote $secret }}}}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.persistence.size }}
