@@ -40,7 +40,7 @@ import type { Inventory } from "#health/doctor/inventory.ts";
 import { keyFingerprint } from "#health/doctor/key-fingerprint.ts";
 import { type Defined, describeMissingCapabilities } from "#health/doctor/missing-capabilities.ts";
 import { pingApi } from "#health/doctor/ping-api.ts";
-import type { ClusterDoctor } from "#health/doctor/report.ts";
+import type { ClusterDoctor, Problem } from "#health/doctor/report.ts";
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
 import type { HealthReporter } from "#health/health-reporter.ts";
 import type { MemberWatch } from "#health/member-watch.ts";
@@ -400,6 +400,14 @@ function makeRpc(
   return rpc;
 }
 
+const WAITING_TO_JOIN: Problem = {
+  from: "all",
+  to: "all",
+  check: "cluster",
+  problem: "this server is waiting to join a cluster, and sends notifications on its own meanwhile",
+  advice: "start all initial members; the log says which ones cannot be reached",
+};
+
 function makeDoctor(
   { settings, apiTls, inventory, defined }: OpenClusterOptions,
   { alerts, clock, rpc, membership, oncall, topicReads }: ClusterComponents,
@@ -414,6 +422,7 @@ function makeDoctor(
     audit: () => alerts.reports.audit(),
     defined,
     others: async () => [
+      ...(membership.autoJoin?.isWaiting === true ? [WAITING_TO_JOIN] : []),
       ...encryptionFindings(settings, membership.view(), membership.keys),
       ...(await rotaFindings(oncall, topicReads)),
     ],

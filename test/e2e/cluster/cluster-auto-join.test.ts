@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort, Member, mustRun, until } from "#scripts/lab/lab.ts";
+import { cli, freePort, Member, mustRun, until } from "#scripts/lab/lab.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-join-"));
 const secretFile = join(directory, "secret");
@@ -69,6 +69,7 @@ test("a cluster forms, survives new addresses and a lost disk, and obeys member 
     (await probe(early[0], "ready")).includes("waiting to join"),
   );
   await early[0].logged("found 2 of 3 initial members");
+  expect(cli("kapacitorctl", "doctor", "-url", early[0].url).stdout).toContain("waiting to join");
   const first = [...(await start(1, [0])), ...early];
   for (const member of first) await ready(member);
   const user = { name: "admin", password: "password-1", type: "admin" };
