@@ -182,7 +182,8 @@ export class AutoJoin {
         replies.push(await this.#request(address, "status"));
       } catch (error) {
         this.#heard.delete(address);
-        errors.push(`${address}: ${errorMessage(error)}`);
+        const message = errorMessage(error);
+        errors.push(message.startsWith(address) ? message : `${address}: ${message}`);
       }
     });
     await Promise.all(polls);
@@ -221,10 +222,11 @@ export class AutoJoin {
    */
   async #add(address: string): Promise<void> {
     const { member, log } = this.#deps;
+    // Read before asking: a member that appears meanwhile may be the successor of the responder.
+    const { members, localId } = member.view();
     // The request may be a replay, so the server itself must confirm that it wants to join.
     const { status, token } = await this.#request(address, "token");
     if (!isJoining(status) || token === undefined) return;
-    const { members, localId } = member.view();
     for (const { id, rpcAddress } of members) {
       if (rpcAddress !== status.address || id === status.id || id === localId) continue;
       log.warn("replacing a member that has returned with an empty data directory", {

@@ -9,6 +9,8 @@ import { SeededRandom } from "#lib/random.ts";
 import { sized } from "#test/support/full.ts";
 
 const TROUBLE_MS = 12_000;
+/** In this run, a reply of a wiped server arrives after its successor has joined. */
+const LATE_REPLY_OF_FORMER_SELF = 447;
 
 class World {
   clock = new VirtualClock();
@@ -116,7 +118,8 @@ class World {
 }
 
 test("servers that start, restart and lose their disks in any order form exactly one cluster", async () => {
-  for (let seed = 1; seed <= sized(100, 5000); seed++) {
+  const seeds = Array.from({ length: sized(100, 5000) }, (_, i) => i + 1);
+  for (const seed of [LATE_REPLY_OF_FORMER_SELF, ...seeds]) {
     const world = new World(seed, 2 + (seed % 5));
     const { clock, random, size } = world;
     const addresses = Array.from({ length: size }, (_, i) => `host${i}`);

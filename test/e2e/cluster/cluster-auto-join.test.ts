@@ -28,6 +28,7 @@ function start(subnet, indexes) {
       ports,
       directory: join(directory, `member${index}`),
       http: "auth-enabled = true",
+      config: "[auth]\nenabled = true",
       cluster: `join = ${JSON.stringify(hosts)}\njoin-secret-file = "${secretFile}"\nshare-by-default = true`,
     });
     running.push(member);
@@ -69,12 +70,26 @@ test("a cluster forms, survives new addresses and a lost disk, and obeys member 
     (await probe(early[0], "ready")).includes("waiting to join"),
   );
   await early[0].logged("found 2 of 3 initial members");
-  expect(cli("kapacitorctl", "doctor", "-url", early[0].url).stdout).toContain("waiting to join");
-  const first = [...(await start(1, [0])), ...early];
-  for (const member of first) await ready(member);
+  const own = { name: "local", password: "password-2", type: "admin" };
+  await fetch(`${early[1].url}/kapacitor/v1/users`, { method: "POST", body: JSON.stringify(own) });
+  const asLocal = ({ url }) => url.replace("//", "//local:password-2@");
+  expect(cli("kapacitorctl", "doctor", "-url", asLocal(early[1])).stdout).toContain(
+    "waiting to join",
+  );
+  expect(cli("kapacitor", "-url", asLocal(early[1]), "list", "tasks").code).toBe(0);
+  await early[0].kill();
+  const [founder] = await start(1, [0]);
   const user = { name: "admin", password: "password-1", type: "admin" };
-  await fetch(`${first[1].url}/kapacitor/v1/users`, { method: "POST", body: JSON.stringify(user) });
+  await fetch(`${founder.url}/kapacitor/v1/users`, { method: "POST", body: JSON.stringify(user) });
+  await early[0].start();
+  const first = [founder, ...early];
+  for (const member of first) await ready(member);
+  // The users of the first member become the cluster's, and those of a joining member stay local.
   await united(first);
+  const codes = first.map(
+    (member) => cli("kapacitor", "-url", asLocal(member), "list", "tasks").code,
+  );
+  expect(codes).toEqual([3, 3, 0]);
   const script = `dbrp "d"."r"\nstream|from()`;
   await api(first[2], "tasks", { id: "t", type: "stream", script, status: "enabled" });
   const { id } = await api(first[0], "cluster");
