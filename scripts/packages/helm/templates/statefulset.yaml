@@ -12,8 +12,6 @@ spec:
   # A new cluster needs all of its members, so no pod can wait for another to be ready.
   podManagementPolicy: Parallel
   minReadySeconds: 10
-  # A removed member does not join again with its old data.
-  persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Delete}
   selector:
     matchLabels: {{- include "kapacitor.selector" . | nindent 6 }}
   template:
