@@ -48,7 +48,9 @@ test("run by one member alone it takes the way of one member", () => {
   for (let i = 0; i < 10; i++) raise(crew, "a", 2000 + i, [0]);
   crew.run(15_000);
   expect(told(crew).size).toBe(10);
-  expect(crew.counter(0, "completion_ids")).toBe(0);
+  // The completion is kept for a member that starts the task later. No other member gets the events.
+  expect(crew.counter(0, "completion_ids")).toBe(1);
+  expect(crew.total("done_elsewhere")).toBe(0);
   expect(crew.busy).toEqual([]);
 });
 

@@ -124,9 +124,12 @@ export class ForwardSuppression {
     for (const [key, { pending, until }] of this.#waiting) {
       if (until > now) break;
       this.#waiting.delete(key);
-      const trust = this.#trust.get(pending.event.topic);
-      if (trust !== undefined) trust.wanted = FORWARDS_AFTER_MISS;
-      counts.add("first_owner_missed");
+      // The first owner forwards nothing if it has sent another producer's copy before raising its own.
+      if (!pending.settled) {
+        const trust = this.#trust.get(pending.event.topic);
+        if (trust !== undefined) trust.wanted = FORWARDS_AFTER_MISS;
+        counts.add("first_owner_missed");
+      }
       if (!this.#deps.hasBug("trusts-first-word")) outbox.sendPlanned(pending);
     }
     this.#arm();

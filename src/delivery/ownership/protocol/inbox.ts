@@ -176,14 +176,15 @@ export class Inbox {
   }
 
   #settled(from: MemberId, { topic, id, stamp, done }: SettledMessage): void {
-    const { dispatch, events, rankings, self } = this.#deps;
+    const { dispatch, events, outbox, rankings, self } = this.#deps;
     const pending = events.get(keyOf(topic, id, stamp));
     if (pending === undefined) return;
     for (const handler of done) {
-      const entry = { topic, id, handler, stamp, by: from };
+      // The log entry has come ahead in a `done` message, and is passed on with the completion.
+      const entry = outbox.doneMessage(pending.event, handler, stamp, from);
       if (pending.role === "owner") dispatch.done(entry, "settled");
       else this.#deps.logSyncServer.witnessed(entry);
-      this.#forward(pending, from, { kind: "done", ...entry });
+      this.#forward(pending, from, entry);
     }
     const { acting } = rankings.of(topic);
     const isFormer = !acting.includes(self) && acting.includes(from);

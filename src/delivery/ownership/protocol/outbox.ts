@@ -87,7 +87,20 @@ export class Outbox {
    * `stamp`.
    */
   sendDone(pending: PendingEvent, handler: string, stamp = pending.stamp): void {
-    this.messageOwners(pending, this.#doneMessage(pending.event, handler, stamp));
+    this.messageOwners(pending, this.doneMessage(pending.event, handler, stamp));
+  }
+
+  /** Makes a `done` message, with the log entry if this member has one that covers the event. */
+  doneMessage(
+    event: AlertEvent,
+    handler: string,
+    stamp = stampOf(event),
+    by = this.#deps.self,
+  ): DoneMessage {
+    const { topic, id } = event;
+    const last = this.#deps.completions.last(topic, id, handler);
+    const hasEntry = last?.entry !== undefined && compareStamps(last.stamp, stamp) >= 0;
+    return { kind: "done", topic, id, handler, ...(hasEntry ? last : { stamp, by }) };
   }
 
   /**
@@ -97,7 +110,7 @@ export class Outbox {
     const { topic, id } = event;
     // Send the log entries first, because without one a skipped event would count as sent.
     for (const handler of done) {
-      const message = this.#doneMessage(event, handler);
+      const message = this.doneMessage(event, handler);
       if (message.entry !== undefined) this.sendMessage(member, message);
     }
     this.sendMessage(member, { kind: "settled", topic, id, stamp: stampOf(event), done });
@@ -112,7 +125,7 @@ export class Outbox {
     const { acting } = rankings.of(event.topic);
     if (acting[0] !== self || this.#deps.now() - rankings.changedAt > 2 * fullSyncMs) return;
     for (const member of acting.slice(1)) {
-      for (const handler of done) this.sendMessage(member, this.#doneMessage(event, handler));
+      for (const handler of done) this.sendMessage(member, this.doneMessage(event, handler));
     }
   }
 
@@ -193,14 +206,6 @@ export class Outbox {
     for (const table of [this.#peers, this.#lostAt]) {
       for (const id of table.keys()) if (!members.includes(id)) table.delete(id);
     }
-  }
-
-  #doneMessage(event: AlertEvent, handler: string, stamp = stampOf(event)): DoneMessage {
-    const { completions, self } = this.#deps;
-    const { topic, id } = event;
-    const last = completions.last(topic, id, handler);
-    const hasEntry = last?.entry !== undefined && compareStamps(last.stamp, stamp) >= 0;
-    return { kind: "done", topic, id, handler, ...(hasEntry ? last : { stamp, by: self }) };
   }
 
   #drop(member: MemberId, queue: PeerQueue): void {
