@@ -33,6 +33,15 @@ export interface CheckedHandler {
   readonly keepsAll: boolean;
   /** True if `-disable-handlers` names the kind. The handler is attached but never sends. */
   readonly isDisabled?: true;
+  readonly routed?: Routed;
+}
+
+/** Marks a handler of a receiver in `alertmanager.yml`. Its routes and inhibition rules apply. */
+export interface Routed {
+  /** Selects one of an alert's routes. See `alertmanager/routes.ts`. */
+  readonly slot: string;
+  /** Absent for people on call, who get single alerts. */
+  readonly groups?: { readonly sendsResolved: boolean };
 }
 
 export type Checked =

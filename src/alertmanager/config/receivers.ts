@@ -56,7 +56,13 @@ interface Shared {
 }
 
 const SUFFIX = "_configs";
-const RECEIVER_KEYS = ["name", "labels", ...Object.keys(RECEIVER_TYPES).map((t) => t + SUFFIX)];
+/** `rotas.ts` reads `rota_configs`. */
+const RECEIVER_KEYS = [
+  "name",
+  "labels",
+  "rota_configs",
+  ...Object.keys(RECEIVER_TYPES).map((t) => t + SUFFIX),
+];
 
 /** `root` is the top-level map of the file. Throws `ConfigError`. */
 export function readReceivers(

@@ -1,0 +1,110 @@
+/** Reads the route tree, and fills in the settings that each route inherits. */
+
+import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import type { Route } from "../routes.ts";
+import type { TimeInterval } from "../time-intervals.ts";
+import { readMatchers } from "./matchers.ts";
+import type { ConfigMap, ConfigValue } from "./reader.ts";
+
+const CHILD_KEYS = [
+  "match",
+  "match_re",
+  "matchers",
+  "mute_time_intervals",
+  "active_time_intervals",
+] as const;
+
+const KEYS = [
+  ...CHILD_KEYS,
+  "receiver",
+  "group_by",
+  "continue",
+  "labels",
+  "group_wait",
+  "group_interval",
+  "repeat_interval",
+  "routes",
+] as const;
+
+type RouteMap = ConfigMap<(typeof KEYS)[number]>;
+type Inherited = Omit<
+  Route,
+  "line" | "matchers" | "continues" | "muteIntervals" | "activeIntervals" | "routes"
+>;
+
+const DEFAULTS: Inherited = {
+  key: "",
+  receiver: "",
+  groupBy: [],
+  groupWaitMs: 30_000,
+  groupIntervalMs: 5 * MINUTE_MS,
+  repeatIntervalMs: 4 * HOUR_MS,
+  labels: {},
+};
+
+/** What routes refer to by name. */
+export interface RouteTargets {
+  readonly receivers: ReadonlyMap<string, unknown>;
+  readonly intervals: ReadonlyMap<string, TimeInterval>;
+}
+
+/** Throws `ConfigError`. */
+export function readRouteTree(value: ConfigValue, targets: RouteTargets): Route {
+  const map = value.map(KEYS);
+  if (map.get("receiver") === undefined) map.fail("the root route must have a receiver");
+  if (map.flag("continue") === true) map.fail("not allowed in the root route", "continue");
+  for (const key of CHILD_KEYS) {
+    const given = map.get(key);
+    const count = given?.kind === "map" ? given.entries().size : map.list(key).length;
+    if (count > 0) map.fail("not allowed in the root route, which takes every alert", key);
+  }
+  return readRoute(map, DEFAULTS, targets);
+}
+
+function readRoute(map: RouteMap, parent: Inherited, targets: RouteTargets): Route {
+  const matchers = readMatchers(map);
+  const receiver = map.text("receiver") || parent.receiver;
+  if (!targets.receivers.has(receiver))
+    map.fail(`there is no receiver named ${JSON.stringify(receiver)}`, "receiver");
+  const inherited: Inherited = {
+    key: `${parent.key}${parent.key === "" ? "" : "/"}{${matchers.join(",")}}`,
+    receiver,
+    groupBy: readGroupBy(map) ?? parent.groupBy,
+    groupWaitMs: map.durationMs("group_wait") ?? parent.groupWaitMs,
+    groupIntervalMs: readInterval(map, "group_interval") ?? parent.groupIntervalMs,
+    repeatIntervalMs: readInterval(map, "repeat_interval") ?? parent.repeatIntervalMs,
+    labels: { ...parent.labels, ...map.textMap("labels") },
+  };
+  const intervalOf = (name: ConfigValue): TimeInterval =>
+    targets.intervals.get(name.text()) ??
+    name.fail(`there is no time interval named ${JSON.stringify(name.text())}`);
+  return {
+    ...inherited,
+    line: map.value.line,
+    matchers,
+    continues: map.flag("continue") ?? false,
+    muteIntervals: map.list("mute_time_intervals").map(intervalOf),
+    activeIntervals: map.list("active_time_intervals").map(intervalOf),
+    routes: map.list("routes").map((child) => readRoute(child.map(KEYS), inherited, targets)),
+  };
+}
+
+function readGroupBy(map: RouteMap): Route["groupBy"] | undefined {
+  if (map.get("group_by") === undefined) return undefined;
+  const names = map.texts("group_by");
+  if (names.includes("...")) {
+    const isAlone = names.every((name) => name === "...");
+    return isAlone ? "all" : map.fail("... cannot be combined with labels", "group_by");
+  }
+  if (names.includes("")) map.fail("a label name must not be empty", "group_by");
+  const twice = names.find((name, i) => names.indexOf(name) !== i);
+  return twice === undefined ? names : map.fail(`${twice} is listed twice`, "group_by");
+}
+
+function readInterval(
+  map: RouteMap,
+  key: "group_interval" | "repeat_interval",
+): number | undefined {
+  const ms = map.durationMs(key);
+  return ms === 0 ? map.fail("must not be zero", key) : ms;
+}

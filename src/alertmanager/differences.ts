@@ -1,0 +1,27 @@
+/** The intended differences from Alertmanager. docs/alertmanager.md lists them too. */
+
+import type { AlertmanagerConfig } from "./config/config.ts";
+import { allRoutes } from "./routes.ts";
+
+/** Alertmanager's default `--data.retention`, after which it forgets a notification and repeats it. */
+const RETENTION_MS = 120 * 3_600_000;
+
+/** Returns the differences that concern this file. */
+export function differencesOf({
+  inhibitRules,
+  route,
+  source,
+}: AlertmanagerConfig): readonly string[] {
+  const long = [...allRoutes(route)].find((one) => one.repeatIntervalMs > RETENTION_MS);
+  const differences = [
+    "a group is not repeated while all of its firing alerts are acknowledged",
+    "if Prometheus stops sending, its alerts keep firing without reminders instead of resolving",
+    "a failed notification is retried until it succeeds, with the group's current alerts",
+    "a restart or reload keeps the timers of groups, and a cluster sends each notification once",
+    inhibitRules.length > 0 && "inhibit_rules apply only to the receivers of this file",
+    long && `the repeat_interval of the route on line ${long.line} is not capped at 5 days`,
+  ];
+  return differences.flatMap((one) =>
+    one ? `${source.file}: unlike in Alertmanager, ${one}` : [],
+  );
+}

@@ -1,0 +1,88 @@
+/**
+ * Evaluates inhibition rules. The firing alerts that match a rule's source are indexed by the values
+ * of its `equal` labels, so a lookup does not depend on the number of alerts.
+ */
+
+import { labelValue, type Matcher, matchesAll } from "./matchers.ts";
+import type { Labels } from "./notification.ts";
+
+export interface InhibitRule {
+  /** Empty if the rule has none. */
+  readonly name: string;
+  readonly line: number;
+  readonly source: readonly Matcher[];
+  readonly target: readonly Matcher[];
+  readonly equal: readonly string[];
+}
+
+/** A firing alert that inhibits another. */
+export interface Inhibitor {
+  readonly id: string;
+  readonly labels: Labels;
+  readonly rule: InhibitRule;
+}
+
+/** Maps the values of the `equal` labels to the alerts that have them, by ID. */
+type Sources = Map<string, Map<string, Labels>>;
+
+interface IndexedRule {
+  readonly rule: InhibitRule;
+  readonly sources: Sources;
+  /** Sources that also match the target. They do not inhibit each other, or themselves. */
+  readonly twoSided: Sources;
+}
+
+export class InhibitionIndex {
+  /** Changes whenever an inhibition may have ended. */
+  version = 0;
+  readonly #rules: readonly IndexedRule[];
+  /** Where each source alert is indexed. */
+  readonly #places = new Map<string, readonly (readonly [Sources, string])[]>();
+
+  constructor(rules: readonly InhibitRule[]) {
+    this.#rules = rules.map((rule) => ({ rule, sources: new Map(), twoSided: new Map() }));
+  }
+
+  /** Records a firing alert, or removes an alert if `labels` is `undefined`. */
+  set(id: string, labels: Labels | undefined): void {
+    this.#remove(id);
+    if (labels === undefined) return;
+    const places: (readonly [Sources, string])[] = [];
+    for (const { rule, sources, twoSided } of this.#rules) {
+      if (!matchesAll(rule.source, labels)) continue;
+      const index = matchesAll(rule.target, labels) ? twoSided : sources;
+      const key = equalKey(rule, labels);
+      index.set(key, (index.get(key) ?? new Map<string, Labels>()).set(id, labels));
+      places.push([index, key]);
+    }
+    if (places.length > 0) this.#places.set(id, places);
+  }
+
+  /** Returns one alert that inhibits these labels, by the first rule that applies. */
+  inhibitorOf(labels: Labels): Inhibitor | undefined {
+    for (const { rule, sources, twoSided } of this.#rules) {
+      if (sources.size + twoSided.size === 0 || !matchesAll(rule.target, labels)) continue;
+      const key = equalKey(rule, labels);
+      const found =
+        sources.get(key) ?? (matchesAll(rule.source, labels) ? undefined : twoSided.get(key));
+      const [first] = found ?? [];
+      if (first !== undefined) return { id: first[0], labels: first[1], rule };
+    }
+    return undefined;
+  }
+
+  #remove(id: string): void {
+    for (const [index, key] of this.#places.get(id) ?? []) {
+      const alerts = index.get(key);
+      alerts?.delete(id);
+      if (alerts?.size !== 0) continue;
+      index.delete(key);
+      this.version++;
+    }
+    this.#places.delete(id);
+  }
+}
+
+function equalKey({ equal }: InhibitRule, labels: Labels): string {
+  return JSON.stringify(equal.map((name) => labelValue(labels, name)));
+}

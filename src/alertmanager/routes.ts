@@ -1,0 +1,112 @@
+/** The route tree: which routes a set of labels reaches, and which group it joins in each. */
+
+import { quoteGo } from "#lib/formats/go-quote.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import { labelValue, type Matcher, matchesAll } from "./matchers.ts";
+import type { Labels } from "./notification.ts";
+import type { TimeInterval } from "./time-intervals.ts";
+
+/** A node of the tree, with the settings that it inherits filled in. */
+export interface Route {
+  /** The matchers from the root down to this route, as Alertmanager writes them in group keys. */
+  readonly key: string;
+  readonly line: number;
+  readonly matchers: readonly Matcher[];
+  readonly continues: boolean;
+  readonly receiver: string;
+  /** With `all`, each alert is its own group. */
+  readonly groupBy: readonly string[] | "all";
+  readonly groupWaitMs: number;
+  readonly groupIntervalMs: number;
+  readonly repeatIntervalMs: number;
+  /** The templates of the route's `labels`. */
+  readonly labels: Labels;
+  /** Time intervals are not inherited. */
+  readonly muteIntervals: readonly TimeInterval[];
+  readonly activeIntervals: readonly TimeInterval[];
+  readonly routes: readonly Route[];
+}
+
+/**
+ * Returns the routes that handle an alert, in the order of the file. `visit` is called for each route
+ * whose matchers are evaluated.
+ */
+export function matchRoutes(
+  root: Route,
+  labels: Labels,
+  visit?: (route: Route, isMatch: boolean) => void,
+): readonly Route[] {
+  const found: Route[] = [];
+  const descend = (route: Route): boolean => {
+    const isMatch = matchesAll(route.matchers, labels);
+    visit?.(route, isMatch);
+    if (!isMatch) return false;
+    const before = found.length;
+    for (const child of route.routes) if (descend(child) && !child.continues) break;
+    if (found.length === before) found.push(route);
+    return true;
+  };
+  descend(root);
+  return found;
+}
+
+/** Returns, for each receiver, an upper bound on the number of routes by which one alert reaches it. */
+export function routesPerReceiver(route: Route): ReadonlyMap<string, number> {
+  const most = new Map([[route.receiver, 1]]);
+  const continued = new Map<string, number>();
+  for (const child of route.routes) {
+    for (const [receiver, count] of routesPerReceiver(child)) {
+      const sum = (continued.get(receiver) ?? 0) + count;
+      most.set(receiver, Math.max(most.get(receiver) ?? 0, sum));
+      if (child.continues) continued.set(receiver, sum);
+    }
+  }
+  return most;
+}
+
+export function* allRoutes(route: Route): Generator<Route> {
+  yield route;
+  for (const child of route.routes) yield* allRoutes(child);
+}
+
+/** Sorted by name. A label that the alert lacks is omitted. */
+export function groupLabelsOf({ groupBy }: Pick<Route, "groupBy">, labels: Labels): Labels {
+  const names = groupBy === "all" ? Object.keys(labels) : groupBy;
+  const pairs = names.map((name) => [name, labelValue(labels, name)] as const);
+  return Object.fromEntries(
+    pairs.filter(([, value]) => value !== "").sort(([a], [b]) => compareBytes(a, b)),
+  );
+}
+
+/** Equal to Alertmanager's key, so that incidents that it has opened are continued and resolved. */
+export function groupKeyOf({ key }: Route, groupLabels: Labels): string {
+  const names = Object.keys(groupLabels).sort(compareBytes);
+  const pairs = names.map((name) => `${name}=${quoteGo(groupLabels[name] ?? "")}`);
+  return `${key}:{${pairs.join(", ")}}`;
+}
+
+/** Names the `nth` route, counted from 0, by which an alert reaches a receiver. */
+export function slotOf(receiver: string, nth: number): string {
+  return `${nth} ${receiver}`;
+}
+
+/** Returns the routes of an alert by slot. Alertmanager deduplicates identical routes too. */
+export function routesBySlot(root: Route, labels: Labels): ReadonlyMap<string, Route> {
+  const slots = new Map<string, Route>();
+  for (const route of matchRoutes(root, labels)) {
+    for (let nth = 0; ; nth++) {
+      const slot = slotOf(route.receiver, nth);
+      const taken = slots.get(slot);
+      if (taken === undefined) slots.set(slot, route);
+      if (taken === undefined || isSameGroup(taken, route, labels)) break;
+    }
+  }
+  return slots;
+}
+
+function isSameGroup(a: Route, b: Route, labels: Labels): boolean {
+  const keyOf = (route: Route): string => groupKeyOf(route, groupLabelsOf(route, labels));
+  const isTimed = ({ muteIntervals, activeIntervals }: Route): boolean =>
+    muteIntervals.length + activeIntervals.length > 0;
+  return a.key === b.key && !isTimed(a) && !isTimed(b) && keyOf(a) === keyOf(b);
+}

@@ -1,0 +1,27 @@
+/** The stored form of `alertmanager.yml`: the text of the file and its templates, as given. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { sharedRecord } from "#lib/shared-records.ts";
+import { CONFIG_LENGTH_MAX } from "./limits.ts";
+
+export const ConfigSource = Type.Object({
+  /** The name of the file, for error messages. */
+  file: Type.String(),
+  text: Type.String(),
+  /** The files that `templates` matches, in order. */
+  templates: Type.Array(Type.Object({ name: Type.String(), text: Type.String() })),
+  /** The directory of the file on the server. Absent if the file came through the API. */
+  directory: Type.Optional(Type.String()),
+});
+export type ConfigSource = Static<typeof ConfigSource>;
+
+/** A cluster has at most one configuration. */
+export const CONFIG_ID = "alertmanager";
+
+export const alertmanagerConfigs = sharedRecord<ConfigSource>({
+  name: "alertmanager-config",
+  idOf: () => CONFIG_ID,
+  schema: ConfigSource,
+  countMax: 1,
+  lengthMax: CONFIG_LENGTH_MAX,
+});
