@@ -14,6 +14,9 @@ import type { Incident } from "./incident.ts";
 import type { Level } from "./level.ts";
 import { type Annotations, annotationsIn } from "./revision.ts";
 
+/** The topic for the alerts of Prometheus rules. Handlers select events by their labels. */
+export const RULES_TOPIC = "prometheus";
+
 export interface AlertEvent {
   readonly topic: string;
   /** For an event in an inline topic: the script's named topic, which gets the same event. */
@@ -167,10 +170,9 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
     state.raisedBy = raisedBy;
   }
   if (incident !== undefined) state.incident = incident;
-  if (event.expiry !== undefined) {
-    state.expiry = event.expiry;
+  if (event.expiry !== undefined) state.expiry = event.expiry;
+  if (event.expiry !== undefined || event.topic === RULES_TOPIC)
     state.fields = annotationsIn(event.fields);
-  }
   return state;
 }
 
@@ -192,8 +194,13 @@ export function eventOf(
 }
 
 /** Returns the data timestamp at which a firing alert last left OK. */
-export function firingSince({ incident, time }: EventState): Time {
+export function firingSince({ incident, time }: Pick<EventState, "incident" | "time">): Time {
   return incident?.back ?? incident?.since ?? time;
+}
+
+/** Like `firingSince`, but an alert's first event has the time that users see. */
+export function startOf(state: Pick<EventState, "incident" | "time" | "dataTime">): Time {
+  return state.incident === undefined ? dataTimeOf(state) : firingSince(state);
 }
 
 /** The event that a late event repeats. */

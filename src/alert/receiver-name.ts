@@ -23,3 +23,13 @@ export function receiverNames(handlers: readonly string[]): readonly string[] {
 export function isOfRota(handler: string, all: readonly string[]): boolean {
   return all.some((one) => OF_PERSON.exec(one)?.[1] === handler);
 }
+
+/** True for a handler of `alertmanager.yml`, such as `team/slack-0`. No other ID has a slash. */
+export function isOfRoute(handler: string): boolean {
+  return handler.includes("/");
+}
+
+/** False for the integrations of `alertmanager.yml`, which send only whole groups. */
+export function takesReassignments(handler: string): boolean {
+  return !isOfRoute(handler) || /\/rota-\d+(:[^/]*)?$/.test(handler);
+}

@@ -41,8 +41,7 @@ interface Topic {
  */
 export const isInlineTopicId = (topic: string): boolean => /^main:[^:]+:[^:]+\d$/.test(topic);
 
-/** The topic for the alerts of Prometheus rules. Handlers select events by their labels. */
-export const RULES_TOPIC = "prometheus";
+export { RULES_TOPIC } from "./event.ts";
 
 /** The topic for health alerts. */
 export const HEALTH_TOPIC = "kapacitor";
@@ -57,6 +56,7 @@ export class TopicTable {
   readonly #topics = new Map<string, Topic>();
   /** The cutoff timestamp of each deleted topic, oldest deletion first. */
   readonly #deletions = new Map<string, number>();
+  readonly #watchers = new Map<string, (id: string, state: EventState | undefined) => void>();
   #discarded = 0;
   #storeFailures = 0;
   /** Resolves when all writes of unshared states have finished or failed. */
@@ -70,6 +70,11 @@ export class TopicTable {
     this.#log = log;
     this.#now = now;
     for (const { topic, state } of store.load()) this.#remember(this.#topic(topic), state);
+  }
+
+  /** Sets the function that gets each new state of a topic, or `undefined` for a deleted alert. */
+  watch(topic: string, watcher: (id: string, state: EventState | undefined) => void): void {
+    this.#watchers.set(topic, watcher);
   }
 
   /** Creates the topic if it does not exist. */
@@ -242,6 +247,9 @@ export class TopicTable {
       deletion !== undefined && raisedAt > deletion.before && raisedBy === deletion.by;
     const topic = this.#topics.get(id);
     const left = [...(topic?.states.values() ?? [])].filter(isLater);
+    for (const state of topic?.states.values() ?? []) {
+      if (!isLater(state)) this.#watchers.get(id)?.(state.id, undefined);
+    }
     if (topic === undefined || left.length === 0) this.#topics.delete(id);
     else for (const state of [...topic.states.values()]) if (!isLater(state)) forget(topic, state);
     await this.#store.deleteTopic(id, isLater);
@@ -299,6 +307,7 @@ export class TopicTable {
     topic.counts[state.level]++;
     topic.states.set(state.id, state);
     topic.beforeMerge.delete(state.id);
+    this.#watchers.get(topic.id)?.(state.id, state);
     // Delete first, so that the map stays ordered by recovery time.
     if (previous?.level === OK) topic.recovered.delete(state.id);
     if (state.level === OK) topic.recovered.set(state.id, this.#now());

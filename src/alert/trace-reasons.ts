@@ -17,6 +17,11 @@ export const SILENCE_PREFIX = "silence ";
  */
 export const SENT_ELSEWHERE = `${ANOTHER_OWNER} has sent it`;
 
+/** Followed by the ID of the alert that inhibits this one by a rule of `alertmanager.yml`. */
+export const INHIBITOR_PREFIX = "inhibited by the alert ";
+/** Followed by the names of time intervals. */
+export const OFF_HOURS_PREFIX = "the route is muted by the time interval ";
+
 export const MATCH_FALSE = "the match expression is false";
 
 /** The reason of a failed step is one of these words, optionally followed by `: ` and an error. */
@@ -32,6 +37,7 @@ export type ReasonCode =
   | "other-owner"
   | "superseded"
   | "silenced"
+  | "off-hours"
   | "match-false"
   | "service-disabled"
   | "failed"
@@ -50,6 +56,7 @@ export function decodeReason(reason: string): {
   if (reason === SENT_ELSEWHERE) return { code: "sent-elsewhere", detail: "" };
   if (reason === MATCH_FALSE) return { code: "match-false", detail: "" };
   if (reason.startsWith(ANOTHER_OWNER)) return { code: "other-owner", detail: "" };
+  if (reason.startsWith(OFF_HOURS_PREFIX)) return { code: "off-hours", detail: "" };
   if (reason.startsWith(SUPERSEDED)) return { code: "superseded", detail: "" };
   if (reason.startsWith(SILENCE_PREFIX))
     return { code: "silenced", detail: reason.slice(SILENCE_PREFIX.length) };

@@ -15,7 +15,7 @@ import type {
   HandlerServices,
   HandlerSpec,
 } from "#alert/handler.ts";
-import { type CheckedHandler, HANDLER_DISABLED } from "#alert/handler-kinds.ts";
+import { type CheckedHandler, HANDLER_DISABLED, type Routed } from "#alert/handler-kinds.ts";
 import type {
   DeliveryCounters,
   HandlerCondition,
@@ -32,6 +32,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { withoutAckTokens } from "#lib/http/ack-path.ts";
 import { Grouper } from "./grouping/grouper.ts";
+import type { Groups, GroupsDeps } from "./grouping/groups.ts";
 import { HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
@@ -59,12 +60,14 @@ export interface ActiveHandlerDeps extends Omit<HandlerQueueDeps, "handler"> {
   isOwner(): boolean;
   /** Returns warnings about options that can never work. */
   staticErrors(checked: CheckedHandler): readonly string[];
+  /** See `Routing`. */
+  openGroups(routed: Routed, deps: GroupsDeps): Groups | undefined;
 }
 
 /** The state of a handler that is not broken. */
 interface Running {
   readonly queue: HandlerQueue;
-  readonly groups: Grouper | undefined;
+  readonly groups: Groups | undefined;
   readonly fit: TemplateStatus;
   readonly opened: Handler;
   readonly kind: HandlerKind;
@@ -81,6 +84,7 @@ export class ActiveHandler {
   readonly keepsAll: boolean;
   /** The `after` and `repeat` settings. If `undefined`, every event is sent immediately. */
   readonly escalation: EscalationPolicy | undefined;
+  readonly routed: Routed | undefined;
   /** The validated definition, or `undefined` if the handler cannot run here. */
   readonly checked: CheckedHandler | undefined;
   readonly log: HandlerLog;
@@ -93,13 +97,14 @@ export class ActiveHandler {
   private constructor(
     identity: HandlerIdentity,
     log: HandlerLog,
-    checked: Pick<CheckedHandler, "keepsAll" | "match" | "escalation">,
+    checked: Pick<CheckedHandler, "keepsAll" | "match" | "escalation" | "routed">,
     running: (Running & { readonly checked: CheckedHandler }) | { readonly broken: string },
   ) {
     this.identity = identity;
     this.match = checked.match;
     this.keepsAll = checked.keepsAll;
     this.escalation = checked.escalation;
+    this.routed = checked.routed;
     this.checked = "broken" in running ? undefined : running.checked;
     this.external = this.checked?.kind.external ?? true;
     this.log = log;
@@ -116,7 +121,7 @@ export class ActiveHandler {
     services: HandlerServices,
     options: ActiveHandlerDeps,
   ): ActiveHandler {
-    const { group: policy, kind, person } = checked;
+    const { group: policy, kind, person, routed } = checked;
     const { committed, records } = options;
     if (checked.isDisabled)
       return ActiveHandler.broken(identity, records, HANDLER_DISABLED, checked);
@@ -125,6 +130,7 @@ export class ActiveHandler {
       const fit = new TemplateStatus(() => options.staticErrors(checked));
       const addresses: Addresses = {
         publicUrl: services.server.publicUrl ?? "",
+        externalUrl: services.server.publicUrl || (services.server.apiUrl ?? ""),
         ackUrl: (event) =>
           kind.isLog ? "" : (services.ackUrl?.(event, identity.id, person) ?? ""),
         orphanReason: (event) => services.orphanReason?.(event) ?? "",
@@ -137,13 +143,17 @@ export class ActiveHandler {
       const queue = new HandlerQueue({ ...options, limits, handler });
       const { topic, id: handlerId } = identity;
       const { repeatMs } = checked.escalation ?? {};
-      const groups =
-        policy && new Grouper({ ...options, policy, repeatMs, topic, handlerId, addresses }, queue);
+      const groups = routed?.groups
+        ? options.openGroups(routed, { queue, addresses, handler: () => active })
+        : policy &&
+          new Grouper({ ...options, policy, repeatMs, topic, handlerId, addresses }, queue);
       const running = { queue, groups, fit, opened, kind, options, checked };
-      return new ActiveHandler(identity, records, checked, running);
+      const active: ActiveHandler = new ActiveHandler(identity, records, checked, running);
+      return active;
     } catch (error) {
-      const { keepsAll, escalation } = checked;
-      return ActiveHandler.broken(identity, records, errorMessage(error), { keepsAll, escalation });
+      const { keepsAll, escalation, match } = checked;
+      const kept = { keepsAll, escalation, ...(routed && { routed, match }) };
+      return ActiveHandler.broken(identity, records, errorMessage(error), kept);
     }
   }
 
@@ -151,13 +161,13 @@ export class ActiveHandler {
     identity: HandlerIdentity,
     records: HandlerLog,
     broken: string,
-    { keepsAll = false, match = MATCHES_ALL, escalation }: Partial<CheckedHandler> = {},
+    { keepsAll = false, match = MATCHES_ALL, ...rest }: Partial<CheckedHandler> = {},
   ): ActiveHandler {
-    return new ActiveHandler(identity, records, { keepsAll, match, escalation }, { broken });
+    return new ActiveHandler(identity, records, { ...rest, keepsAll, match }, { broken });
   }
 
   /** `undefined` if the handler does not group its notifications. */
-  get groups(): Grouper | undefined {
+  get groups(): Groups | undefined {
     return this.#running?.groups;
   }
 

@@ -48,6 +48,7 @@ import {
   type DeliveryContext,
   type Inhibition,
   NO_INHIBITION,
+  NO_ROUTING,
 } from "./context.ts";
 import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 import { Responses } from "./escalation/responses.ts";
@@ -65,6 +66,7 @@ import { KindCounts } from "./reports/kind-counts.ts";
 import { Reports } from "./reports/reports.ts";
 import { AggregateBuffer } from "./retry/aggregate-buffer.ts";
 import { StoredDeferredEvents } from "./retry/retry-table.ts";
+import type { RoutedHandlers } from "./routes/routed-handlers.ts";
 import { TopicMigration } from "./topic-migration.ts";
 import { UNCONNECTED } from "./unconnected-ownership.ts";
 
@@ -184,6 +186,7 @@ export class AlertService implements EventSink, TopicStates {
       wake: (record) => this.#components.reconciler.wake(record),
       isOwner: (topic) => this.#ownership?.isOwner(topic) ?? true,
       staticErrors: (checked) => this.#kinds.staticErrors(checked),
+      openGroups: (...given) => this.#context.routing.openGroups(...given),
       pending: (topic) => this.#ownership?.pending(topic) ?? 0,
     });
     this.#context = {
@@ -200,6 +203,7 @@ export class AlertService implements EventSink, TopicStates {
       ownership: UNCONNECTED,
       inhibition: NO_INHIBITION,
       confirmation: ALL_CONFIRMED,
+      routing: NO_ROUTING,
     };
     this.#components = createComponents(this.#context, database);
     this.#maintenance = new LogMaintenance(this.#context, this.#components);
@@ -247,6 +251,13 @@ export class AlertService implements EventSink, TopicStates {
         for (const one of this.#records.of(topic)) sweeper.scan(one);
       },
     });
+  }
+
+  /** See `RouteServiceDeps`. */
+  openRoutedHandlers(): RoutedHandlers {
+    const module: typeof import("./routes/routed-handlers.ts") = require("./routes/routed-handlers.ts");
+    const deps = { context: this.#context, components: this.#components, handlers: this.handlers };
+    return new module.RoutedHandlers(deps);
   }
 
   setInhibition(inhibition: Inhibition): void {

@@ -3,12 +3,16 @@
 import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import type { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { Routed } from "#alert/handler-kinds.ts";
 import type { Ownership } from "#alert/ports.ts";
 import type { Silences } from "#alert/silences/silence.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import type { Trace } from "#alert/trace.ts";
+import type { Route } from "#alertmanager/routes.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import type { ActiveHandler } from "./active-handler.ts";
+import type { Groups, GroupsDeps } from "./grouping/groups.ts";
 import type { HandlerRegistry } from "./handler-registry.ts";
 import type { NotificationLog } from "./log/notification-log.ts";
 import type { PreviousLevels } from "./previous-levels.ts";
@@ -28,7 +32,31 @@ export interface DeliveryContext {
   ownership: Ownership;
   inhibition: Inhibition;
   confirmation: Confirmation;
+  routing: Routing;
 }
+
+/** The routes and inhibition rules of `alertmanager.yml`. See `routes/`. */
+export interface Routing {
+  /** Returns the route by which an alert reaches a handler. */
+  routeOf(handler: Routed, tags: AlertEvent["tags"]): Route | undefined;
+  handlersOf(tags: AlertEvent["tags"]): readonly ActiveHandler[];
+  /** Returns the ID of an alert that inhibits one with these tags. */
+  inhibitorOf(tags: AlertEvent["tags"]): string | undefined;
+  /** Changes whenever an inhibition ends. */
+  readonly inhibitionVersion: number;
+  /** Returns the names of the time intervals that mute the alert's route now. */
+  mutingIntervals(handler: Routed, tags: AlertEvent["tags"]): readonly string[];
+  openGroups(handler: Routed, deps: GroupsDeps): Groups | undefined;
+}
+
+export const NO_ROUTING: Routing = {
+  routeOf: () => undefined,
+  handlersOf: () => [],
+  inhibitorOf: () => undefined,
+  inhibitionVersion: 0,
+  mutingIntervals: () => [],
+  openGroups: () => undefined,
+};
 
 /** Tells which firing alerts come from a Prometheus that has stopped confirming them. */
 export interface Confirmation {

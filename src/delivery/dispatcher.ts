@@ -16,7 +16,7 @@ import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import { addDuration, type Time } from "#lib/time.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
-import { type Decision, due } from "./due.ts";
+import { type Decision, due, isPostponed } from "./due.ts";
 import { type Explanation, explain, stopped } from "./explain.ts";
 import type { FormerReceivers } from "./former-receivers.ts";
 import { followsOf } from "./log/crossed-requests.ts";
@@ -35,6 +35,8 @@ export interface DispatcherDeps {
 }
 
 interface Request extends Pick<Sent, "atMs" | "groupLevel"> {
+  /** Set if `Sent.receiver` is not the handler's own key. */
+  readonly receiver?: string | undefined;
   /** The value of `LogRecord.sent` when the request began. */
   readonly before: Sent | undefined;
 }
@@ -181,7 +183,8 @@ export class Dispatcher {
   begun(send: Send, groupLevel: Level | undefined): void {
     const { clock, records } = this.#context;
     const { event, record } = send;
-    const request = { atMs: clock.now().ms, before: record.sent };
+    const receiver = send.handler.groups?.schedule?.receiverKeyOf(record);
+    const request = { atMs: clock.now().ms, before: record.sent, receiver };
     send.request = groupLevel === undefined ? request : { ...request, groupLevel };
     if (event.isReminder === true) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
@@ -342,13 +345,13 @@ export class Dispatcher {
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
     if (event.isReminder !== true && isNewest) {
-      const { atMs = 0, groupLevel } = request ?? {};
+      const { atMs = 0, groupLevel, receiver = handler.receiverKey } = request ?? {};
       const worst = record.worstWith(event.level);
       const { level, time } = position;
       // If an older event reached the receiver last, keep the newer key. Otherwise merging the
       // newer event's completion again would overwrite this outcome.
       const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
-      const accepted = { key: lastKey, time, level, worst, atMs, receiver: handler.receiverKey };
+      const accepted = { key: lastKey, time, level, worst, atMs, receiver };
       const isShared = this.#context.ownership.isShared(event.topic);
       const follows = isShared ? followsOf(record.ownRequest, request?.before) : undefined;
       const grouped = groupLevel === undefined ? accepted : { ...accepted, groupLevel };
@@ -370,9 +373,8 @@ export class Dispatcher {
   /** Ends a turn without sending. A silenced or inhibited event is deferred on all owners. */
   #leaveOut(send: Send): SendResult {
     const { decision, event, record } = send;
-    const isMuted = decision.reason === "silenced" || decision.reason === "inhibited";
     this.#traceDecision(send);
-    if (isMuted || decision.action === "send") return { kind: "deferred" };
+    if (isPostponed(decision) || decision.action === "send") return { kind: "deferred" };
     if (this.#isOvertaken(send)) return { kind: "done", entry: record.entry() };
     const newest = positionOf(event.resendTo === undefined ? event : originalOf(event));
     if (record.finish(newest) || record.rows > 1) this.#context.records.save(record, "soon");

@@ -6,6 +6,7 @@
  */
 
 import { type Level, OK } from "#alert/level.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -17,6 +18,8 @@ export interface Situation {
   readonly level: Level;
   readonly isSilenced: boolean;
   readonly isInhibited: boolean;
+  /** A time interval mutes the alert's route. */
+  readonly isOffHours: boolean;
   readonly isAcknowledged: boolean;
   /** The alert's source has stopped confirming it, so it may be over. */
   readonly isUnconfirmed: boolean;
@@ -24,6 +27,8 @@ export interface Situation {
   /** The handler has `after` or `repeat`, or notifies a person on call. */
   readonly escalates: boolean;
   readonly isGrouped: boolean;
+  /** The handler sends the groups of routes in `alertmanager.yml`. */
+  readonly isRouted: boolean;
   /** The handler's `match` accepts the event that would be sent. */
   readonly matches: boolean;
 
@@ -47,7 +52,7 @@ export interface Situation {
 
   /**
    * The receiver's last notification does not count: the escalation has restarted since, for example
-   * at a handoff, or the notification was not delivered.
+   * at a handoff, the notification was not delivered, or it was about another group.
    */
   readonly isRestarted: boolean;
   /** The alert fires again after it was acknowledged, and this handler reaches the assignee. */
@@ -59,6 +64,8 @@ export interface Situation {
   /** When time alone can next change an input, such as at a handoff or an acknowledgement's end. */
   readonly changesAtMs: number;
   readonly repeatAtMs: number;
+  /** When the route's group is flushed. */
+  readonly flushAtMs: number;
   /** When a receiver that expires alerts, such as Alertmanager, needs the alert again. */
   readonly refreshAtMs: number;
 }
@@ -73,12 +80,15 @@ export type SendReason =
   | "reassigned"
   | "receiver-changed"
   | "group"
+  | "not-in-group"
   | "acknowledgement"
   | "refresh";
 
 export type WaitReason =
   | "silenced"
   | "inhibited"
+  | "off-hours"
+  | "flush"
   | "acknowledged"
   | "unconfirmed"
   | "after"
@@ -90,7 +100,7 @@ export type WaitReason =
  * Why no notification is due. A pending event is dropped if the receiver already has its level
  * (`known`), or if the handler's `match` rejects it (`match`).
  */
-export type IdleReason = "up-to-date" | "known" | "match" | "never-notified" | "notified";
+export type IdleReason = "up-to-date" | "known" | "match" | "never-notified" | "notified" | "muted";
 
 export type Decision =
   | { readonly action: "send"; readonly reason: SendReason }
@@ -99,6 +109,7 @@ export type Decision =
   | { readonly action: "nothing"; readonly reason: IdleReason };
 
 export function due(s: Situation): Decision {
+  if (s.isRouted) return routeDue(s);
   if (s.isReceiverChanged) return s.isSilenced ? wait("silenced") : send("receiver-changed");
   if (s.isReassigned && s.level !== OK) return send("reassigned");
   const news = s.escalates ? escalationDue(s) : eventDue(s);
@@ -157,6 +168,56 @@ function escalationDue(s: Situation): Decision {
   return unlessMuted(s, isWorse ? "worse" : isNotified ? "repeat" : "escalation");
 }
 
+/** Handlers of routes send an alert's state when its group is flushed, as Alertmanager does. */
+function routeDue(s: Situation): Decision {
+  const isPending = s.pending !== "no";
+  if (!s.matches) return nothing("match");
+  if (s.level === OK) {
+    if (!isPending) return nothing("up-to-date");
+    if (s.flushAtMs > s.nowMs) return wait("flush", s.flushAtMs);
+    return s.isSilenced || s.isInhibited || s.isOffHours ? nothing("muted") : send("recovery");
+  }
+  const isKnown = s.sent !== OK && !s.isUnsure && !s.isRestarted;
+  const noRepeat = isKnown ? repeatWait(s) : undefined;
+  if (noRepeat !== undefined) return isPending ? nothing("known") : noRepeat;
+  const decision = unlessMuted(s, isKnown ? "repeat" : isPending ? "event" : "not-in-group");
+  const isEarly = decision.action === "send" && s.flushAtMs > s.nowMs;
+  return isEarly ? wait("flush", s.flushAtMs) : decision;
+}
+
+/** Returns why an alert is no reason to repeat its group now. */
+function repeatWait(s: Situation): Decision | undefined {
+  if (s.repeatAtMs > s.nowMs) return wait("notified", s.repeatAtMs);
+  if (s.isAcknowledged) return wait("acknowledged", s.changesAtMs);
+  return s.isUnconfirmed ? wait("unconfirmed") : undefined;
+}
+
+/** What `due` has found for the alerts of a route's group that are not muted. */
+export interface GroupSituation {
+  /** The last notification had a firing alert, or may have had one. */
+  readonly hadFiring: boolean;
+  readonly hasFiring: boolean;
+  readonly hasNewFiring: boolean;
+  readonly hasNewResolved: boolean;
+  readonly isRepeatDue: boolean;
+  readonly sendsResolved: boolean;
+}
+
+/** Returns why a group is sent, in the words of Alertmanager's webhooks, or `undefined` if it is not. */
+export function groupDue(g: GroupSituation): string | undefined {
+  if (g.hasNewFiring) return g.hadFiring ? "new alerts added" : "first notification";
+  if (!g.hasFiring) return g.hadFiring ? "all alerts resolved" : undefined;
+  if (g.hasNewResolved && g.sendsResolved) return "some alerts resolved";
+  return g.isRepeatDue ? "repeat interval elapsed" : undefined;
+}
+
+/** True if the alert is kept for later, instead of being finished without a notification. */
+export function isPostponed({ reason }: Decision): boolean {
+  return (
+    reason === "silenced" || reason === "inhibited" || reason === "off-hours" || reason === "flush"
+  );
+}
+
 function refreshDue(s: Situation, otherwise: Decision): Decision {
   if (s.refreshAtMs === NEVER) return otherwise;
   if (s.refreshAtMs <= s.nowMs) return send("refresh");
@@ -165,7 +226,10 @@ function refreshDue(s: Situation, otherwise: Decision): Decision {
 }
 
 function unlessMuted(s: Situation, reason: SendReason): Decision {
-  return s.isSilenced ? wait("silenced") : unlessInhibited(s, reason);
+  if (s.isSilenced) return wait("silenced");
+  // Time intervals begin and end on full minutes.
+  if (s.isOffHours) return wait("off-hours", (Math.floor(s.nowMs / MINUTE_MS) + 1) * MINUTE_MS);
+  return unlessInhibited(s, reason);
 }
 
 /** A recovery is never inhibited: the receiver would keep showing the alert. */

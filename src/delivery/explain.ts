@@ -3,7 +3,12 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { SUSPENDED } from "#alert/silences/silence.ts";
 import type { TraceStep } from "#alert/trace.ts";
-import { MATCH_FALSE, SILENCE_PREFIX } from "#alert/trace-reasons.ts";
+import {
+  INHIBITOR_PREFIX,
+  MATCH_FALSE,
+  OFF_HOURS_PREFIX,
+  SILENCE_PREFIX,
+} from "#alert/trace-reasons.ts";
 import type { Decision, IdleReason, SendReason, WaitReason } from "./due.ts";
 import type { RecordSituation } from "./situation.ts";
 
@@ -19,11 +24,15 @@ const SEND: Readonly<Record<SendReason, string>> = {
   reassigned: "due: the alert was reassigned",
   "receiver-changed": "due: the handler has a new receiver",
   group: "due: the level of the group has changed",
+  "not-in-group": "due: the last notification of its group did not have the alert",
   acknowledgement: "due: the alert was acknowledged",
   refresh: "due: the receiver would expire the alert",
 };
 
-type FixedReason = Exclude<WaitReason | IdleReason, "silenced" | "inhibited" | "acknowledged">;
+type FixedReason = Exclude<
+  WaitReason | IdleReason,
+  "silenced" | "inhibited" | "acknowledged" | "off-hours" | "flush"
+>;
 
 const NOT_SENT: Readonly<Record<FixedReason, Explanation>> = {
   after: { stage: "answer", verdict: "passed", reason: "waiting for an acknowledgement" },
@@ -31,6 +40,7 @@ const NOT_SENT: Readonly<Record<FixedReason, Explanation>> = {
   "not-on-call": stopped("answer", "not on call for this alert"),
   notified: stopped("answer", "already notified, and the alert has not got worse"),
   "never-notified": stopped("answer", "the alert was never sent, so its recovery is not sent"),
+  muted: stopped("answer", "the alert was muted when it resolved, so its recovery is not sent"),
   match: stopped("match", MATCH_FALSE),
   known: stopped("match", "the receiver already has this level"),
   "up-to-date": stopped("match", "the receiver is up to date"),
@@ -44,7 +54,16 @@ export function explain(decision: Decision, situation: RecordSituation): Explana
     case "silenced":
       return silencedBy(situation.silence ?? "");
     case "inhibited":
-      return inhibited(situation.event);
+      return situation.inhibitor === undefined
+        ? inhibited(situation.event)
+        : stopped("inhibit", INHIBITOR_PREFIX + situation.inhibitor);
+    case "off-hours":
+      return stopped("silence", OFF_HOURS_PREFIX + situation.mutingIntervals.join(", "));
+    case "flush": {
+      const seconds = Math.ceil((situation.flushAtMs - situation.nowMs) / 1000);
+      const reason = `waits for others of its group, sent in ${seconds} s`;
+      return { stage: "send", verdict: "passed", reason };
+    }
     case "acknowledged":
       return stopped("answer", `acknowledged by ${situation.ack?.who ?? "somebody"}`);
     default:

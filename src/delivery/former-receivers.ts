@@ -202,11 +202,11 @@ export class FormerReceivers {
   }
 
   /**
-   * Returns `undefined` for internal handlers, and for on-call handlers, which still reach the same
-   * person after a change.
+   * Returns `undefined` for internal handlers, for on-call handlers, which still reach the same
+   * person after a change, and for those of routes, which send nothing for an edit.
    */
   #formerOf({ checked, escalation, identity }: ActiveHandler): FormerReceiver | undefined {
-    if (checked?.kind.external !== true || escalation?.onCall) return undefined;
+    if (checked?.kind.external !== true || escalation?.onCall || checked.routed) return undefined;
     return new FormerReceiver(this.#context, { identity, checked });
   }
 }

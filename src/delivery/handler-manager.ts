@@ -80,15 +80,17 @@ export class HandlerManager implements HandlerTable {
     return force ? undefined : kind.checkHere?.(options, services);
   }
 
-  set(spec: HandlerSpec): void {
+  /** `routing` is given for the handlers of `alertmanager.yml`. */
+  set(spec: HandlerSpec, routing?: Pick<CheckedHandler, "match" | "routed">): void {
     const { registry, kinds, lifecycle } = this.#deps;
     const { topic, id } = spec;
-    const checked = kinds.check(spec);
+    const found = kinds.check(spec);
+    const checked = found.ok ? { ...found, handler: { ...found.handler, ...routing } } : found;
     const onCall = checked.ok ? checked.handler.kind.onCall?.(checked.handler.options) : undefined;
     this.#deps.ensureTopic(topic);
     if (!checked.ok || onCall === undefined) {
       this.onCall.remove(topic, id);
-      this.#attach(spec, checked);
+      this.#attach(spec, checked, routing);
     } else {
       this.#attach(spec, { ok: true, handler: this.onCall.define(spec, checked.handler, onCall) });
     }
@@ -101,13 +103,13 @@ export class HandlerManager implements HandlerTable {
     this.#detach(topic, id);
   }
 
-  #attach(spec: HandlerSpec, checked: Checked): void {
+  #attach(spec: HandlerSpec, checked: Checked, kept?: Partial<CheckedHandler>): void {
     const { registry, lifecycle } = this.#deps;
     const previous = registry.find(spec.topic, spec.id);
     const waiting = previous?.release() ?? [];
     if (previous !== undefined) lifecycle.detached(previous);
     registry.detach(spec.topic, spec.id);
-    const handler = registry.attach(spec, checked);
+    const handler = registry.attach(spec, checked, kept);
     lifecycle.attached(handler);
     this.#deps.transfer(handler, waiting);
   }

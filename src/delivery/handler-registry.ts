@@ -22,7 +22,7 @@ import type { NotificationLog } from "./log/notification-log.ts";
 import type { LogRecord } from "./log/record.ts";
 import { ReceiverQueues } from "./queue/receiver-queue.ts";
 
-export interface HandlerRegistryDeps {
+export interface HandlerRegistryDeps extends Pick<ActiveHandlerDeps, "openGroups"> {
   readonly clock: Clock;
   readonly log: Log;
   readonly limits: DeliveryLimits;
@@ -85,12 +85,12 @@ export class HandlerRegistry {
   }
 
   /** Attaches a topic handler. One that cannot run here is attached as broken. */
-  attach(spec: HandlerSpec, checked: Checked): ActiveHandler {
+  attach(spec: HandlerSpec, checked: Checked, kept?: Partial<CheckedHandler>): ActiveHandler {
     const { topic, id, kind } = spec;
     const identity = { topic, id, kind, spec };
     const handler = checked.ok
       ? this.#open(identity, checked.handler)
-      : ActiveHandler.broken(identity, this.#deps.records.open(topic, id), checked.error);
+      : ActiveHandler.broken(identity, this.#deps.records.open(topic, id), checked.error, kept);
     this.#logBroken(handler);
 
     const others = this.of(topic);
@@ -190,6 +190,7 @@ export class HandlerRegistry {
       wake: (record) => this.#deps.wake(record),
       isOwner: () => this.#deps.isOwner(handler.topic),
       staticErrors: (checked) => this.#deps.staticErrors(checked),
+      openGroups: this.#deps.openGroups,
     };
   }
 

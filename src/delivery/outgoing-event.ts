@@ -10,6 +10,8 @@ import { escapeHtml } from "#template/html/escapes.ts";
 export interface Addresses {
   /** The public URL of the web UI. Empty if it is not configured. */
   readonly publicUrl: string;
+  /** The public URL, or else the URL of the API. */
+  readonly externalUrl?: string;
   /** Returns the acknowledgement link, or an empty string if links are not available. */
   ackUrl(alert: AckTarget): string;
   /** Returns why the alert is orphaned, or an empty string. */

@@ -20,7 +20,7 @@ import type { Completion, SendEnd } from "#alert/ports.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
-import { type Decision, due, type SendReason } from "./due.ts";
+import { type Decision, due, isPostponed, type SendReason } from "./due.ts";
 import { followClock, followSilence, lineOf, noteAttempt } from "./escalation/timers.ts";
 import { explain } from "./explain.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
@@ -194,6 +194,7 @@ export class Reconciler {
     this.#adjust(record, handler);
     const situation = new RecordSituation(this.#context, record, handler);
     const decision = due(situation);
+    handler.groups?.schedule?.decided(record, decision);
     const isAtRest = decision.action === "nothing" && record.pending === "no";
     if (isAtRest && record.knownProgress === undefined && record.deferredAtMs === 0) return false;
     if (this.isBusy(record)) return false;
@@ -335,14 +336,15 @@ export class Reconciler {
     // If `match` accepted this event earlier, it must depend on the time, so check it every tick.
     const isTimed = reason === "match" && record.event?.level === situation.level;
     if (isTimed) wakeUps.on(record, "tick");
-    const isMuted = reason === "silenced" || reason === "inhibited";
-    const mustDefer = isMuted && (record.pending !== "no" || situation.level === OK);
+    const mustDefer = isPostponed(decision) && (record.pending !== "no" || situation.level === OK);
     if (mustDefer ? record.pending === "queued" || !record.deferredAtMs : record.deferredAtMs > 0) {
       if (mustDefer) record.defer(this.#context.clock.now().ms);
       else record.deferredAtMs = 0;
       this.#context.records.save(record, "soon");
     }
-    if (isChange && (reason === "inhibited" || reason === "unconfirmed"))
+    // The router has traced a silence, unless it leaves all decisions to the reconciler.
+    const isUntraced = reason === "silenced" ? situation.isRouted : isPostponed(decision);
+    if (isChange && (isUntraced || reason === "unconfirmed"))
       this.#trace(situation, record, decision);
   }
 

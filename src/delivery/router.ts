@@ -6,6 +6,7 @@
  */
 
 import { type AlertEvent, nonFiniteFields } from "#alert/event.ts";
+import type { Routed } from "#alert/handler-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { MatchVerdict } from "#alert/match.ts";
@@ -58,6 +59,7 @@ export class HandlerRouter {
     for (const handler of this.#context.registry.of(event.topic)) {
       const { id } = handler.identity;
       if (handler.external && only?.includes(id) === false) continue;
+      if (handler.routed && !this.#isRoutedTo(handler, handler.routed, event)) continue;
       if (!this.#wants(handler, event, previousLevel)) continue;
       this.#trace(event, handler, WANTED);
       if (handler.external) external.push(id);
@@ -94,6 +96,11 @@ export class HandlerRouter {
     return [id];
   }
 
+  /** The receivers that an alert is not routed to are not traced, because there may be thousands. */
+  #isRoutedTo({ log }: ActiveHandler, routed: Routed, { id, tags }: AlertEvent): boolean {
+    return this.#context.routing.routeOf(routed, tags) !== undefined || log.records.has(id);
+  }
+
   #wants(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
     if (handler.external && isSilentRecovery(event)) {
       const record = handler.log.records.get(event.id);
@@ -122,6 +129,11 @@ export class HandlerRouter {
     const sentAt = handler.log.movedFrom && record.sent?.time;
     if (!isNews && sentAt !== undefined && !isLater(event.time, sentAt)) return false;
     if (isNews) this.#observe(record, handler, event, true);
+    if (handler.groups?.schedule !== undefined) {
+      // The reconciler asks for a turn when the route's group is flushed.
+      if (isNews) this.#deps.reconciler.defer(record);
+      return false;
+    }
     if (!this.#isFree(record, handler, event, { isNews, previousLevel })) return false;
     if (handler.external && isNews) this.#queue(record, handler, event);
     return true;

@@ -12,9 +12,11 @@ import type { DeliveryContext } from "./context.ts";
 import type { SendReason, Situation } from "./due.ts";
 import { type Plan, planOf } from "./escalation/plan.ts";
 import { isBackForAssignee } from "./escalation/timers.ts";
+import type { RouteSchedule } from "./grouping/groups.ts";
 import { type LogRecord, otherLevel } from "./log/record.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
+const NO_INTERVALS: readonly string[] = [];
 
 /** The inputs of `due` for a record, based on the alert's newest event. */
 export class RecordSituation implements Situation {
@@ -83,8 +85,22 @@ export class RecordSituation implements Situation {
     return this.silence !== undefined;
   }
 
+  /** The ID of an alert that inhibits this one by a rule of `alertmanager.yml`. */
+  get inhibitor(): string | undefined {
+    return this.handler.routed && this.context.routing.inhibitorOf(this.record.tags);
+  }
+
   get isInhibited(): boolean {
-    return this.context.inhibition.inhibits(this.event);
+    return this.inhibitor !== undefined || this.context.inhibition.inhibits(this.event);
+  }
+
+  get mutingIntervals(): readonly string[] {
+    const { routed } = this.handler;
+    return routed ? this.context.routing.mutingIntervals(routed, this.record.tags) : NO_INTERVALS;
+  }
+
+  get isOffHours(): boolean {
+    return this.mutingIntervals.length > 0;
   }
 
   get isAcknowledged(): boolean {
@@ -106,8 +122,13 @@ export class RecordSituation implements Situation {
     return this.handler.groups !== undefined;
   }
 
+  get isRouted(): boolean {
+    return this.#schedule !== undefined;
+  }
+
   get matches(): boolean {
     const { level, record } = this;
+    if (this.#schedule !== undefined) return this.#schedule.receiverKeyOf(record) !== undefined;
     if (level === OK && (this.escalates || record.reassigned === "sent")) return true;
     if (this.escalates) return record.event?.level === level && this.passes(OK);
     // `changed()` is false only when the receiver certainly has this level.
@@ -155,7 +176,8 @@ export class RecordSituation implements Situation {
   }
 
   get isRestarted(): boolean {
-    return this.#plan.isRestarted;
+    const key = this.#schedule?.receiverKeyOf(this.record);
+    return key === undefined ? this.#plan.isRestarted : this.record.sent?.receiver !== key;
   }
 
   get isBackForAssignee(): boolean {
@@ -179,10 +201,15 @@ export class RecordSituation implements Situation {
   get repeatAtMs(): number {
     const { escalation, groups } = this.handler;
     const { record } = this;
+    if (this.#schedule !== undefined) return this.#schedule.repeatAtMs(record);
     const repeatMs = escalation?.repeatMs;
     if (repeatMs === undefined || record.sent === undefined || !record.escalation) return NEVER;
     const atMs = groups?.repeatAtMs(record, repeatMs) ?? record.sent.atMs + repeatMs;
     return this.#late === undefined ? atMs : atMs - TIMER_TOLERANCE_MS;
+  }
+
+  get flushAtMs(): number {
+    return this.#late?.level === this.level ? 0 : (this.#schedule?.flushAtMs(this.record) ?? 0);
   }
 
   get refreshAtMs(): number {
@@ -197,6 +224,10 @@ export class RecordSituation implements Situation {
    */
   protected passes(previousLevel: Level): boolean {
     return this.handler.match(this.event, previousLevel).kind !== "differs";
+  }
+
+  get #schedule(): RouteSchedule | undefined {
+    return this.handler.groups?.schedule;
   }
 
   get #plan(): Plan {
@@ -235,6 +266,17 @@ export class RecordSituation implements Situation {
       dataTime: time,
       message: messageWithLevel(known, level),
     });
+  }
+}
+
+/** The inputs of `due` for a record whose group is being flushed. */
+export class FlushSituation extends RecordSituation {
+  override get flushAtMs(): number {
+    return 0;
+  }
+
+  get isMuted(): boolean {
+    return this.isOffHours || this.isInhibited || this.isSilenced;
   }
 }
 

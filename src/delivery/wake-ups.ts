@@ -33,7 +33,7 @@ export class WakeUps {
     const watch = (version: () => number): Watch => ({ version, seen: 0, records: new Set() });
     this.#watches = {
       silences: watch(() => context.silences.changesUntil(context.clock.now())),
-      inhibition: watch(() => context.inhibition.version),
+      inhibition: watch(() => context.inhibition.version + context.routing.inhibitionVersion),
       acknowledgements: watch(() => context.acks.version),
       confirmation: watch(() => context.confirmation.version()),
       owners: watch(() => context.ownership.epoch),

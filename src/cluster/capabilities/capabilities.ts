@@ -70,6 +70,7 @@ export const CAPABILITIES: readonly string[] = [
   "node queryProm.param",
   "template activeAt and expr",
   "handler alertmanager-receiver",
+  "alertmanager.yml",
 ];
 
 /**

@@ -7,6 +7,7 @@ import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import { deliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import type { MarkChange } from "#alert/history/mark.ts";
+import { takesReassignments } from "#alert/receiver-name.ts";
 import { ClusterHistory } from "#alert/replication/cluster-history.ts";
 import { MARKS, SILENCES } from "#alert/replication/record-codecs.ts";
 import { silencePlans } from "#alert/silences/recurring-silence.ts";
@@ -16,6 +17,7 @@ import {
 } from "#alert/silences/recurring-silence-service.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { alertmanagerConfigs } from "#alertmanager/source.ts";
 import { type AckLinks, ackKeys } from "#auth/ack-links.ts";
 import { type AuthCluster, authTables } from "#auth/auth-cluster.ts";
 import {
@@ -38,6 +40,7 @@ import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
+import { RouteService } from "#delivery/routes/route-service.ts";
 import { HealthReporter } from "#health/health-reporter.ts";
 import { MemberWatch } from "#health/member-watch.ts";
 import { PeerLeases } from "#ingest/posted-alerts/calls/read-leases.ts";
@@ -89,6 +92,7 @@ export interface ClusterComponents extends Omit<ClusterDeps, "silences" | "marks
   readonly auth: AuthCluster;
   readonly acks: AckService;
   readonly oncall: OncallService;
+  readonly routes: RouteService;
   readonly shiftNotifications: ShiftNotificationService;
   readonly silences: RecordReplication<SilenceChange>;
   readonly plans: RecurringSilenceService;
@@ -149,7 +153,11 @@ export function createComponents(
     table: shared.of(acknowledgements),
     stateOf: ({ topic, id }) => topicReads.event(topic, id),
     owners: (topic) => ownersOf(services.membership.view(), ownership.owners(topic)),
-    handlers: (topic) => alerts.reports.handlerReports(topic).map(({ id }) => id),
+    handlers: (topic) =>
+      alerts.reports
+        .handlerReports(topic)
+        .map(({ id }) => id)
+        .filter(takesReassignments),
     handlerOf(...about) {
       const handler = alerts.handlers.onCall.handlerOf(...about);
       const isByName = handler?.ok === true && handler.value.startsWith(BY_NAME);
@@ -180,6 +188,12 @@ export function createComponents(
   });
   closers.push(() => oncall.close());
   alerts.setDirectory(oncall.directory);
+  const routes = new RouteService({
+    table: shared.of(alertmanagerConfigs),
+    log: services.log.with({ service: "alert" }),
+    openHandlers: () => alerts.openRoutedHandlers(),
+    unsupported: () => unsupported(["alertmanager.yml"]),
+  });
   const shiftNotifications = new ShiftNotificationService({
     ...services,
     oncall,
@@ -218,6 +232,7 @@ export function createComponents(
     auth: makeAuthCluster(services, shared),
     acks,
     oncall,
+    routes,
     shiftNotifications,
     silences,
     plans,

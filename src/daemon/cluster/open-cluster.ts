@@ -33,6 +33,7 @@ import { LOG_KINDS } from "#delivery/log/log-rows.ts";
 import { Suspension, suspensionTable } from "#delivery/ownership/suspension.ts";
 import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
+import type { RouteService } from "#delivery/routes/route-service.ts";
 import { exposureWarnings, rpcAddressProblem } from "#health/doctor/cluster-exposure.ts";
 import { Doctor } from "#health/doctor/doctor.ts";
 import { encryptionFindings } from "#health/doctor/encryption-findings.ts";
@@ -153,6 +154,7 @@ export interface OpenCluster {
   readonly oncall: OncallService;
   /** Recurring silences. */
   readonly plans: RecurringSilenceService;
+  readonly routes: RouteService;
   /** Forwards configuration overrides to the other members. */
   readonly settingsChanges: SettingsChanges;
   /** Coordinates work that only one of a task's members performs. */
@@ -481,6 +483,7 @@ function facadeOf(
     acks: parts.acks,
     oncall: parts.oncall,
     plans: parts.plans,
+    routes: parts.routes,
     duties: {
       share: (topic) => ownership.shareDuty(topic),
       end: (topic) => ownership.closeInline(topic),

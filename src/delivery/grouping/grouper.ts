@@ -19,6 +19,7 @@ import type { LogRecord } from "../log/record.ts";
 import type { EndReason, Notification } from "../notification.ts";
 import { type Addresses, outgoingEvent } from "../outgoing-event.ts";
 import { digestOf } from "./digest.ts";
+import type { Groups } from "./groups.ts";
 import { type GroupEntry, groupKey, NotificationGroup } from "./notification-group.ts";
 
 export interface GrouperDeps {
@@ -40,7 +41,7 @@ interface Digest extends Notification {
   readonly sentBefore: number;
 }
 
-export class Grouper {
+export class Grouper implements Groups {
   readonly #deps: GrouperDeps;
   readonly #queue: HandlerQueue;
   readonly #groups = new Map<string, NotificationGroup>();

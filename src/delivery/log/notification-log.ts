@@ -79,6 +79,7 @@ export class NotificationLog {
     record.tags = this.#deps.stateOf(log.topic, id)?.tags ?? UNKNOWN_TAGS;
     log.records.set(id, record);
     this.sync(record);
+    if (log.handler?.groups?.schedule !== undefined) this.#forgetEarlierFiring(record);
     return record;
   }
 
@@ -188,6 +189,12 @@ export class NotificationLog {
       log.records.set(record.id, record);
       this.save(record, "now");
     }
+  }
+
+  /** A route's group drops some recoveries, so the last completion may be that of an earlier alert. */
+  #forgetEarlierFiring(record: LogRecord): void {
+    const state = this.#deps.stateOf(record.topic, record.id);
+    if (state && record.sent && isLater(firingSince(state), record.sent.time)) record.forgetSent();
   }
 
   #track(record: LogRecord): void {

@@ -12,7 +12,7 @@ import type { DeliveryContext } from "../context.ts";
 import { startEscalation } from "../escalation/timers.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { sentOf } from "./log-rows.ts";
-import { type LogRecord, otherLevel, positionOf } from "./record.ts";
+import { type LogRecord, otherLevel, positionOf, UNKNOWN_TAGS } from "./record.ts";
 
 /**
  * The owner that sent last refreshes first. Other owners multiply the interval by this factor, so
@@ -156,7 +156,9 @@ export class RecordUpdater {
     const { log } = handler;
     const isSent =
       (ownership.lastSent({ topic: log.topic, id: state.id }, log.id)?.level ?? OK) !== OK;
-    if (!isSent && !this.escalates(handler, eventOf(log.topic, state))) return undefined;
+    const event = eventOf(log.topic, state);
+    const isRouted = handler.routed !== undefined && handler.match(event, OK).kind === "matches";
+    if (!isSent && !isRouted && !this.escalates(handler, event)) return undefined;
     const record = records.openRecord(log, state.id, state.level);
     record.skip(state);
     records.save(record, "soon");
@@ -191,8 +193,10 @@ export class RecordUpdater {
     const { ownership, records } = this.#context;
     const { handler, sinceMs } = log;
     const record = log.records.get(state.id);
+    const { routed } = handler ?? {};
+    if (routed && !this.#context.routing.routeOf(routed, state.tags ?? UNKNOWN_TAGS)) return record;
     const isOwner = ownership.isOwner(log.topic);
-    if (handler?.escalation !== undefined) {
+    if (handler?.escalation !== undefined || (handler && routed)) {
       return record ?? (isOwner && state.level !== OK ? this.adopt(handler, state) : undefined);
     }
     // This member cannot tell what was sent if a peer runs an older release, which does not report

@@ -54,7 +54,7 @@ interface Part {
 
 interface Defined {
   readonly spec: HandlerSpec;
-  readonly checked: Pick<CheckedHandler, "match" | "escalation">;
+  readonly checked: Pick<CheckedHandler, "match" | "escalation" | "routed">;
   /** Both are absent for `BY_NAME`. */
   readonly onCall?: OnCall;
   readonly whole?: CheckedHandler;
@@ -300,7 +300,9 @@ export class OnCallHandlers {
       repeatMs: checked.escalation?.repeatMs,
       onCall: { id: spec.id, chain, ...(person === undefined ? {} : { person }) },
     };
-    return { escalation, keepsAll: false, match: withRecoveries(this.#matchOf(defined)) };
+    const { routed } = checked;
+    const match = withRecoveries(this.#matchOf(defined));
+    return { escalation, keepsAll: false, match, ...(routed && { routed }) };
   }
 
   /**

@@ -51,7 +51,10 @@ export function* waitsOf(
     const situation = new RecordSituation(context, record, handler);
     const decision = due(situation);
     const retry = record.knownProgress?.retry;
-    if (decision.reason === "silenced") yield { reason: "silence" };
+    if (decision.reason === "silenced" || decision.reason === "off-hours")
+      yield { reason: "silence" };
+    else if (decision.reason === "flush")
+      yield { reason: "group", nextMs: situation.flushAtMs - situation.nowMs };
     else if (decision.reason === "inhibited") yield { reason: "inhibition" };
     else if (decision.action === "send" && retry !== undefined) {
       const nextMs = reconciler.retries.waitMs(log);

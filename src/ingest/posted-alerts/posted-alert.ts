@@ -24,7 +24,7 @@ export interface PostedAlert {
  * Builds the same ID as imported rule files do, so that it is stable when a rule moves from
  * Prometheus to a task.
  */
-export function idOf({ labels }: PostedAlert): string {
+export function idOf({ labels }: Pick<PostedAlert, "labels">): string {
   const tagNames = Object.keys(labels).sort(compareBytes);
   const values = tagNames.map((name) => labels[name] ?? "");
   return groupIdOf("", { byName: false, tagNames }, values);

@@ -54,6 +54,8 @@ export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers"> {
   levelOf(severity: string): Level;
   /** See `RunOptions`. */
   readonly posted?: ((alerts: number) => void) | undefined;
+  /** `global.resolve_timeout` of `alertmanager.yml`: the lifetime of an alert without `endsAt`. */
+  resolveTimeoutMs?(): number | undefined;
 }
 
 /** One alert of a request. */
@@ -127,6 +129,16 @@ export class ReceivedAlerts {
     return `${sender.name} has stopped sending alerts, so this one is held until ${until} at most`;
   }
 
+  levelOf(labels: PostedAlert["labels"]): Level {
+    return this.#deps.levelOf(labels["severity"] ?? "");
+  }
+
+  /** Returns the newest `endsAt` of a posted alert that this member knows, in Unix ms. */
+  endsMs({ topic, state }: OpenAlert): number | undefined {
+    if (topic !== RULES_TOPIC || !isPosted(state)) return undefined;
+    return this.#leases.get(state.id)?.endsMs ?? state.expiry?.atMs;
+  }
+
   /** The number of held alerts of each sender that posts nothing. */
   silentSenders(): ReadonlyMap<string, number> {
     return this.#leases.silentSenders();
@@ -158,6 +170,7 @@ export class ReceivedAlerts {
   async #receive(alerts: readonly PostedAlert[]): Promise<void> {
     const { clock } = this.#deps;
     const [now, monoMs] = [clock.now(), clock.monoMs()];
+    const lifetimeMs = this.#deps.resolveTimeoutMs?.() || POSTED_LIFETIME_MS;
     const senders = new Map<string, Sender>();
     // If a request has an alert twice, the last one counts.
     const posts = new Map<string, Post>();
@@ -166,7 +179,7 @@ export class ReceivedAlerts {
       const sender =
         senders.get(alert.generatorUrl) ?? this.#senders.recordPost(senderOf(alert), monoMs);
       senders.set(alert.generatorUrl, sender);
-      const [id, endsMs] = [idOf(alert), alert.ends?.ms ?? now.ms + POSTED_LIFETIME_MS];
+      const [id, endsMs] = [idOf(alert), alert.ends?.ms ?? now.ms + lifetimeMs];
       posts.set(id, { id, alert, sender, now, endsMs });
       this.lastPostMs = monoMs;
     }
@@ -214,7 +227,7 @@ export class ReceivedAlerts {
   #fire({ id, alert, sender, endsMs, now }: Post, last: EventState | undefined): void {
     const { starts = now } = alert;
     const expiry = { atMs: endsMs, lifetimeMs: endsMs - now.ms };
-    const revision = revisionOf(id, this.#deps.levelOf(alert.labels["severity"] ?? ""), alert);
+    const revision = revisionOf(id, this.levelOf(alert.labels), alert);
     const lease = this.#leases.get(id);
     if (lease !== undefined && last !== undefined) this.#leases.drop(lease);
     this.#leases.renew(id, sender, endsMs, now.ms);

@@ -203,6 +203,7 @@ function faceOf(parts: ClusterComponents): OpenCluster {
     topics: replicatedTopics(parts.alerts, parts.replication),
     topicReads: parts.topicReads,
     peerLeases: parts.peerLeases,
+    routes: parts.routes,
     tasks: { table: parts.taskTable, runners: parts.runners },
     refreshStates: () => parts.topicSync.refresh(),
   };

@@ -1,0 +1,77 @@
+/** Builds the notification that describes a whole alert group. */
+
+import { type AlertEvent, dataTimeOf, type EventState, startOf } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { levelName, OK } from "#alert/level.ts";
+import { alertPageUrl, topicPageUrl } from "#alert/page-url.ts";
+import { fingerprintOf } from "#alertmanager/fingerprint.ts";
+import { compareAlerts, labelsOf, textsOf } from "#alertmanager/labels.ts";
+import {
+  commonPairs,
+  type GroupNotification,
+  type Labels,
+  type NotifiedAlert,
+} from "#alertmanager/notification.ts";
+import type { Route } from "#alertmanager/routes.ts";
+import { ZERO_TIME } from "#lib/time.ts";
+import type { Addresses } from "../outgoing-event.ts";
+import type { RouteGroup } from "./route-group.ts";
+
+export interface ReportedAlert {
+  readonly event: AlertEvent;
+  readonly state: EventState | undefined;
+}
+
+export interface MessageDeps {
+  readonly addresses: Addresses;
+  /** Renders the labels of a route for a notification. */
+  routeLabels(route: Route, group: GroupNotification): Labels;
+}
+
+/** `alerts` must not be empty. The event's own texts serve the trace and the log. */
+export function groupMessage(
+  { key, labels, receiverKey, route }: RouteGroup,
+  alerts: readonly ReportedAlert[],
+  reason: string,
+  { addresses: { ackUrl, externalUrl = "", publicUrl }, routeLabels }: MessageDeps,
+): AlertEvent {
+  const events = alerts.map(({ event }) => event);
+  const worst = events.reduce((a, b) => (b.level > a.level ? b : a));
+  const group: GroupNotification = {
+    receiver: route.receiver,
+    groupKey: key,
+    groupLabels: labels,
+    externalURL: externalUrl,
+    alerts: alerts.map((alert) => notifiedAlert(alert, publicUrl)).sort(compareAlerts),
+    reason,
+  };
+  const groupNotification = { ...group, routeLabels: routeLabels(route, group) };
+  if (alerts.length === 1) return { ...worst, groupNotification };
+  const { level, topic } = worst;
+  const { time } = events.reduce((a, b) => (isLater(b.time, a.time) ? b : a));
+  const shared = commonPairs(group, "labels");
+  return {
+    ...worst,
+    id: receiverKey,
+    message: `${levelName(level)}: ${alerts.length} alerts in the group ${key}`,
+    url: topicPageUrl(publicUrl, topic),
+    ackUrl: level === OK ? "" : ackUrl({ topic, id: "", time, shared }),
+    groupNotification,
+  };
+}
+
+function notifiedAlert({ event, state }: ReportedAlert, publicUrl: string): NotifiedAlert {
+  const labels = labelsOf(event.tags);
+  const { generatorURL, ...annotations } = textsOf(event.fields);
+  const isRaisedHere = event.taskName !== "" && publicUrl !== "";
+  return {
+    status: event.level === OK ? "resolved" : "firing",
+    labels,
+    annotations,
+    startsAt: startOf(state ?? event),
+    endsAt: event.level === OK ? dataTimeOf(event) : ZERO_TIME,
+    generatorURL:
+      generatorURL ?? (isRaisedHere ? alertPageUrl(publicUrl, event.topic, event.id) : ""),
+    fingerprint: fingerprintOf(labels),
+  };
+}

@@ -1,0 +1,88 @@
+/** Stores `alertmanager.yml` for the whole cluster, and keeps its handlers attached. */
+
+import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
+import type { InhibitionIndex } from "#alertmanager/inhibition.ts";
+import { CONFIG_LENGTH_MAX } from "#alertmanager/limits.ts";
+import { CONFIG_ID, type ConfigSource } from "#alertmanager/source.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import type { SharedTable } from "#lib/shared-records.ts";
+import type { RoutedHandlers } from "./routed-handlers.ts";
+
+export interface RouteServiceDeps {
+  readonly table: SharedTable<ConfigSource>;
+  readonly log: Log;
+  /** Called when the first configuration arrives, because most servers have none. */
+  openHandlers(): RoutedHandlers;
+  /** Returns an error if a member's release cannot route alerts. */
+  unsupported(): string | undefined;
+}
+
+export class RouteService {
+  readonly #deps: RouteServiceDeps;
+  #opened: RoutedHandlers | undefined;
+
+  constructor(deps: RouteServiceDeps) {
+    this.#deps = deps;
+    deps.table.onChange(() => this.#follow());
+    this.#follow();
+  }
+
+  get source(): ConfigSource | undefined {
+    return this.#deps.table.get(CONFIG_ID);
+  }
+
+  get config(): AlertmanagerConfig | undefined {
+    return this.#opened?.config;
+  }
+
+  /** `undefined` on a member that does not own the topic, and so lacks its alerts. */
+  get inhibition(): InhibitionIndex | undefined {
+    return this.#opened?.isOwner === true ? this.#opened.inhibition : undefined;
+  }
+
+  get waitsForUpgrade(): boolean {
+    return this.#deps.unsupported() !== undefined;
+  }
+
+  /** Returns an error or `undefined`. `isForced` skips the checks that depend on this member. */
+  check(source: ConfigSource, isForced: boolean): string | undefined {
+    if (JSON.stringify(source).length > CONFIG_LENGTH_MAX) {
+      return `${source.file}: with its templates, it is longer than ${CONFIG_LENGTH_MAX} characters`;
+    }
+    const error = this.#handlers.check(source, isForced);
+    return error ?? (isForced || this.source ? undefined : this.#deps.unsupported());
+  }
+
+  /** Returns how a valid file behaves differently than in Alertmanager. */
+  differences(source: ConfigSource): readonly string[] {
+    return this.#handlers.differences(source);
+  }
+
+  /** Returns an error or `undefined`. Rejects with `StorageError`. */
+  async save(source: ConfigSource, isForced: boolean): Promise<string | undefined> {
+    const error = this.check(source, isForced);
+    if (error === undefined) await (await this.#deps.table.put(source)).everywhere();
+    return error;
+  }
+
+  async delete(): Promise<void> {
+    if (this.source !== undefined) await (await this.#deps.table.delete(CONFIG_ID)).everywhere();
+  }
+
+  get #handlers(): RoutedHandlers {
+    this.#opened ??= this.#deps.openHandlers();
+    return this.#opened;
+  }
+
+  #follow(): void {
+    const { source } = this;
+    if (source === undefined && this.#opened === undefined) return;
+    try {
+      this.#handlers.load(source);
+    } catch (error) {
+      // A newer release may have accepted it. This member keeps running the previous file.
+      this.#deps.log.error("cannot run the stored alertmanager.yml", { err: errorMessage(error) });
+    }
+  }
+}

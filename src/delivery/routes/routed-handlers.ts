@@ -1,0 +1,175 @@
+/**
+ * Runs an `alertmanager.yml`: attaches a handler for each integration, and tells the rest of delivery
+ * where an alert is routed and what inhibits it.
+ */
+
+import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { Routed } from "#alert/handler-kinds.ts";
+import { INFO, OK } from "#alert/level.ts";
+import type { EventMatch } from "#alert/match.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { type AlertmanagerConfig, readConfig } from "#alertmanager/config/config.ts";
+import type { RoutedSpec } from "#alertmanager/config/handlers.ts";
+import { ConfigError } from "#alertmanager/config/reader.ts";
+import { differencesOf } from "#alertmanager/differences.ts";
+import { InhibitionIndex } from "#alertmanager/inhibition.ts";
+import { renderRouteLabels } from "#alertmanager/route-labels.ts";
+import { type Route, routesBySlot } from "#alertmanager/routes.ts";
+import type { ConfigSource } from "#alertmanager/source.ts";
+import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
+import { mutingIntervals } from "#alertmanager/time-intervals.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+import type { ActiveHandler } from "../active-handler.ts";
+import type { DeliveryComponents } from "../components.ts";
+import type { DeliveryContext, Routing } from "../context.ts";
+import type { Groups, GroupsDeps } from "../grouping/groups.ts";
+import type { HandlerManager } from "../handler-manager.ts";
+import { UNKNOWN_TAGS } from "../log/record.ts";
+import { RouteGrouper } from "./route-grouper.ts";
+
+export interface RoutedHandlersDeps {
+  readonly context: DeliveryContext;
+  readonly components: Pick<DeliveryComponents, "reconciler" | "sweeper">;
+  readonly handlers: Pick<HandlerManager, "check" | "set" | "remove">;
+}
+
+type Tags = AlertEvent["tags"];
+
+const NO_ROUTES: ReadonlyMap<string, Route> = new Map();
+
+export class RoutedHandlers implements Routing {
+  config: AlertmanagerConfig | undefined;
+  inhibition = new InhibitionIndex([]);
+  readonly #deps: RoutedHandlersDeps;
+  #templates: NotificationTemplates | undefined;
+  /** By handler ID. */
+  #attached: ReadonlyMap<string, RoutedSpec> = new Map();
+  #bySlot: ReadonlyMap<string, readonly RoutedSpec[]> = new Map();
+  /** An event, its state and its records share one tags object, so each alert is routed once. */
+  #routes = new WeakMap<Tags, ReadonlyMap<string, Route>>();
+
+  constructor(deps: RoutedHandlersDeps) {
+    this.#deps = deps;
+    deps.context.routing = this;
+    deps.context.topics.watch(RULES_TOPIC, (id, state) => this.#index(id, state));
+  }
+
+  get isOwner(): boolean {
+    return this.#deps.context.ownership.isOwner(RULES_TOPIC);
+  }
+
+  /** See `RouteService.check`. */
+  check(source: ConfigSource, isForced: boolean): string | undefined {
+    try {
+      for (const { line, spec } of readConfig(source).handlers) {
+        const error = this.#deps.handlers.check(spec, isForced);
+        if (error !== undefined) return `${source.file}:${line}: ${error}`;
+      }
+      return undefined;
+    } catch (error) {
+      if (error instanceof ConfigError) return error.message;
+      throw error;
+    }
+  }
+
+  differences(source: ConfigSource): readonly string[] {
+    try {
+      return differencesOf(readConfig(source));
+    } catch (error) {
+      if (error instanceof ConfigError) return [];
+      throw error;
+    }
+  }
+
+  /** Replaces the configuration. Records, and so the state of groups, are kept. Throws `ConfigError`. */
+  load(source: ConfigSource | undefined): void {
+    const { components, context } = this.#deps;
+    this.config = source && readConfig(source);
+    const { handlers = [], inhibitRules = [] } = this.config ?? {};
+    this.#routes = new WeakMap();
+    this.#templates = undefined;
+    this.#bySlot = Map.groupBy(handlers, ({ routed }) => routed.slot);
+    const { version } = this.inhibition;
+    this.inhibition = new InhibitionIndex(inhibitRules);
+    this.inhibition.version = version + 1;
+    const firing = inhibitRules.length === 0 ? [] : context.topics.events(RULES_TOPIC, INFO);
+    for (const state of firing ?? []) this.#index(state.id, state);
+    this.#attach(handlers);
+    for (const { groups, log, routed } of context.registry.of(RULES_TOPIC)) {
+      if (routed === undefined) continue;
+      for (const record of log.records.values()) groups?.track(record);
+      components.sweeper.scan(log);
+    }
+  }
+
+  routeOf({ slot }: Routed, tags: Tags): Route | undefined {
+    return this.#routesOf(tags).get(slot);
+  }
+
+  handlersOf(tags: Tags): readonly ActiveHandler[] {
+    const { registry } = this.#deps.context;
+    return [...this.#routesOf(tags).keys()]
+      .flatMap((slot) => this.#bySlot.get(slot) ?? [])
+      .flatMap(({ spec }) => registry.find(RULES_TOPIC, spec.id) ?? []);
+  }
+
+  inhibitorOf(tags: Tags): string | undefined {
+    return this.inhibition.inhibitorOf(tags)?.id;
+  }
+
+  get inhibitionVersion(): number {
+    return this.inhibition.version;
+  }
+
+  mutingIntervals(routed: Routed, tags: Tags): readonly string[] {
+    const route = this.routeOf(routed, tags);
+    return route === undefined ? [] : mutingIntervals(route, this.#deps.context.clock.now().ms);
+  }
+
+  openGroups(routed: Routed, deps: GroupsDeps): Groups {
+    const { components, context } = this.#deps;
+    return new RouteGrouper({
+      ...deps,
+      context,
+      routed,
+      reconciler: components.reconciler,
+      routeLabels: ({ labels }, group) => {
+        this.#templates ??= new NotificationTemplates(this.config?.source.templates ?? []);
+        return renderRouteLabels(labels, group, {
+          now: context.clock.now(),
+          templates: this.#templates,
+        });
+      },
+    });
+  }
+
+  #routesOf(tags: Tags): ReadonlyMap<string, Route> {
+    if (this.config === undefined || tags === UNKNOWN_TAGS) return NO_ROUTES;
+    let routes = this.#routes.get(tags);
+    if (routes === undefined) {
+      routes = routesBySlot(this.config.route, tags);
+      this.#routes.set(tags, routes);
+    }
+    return routes;
+  }
+
+  #index(id: string, state: EventState | undefined): void {
+    this.inhibition.set(id, state?.level === OK ? undefined : state?.tags);
+  }
+
+  #attach(specs: readonly RoutedSpec[]): void {
+    const { handlers } = this.#deps;
+    const before = this.#attached;
+    this.#attached = new Map(specs.map((one) => [one.spec.id, one]));
+    for (const id of before.keys()) if (!this.#attached.has(id)) handlers.remove(RULES_TOPIC, id);
+    for (const { routed, spec } of specs) {
+      const known = before.get(spec.id);
+      if (known && encodeJson([known.spec, known.routed]) === encodeJson([spec, routed])) continue;
+      const match: EventMatch = ({ tags }) =>
+        this.routeOf(routed, tags) ? { kind: "matches" } : NOT_ROUTED;
+      handlers.set(spec, { routed, match });
+    }
+  }
+}
+
+const NOT_ROUTED = { kind: "differs", why: "no route leads to this receiver" } as const;

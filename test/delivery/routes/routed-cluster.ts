@@ -1,0 +1,146 @@
+/** Members on virtual time that run an `alertmanager.yml`, with receivers that record what they get. */
+
+import { defineHandler } from "#alert/handler.ts";
+import { SENT } from "#alert/outcome.ts";
+import type { GroupNotification } from "#alertmanager/notification.ts";
+import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
+import { logTo } from "#lib/log.ts";
+import type { Server } from "#test/sim/histories/server.ts";
+import { SimCluster, serverOf } from "#test/sim/histories/sim-cluster.ts";
+
+type Labels = Record<string, string>;
+
+export interface Received {
+  /** Since `begin`. */
+  readonly ms: number;
+  /** The path of the integration's URL. */
+  readonly to: string;
+  readonly group: GroupNotification | undefined;
+  readonly id: string;
+}
+
+export class RoutedCluster {
+  readonly sim: SimCluster;
+  readonly received: Received[] = [];
+  readonly errors: string[] = [];
+  /** Receivers that refuse connections. */
+  readonly down = new Set<string>();
+  #beganMs = 0;
+  readonly #starts = new Map<string, number>();
+
+  constructor(members: number, config: string, seed = 1) {
+    const log = logTo(({ level, message, fields }) => {
+      if (level === "error") this.errors.push(`${message} ${JSON.stringify(fields)}`);
+    });
+    this.sim = new SimCluster(seed, members, () => ({
+      log,
+      onStorageOperation() {},
+      receivers: { kindFor: (member, clock) => this.#kindFor(member, clock) },
+    }));
+    this.sim.form();
+    this.load(config);
+    this.sim.run(1_000);
+    this.#beganMs = this.sim.clock.now;
+  }
+
+  call<T>(work: (server: Server) => Promise<T>, member = 0): T {
+    const ready = this.sim.ready();
+    return this.sim.call(work, ready[member % ready.length]);
+  }
+
+  load(text: string): void {
+    const source = { file: "alertmanager.yml", text, templates: [] };
+    const error = this.call(({ cluster }) => cluster.routes.save(source, true));
+    if (error !== undefined) throw new Error(error);
+  }
+
+  /** Advances to this many seconds since the start. */
+  at(seconds: number): this {
+    this.sim.run(Math.max(0, this.#beganMs + seconds * 1000 - this.sim.clock.now));
+    return this;
+  }
+
+  fire(labels: Labels, { annotations = {}, ageMs = 0 } = {}): void {
+    this.#post(labels, annotations, (nowMs) => {
+      const key = JSON.stringify(labels);
+      if (!this.#starts.has(key)) this.#starts.set(key, nowMs - ageMs);
+      return [this.#starts.get(key) ?? 0, nowMs + 30 * 86_400_000];
+    });
+  }
+
+  resolve(labels: Labels, annotations = {}): void {
+    const startMs = this.#starts.get(JSON.stringify(labels)) ?? 0;
+    this.#starts.delete(JSON.stringify(labels));
+    this.#post(labels, annotations, (nowMs) => [startMs, nowMs - 1]);
+  }
+
+  silence(matchers: readonly object[]): string {
+    return this.call(async ({ clock, silences }) => {
+      const starts = clock.now();
+      const ends = { ms: starts.ms + 86_400_000, ns: 0 };
+      const tags = matchers.map((one) => ({
+        isRegex: false,
+        isEqual: true,
+        ...one,
+        name: `tag:${one.name}`,
+      }));
+      const draft = { matchers: tags, starts, ends, startsNow: true, author: "a", comment: "c" };
+      return (await silences.create(draft)).silence.id;
+    });
+  }
+
+  expire(id: string): void {
+    this.call(({ silences }) => silences.expire(id));
+  }
+
+  /** The index of the member that sends. */
+  sender(): number {
+    return this.sim.members.findIndex((member) =>
+      serverOf(member)?.cluster.ownership.isFirstOwner("prometheus"),
+    );
+  }
+
+  /** For example `30 team +a -b`: after 30 seconds, `team` was sent `a` as firing and `b` as resolved. */
+  lines(): string[] {
+    return this.received.map(({ ms, to, group, id }) => {
+      const alerts = group?.alerts.map(
+        ({ status, labels }) => `${status === "firing" ? "+" : "-"}${labels["alertname"]}`,
+      );
+      return `${Math.floor(ms / 1000)} ${to} ${alerts?.join(" ") ?? id}`;
+    });
+  }
+
+  /** Like Prometheus, it posts to every member. */
+  #post(labels: Labels, annotations: Labels, times: (nowMs: number) => [number, number]): void {
+    let period: [number, number] | undefined;
+    for (const member of this.sim.ready()) {
+      member.run(() => {
+        const { clock, tasks } = serverOf(member) as Server;
+        period ??= times(clock.now().ms);
+        const [starts, ends] = period.map((ms) => ({ ms, ns: 0 }));
+        void tasks.receivedAlerts.take([{ labels, annotations, starts, ends, generatorUrl: "" }]);
+      });
+    }
+  }
+
+  #kindFor(member, clock) {
+    const { boot } = member;
+    return defineHandler({
+      ...alertmanagerReceiver,
+      check: () => undefined,
+      checkHere: () => undefined,
+      open: ({ config }) => ({
+        send: ({ event }) => {
+          const { promise, resolve } = Promise.withResolvers();
+          if (!member.runs(boot)) return promise;
+          const to = new URL(config.url ?? config.api_url).pathname.slice(1);
+          const isDown = this.down.has(to);
+          const ms = this.sim.clock.now - this.#beganMs;
+          if (!isDown) this.received.push({ ms, to, group: event.groupNotification, id: event.id });
+          clock.after(20, () => resolve(isDown ? { kind: "retry", error: "refused" } : SENT));
+          return promise;
+        },
+      }),
+    });
+  }
+}

@@ -1,0 +1,229 @@
+/** The notifications of `alertmanager.yml`, on one member and on three, in virtual time. */
+
+import { describe, expect, test } from "bun:test";
+import { configOf, SLOT_MS, SLOTS, scenarioOf } from "#test/alertmanager/scenarios.ts";
+import { serverOf } from "#test/sim/histories/sim-cluster.ts";
+import { sized } from "#test/support/full.ts";
+import { RoutedCluster } from "./routed-cluster.ts";
+
+const hook = (name: string, more = "") =>
+  `{name: ${name}, webhook_configs: [{url: "http://hooks.test/${name}"${more}}]}`;
+
+function file({ route = "", more = "", receivers = [hook("team"), hook("other")] } = {}): string {
+  const times = "group_wait: 10s, group_interval: 30s, repeat_interval: 100s";
+  return `route: {receiver: team, ${times}, ${route}}\nreceivers: [${receivers}]\n${more}`;
+}
+
+const [a, b, c] = ["a", "b", "c"].map((alertname) => ({ alertname }));
+const INHIBIT = "inhibit_rules: [{source_match: {alertname: a}, target_match: {alertname: b}}]";
+
+function restart(site: RoutedCluster, how: "kill" | "stop", index: number): void {
+  const member = site.sim.members[index];
+  if (how === "stop") site.sim.call((server) => server.stop(), member);
+  member.crash();
+  member.start();
+  site.sim.runUntil(() => serverOf(member)?.isReady === true);
+}
+
+describe.each([1, 3])("with %d members", (members) => {
+  test("a group waits, is sent whole at each interval that has a change, and is repeated", () => {
+    const site = new RoutedCluster(members, file());
+    site.fire(a);
+    site.at(5).fire(b);
+    site.at(15).fire(c);
+    site.at(45).resolve(a);
+    site.at(200).resolve(b);
+    site.resolve(c);
+    expect(site.at(400).lines()).toEqual([
+      "10 team +a +b",
+      "40 team +a +b +c",
+      "70 team -a +b +c",
+      "190 team +b +c",
+      "220 team -b -c",
+    ]);
+    expect(site.received.map(({ group }) => group?.reason)).toEqual([
+      "first notification",
+      "new alerts added",
+      "some alerts resolved",
+      "repeat interval elapsed",
+      "all alerts resolved",
+    ]);
+    expect(site.errors).toEqual([]);
+    expect(site.sim.members.map((member) => serverOf(member)?.sweepRepairs)).not.toContain(1);
+  });
+
+  test("an inhibited alert is sent at the first flush after its source has resolved", () => {
+    const site = new RoutedCluster(
+      members,
+      file({ route: "group_by: [alertname]", more: INHIBIT }),
+    );
+    site.fire(b);
+    site.at(9).fire(a);
+    site.at(55).resolve(a);
+    expect(site.at(90).lines()).toEqual(["19 team +a", "70 team +b", "79 team -a"]);
+  });
+
+  test.each(["kill", "stop"] as const)(
+    "after a %s, groups keep their timers and contents",
+    (how) => {
+      const site = new RoutedCluster(members, file());
+      site.fire(a);
+      site.at(15).fire(b);
+      site.at(18);
+      restart(site, how, site.sender());
+      site.at(50);
+      for (let i = 0; i < members; i++) restart(site, how, i);
+      const seconds = site.at(200).received.map(({ ms }) => Math.floor(ms / 10_000) * 10);
+      expect(seconds).toEqual([10, 40, 160]);
+      expect(site.lines().map((line) => line.replace(/^\d+ /, ""))).toEqual([
+        "team +a",
+        "team +a +b",
+        "team +a +b",
+      ]);
+    },
+  );
+
+  test("a reload notifies only the groups that are new", () => {
+    const site = new RoutedCluster(members, file());
+    site.fire(a);
+    site.fire(b);
+    site.at(20).load(file({ receivers: [hook("team", ", max_alerts: 9")] }));
+    site.at(50).load(file({ route: "routes: [{matchers: [alertname=b], receiver: other}]" }));
+    site.at(55).resolve(a);
+    // The edited handler counts its interval from the request, which left just after the flush.
+    const recovery = expect.stringMatching(/^7[01] team -a$/);
+    expect(site.at(100).lines()).toEqual(["10 team +a +b", "50 other +b", recovery]);
+  });
+
+  test("a receiver that is down gets the current group when it is back, and the others once", () => {
+    const routes = "routes: [{receiver: other, continue: true}, {receiver: team}]";
+    const site = new RoutedCluster(members, file({ route: routes }));
+    site.down.add("team");
+    site.fire(a);
+    site.at(20).fire(b);
+    site.at(45).down.clear();
+    expect(
+      site
+        .at(125)
+        .lines()
+        .map((line) => line.replace(/^\d+ team/, "team")),
+    ).toEqual(["10 other +a", "40 other +a +b", "team +a +b"]);
+  });
+});
+
+test("when the sending member dies, another continues the group without a duplicate", () => {
+  const site = new RoutedCluster(3, file());
+  site.fire(a);
+  site.at(15).fire(b);
+  site.at(20).sim.members[site.sender()].crash();
+  site.at(60).resolve(a);
+  expect(site.at(100).lines()).toEqual(["10 team +a", "40 team +a +b", "70 team -a +b"]);
+});
+
+test("an alert that began before group_wait is sent at once, and a brief one not at all", () => {
+  const site = new RoutedCluster(1, file({ route: "group_by: ['...']" }));
+  site.fire(a, { ageMs: 60_000 });
+  site.fire(b);
+  site.at(5).resolve(b);
+  expect(site.at(60).lines()).toEqual(["0 team +a"]);
+});
+
+test("an alert that flaps between two flushes is not sent again, but is still repeated", () => {
+  const site = new RoutedCluster(1, file());
+  site.fire(a);
+  site.at(15).resolve(a);
+  site.at(20).fire(a);
+  expect(site.at(140).lines()).toEqual(["10 team +a", "130 team +a"]);
+});
+
+test("without send_resolved, an alert that returns after its group was empty is sent again", () => {
+  const site = new RoutedCluster(1, file({ receivers: [hook("team", ", send_resolved: false")] }));
+  site.fire(a);
+  site.at(20).resolve(a);
+  site.at(80).fire(a);
+  expect(site.at(100).lines()).toEqual(["10 team +a", "90 team +a"]);
+});
+
+test("a recovery under a silence is dropped, and the alert's next firing is sent", () => {
+  const site = new RoutedCluster(1, file({ route: "routes: [{repeat_interval: 4h}]" }));
+  site.fire(a);
+  const id = site.at(15).silence([{ name: "alertname", value: "a" }]);
+  site.at(20).resolve(a);
+  site.at(50).expire(id);
+  site.at(600).fire(a);
+  expect(site.at(700).lines()).toEqual(["10 team +a", "610 team +a"]);
+});
+
+test("a group is repeated until all of its alerts are acknowledged", () => {
+  const site = new RoutedCluster(1, file());
+  const acknowledge = (id: string) =>
+    site.call(({ cluster }) =>
+      cluster.acks.take({ topic: "prometheus", id }, { who: "eva", comment: "" }),
+    );
+  site.fire(a);
+  site.fire(b);
+  site.at(20);
+  acknowledge("alertname=a");
+  site.at(140);
+  acknowledge("alertname=b");
+  expect(site.at(500).lines()).toEqual(["10 team +a +b", "130 team +a +b"]);
+});
+
+test("a muted route sends its alerts when the time interval ends", () => {
+  const site = new RoutedCluster(1, file());
+  const nowMs = site.call(async ({ clock }) => clock.now().ms);
+  const endMs = (Math.floor(nowMs / 60_000) + 3) * 60_000;
+  const times = `[{start_time: "00:00", end_time: "${new Date(endMs).toISOString().slice(11, 16)}"}]`;
+  const more = `time_intervals: [{name: night, time_intervals: [{times: ${times}}]}]`;
+  site.load(file({ route: "routes: [{mute_time_intervals: [night]}]", more }));
+  site.fire(a);
+  const flush = 10 + Math.ceil(((endMs - nowMs) / 1000 - 10) / 30) * 30;
+  expect(site.at(flush + 60).lines()).toEqual([`${flush} team +a`]);
+});
+
+test("a route leads to a rota, whose people are not paged for inhibited alerts", () => {
+  const site = new RoutedCluster(1, file());
+  for (const id of ["anna", "ben"]) {
+    const options = { type: "webhook", config: { url: `http://hooks.test/${id}` } };
+    const ways = [{ kind: "alertmanager-receiver", options }];
+    site.call(({ cluster }) => cluster.oncall.savePerson({ id, zone: "UTC", ways }));
+  }
+  const rota = { id: "ops", zone: "UTC", people: ["anna", "ben"], turn: "weekly mon 09:00" };
+  expect(site.call(({ cluster }) => cluster.oncall.saveRota(rota))).toMatchObject({ kind: "done" });
+  const route = "routes: [{matchers: ['alertname=~a|b'], receiver: pager}]";
+  const pager = "{name: pager, rota_configs: [{rota: ops, after: 5s, next: 1m}]}";
+  site.load(file({ route, receivers: [hook("team"), pager], more: INHIBIT }));
+  for (const alert of [a, b, c]) site.fire(alert);
+  expect(site.at(100).lines()).toEqual(["5 anna alertname=a", "10 team +c", "65 ben alertname=a"]);
+});
+
+test("a group larger than the handler's queue is sent once, by three members", () => {
+  const site = new RoutedCluster(3, file());
+  const count = sized(40, 6_000);
+  for (let i = 0; i < count; i++) site.fire({ alertname: "a", instance: `${i}` });
+  site.at(100).sim.members[site.sender()].crash();
+  expect(site.at(125).received.map(({ group }) => group?.alerts.length)).toEqual([count]);
+});
+
+function play(seed: number, members: number): string[] {
+  const scenario = scenarioOf(seed);
+  const site = new RoutedCluster(members, configOf([scenario], "http://hooks.test"), seed);
+  const silences = new Map<number, string>();
+  for (const step of scenario.steps.toSorted((x, y) => x.slot - y.slot)) {
+    site.at((step.slot * SLOT_MS) / 1000);
+    if (step.kind === "fire") site.fire(step.labels, step);
+    else if (step.kind === "resolve") site.resolve(step.labels, step.annotations);
+    else if (step.kind === "silence") silences.set(step.id, site.silence(step.matchers));
+    else site.expire(silences.get(step.id) ?? "");
+  }
+  const lines = site.at(((SLOTS + 4) * SLOT_MS) / 1000).received.map(({ ms, to, group }) => {
+    const alerts = group?.alerts.map(({ status, fingerprint }) => `${status} ${fingerprint}`);
+    return `${Math.floor(ms / SLOT_MS)} ${to} ${group?.groupKey} ${alerts}`;
+  });
+  return lines.sort();
+}
+
+test("three members send what one member sends, for random files and alerts", () => {
+  for (let seed = 0; seed < sized(2, 150); seed++)
+    expect({ seed, sent: play(seed, 3) }).toEqual({ seed, sent: play(seed, 1) });
+});
