@@ -14,13 +14,18 @@ export const AlertmanagerAlert = named("AlertmanagerAlert", {
   receivers: list(Receiver),
   startsAt: time(),
   updatedAt: time(),
-  endsAt: time("Five minutes from now, because a firing alert has no fixed end."),
+  endsAt: time(
+    "As last posted. Five minutes from now if that has passed, or if a task raises the alert.",
+  ),
   generatorURL: optional(string()),
   status: object({
     state: oneOf(["active", "suppressed"]),
     silencedBy: list(string()),
-    inhibitedBy: list(string(), "Always empty."),
-    mutedBy: list(string(), "Always empty. Maintenance windows are in silencedBy."),
+    inhibitedBy: list(string(), "The fingerprint of an alert that inhibits this one."),
+    mutedBy: list(
+      string(),
+      "In a group: the time intervals that mute its route. Maintenance windows are in silencedBy.",
+    ),
   }),
 });
 export type AlertmanagerAlert = Static<typeof AlertmanagerAlert>;
@@ -74,7 +79,11 @@ const AlertmanagerStatus = named("AlertmanagerStatus", {
     buildDate: string(),
     goVersion: string(),
   }),
-  config: object({ original: string("The handlers as an Alertmanager file, without options.") }),
+  config: object({
+    original: string(
+      "alertmanager.yml without its secrets. If none is loaded, a file generated from the handlers.",
+    ),
+  }),
   uptime: time("When the server started."),
 });
 
@@ -82,9 +91,10 @@ const filter = list(string(), 'Matchers such as job="node" or instance=~"web.*".
 const AlertQuery = query({
   filter,
   receiver: string("A regular expression that must match a receiver's whole name."),
-  active: boolean("Includes alerts that are not silenced. Default: true."),
+  active: boolean("Includes alerts that are neither silenced nor inhibited. Default: true."),
   silenced: boolean("Includes silenced alerts. Default: true."),
-  inhibited: boolean("Accepted and ignored."),
+  inhibited: boolean("Includes inhibited alerts. Default: true."),
+  muted: boolean("Includes groups that a time interval mutes. Default: true."),
   unprocessed: boolean("Accepted and ignored."),
 });
 export type AlertQuery = Static<typeof AlertQuery>;
@@ -145,13 +155,14 @@ export const endpoints = {
   },
   "GET /api/v2/receivers": {
     id: "listAlertmanagerReceivers",
-    summary: "Lists the handlers as receivers named TOPIC/ID.",
+    summary:
+      "Lists the receivers of alertmanager.yml, and the handlers as receivers named TOPIC/ID.",
     response: list(Receiver),
     error,
   },
   "GET /api/v2/status": {
     id: "getAlertmanagerStatus",
-    summary: "Shows the version, the cluster's members and the handlers.",
+    summary: "Shows the version, the cluster's members and the configuration.",
     response: AlertmanagerStatus,
     error,
   },

@@ -9,7 +9,16 @@ import { list, named, nullable, object, optional, options, unchecked } from "./s
 import { RecurringSilenceBody, SilenceBody } from "./silences.ts";
 import { TaskBody, TemplateBody } from "./tasks.ts";
 
-const KINDS = ["template", "task", "handler", "silence", "plan", "person", "rota"] as const;
+const KINDS = [
+  "template",
+  "task",
+  "handler",
+  "silence",
+  "plan",
+  "person",
+  "rota",
+  "alertmanager",
+] as const;
 
 export const DefinitionSet = named("DefinitionSet", {
   templates: optional(list(TemplateBody)),
@@ -34,7 +43,9 @@ export const DeclaredDefinition = named("DeclaredDefinition", {
   kind: oneOf(KINDS, "A plan is a recurring silence."),
   path: string("The file that declares it, for errors and plans."),
   rule: optional(boolean("The task was generated from a Prometheus rule.")),
-  body: options("The properties of its file, with `id`, and with `script` for a task or template."),
+  body: options(
+    "The properties of its file, with `id`, and with `script` for a task or template. For `alertmanager`: the `file` name, its `text`, and `templates` with `name` and `text`.",
+  ),
 });
 export type DeclaredDefinition = Static<typeof DeclaredDefinition>;
 

@@ -2,6 +2,7 @@
 
 import type { Static, TSchema } from "@sinclair/typebox";
 import { endpoints as acks } from "./acks.ts";
+import { endpoints as alertRoutes } from "./alert-routes.ts";
 import { endpoints as alertmanager } from "./alertmanager.ts";
 import { endpoints as backtests } from "./backtests.ts";
 import { endpoints as cluster } from "./cluster.ts";
@@ -27,6 +28,7 @@ export const SECTIONS = {
   Writes: writes,
   "Topics and events": topics,
   Handlers: handlers,
+  Routes: alertRoutes,
   Acknowledgements: acks,
   Silences: silences,
   History: history,

@@ -50,6 +50,11 @@ export const INIT_ARGS = {
     "URL",
     "An InfluxDB 1.x to subscribe to. Without it, clients write to Kapacitor directly.",
   ),
+  alertmanager: string(
+    "FILE",
+    "An alertmanager.yml whose routes and receivers notify of the alerts from Prometheus. It is read in place.",
+    "file",
+  ),
   network: boolean("Accept connections from other hosts."),
   config: string(
     "PATH",
@@ -81,6 +86,7 @@ terminal it prompts for values that the flags do not give.`,
     args: INIT_ARGS,
     examples: [
       "kapacitord init",
+      "kapacitord init -alertmanager /etc/prometheus/alertmanager.yml",
       "kapacitord init -notify https://hooks.slack.com/services/T0000/B0000/XXXX",
       "kapacitord init -notify you@example.com -mail-server smtp://you@example.com:PASSWORD@smtp.example.com:587",
     ],

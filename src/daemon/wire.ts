@@ -241,7 +241,12 @@ function openLoad(
   if (!config.load.enabled) return undefined;
   const log = definitions.log.with({ service: "load" });
   const load = new LoadDirectory(
-    { ...definitions, log, ruleSettings: ruleSettingsOf(config) },
+    {
+      ...definitions,
+      log,
+      ruleSettings: ruleSettingsOf(config),
+      alertmanagerFile: config.load["alertmanager-file"],
+    },
     config.load.dir,
   );
   closers.push(() => load.close());

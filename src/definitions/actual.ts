@@ -2,6 +2,7 @@
 
 import type { Dbrp } from "#model/dbrp.ts";
 import { parseScript } from "#tick/syntax/parser.ts";
+import { alertmanagerOf } from "./alertmanager.ts";
 import {
   type Definition,
   handlerOf,
@@ -53,6 +54,8 @@ export function definitionOf(kind: Kind, row: JsonRecord, nowMs: number): Defini
         : silenceOf(row, nowMs);
     case "plan":
       return planDefinition(row);
+    case "alertmanager":
+      return alertmanagerOf(row);
     case "person":
     case "rota":
       return oncallOf(kind, row);

@@ -11,10 +11,22 @@ import type { JsonRecord } from "./json.ts";
 import { record } from "./json.ts";
 import { settingsText } from "./settings-text.ts";
 
-export const KINDS = ["silence", "plan", "template", "person", "rota", "handler", "task"] as const;
+export const KINDS = [
+  "silence",
+  "plan",
+  "template",
+  "person",
+  "rota",
+  "handler",
+  "alertmanager",
+  "task",
+] as const;
 export type Kind = (typeof KINDS)[number];
 
-export const FOLDERS: Readonly<Record<Kind, string>> = {
+/** The kinds that have a folder. `alertmanager.yml` is a single file at the top. */
+export type FolderKind = Exclude<Kind, "alertmanager">;
+
+export const FOLDERS: Readonly<Record<FolderKind, string>> = {
   template: "templates",
   task: "tasks",
   handler: "handlers",

@@ -4,6 +4,7 @@ import type { DeclaredDefinition } from "#api/definitions.ts";
 import { taskState } from "#lib/formats/definition-names.ts";
 import { parseVars, varsToJson } from "#tick/vars.ts";
 import { dbrpsOf, scriptDbrps } from "./actual.ts";
+import { alertmanagerOf } from "./alertmanager.ts";
 import {
   type Definition,
   handlerOf,
@@ -98,6 +99,8 @@ function read(kind: Kind, body: JsonRecord, nowMs: number): Completion | undefin
         key: planDefinition(body).key,
         complete: (actual, { author }) => planDefinition(body, authorOf(actual, author)),
       };
+    case "alertmanager":
+      return constant(alertmanagerOf(body));
     case "person":
       return constant(oncallOf(kind, body));
     case "rota": {

@@ -126,6 +126,10 @@ export function filePaths(
 ): ReadonlyMap<Definition, string> {
   const paths = new Map<Definition, string>();
   for (const kind of KINDS) {
+    if (kind === "alertmanager") {
+      for (const one of definitions) if (one.kind === kind) paths.set(one, kind);
+      continue;
+    }
     const folder = `${FOLDERS[kind]}/`;
     const names = new FileNames(
       taken.filter((path) => path.startsWith(folder)).map((path) => path.slice(folder.length)),

@@ -26,6 +26,7 @@ import type { SettingsChanges } from "#cluster/replication/settings-changes.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
+import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
@@ -37,6 +38,7 @@ import type { Random } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Store } from "#storage/store.ts";
+import type { DefinitionServices } from "#tasks/apply/ports.ts";
 import type { Transactions } from "#tasks/apply/transactions.ts";
 import type { BacktestService } from "#tasks/backtest/backtest-service.ts";
 import type { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
@@ -219,8 +221,9 @@ export interface HttpServices extends Pick<TaskServices, "shared" | "sharesByDef
   readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
   /** Receives alerts from Alertmanager clients. */
   readonly ruleSettings: RuleSettings;
-  readonly receivedAlerts: Pick<ReceivedAlerts, "hasCapacity" | "take">;
+  readonly receivedAlerts: Pick<ReceivedAlerts, "hasCapacity" | "take" | "endsMs" | "levelOf">;
   readonly oncall: OncallService;
+  readonly routes: DefinitionServices["routes"] & Pick<RouteService, "inhibition">;
   readonly paging: Paging;
   /** Creates and verifies acknowledgement links. */
   readonly ackLinks: Pick<AckLinks, "open" | "urlOf">;

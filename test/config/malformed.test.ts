@@ -58,7 +58,7 @@ describe("errors in the file", () => {
     [
       "unknown key unlike any other",
       `[load]\nenabled = true\nfrequency = 1`,
-      `${AT}:4:1: section [load], key frequency: unknown key, expected one of enabled, dir`,
+      `${AT}:4:1: section [load], key frequency: unknown key, expected one of enabled, dir, alertmanager-file`,
     ],
     [
       "underscore for dash",

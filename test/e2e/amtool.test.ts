@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
-import { freePort, until } from "#scripts/lab/lab.ts";
+import { BINARY, freePort, until } from "#scripts/lab/lab.ts";
 import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
 
 async function amtool(url: string, words: string, input = ""): Promise<string> {
@@ -100,6 +100,49 @@ function suite(): void {
     expect(config).not.toContain(cluster.webhook.url);
     expect(await amtool(member(1), "check-config", config)).toContain("SUCCESS");
     expect((await json(member(1), "cluster show")).peers).toHaveLength(3);
+  });
+
+  test("with an alertmanager.yml, every member shows its routes and inhibitions, and one notifies", async () => {
+    const groups: string[] = [];
+    await using hooks = Bun.serve({
+      hostname: "127.0.0.1",
+      port: 0,
+      async fetch(request) {
+        groups.push((await request.json()).commonLabels.alertname);
+        return new Response();
+      },
+    });
+    const file = join(server.directory, "alertmanager.yml");
+    writeFileSync(
+      file,
+      `route:
+  receiver: nobody
+  routes: [{match: {site: x}, receiver: ops, group_by: [alertname], group_wait: 1s, group_interval: 1s}]
+inhibit_rules: [{source_match: {alertname: Site}, target_match: {alertname: Host}, equal: [site]}]
+receivers: [{name: nobody}, {name: ops, webhook_configs: [{url: "${hooks.url}hunter2"}]}]
+`,
+    );
+    const apply = Bun.spawn([BINARY, "-url", member(0), "apply", file], { stderr: "ignore" });
+    expect(await apply.stdout.text()).toBe("created alertmanager configuration\n");
+    const end = "2099-01-01T00:00:00Z";
+    for (const name of ["Site", "Host"])
+      await amtool(member(1), `alert add ${name} site=x --end=${end}`);
+    await until("the source is sent", () => groups.length > 0);
+    const [{ endsAt, fingerprint }] = await json(member(1), "alert query Site");
+    expect(Date.parse(endsAt)).toBe(Date.parse(end));
+    for (const index of [0, 1, 2]) {
+      const config = await amtool(member(index), "config show");
+      expect(config).not.toContain("hunter2");
+      expect(await amtool(member(index), "check-config", config)).toContain("SUCCESS");
+      expect(await amtool(member(index), "config routes test site=x")).toBe("ops");
+      expect(await json(member(index), "alert query -i -r ops")).toMatchObject([
+        {
+          labels: { alertname: "Host" },
+          status: { state: "suppressed", inhibitedBy: [fingerprint] },
+        },
+      ]);
+    }
+    expect(groups).toEqual(["Site"]);
   });
 
   test("a reload reports an invalid file, and succeeds once it is fixed", async () => {

@@ -11,6 +11,7 @@ import { fileCall } from "../environment.ts";
 import { escapeCell } from "../output/escape-controls.ts";
 import { printError } from "../output/messages.ts";
 import { report } from "../output/output.ts";
+import { findAlertmanagerFile, readAlertmanagerFile } from "./alertmanager-file.ts";
 import {
   printWarnings,
   readState,
@@ -90,24 +91,30 @@ export async function watchDirectory(
 ): Promise<void> {
   const signal = environment.interrupted();
   let applied: string | undefined;
-  let seen = fingerprint(directory);
+  let seen = await fingerprint(directory);
   while (true) {
     if (seen !== applied) {
       applied = seen;
       await run().catch((error) => printError(environment, errorMessage(error)));
     }
-    let next = fingerprint(directory);
+    let next = await fingerprint(directory);
     do {
       seen = next;
       if (signal.aborted) return;
       await environment.wait(POLL_MS, signal);
-      next = fingerprint(directory);
+      next = await fingerprint(directory);
     } while (next !== seen);
   }
 }
 
 /** A string that changes whenever a definition file does. */
-function fingerprint(directory: string): string {
+async function fingerprint(directory: string): Promise<string> {
+  const file = findAlertmanagerFile(directory);
+  const routing = file && (await readAlertmanagerFile(file).catch(errorMessage));
+  return JSON.stringify([folderFingerprint(directory), routing]);
+}
+
+function folderFingerprint(directory: string): string {
   return [...Object.values(FOLDERS), RULES_FOLDER]
     .flatMap((folder) => {
       try {

@@ -14,6 +14,7 @@ import { ApiError } from "../api-client/api.ts";
 import type { CommandContext } from "../command.ts";
 import { printMessage, printWarning } from "../output/messages.ts";
 import { userName } from "../user-name.ts";
+import { findAlertmanagerFile, readAlertmanagerFile } from "./alertmanager-file.ts";
 import { readDirectory } from "./from-files.ts";
 import { readServer } from "./from-server.ts";
 import { checkChanges, executePlan } from "./older-servers.ts";
@@ -29,7 +30,7 @@ export interface StateOptions {
 
 export interface DirectoryState {
   readonly state: DesiredState;
-  /** The definitions of `state`, normalized. */
+  /** The definitions of `state` that can be compared without the server, normalized. */
   readonly desired: readonly DesiredDefinition[];
 }
 
@@ -39,13 +40,18 @@ export async function readState(
   { api, environment }: CommandContext,
   { prune, cluster }: StateOptions,
 ): Promise<DirectoryState> {
+  const file = findAlertmanagerFile(directory);
+  const routing = file === undefined ? undefined : await readAlertmanagerFile(file);
+  for (const note of routing?.notes ?? []) await printWarning(environment, note);
+  const routes = routing === undefined ? [] : [routing.declared];
+  if (file === directory) return { state: { definitions: routes }, desired: [] };
   const readRules = await ruleReader(directory, api);
   const files = readDirectory(directory, { nowMs: environment.nowMs(), readRules });
   if (files.errors.length > 0) throw new Error(files.errors.join("\n"));
   for (const note of files.notes) await printMessage(environment, "warn", note);
   for (const unread of unreadFiles(directory)) await printWarning(environment, unread);
   const state: DesiredState = {
-    definitions: files.declared,
+    definitions: [...files.declared, ...routes],
     prune: prune ? [...files.kinds, ...(files.hasRules ? (["rule"] as const) : [])] : [],
     ...(cluster === undefined ? {} : { cluster }),
     author: userName(environment),
@@ -87,6 +93,11 @@ async function planLocally(
   { api, environment }: CommandContext,
   check: boolean,
 ): Promise<{ readonly changes: readonly Change[]; readonly warnings: readonly string[] }> {
+  const routing = state.definitions.find(({ kind }) => kind === "alertmanager");
+  if (routing !== undefined)
+    throw new Error(
+      `${routing.path} needs a server of version 1.1.0 or later, and the permission api`,
+    );
   const actual = await readServer(api, environment.nowMs());
   const options = planOptionsOf(state);
   const changes = makePlan(desired, actual, options);

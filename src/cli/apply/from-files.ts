@@ -10,7 +10,7 @@ import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, parse } from "node:path";
 import type { DeclaredDefinition } from "#api/definitions.ts";
 import type { ReadRules } from "#daemon/offline/rule-files.ts";
-import { FOLDERS, type Kind } from "#definitions/definition.ts";
+import { FOLDERS, type FolderKind, type Kind } from "#definitions/definition.ts";
 import { type DesiredDefinition, DesiredSet } from "#definitions/desired.ts";
 import { type JsonRecord, text } from "#definitions/json.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -140,7 +140,7 @@ class DirectoryReader {
     if (kind === "task") yield* settings.values();
   }
 
-  #files(kind: Kind, desired: RegExp): readonly TextFile[] {
+  #files(kind: FolderKind, desired: RegExp): readonly TextFile[] {
     const files = this.#filesIn(FOLDERS[kind], desired);
     if (files !== undefined) this.#kinds.add(kind);
     return files ?? [];

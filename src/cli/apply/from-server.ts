@@ -56,6 +56,7 @@ export async function readOne(
   nowMs: number,
 ): Promise<Definition | undefined> {
   const { kind, body } = definition;
+  if (kind === "alertmanager") return undefined;
   const query =
     kind === "template" || kind === "task"
       ? { "script-format": "raw" }

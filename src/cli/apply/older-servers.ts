@@ -190,6 +190,8 @@ async function transition(
       if (from !== undefined) await remove(api, from);
       return silence.id;
     }
+    case "alertmanager":
+      throw new Error("the server does not read alertmanager.yml");
     default:
       await api.call(`PUT ${ROUTES[kind]}`, options);
       return undefined;
@@ -197,6 +199,7 @@ async function transition(
 }
 
 function remove(api: ApiClient, definition: Definition): Promise<void> {
+  if (definition.kind === "alertmanager") return api.call("DELETE /alerts/routes", {});
   return api.call(`DELETE ${ROUTES[definition.kind]}`, { params: paramsOf(definition) });
 }
 

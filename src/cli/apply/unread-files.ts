@@ -7,6 +7,7 @@ import { join, sep } from "node:path";
 import { FOLDERS } from "#definitions/definition.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { findAlertmanagerFile } from "./alertmanager-file.ts";
 import { RULES_FOLDER } from "./from-files.ts";
 
 const KNOWN_FOLDERS = [...Object.values(FOLDERS), RULES_FOLDER];
@@ -30,7 +31,7 @@ export function unreadFiles(directory: string): readonly string[] {
     ...folders.flatMap((name) => checkFolderName(name, found)),
     ...found.flatMap((folder) => checkFolder(directory, folder)),
   ];
-  if (unread.length > 0 || found.length > 0) return unread;
+  if (unread.length > 0 || found.length > 0 || findAlertmanagerFile(directory)) return unread;
   return [`${directory} contains none of the expected folders: ${KNOWN_FOLDERS.join(", ")}`];
 }
 

@@ -31,8 +31,9 @@ tasks keep running.
   rules/NAME.yml        Prometheus alerting rules. Each becomes a cluster task, NAME.GROUP.RULE.
   people/ID.yaml        A person who can be on call: zone; optional name, ways, away.
   rotas/ID.yaml         A rota (on-call schedule): zone, people, turn; optional hours, rest.
+  alertmanager.yml      Alertmanager's configuration, with its templates. It can also be given instead of DIRECTORY.
 
-kapacitor export writes these files, and kapacitor diff shows the differences.`,
+kapacitor export writes these files, except rules and alertmanager.yml, and kapacitor diff shows the differences.`,
   examples: [
     "kapacitor export alerts && kapacitor diff alerts",
     "kapacitor -url http://member1:9092 apply alerts -cluster -prune -yes",

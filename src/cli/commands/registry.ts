@@ -35,6 +35,7 @@ import { reload } from "./reload.ts";
 import { replay } from "./replay.ts";
 import { replayLive } from "./replay-live.ts";
 import { restore } from "./restore.ts";
+import { route } from "./route.ts";
 import { runBacktest } from "./run-backtest.ts";
 import { serviceTests } from "./service-tests.ts";
 import { show } from "./show.ts";
@@ -57,7 +58,7 @@ export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readon
   ["Templates", [defineTemplate, showTemplate]],
   [
     "Alerts",
-    [alert, silence, oncall, defineTopicHandler, showTopicHandler, showTopic, serviceTests],
+    [alert, silence, oncall, route, defineTopicHandler, showTopicHandler, showTopic, serviceTests],
   ],
   ["Testing scripts", [backtest, test, recordCommand, replay, replayLive]],
   ["Definitions in files", [apply, diff, exportCommand]],

@@ -7,15 +7,17 @@
 
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
+import { dirname, resolve } from "node:path";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";
+import { errorMessage } from "#lib/errors.ts";
 import { splitAtPort } from "#lib/host-port.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import type { INIT_ARGS } from "../kapacitord-commands.ts";
 import { printMessage } from "../output/messages.ts";
 import type { Environment } from "../process/runtime-environment.ts";
 import { type ConfigTarget, findConfigTarget, writeConfig } from "./config-target.ts";
-import { initialConfig } from "./initial-config.ts";
+import { type InitialSettings, initialConfig } from "./initial-config.ts";
 import {
   type Answers,
   answersOf,
@@ -110,12 +112,18 @@ async function resolveConfig(
   shell: InitShell,
 ): Promise<ResolvedConfig> {
   const { ask } = shell;
-  let given = answersFromFlags(args);
+  const alertmanager = args.alertmanager && (await readAlertmanager(args.alertmanager, shell));
+  // The file has the receivers, so there is no need to ask for one.
+  let given = answersFromFlags(alertmanager ? { ...args, notify: args.notify ?? "" } : args);
   const isPrompted = given.notify === undefined && ask !== undefined;
   for (;;) {
     if (ask !== undefined) given = await promptForMissing(given, ask, shell.err);
     const answers = answersOf(given);
-    const text = initialConfig({ ...target.dataPaths, ...answers });
+    const text = initialConfig({
+      ...target.dataPaths,
+      ...answers,
+      ...(alertmanager && { alertmanager }),
+    });
     const config = configOf(target.path, text, shell.environment);
     const failure = args["no-test"] ? undefined : await testReceiver(answers, config, shell);
     if (failure === undefined) return { text, config };
@@ -123,6 +131,23 @@ async function resolveConfig(
       throw new InitError(`${failure}; nothing was written. Use -no-test to skip the test`);
     await printStatus(shell, "error", failure);
     given = { ...given, notify: undefined, mailServer: undefined };
+  }
+}
+
+/** Validates the file, and prints how it behaves differently than in Alertmanager. */
+async function readAlertmanager(
+  path: string,
+  shell: InitShell,
+): Promise<NonNullable<InitialSettings["alertmanager"]>> {
+  const { checkAlertmanagerFiles } = await import("#daemon/offline/alertmanager-files.ts");
+  try {
+    const { differences, notes, secretFiles } = checkAlertmanagerFiles(path);
+    for (const note of [...notes, ...differences]) await printStatus(shell, "info", note);
+    const file = resolve(path);
+    const secretDirs = secretFiles.map((one) => dirname(resolve(dirname(file), one)));
+    return { file, secretDirs: [...new Set(secretDirs)] };
+  } catch (error) {
+    throw new InitError(errorMessage(error));
   }
 }
 

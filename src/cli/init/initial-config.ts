@@ -22,6 +22,8 @@ export interface InitialSettings {
   readonly database?: string;
   readonly recordings?: string;
   readonly receiver?: Receiver;
+  /** The path of `alertmanager.yml`, and the directories of the files that its receivers read. */
+  readonly alertmanager?: { readonly file: string; readonly secretDirs: readonly string[] };
   /**
    * Sets `global-once`, `redundancy`, `share-by-default` and more severities. Packages omit them, because an
    * upgrade replaces their file and must not change behaviour.
@@ -55,7 +57,7 @@ ${dataPaths(answers)}${http(answers)}
 [logging]
   level = "INFO"
 
-${influxdb(answers)}${recommended(answers)}${receiver(answers)}`;
+${influxdb(answers)}${load(dataDir, answers)}${recommended(answers)}${receiver(answers)}`;
 }
 
 type Answers = Omit<InitialSettings, "dataDir">;
@@ -91,15 +93,33 @@ function influxdb({ influxdb }: Answers): string {
     : `# Kapacitor subscribes to all writes to this InfluxDB, and batch tasks query it.\n[[influxdb]]\n  urls = [${quoted(influxdb.url)}]\n  username = ""\n  password = ""\n${influxdb.ownName === undefined ? "" : `  # The hostname that InfluxDB uses to reach this host.\n  kapacitor-hostname = ${quoted(influxdb.ownName)}\n`}`;
 }
 
-function recommended({ isNewInstallation }: Answers): string {
-  if (isNewInstallation !== true) return "";
+function load(dataDir: string, { alertmanager }: Answers): string {
+  if (alertmanager === undefined) return "";
+  return `
+[load]
+  enabled = true
+  dir = ${quoted(`${dataDir}/load`)}
+  # Routes the alerts from Prometheus. It is read again on SIGHUP and on POST /-/reload.
+  alertmanager-file = ${quoted(alertmanager.file)}
+`;
+}
+
+function secretDirs({ alertmanager }: Answers): string {
+  if (!alertmanager?.secretDirs.length) return "";
+  return `  # Receivers may read the files in these directories, for keys such as password_file.
+  secret-dirs = ${quoted(alertmanager.secretDirs)}
+`;
+}
+
+function recommended(answers: Answers): string {
+  if (answers.isNewInstallation !== true) return "";
   return `
 [alert]
   # A receiver with "global = true" gets every alert, except those that another handler already sends to it.
   global-once = true
   # In a cluster, three members own each topic, however many members there are.
   redundancy = 3
-
+${secretDirs(answers)}
 [cluster]
   # Tasks, templates and settings that are defined through the API apply to all members of a cluster.
   share-by-default = true

@@ -2,7 +2,9 @@
 
 import { join } from "node:path";
 import { text } from "#definitions/json.ts";
+import { errorMessage } from "#lib/errors.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
+import { findAlertmanagerFile, readAlertmanagerFile } from "../apply/alertmanager-file.ts";
 import { readDirectory } from "../apply/from-files.ts";
 import { unreadFiles } from "../apply/unread-files.ts";
 import type { FileDiagnostic } from "./diagnostics.ts";
@@ -48,8 +50,24 @@ export async function vetDirectory(
     const file = at(paths.get(definition.path) ?? definition.path);
     if (!reported.has(file)) diagnostics.push({ file, message: `${file}: ${error}` });
   }
+  const routing = findAlertmanagerFile(directory);
+  if (routing !== undefined) {
+    const found = await vetAlertmanagerFile(routing);
+    return {
+      diagnostics: [...diagnostics, ...found.diagnostics],
+      warnings: [...warnings, ...found.warnings],
+    };
+  }
   // A wrong path must not pass in CI.
   if (files.kinds.size === 0 && !files.hasRules && files.declared.length + diagnostics.length === 0)
     diagnostics.push({ file: directory, message: `${directory}: no definitions found` });
   return { diagnostics, warnings };
+}
+
+export async function vetAlertmanagerFile(file: string): Promise<Findings> {
+  try {
+    return { diagnostics: [], warnings: (await readAlertmanagerFile(file)).notes };
+  } catch (error) {
+    return { diagnostics: [{ file, message: errorMessage(error) }], warnings: [] };
+  }
 }

@@ -7,6 +7,7 @@ import type { TickEnvironment } from "#tick/environment.ts";
 import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { lintScript } from "#tick/lint/errors.ts";
 import { scriptWarnings } from "#tick/lint/warnings.ts";
+import { isAlertmanagerFile } from "../apply/alertmanager-file.ts";
 import type { CommandContext } from "../command.ts";
 import type { VetArgs } from "../commands/vet.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
@@ -25,15 +26,18 @@ import type { Findings } from "./vet-directory.ts";
 export async function vetFiles(args: VetArgs, context: CommandContext): Promise<void> {
   const { environment } = context;
   const directories = args.rest.filter(isDirectory);
-  const paths = args.rest.filter((path) => !directories.includes(path));
+  const routings = args.rest.filter((path) => /\.ya?ml$/i.test(path) && isAlertmanagerFile(path));
+  const paths = args.rest.filter((path) => !directories.includes(path) && !routings.includes(path));
   const named = args.udf.map(namedUdf);
   const known = args.ask ? (await context.api.call("GET /udfs")).udfs.map(knownUdf) : [];
   const { offlineEnvironment } = await import("#daemon/offline/offline.ts");
   const language = offlineEnvironment(named, known);
   const findings: Findings[] = [];
-  if (paths.length > 0 || directories.length === 0)
+  if (paths.length > 0 || args.rest.length === 0)
     for await (const file of scriptFiles(paths, environment))
       findings.push(vetFile(file, language));
+  for (const file of routings)
+    findings.push(await (await import("./vet-directory.ts")).vetAlertmanagerFile(file));
   for (const directory of directories) {
     const { vetDirectory } = await import("./vet-directory.ts");
     const vetScript = (name: string, text: string): Findings =>

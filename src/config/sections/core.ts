@@ -209,11 +209,21 @@ export const task = defineSection({
 export const load = defineSection({
   name: "load",
   doc: "Loads tasks, templates and handlers from a directory at startup and on SIGHUP.",
-  fields: { enabled: flag(false), dir: text("./load") },
-  validate: ([element]) =>
-    element?.enabled === true && !isAbsolute(element.dir)
-      ? "dir must be an absolute path"
-      : undefined,
+  fields: {
+    enabled: flag(false),
+    dir: text("./load"),
+    "alertmanager-file": text("", {
+      doc: "Absolute path of Alertmanager's configuration file. By default, alertmanager.yml in dir is read if it exists.",
+    }),
+  },
+  validate([element]) {
+    if (element?.enabled === true && !isAbsolute(element.dir))
+      return "dir must be an absolute path";
+    const file = element?.["alertmanager-file"] ?? "";
+    if (file === "") return undefined;
+    if (!isAbsolute(file)) return "alertmanager-file must be an absolute path";
+    return element?.enabled === true ? undefined : "alertmanager-file needs enabled = true";
+  },
 });
 
 export const logging = defineSection({

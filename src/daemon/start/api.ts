@@ -157,6 +157,7 @@ function apiServices(parts: ApiDeps): HttpServices {
       reportFailure: (failure) => alerts.failures.report(failure),
     },
     plans: cluster.plans,
+    routes: cluster.routes,
     ackLinks: alerting.ackLinks,
     marks,
     serviceTests: serviceTestsOf({

@@ -148,6 +148,7 @@ export function openTasks(
     alerts,
     peers: cluster.peerLeases,
     posted: run.posted,
+    resolveTimeoutMs: () => cluster.routes.config?.resolveTimeoutMs,
     levelOf: (severity) => levelOfSeverity(severity, ruleSettings),
   });
   closers.push(() => receivedAlerts.close());
@@ -179,8 +180,8 @@ export function openTasks(
 
     clock,
   });
-  const { membership, oncall, plans, syncWith } = cluster;
-  const definitions = { ...services, tasks, templates, handlers, silences, plans, oncall };
+  const { membership, oncall, plans, routes, syncWith } = cluster;
+  const definitions = { ...services, tasks, templates, handlers, silences, plans, oncall, routes };
   const transactions = new Transactions({
     ...definitions,
     log: log.with({ service: "apply" }),

@@ -1,13 +1,18 @@
 /** Lists the firing alerts of the cluster as Alertmanager's alerts and alert groups. */
 
-import { dataTimeOf, type EventState, firingSince } from "#alert/event.ts";
+import { dataTimeOf, type EventState, startOf } from "#alert/event.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { RESERVED_LABELS } from "#alert/silences/label-matchers.ts";
 import { coverageOf } from "#alert/silences/silence.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { fingerprintOf } from "#alertmanager/fingerprint.ts";
+import { labelsOf as promLabelsOf, textsOf } from "#alertmanager/labels.ts";
+import type { Labels } from "#alertmanager/notification.ts";
+import { groupLabelsOf } from "#alertmanager/routes.ts";
+import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { AlertmanagerAlert, AlertmanagerGroup, AlertQuery } from "#api/alertmanager.ts";
 import { compareBytes, sorted } from "#lib/formats/json.ts";
-import { formatTime, type Time } from "#lib/time.ts";
+import { formatTime } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { compileRegex, regexError } from "#tick/lambda/regex.ts";
 import { findAlerts, type ListedAlert } from "../alert-list/find-alerts.ts";
@@ -16,10 +21,8 @@ import { EVENTS_LISTED_MAX } from "../limits.ts";
 import type { Sent } from "../response.ts";
 import type { HttpServices } from "../services.ts";
 import { parseFilter } from "./filter.ts";
-import { fingerprintOf } from "./fingerprint.ts";
+import { inhibitionOf } from "./inhibition.ts";
 import { type Destination, routingOf } from "./routing.ts";
-
-type Labels = Readonly<Record<string, string>>;
 
 export interface RoutedAlert {
   readonly alert: Sent<AlertmanagerAlert>;
@@ -28,7 +31,7 @@ export interface RoutedAlert {
   readonly destinations: readonly Destination[];
 }
 
-/** Clients treat an alert as resolved after its `endsAt`. This is Alertmanager's `resolve_timeout`. */
+/** Clients treat an alert as resolved after its `endsAt`. This applies if none is ahead. */
 const ENDS_AHEAD_MS = 5 * 60_000;
 
 /** Returns the alerts that the query selects, by fingerprint. Throws 400 for an invalid query. */
@@ -36,12 +39,13 @@ export async function selectAlerts(
   query: AlertQuery,
   services: HttpServices,
 ): Promise<readonly RoutedAlert[]> {
-  const { active = true, silenced = true } = query;
+  const { active = true, inhibited = true, silenced = true } = query;
   const passesFilter = coverageOf({ matchers: parseFilter(query.filter) });
   const isWanted = receiverTest(query.receiver ?? "");
-  const [firing, routing] = await Promise.all([
+  const [firing, routing, inhibition] = await Promise.all([
     findAlerts("", ({ level }) => level !== OK, services),
     routingOf(services),
+    inhibitionOf(services),
   ]);
   const now = services.clock.now();
   const slice = new TimeSlice(services.clock);
@@ -52,40 +56,53 @@ export async function selectAlerts(
     const matchable = { tags: {}, ...found.state, topic: found.topic };
     if (!passesFilter(matchable)) continue;
     const silencedBy = services.silences.matching(matchable);
-    if (!(silencedBy.length > 0 ? silenced : active)) continue;
+    const source = found.topic === RULES_TOPIC ? inhibition.inhibitorOf(matchable.tags) : undefined;
+    const isSilenced = silencedBy.length > 0;
+    if ((isSilenced && !silenced) || (source && !inhibited)) continue;
+    if (!isSilenced && !source && !active) continue;
     const all = routing.destinationsOf(found);
     const destinations = all.filter(isWanted);
     if (destinations.length === 0) continue;
     const labels = labelsOf(found);
-    const alert = alertJson(found.state, { labels, silencedBy, destinations: all, now });
+    const inhibitedBy = source ? [fingerprintOf(promLabelsOf(source.labels))] : [];
+    const postedMs = services.receivedAlerts.endsMs(found) ?? 0;
+    const endsMs = postedMs > now.ms ? postedMs : now.ms + ENDS_AHEAD_MS;
+    const context = { labels, silencedBy, inhibitedBy, destinations: all, endsMs };
+    const alert = alertJson(found.state, context);
     selected.push({ alert, labels, destinations });
   }
   return selected.sort((a, b) => compareBytes(a.alert.fingerprint, b.alert.fingerprint));
 }
 
 /** Returns the groups in the order of their labels, and then of their receivers. */
-export function groupsOf(alerts: readonly RoutedAlert[]): Sent<AlertmanagerGroup>[] {
-  const groups = new Map<string, { labels: Labels; name: string; alerts: RoutedAlert[] }>();
+export function groupsOf(
+  alerts: readonly RoutedAlert[],
+  { muted = true }: AlertQuery,
+  { clock }: HttpServices,
+): Sent<AlertmanagerGroup>[] {
+  type Group = Destination & { labels: Labels; alerts: Set<RoutedAlert> };
+  const groups = new Map<string, Group>();
   for (const routed of alerts) {
-    for (const { receiver: name, groupBy } of routed.destinations) {
-      const labels = groupBy === "all" ? routed.labels : pick(routed.labels, groupBy);
-      const key = JSON.stringify([labels, name]);
-      const group = groups.get(key) ?? { labels, name, alerts: [] };
+    for (const destination of routed.destinations) {
+      const labels = groupLabelsOf(destination, routed.labels);
+      const key = JSON.stringify([labels, destination.receiver, destination.route?.key]);
+      const group = groups.get(key) ?? { ...destination, labels, alerts: new Set() };
       groups.set(key, group);
-      group.alerts.push(routed);
+      group.alerts.add(routed);
     }
   }
   return [...groups]
     .sort(([a], [b]) => compareBytes(a, b))
-    .map(([, group]) => ({
-      labels: group.labels,
-      receiver: { name: group.name },
-      alerts: group.alerts.map(({ alert }) => alert),
-    }));
-}
-
-function pick(labels: Labels, names: readonly string[]): Labels {
-  return Object.fromEntries(Object.entries(labels).filter(([name]) => names.includes(name)));
+    .flatMap(([, { alerts: members, labels, receiver: name, route }]) => {
+      const mutedBy = route === undefined ? [] : mutingIntervals(route, clock.now().ms);
+      if (mutedBy.length > 0 && !muted) return [];
+      const listed = [...members].map(({ alert }) =>
+        mutedBy.length === 0
+          ? alert
+          : { ...alert, status: { ...alert.status, state: "suppressed" as const, mutedBy } },
+      );
+      return { labels, receiver: { name }, alerts: listed };
+    });
 }
 
 function receiverTest(pattern: string): (destination: Destination) => boolean {
@@ -99,8 +116,8 @@ function receiverTest(pattern: string): (destination: Destination) => boolean {
 
 /** Tags identify only an alert from Prometheus, so any other also gets the reserved labels. */
 function labelsOf({ topic, state: { id, level, tags = {} } }: ListedAlert): Labels {
-  const labels = Object.fromEntries(Object.entries(tags).filter(([, value]) => value !== ""));
-  if (topic === RULES_TOPIC && Object.keys(labels).length > 0) return sorted(labels);
+  const labels = promLabelsOf(tags);
+  if (topic === RULES_TOPIC && Object.keys(labels).length > 0) return labels;
   return sorted({
     ...labels,
     [RESERVED_LABELS.topic]: topic,
@@ -112,17 +129,18 @@ function labelsOf({ topic, state: { id, level, tags = {} } }: ListedAlert): Labe
 interface AlertContext {
   readonly labels: Labels;
   readonly silencedBy: readonly string[];
+  readonly inhibitedBy: readonly string[];
   readonly destinations: readonly Destination[];
-  readonly now: Time;
+  readonly endsMs: number;
 }
 
 function alertJson(
   state: EventState,
-  { labels, silencedBy, destinations, now }: AlertContext,
+  { labels, silencedBy, inhibitedBy, destinations, endsMs }: AlertContext,
 ): Sent<AlertmanagerAlert> {
   const { generatorURL, ...annotations } = annotationsOf(state);
   const raised = dataTimeOf(state);
-  const starts = state.incident === undefined ? raised : firingSince(state);
+  const starts = startOf(state);
   const updated = state.revisedAt === undefined ? raised : { ms: state.revisedAt, ns: 0 };
   return {
     labels,
@@ -131,12 +149,12 @@ function alertJson(
     receivers: destinations.map(({ receiver }) => ({ name: receiver })),
     startsAt: formatTime(starts.ms, starts.ns),
     updatedAt: formatTime(updated.ms, updated.ns),
-    endsAt: formatTime(now.ms + ENDS_AHEAD_MS, 0),
+    endsAt: formatTime(endsMs, 0),
     generatorURL,
     status: {
-      state: silencedBy.length > 0 ? "suppressed" : "active",
+      state: silencedBy.length + inhibitedBy.length > 0 ? "suppressed" : "active",
       silencedBy,
-      inhibitedBy: [],
+      inhibitedBy,
       mutedBy: [],
     },
   };
@@ -144,10 +162,5 @@ function alertJson(
 
 /** An alert whose state has no annotations gets its message as the summary. */
 function annotationsOf({ fields, message }: EventState): Labels {
-  if (fields === undefined) return { summary: message };
-  return Object.fromEntries(
-    Object.entries(fields).filter(
-      (entry): entry is [string, string] => typeof entry[1] === "string",
-    ),
-  );
+  return fields === undefined ? { summary: message } : textsOf(fields);
 }

@@ -1,6 +1,6 @@
 /**
- * Presents handlers as Alertmanager's receivers, routes and configuration. The rest of the
- * Alertmanager API knows only the `Routing` interface.
+ * Presents `alertmanager.yml` and the handlers as Alertmanager's receivers, routes and configuration.
+ * The rest of the Alertmanager API knows only the `Routing` interface.
  */
 
 import { stringify } from "yaml";
@@ -11,6 +11,7 @@ import { OK } from "#alert/level.ts";
 import { compileEventMatch, type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import { RESERVED_LABELS } from "#alert/silences/label-matchers.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
+import { matchRoutes, type Route } from "#alertmanager/routes.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { ListedAlert } from "../alert-list/find-alerts.ts";
 import type { HttpServices } from "../services.ts";
@@ -19,6 +20,8 @@ export interface Destination {
   readonly receiver: string;
   /** The labels that form a notification group. With `all`, each alert is its own group. */
   readonly groupBy: readonly string[] | "all";
+  /** Set for a route of `alertmanager.yml`. */
+  readonly route?: Route;
 }
 
 export interface Routing {
@@ -26,10 +29,10 @@ export interface Routing {
   /** Never empty, because clients such as karma find alerts only through their groups. */
   destinationsOf(alert: ListedAlert): readonly Destination[];
   /** A valid `alertmanager.yml` without secrets. */
-  configText(): string;
+  configText(): Promise<string>;
 }
 
-/** For alerts that no handler matches. The names of all other receivers contain a slash. */
+/** For alerts that no route or handler matches. */
 const UNROUTED: Destination = { receiver: "none", groupBy: [] };
 
 interface HandlerRoute extends Destination {
@@ -53,16 +56,26 @@ export async function routingOf(services: HttpServices): Promise<Routing> {
     }));
   const routes = [...named, ...inline].sort((a, b) => compareBytes(a.receiver, b.receiver));
   const byTopic = Map.groupBy(routes, ({ topic }) => topic);
+  const { config } = services.routes;
+  const names = [UNROUTED, ...routes].map(({ receiver }) => receiver);
   return {
-    receivers: [UNROUTED, ...routes].map(({ receiver }) => receiver),
+    receivers: [...new Set([...(config?.receivers.keys() ?? []), ...names])],
     destinationsOf({ topic, nodes, state }) {
       const event = eventOf(topic, state);
       const matching = [topic, ...nodes]
         .flatMap((id) => byTopic.get(id) ?? [])
         .filter(({ match }) => match(event, OK).kind === "matches");
-      return matching.length === 0 ? [UNROUTED] : matching;
+      const reached = config && topic === RULES_TOPIC ? matchRoutes(config.route, event.tags) : [];
+      const all = [
+        ...reached.map((route) => ({ receiver: route.receiver, groupBy: route.groupBy, route })),
+        ...matching,
+      ];
+      return all.length === 0 ? [UNROUTED] : all;
     },
-    configText: () => configText(routes),
+    async configText() {
+      if (config === undefined) return configText(routes);
+      return (await import("#alertmanager/config/redact.ts")).redactedText(config.source);
+    },
   };
 }
 

@@ -19,7 +19,7 @@ export const alertmanagerApi = [
     compactJsonResponse((await selectAlerts(query, services)).map(({ alert }) => alert)),
   ),
   route("GET /api/v2/alerts/groups", async ({ query }, services) =>
-    compactJsonResponse(groupsOf(await selectAlerts(query, services))),
+    compactJsonResponse(groupsOf(await selectAlerts(query, services), query, services)),
   ),
   route("GET /api/v2/silences", ({ query }, { silences, clock }) => {
     const now = clock.now();
@@ -57,7 +57,7 @@ export const alertmanagerApi = [
     return {
       cluster: { name: localId, status: members.length > 1 ? "ready" : "disabled", peers },
       versionInfo: { version, revision, branch: "", buildUser: "", buildDate: "", goVersion: "" },
-      config: { original: (await routingOf(services)).configText() },
+      config: { original: await (await routingOf(services)).configText() },
       uptime: formatTime(ms, ns),
     } as const;
   }),

@@ -2,6 +2,7 @@
 
 import type { Route } from "../route.ts";
 import { acks } from "./acks.ts";
+import { alertRoutes } from "./alert-routes.ts";
 import { alertmanager } from "./alertmanager.ts";
 import { alertmanagerApi } from "./alertmanager-api.ts";
 import { backtests } from "./backtests.ts";
@@ -59,6 +60,7 @@ const listed = {
   acks,
   alertmanager,
   alertmanagerApi,
+  alertRoutes,
   backtests,
   cluster,
   clusterDoctor,

@@ -1,5 +1,6 @@
 /** Plans and applies a desired state: read, plan, validate, commit. */
 
+import { ConfigSource } from "#alertmanager/source.ts";
 import type { DesiredState } from "#api/definitions.ts";
 import type { Definition, Kind } from "#definitions/definition.ts";
 import { type DesiredDefinition, DesiredSet } from "#definitions/desired.ts";
@@ -12,6 +13,7 @@ import {
 } from "#definitions/plan.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import { checked } from "../request-body.ts";
 import { invalid, TaskError } from "../task-error.ts";
 import { readCurrent, selectionOf } from "./current.ts";
 import type { Origin } from "./intents.ts";
@@ -40,10 +42,19 @@ export async function planState(
     state.prune?.includes(kind) === true ||
     (kind === "task" && hasRules);
   const actual = await readCurrent(services, (kind) => (isNeeded(kind) ? "all" : declared(kind)));
-  return {
-    changes: await planChanges(desired, actual, options, services),
-    warnings: removedRuleWarnings(desired, actual, options),
-  };
+  const changes = await planChanges(desired, actual, options, services);
+  const warnings = removedRuleWarnings(desired, actual, options);
+  return { changes, warnings: [...warnings, ...differencesOf(changes, services)] };
+}
+
+/** Lists how a new or changed `alertmanager.yml` behaves differently than in Alertmanager. */
+export function differencesOf(
+  changes: readonly Change[],
+  { routes }: DefinitionServices,
+): readonly string[] {
+  return changes.flatMap(({ kind, after }) =>
+    kind === "alertmanager" && after ? routes.differences(checked(ConfigSource, after.body)) : [],
+  );
 }
 
 async function readDesired(

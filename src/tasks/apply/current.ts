@@ -42,7 +42,7 @@ export async function readCurrent(
 
 /** Yields the definitions as the API shows them. */
 function* rowsOf(
-  { tasks, templates, handlers, silences, plans, oncall, clock }: DefinitionServices,
+  { tasks, templates, handlers, silences, plans, oncall, routes, clock }: DefinitionServices,
   kind: Kind,
   keys: ReturnType<Selection>,
 ): Generator<JsonRecord | undefined> {
@@ -64,6 +64,8 @@ function* rowsOf(
       return yield* selected(silences.list()).map((one) => silenceRow(one, clock.now()));
     case "plan":
       return yield* selected(plans.list()).map(plain);
+    case "alertmanager":
+      return yield keys === "all" || keys.size > 0 ? routes.source : undefined;
     case "person":
       return yield* selected(oncall.people()).map(plain);
     case "rota":
@@ -75,7 +77,7 @@ export function handlerOfKey(key: string): readonly [topic: string, id: string] 
   return JSON.parse(key);
 }
 
-const COLLECTIONS: Readonly<Record<Exclude<Kind, "handler">, string>> = {
+const COLLECTIONS: Readonly<Record<Exclude<Kind, "handler" | "alertmanager">, string>> = {
   template: "/templates",
   task: "/tasks",
   silence: "/alerts/silences",
@@ -86,6 +88,7 @@ const COLLECTIONS: Readonly<Record<Exclude<Kind, "handler">, string>> = {
 
 /** The path under which the API serves a definition. A silence is given by its ID. */
 export function apiPathOf(kind: Kind, key: string): string {
+  if (kind === "alertmanager") return "/alerts/routes";
   if (kind !== "handler") return `${COLLECTIONS[kind]}/${key}`;
   const [topic, id] = handlerOfKey(key);
   return `/alerts/topics/${topic}/handlers/${id}`;

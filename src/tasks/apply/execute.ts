@@ -5,6 +5,7 @@
  * tasks and templates then change in one commit. Other deletions come last.
  */
 
+import { ConfigSource } from "#alertmanager/source.ts";
 import { HandlerBody } from "#api/handlers.ts";
 import { SilenceBody } from "#api/silences.ts";
 import type { Kind } from "#definitions/definition.ts";
@@ -122,7 +123,7 @@ async function execute(
   services: DefinitionServices,
   isForced: boolean,
 ): Promise<string | undefined> {
-  const { oncall, plans, templates } = services;
+  const { oncall, plans, routes, templates } = services;
   const body = after?.body;
   switch (kind) {
     case "template":
@@ -136,6 +137,10 @@ async function execute(
       return setSilence(key, body, services);
     case "plan":
       return errorOfEdit(await (body ? plans.save(body) : plans.delete(key)));
+    case "alertmanager":
+      if (body !== undefined) return routes.save(checked(ConfigSource, body), isForced);
+      await routes.delete();
+      return undefined;
     case "person":
       return errorOfEdit(await (body ? oncall.savePerson(body) : oncall.deletePerson(key)));
     case "rota":

@@ -2,6 +2,7 @@
 
 import type { HandlerDefinitions, SilenceDefinitions } from "#alert/ports.ts";
 import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
+import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { TaskServices } from "../ports.ts";
 import type { TaskService } from "../task-service.ts";
@@ -18,4 +19,8 @@ export interface DefinitionServices
   readonly silences: SilenceDefinitions;
   readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
   readonly oncall: OncallService;
+  readonly routes: Pick<
+    RouteService,
+    "source" | "config" | "check" | "save" | "delete" | "differences" | "waitsForUpgrade"
+  >;
 }

@@ -79,6 +79,8 @@ export async function validateSteps(
     const name = kind === "silence" ? saved.get(kind)?.[Number(id)]?.name : id;
     return `${kind} ${name}: ${error}`;
   });
+  for (const source of bodies("alertmanager"))
+    lines.push(...[services.routes.check(source, false) ?? []].flat());
   if (lines.length > 0) throw invalid([...new Set(lines)].join("\n"));
 }
 

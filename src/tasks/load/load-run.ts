@@ -13,6 +13,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, parse } from "node:path";
 import type { RuleSettings } from "#api/prometheus.ts";
 import { scriptDbrps } from "#definitions/actual.ts";
+import { ALERTMANAGER_FILES } from "#definitions/alertmanager.ts";
 import { type Definition, FOLDERS, KINDS, type Kind } from "#definitions/definition.ts";
 import { type DesiredDefinition, desiredOf } from "#definitions/desired.ts";
 import { type JsonRecord, text } from "#definitions/json.ts";
@@ -24,7 +25,7 @@ import { compareBytes } from "#lib/formats/json.ts";
 import { readUserText, TextError } from "#lib/formats/user-text.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { put, remove } from "#storage/store.ts";
-import { planChanges } from "../apply/apply.ts";
+import { differencesOf, planChanges } from "../apply/apply.ts";
 import { readCurrent, selectionOf } from "../apply/current.ts";
 import { executeSteps } from "../apply/execute.ts";
 import type { DefinitionServices } from "../apply/ports.ts";
@@ -45,6 +46,8 @@ import { loadKind } from "./load-table.ts";
 export interface LoadServices extends DefinitionServices {
   /** If absent, rule files are converted with the default settings. */
   readonly ruleSettings?: RuleSettings;
+  /** `[load] alertmanager-file`. If absent or empty, the file is looked for in the directory. */
+  readonly alertmanagerFile?: string;
 }
 
 /** A definition that a file declares. */
@@ -61,6 +64,8 @@ interface Item {
 interface Vanished extends Pick<Definition, "kind" | "key"> {
   readonly loadKey: string;
 }
+
+const ALERTMANAGER_KEY = "alertmanager/config";
 
 const idOf = ({ kind, key }: Pick<Definition, "kind" | "key">): string => `${kind} ${key}`;
 
@@ -131,6 +136,29 @@ export class LoadRun {
     for (const file of [...tasks.scripts, ...tasks.others])
       await this.#add("task", file, file.id, () => this.#task(file, "tasks"));
     await this.#readRules();
+    await this.#readAlertmanager();
+  }
+
+  async #readAlertmanager(): Promise<void> {
+    const path =
+      this.#deps.alertmanagerFile ||
+      ALERTMANAGER_FILES.map((name) => join(this.#path, name)).find((one) => existsSync(one));
+    if (path === undefined) return;
+    this.#present.add(ALERTMANAGER_KEY);
+    const { readAlertmanagerFiles } = await import("./alertmanager-files.ts");
+    try {
+      const { notes, source } = readAlertmanagerFiles(path);
+      for (const note of notes) this.#deps.log.warn(note, { service: "load" });
+      const file = { name: source.file, stem: "", content: source.text, digest: "" };
+      const declared = { kind: "alertmanager", path: source.file, body: source } as const;
+      const desired = desiredOf(declared, this.#deps.clock.now().ms);
+      const errors: string[] = [];
+      this.#errors.push(errors);
+      if (desired)
+        this.#items.set(idOf(desired), { file, loadKey: ALERTMANAGER_KEY, desired, errors });
+    } catch (error) {
+      this.#report(errorMessage(error));
+    }
   }
 
   /** If a rule file is invalid, no rule tasks are deleted. */
@@ -266,7 +294,8 @@ export class LoadRun {
     }
     return keys.map((loadKey) => {
       const [folder, first = "", ...more] = loadKey.split("/");
-      const kind = KINDS.find((one) => FOLDERS[one] === folder) ?? "task";
+      const kind =
+        KINDS.find((one) => (one === "alertmanager" ? one : FOLDERS[one]) === folder) ?? "task";
       const key = kind === "handler" ? JSON.stringify([first, more.join("/")]) : first;
       return { kind, key, loadKey };
     });
@@ -295,7 +324,7 @@ export class LoadRun {
   }
 
   async #execute(changes: readonly Change[], vanished: readonly Vanished[]): Promise<void> {
-    const { store, tasks } = this.#deps;
+    const { log, routes, store, tasks } = this.#deps;
     const table = store.table(loadKind);
     const items = [...this.#items];
     const changed = new Set(changes.map(idOf));
@@ -306,14 +335,23 @@ export class LoadRun {
     await store.commit([...claimed].map((loadKey) => put(loadKind, loadKey, { digest: "" })));
     const options = { isAtomic: false, isForced: false };
     const failures = await executeSteps(stepsOf(changes, this.#deps, false), this.#deps, options);
-    this.waitsForMembers = failures.some(({ kind }) => kind === "handler");
+    this.waitsForMembers = failures.some(
+      ({ kind }) => kind === "handler" || (kind === "alertmanager" && routes.waitsForUpgrade),
+    );
+    if (!failures.some(({ kind }) => kind === "alertmanager")) {
+      for (const one of differencesOf(changes, this.#deps)) log.info(one, { service: "load" });
+      const isChanged = changes.some(({ kind }) => kind === "alertmanager");
+      for (const one of (isChanged && routes.config?.warnings) || [])
+        log.warn(one, { service: "load" });
+    }
     const errors = new Map(failures.map((failure) => [idOf(failure), failure.error]));
     const writes = [];
     for (const [id, item] of items) {
       const { file, loadKey, desired } = item;
       const error = errors.get(id);
       errors.delete(id);
-      if (error !== undefined) item.errors.push(`${file.name}: ${error}`);
+      if (error !== undefined)
+        item.errors.push(error.startsWith(`${file.name}:`) ? error : `${file.name}: ${error}`);
       else if (changed.has(id)) this.loaded++;
       else this.unchanged++;
       if (error === undefined && table.get(loadKey)?.digest !== file.digest)

@@ -57,7 +57,7 @@ export class DefinitionWorld<Services extends HttpServices = ReturnType<typeof d
 
   async run(words: string, options: CliOptions = {}): Promise<Ran> {
     const url = `http://127.0.0.1:${this.#server.port}`;
-    const args = words.split(" ").map((word) => (word === "DIR" ? this.directory : word));
+    const args = words.split(" ").map((word) => word.replace(/^DIR(?=$|\/)/, this.directory));
     const nowMs = (): number => this.services.clock.now().ms;
     const variables = { KAPACITOR_URL: url, USER: "ann" };
     const ran = await runCli(["kapacitor", ...args], { variables, nowMs, ...options });

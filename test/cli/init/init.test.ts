@@ -172,6 +172,20 @@ describe("the file", () => {
     ]);
   });
 
+  test("points at a valid alertmanager.yml, and allows the files that its receivers read", async () => {
+    const file = join(home, "am.yml");
+    writeFileSync(file, "route: {receiver: a}\n");
+    const refused = await init(["-alertmanager", file]);
+    expect(refused).toMatchObject({ code: 1, said: expect.stringContaining("am.yml:1: ") });
+    const receiver = "{name: a, webhook_configs: [{url_file: keys/url}]}";
+    writeFileSync(file, `route: {receiver: a}\nreceivers: [${receiver}]\n`);
+    expect((await init(["-alertmanager", file])).code).toBe(0);
+    expect(read()).toMatchObject({
+      load: { enabled: true, "alertmanager-file": file },
+      alert: { "secret-dirs": [join(home, "keys")] },
+    });
+  });
+
   test("belongs to the user, and is not overwritten", async () => {
     expect(await init([])).toMatchObject({ code: 0, said: `wrote ${own()}\n` });
     expect(read().data_dir).toBe(join(home, ".kapacitor"));

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "bun:test";
 import { OK } from "#alert/level.ts";
+import { fingerprintOf } from "#alertmanager/fingerprint.ts";
 import { UserService } from "#auth/user-service.ts";
-import { fingerprintOf } from "#http/alertmanager/fingerprint.ts";
 import { parseYaml } from "#lib/formats/yaml.ts";
 import { event, call as inlineHandler, quiet, spec } from "../../alert/support.ts";
 import { alertWorld } from "../support/alert-world.ts";

@@ -33,6 +33,7 @@ import { TemplateService } from "#tasks/template-service.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import { FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
 import { FakeEngine, FakeTopics } from "#test/http/support/fake-services.ts";
+import { loneRoutes } from "#test/http/support/lone-routes.ts";
 import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 
 const language = tickLanguage(offlineEnvironment());
@@ -105,6 +106,7 @@ export class ApplySite {
       handlers,
       silences,
       plans: new RecurringSilenceService({ ...base, plans: records.of(silencePlans), silences }),
+      routes: loneRoutes(base),
       oncall: new OncallService({ ...base, ...WELL, ...tablesOf(records) }),
     };
     this.transactions = new Transactions({

@@ -1,0 +1,58 @@
+/** The route tree of `alertmanager.yml`. `POST /definitions/apply` changes it. */
+
+import type { Static } from "@sinclair/typebox";
+import { type Endpoints, query } from "./endpoint.ts";
+import { boolean, duration, integer, oneOf, string } from "./scalars.ts";
+import { list, map, named, nullable, object, optional } from "./schema.ts";
+
+export const AlertRoute = named("AlertRoute", {
+  line: integer("The route's line in the file."),
+  depth: integer("0 for the root."),
+  matchers: list(string()),
+  receiver: string(),
+  integrations: list(string(), "Such as slack-0 for the first entry of slack_configs."),
+  continue: boolean(),
+  "group-by": list(string()),
+  "group-wait": duration(),
+  "group-interval": duration(),
+  "repeat-interval": duration(),
+  "muted-by": list(string(), "The time intervals that mute the route now."),
+  result: optional(
+    oneOf(
+      ["selected", "matched", "rejected", "skipped"],
+      "Given with labels. A matched route passes the alert to a child. A skipped one is not evaluated.",
+    ),
+  ),
+  "failed-matchers": optional(list(string(), "Given for a rejected route.")),
+  "group-labels": optional(map(string())),
+});
+export type AlertRoute = Static<typeof AlertRoute>;
+
+export const AlertRoutes = named("AlertRoutes", {
+  file: string("The name of the file, or an empty string if none is loaded."),
+  routes: list(AlertRoute, "In the order of the file."),
+  "inhibited-by": nullable(
+    object({
+      id: string("A firing alert in the topic prometheus."),
+      labels: map(string()),
+      rule: string("The rule's name, if it has one."),
+      line: integer("The rule's line in the file."),
+    }),
+  ),
+  "silenced-by": list(string(), "IDs of active silences."),
+});
+export type AlertRoutes = Static<typeof AlertRoutes>;
+
+export const endpoints = {
+  "GET /alerts/routes": {
+    id: "getAlertRoutes",
+    summary: "Shows the route tree, and what would happen to an alert with the given labels.",
+    query: query({ label: list(string(), "A label of the alert, as NAME=VALUE.") }),
+    response: AlertRoutes,
+    errors: [400],
+  },
+  "DELETE /alerts/routes": {
+    id: "deleteAlertRoutes",
+    summary: "Removes alertmanager.yml, so that its receivers get no more notifications.",
+  },
+} satisfies Endpoints;

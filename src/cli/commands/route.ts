@@ -1,0 +1,80 @@
+/** `route`: shows and tests the route tree of `alertmanager.yml`. Not in upstream. */
+
+import type { AlertRoute, AlertRoutes } from "#api/alert-routes.ts";
+import { type Parsed, positional } from "../arguments/definitions.ts";
+import { type Command, type CommandContext, command, verb } from "../command.ts";
+import { UsageError } from "../errors.ts";
+import { escapeCell } from "../output/escape-controls.ts";
+import { report } from "../output/output.ts";
+
+export const route: Command = command({
+  name: "route",
+  summary: "Show and test the routes of alertmanager.yml.",
+  description: `Shows the route tree that the server has loaded with kapacitor apply or from the load directory. test explains which
+routes and receivers an alert with the given labels would reach, and whether it is inhibited, silenced or muted. It sends nothing.`,
+  examples: ["kapacitor route show", "kapacitor route test severity=critical team=storage"],
+  json: "the response of GET /kapacitor/v1/alerts/routes",
+  changes: true,
+  verbs: {
+    show: verb("Shows the route tree.", {}, show),
+    test: verb("Explains where an alert would go.", { labels: positional("NAME=VALUE...") }, test),
+    clear: verb("Removes the routes, receivers and inhibition rules from the server.", {}, clear),
+  },
+});
+
+async function show(_: Parsed, context: CommandContext): Promise<void> {
+  const found = await routesOf(context, []);
+  const lines = found.routes.map((one) => `${nameOf(one)} -> ${one.receiver}`);
+  report(context, found, lines.map(escapeCell));
+}
+
+async function test({ rest }: Parsed, context: CommandContext): Promise<void> {
+  if (rest.length === 0) throw new UsageError("Must provide labels, such as severity=critical.");
+  const found = await routesOf(context, rest);
+  const evaluated = found.routes.filter(({ result }) => result !== "skipped");
+  const lines = [
+    ...evaluated.map((one) => `${nameOf(one)}: ${resultOf(one)}`),
+    "",
+    ...evaluated.filter(({ result }) => result === "selected").flatMap(receiverLines),
+    ...mutingLines(found),
+  ];
+  report(context, found, lines.map(escapeCell));
+}
+
+async function clear(_: Parsed, context: CommandContext): Promise<void> {
+  await context.api.call("DELETE /alerts/routes", {});
+}
+
+async function routesOf({ api }: CommandContext, label: readonly string[]): Promise<AlertRoutes> {
+  const found = await api.call("GET /alerts/routes", { query: { label } });
+  if (found.routes.length > 0) return found;
+  throw new Error("the server has no alertmanager.yml; load one with: kapacitor apply FILE");
+}
+
+function nameOf({ continue: continues, depth, line, matchers }: AlertRoute): string {
+  const name = depth === 0 ? "root" : `{${matchers.join(", ")}}`;
+  return `${"  ".repeat(depth)}${name} (line ${line}${continues ? ", continue" : ""})`;
+}
+
+function resultOf(one: AlertRoute): string {
+  if (one.result === "rejected") return `fails ${one["failed-matchers"]?.join(", ")}`;
+  return one.result === "selected" ? `matches, sends to ${one.receiver}` : "matches";
+}
+
+function receiverLines(one: AlertRoute): readonly string[] {
+  const labels = Object.entries(one["group-labels"] ?? {});
+  const group = labels.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(", ");
+  const muted = one["muted-by"];
+  return [
+    `Receiver ${one.receiver}: ${one.integrations.join(", ") || "no integrations, so nothing is sent"}`,
+    `  group {${group}}, wait ${one["group-wait"]}, interval ${one["group-interval"]}, repeat ${one["repeat-interval"]}`,
+    ...(muted.length === 0 ? [] : [`  muted now by the time interval ${muted.join(", ")}`]),
+  ];
+}
+
+function mutingLines({ "inhibited-by": source, "silenced-by": ids }: AlertRoutes): string[] {
+  return [
+    ...(source ? [`Inhibited by the alert ${source.id} (rule on line ${source.line})`] : []),
+    ...ids.map((id) => `Silenced by ${id}`),
+  ];
+}

@@ -1,0 +1,31 @@
+/** Normalizes `alertmanager.yml`. Its text is compared as it is, because the file is the source of truth. */
+
+import type { Definition } from "./definition.ts";
+import { type JsonRecord, record, text } from "./json.ts";
+
+/** The names under which `apply` and the load directory look for the file. */
+export const ALERTMANAGER_FILES = ["alertmanager.yml", "alertmanager.yaml"] as const;
+
+/** `given` has the file's name, text and directory, and its templates. */
+export function alertmanagerOf(given: JsonRecord): Definition {
+  const listed = given["templates"] ?? [];
+  if (!Array.isArray(listed)) throw new Error("templates must be a list");
+  const templates = listed
+    .map(record)
+    .map((one) => ({ name: text(one, "name"), text: text(one, "text") }));
+  const [file, directory] = [
+    text(given, "file") || ALERTMANAGER_FILES[0],
+    text(given, "directory"),
+  ];
+  const content = text(given, "text");
+  return {
+    kind: "alertmanager",
+    key: "config",
+    name: "configuration",
+    body: { file, text: content, templates, ...(directory === "" ? {} : { directory }) },
+    texts: {
+      ".yml": content,
+      ...Object.fromEntries(templates.map((one) => [`.yml: ${one.name}`, one.text])),
+    },
+  };
+}

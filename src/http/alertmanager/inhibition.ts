@@ -1,0 +1,22 @@
+/** Finds the inhibitions of `alertmanager.yml` on any member. */
+
+import { INFO } from "#alert/level.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { InhibitionIndex } from "#alertmanager/inhibition.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import type { HttpServices } from "../services.ts";
+
+/** A member that does not own the topic builds the index from an owner's alerts. */
+export async function inhibitionOf(services: HttpServices): Promise<InhibitionIndex> {
+  const { clock, routes, topicReads } = services;
+  const rules = routes.config?.inhibitRules ?? [];
+  if (routes.inhibition !== undefined) return routes.inhibition;
+  const index = new InhibitionIndex(rules);
+  const firing = rules.length === 0 ? [] : await topicReads.events(RULES_TOPIC, INFO);
+  const slice = new TimeSlice(clock);
+  for (const { id, tags } of firing ?? []) {
+    index.set(id, tags);
+    if (slice.isDue) await slice.yieldIfDue();
+  }
+  return index;
+}

@@ -1,0 +1,22 @@
+/** `/alerts/routes`: the route tree of `alertmanager.yml`. An extension. */
+
+import { badRequest } from "../errors.ts";
+import { route } from "../route.ts";
+
+export const alertRoutes = [
+  route("GET /alerts/routes", async ({ query }, services) => {
+    const { config } = services.routes;
+    const labels = query.label?.map(parseLabel);
+    if (config === undefined)
+      return { file: "", routes: [], "inhibited-by": null, "silenced-by": [] };
+    const { explainRoutes } = await import("../alertmanager/explain-routes.ts");
+    return explainRoutes(config, labels && Object.fromEntries(labels), services);
+  }),
+  route("DELETE /alerts/routes", (_, { routes }) => routes.delete()),
+];
+
+function parseLabel(text: string): readonly [name: string, value: string] {
+  const [, name, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+  if (name !== undefined && value !== undefined) return [name, value];
+  throw badRequest(`invalid label ${JSON.stringify(text)}: expected NAME=VALUE`);
+}

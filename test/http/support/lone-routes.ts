@@ -1,0 +1,22 @@
+/** The real service of `alertmanager.yml`, on an alert service of its own that gets no events. */
+
+import { alertmanagerConfigs } from "#alertmanager/source.ts";
+import { AlertService } from "#delivery/alert-service.ts";
+import { RouteService } from "#delivery/routes/route-service.ts";
+import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { NULL_TOPIC_STORE } from "#storage/topic-states.ts";
+import { MemoryTable } from "#test/alert/shared-table.ts";
+import type { LoneBase } from "./lone-parts.ts";
+
+export function loneRoutes({ clock, log, random }: Pick<LoneBase, "clock" | "log" | "random">) {
+  const server = { hostname: "", clusterId: "", serverId: "" };
+  const section = (name: string) => (name === "alert" ? { "secret-dirs": [] } : undefined);
+  const services = { clock, log, server, section };
+  const options = { kinds: HANDLER_KINDS, services, store: NULL_TOPIC_STORE, clock, random, log };
+  return new RouteService({
+    table: new MemoryTable(alertmanagerConfigs),
+    log,
+    openHandlers: () => new AlertService(options).openRoutedHandlers(),
+    unsupported: () => undefined,
+  });
+}
