@@ -37,6 +37,7 @@ const LET_IN = "kapacitor-let-in";
 const loadEditor = async () => (await import("./editor/editor-page.tsx")).EditorPage;
 /** Loaded lazily, because they are not needed to respond to an alert. */
 const loadRota = async () => (await import("./rota/rota-page.tsx")).RotaPage;
+const loadRoutes = async () => (await import("./routes/routes-page.tsx")).RoutesPage;
 const loadPerson = async () => (await import("./person/person-page.tsx")).PersonPage;
 
 function Pages() {
@@ -102,6 +103,8 @@ function pageOf(route: Route, user: Session | undefined) {
       return <TasksPage route={route} />;
     case "handlers":
       return <HandlersPage route={route} />;
+    case "routes":
+      return <LazyPage key="routes" load={loadRoutes} route={route} />;
     case "history":
       return <HistoryPage route={route} />;
     case "cluster":

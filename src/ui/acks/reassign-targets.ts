@@ -1,5 +1,6 @@
 /** Finds the handlers that alerts can be reassigned to: those that all their topics share. */
 
+import { takesReassignments } from "#alert/receiver-name.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { formatTime } from "../components/format.ts";
@@ -19,7 +20,7 @@ export function reassignTargets(
 ): readonly ReassignTarget[] {
   const topics = new Set(alerts.map(({ topic }) => topic));
   const known = Map.groupBy(
-    health.filter(({ topic }) => topics.has(topic)),
+    health.filter(({ handler, topic }) => topics.has(topic) && takesReassignments(handler)),
     ({ handler }) => handler,
   );
   const shared = [...known].filter(([, all]) => all.length === topics.size);

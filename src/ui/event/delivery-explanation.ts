@@ -172,7 +172,9 @@ export function explainDelivery(
       headline:
         reasonCode(silenced.reason) === "silenced"
           ? "Muted by a silence"
-          : "This member does not send notifications",
+          : reasonCode(silenced.reason) === "off-hours"
+            ? "Muted by a time interval"
+            : "This member does not send notifications",
       detail: formatSilence(silenced.reason, known),
     });
   }

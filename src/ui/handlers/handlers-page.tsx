@@ -111,6 +111,9 @@ export function HandlersPage({ route: { query } }: { route: Route }) {
         {handlers.length > 0 && <p class="aside">{pluralize(handlers.length, "handler")}</p>}
         {opened === undefined && (
           <span class="go">
+            <a class="act" href="#routes">
+              Routes
+            </a>
             <a class={handlers.length === 0 ? "primary" : "act"} href="#handlers?topic=">
               New handler
             </a>

@@ -32,6 +32,7 @@ const CLI_COMMANDS: Readonly<Record<string, string>> = {
   silences: "kapacitor silence list",
   tasks: "kapacitor list tasks",
   handlers: "kapacitor list topic-handlers",
+  routes: "kapacitor route test NAME=VALUE",
   cluster: "kapacitorctl doctor",
 };
 
@@ -48,6 +49,7 @@ const MANUAL_PAGES: Readonly<Record<string, readonly [page: string, title: strin
   task: ["tickscript.md", "TICKscript"],
   editor: ["recipes.md", "Recipes"],
   handlers: ["notifications.md", "Notifications"],
+  routes: ["alertmanager.md", "Alertmanager configuration"],
   cluster: ["cluster.md", "Clustering"],
   log: ["troubleshooting.md#error-messages", "Error messages"],
   recordings: ["testing.md", "Testing rules"],

@@ -1,0 +1,25 @@
+/** Converts between labels and the text of the Routes page's input. */
+
+/** Quotes the values that contain a separator. */
+export function formatLabels(labels: Readonly<Record<string, string>>): string {
+  return Object.entries(labels)
+    .map(([name, value]) => `${name}=${/[\s",{}]/.test(value) ? JSON.stringify(value) : value}`)
+    .join(" ");
+}
+
+/**
+ * Splits `job=db team="a b"` into `NAME=VALUE` items. Braces and commas are accepted, so that labels
+ * can be pasted from Prometheus. The server reports an item that is not a label.
+ */
+export function parseLabels(text: string): readonly string[] {
+  const items = text.match(/(?:"(?:[^"\\]|\\.)*"|[^\s,{}])+/g) ?? [];
+  return items.map((item) => item.replace(/"(?:[^"\\]|\\.)*"/g, unquote));
+}
+
+function unquote(quoted: string): string {
+  try {
+    return JSON.parse(quoted);
+  } catch {
+    return quoted.slice(1, -1);
+  }
+}
