@@ -1,0 +1,168 @@
+/** Runs Debian's Alertmanager beside the daemon, with the same file and the same requests. */
+
+import { expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { freePort, until } from "#scripts/lab/lab.ts";
+import { startLone } from "#scripts/lab/lone-daemon.ts";
+import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
+import {
+  configOf,
+  type Scenario,
+  SLOT_MS,
+  SLOTS,
+  scenarioOf,
+  TEMPLATE,
+} from "#test/alertmanager/scenarios.ts";
+import { sized } from "#test/support/full.ts";
+
+const SEEDS = process.env["SEEDS"]?.split(",").map(Number) ?? [...Array(sized(6, 200)).keys()];
+const SEEDS_AT_ONCE = 25;
+/** On a busy machine, a notification can slip into the next slot. A real difference always repeats. */
+const ATTEMPTS = 4;
+
+/** What one server has sent for each seed, one line per notification. */
+type Sent = Map<number, string[]>;
+
+function openReceiver(startMs: () => number) {
+  const sent: Sent = new Map();
+  const server = Bun.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    async fetch(request) {
+      const slot = String(Math.floor((Date.now() - startMs()) / SLOT_MS)).padStart(2);
+      const { pathname } = new URL(request.url);
+      const seed = Number(/^\/s(\d+)-/.exec(pathname)?.[1]);
+      const line = `${slot} ${pathname} ${JSON.stringify(comparable(await request.json()))}`;
+      if (Number(slot) < SLOTS) sent.set(seed, [...(sent.get(seed) ?? []), line]);
+      return new Response("ok");
+    },
+  });
+  return { sent, url: `http://127.0.0.1:${server.port}`, close: () => server.stop(true) };
+}
+
+/** Omits the servers' own URLs, and the fields that Alertmanager has added since 0.25. */
+function comparable(body) {
+  const { attachments, groupKey, receiver, status, alerts, groupLabels } = body;
+  if (attachments !== undefined) return attachments.map(({ title, text }) => [title, text]);
+  const { commonLabels, commonAnnotations, version } = body;
+  return [
+    groupKey,
+    receiver,
+    status,
+    groupLabels,
+    commonLabels,
+    commonAnnotations,
+    version,
+    alerts,
+  ];
+}
+
+function writeFiles(directory: string, scenarios: readonly Scenario[], url: string): string {
+  writeFileSync(join(directory, "list.tmpl"), TEMPLATE);
+  writeFileSync(join(directory, "alertmanager.yml"), configOf(scenarios, url));
+  return join(directory, "alertmanager.yml");
+}
+
+async function request(url: string, method: string, body?: unknown) {
+  const headers = { "content-type": "application/json" };
+  const response = await fetch(url, { method, headers, body: JSON.stringify(body) });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${method} ${url}: ${response.status} ${text}`);
+  return text === "" ? undefined : JSON.parse(text);
+}
+
+async function play(url: string, scenarios: readonly Scenario[], startMs: number): Promise<void> {
+  const timeOf = (slot: number) => new Date(startMs + slot * SLOT_MS - 1).toISOString();
+  const silences = new Map<string, string>();
+  for (let slot = 0; slot <= SLOTS; slot++) {
+    await Bun.sleep(startMs + slot * SLOT_MS - Date.now());
+    const steps = scenarios.flatMap(({ seed, steps }) =>
+      steps.filter((step) => step.slot === slot).map((step) => ({ ...step, seed })),
+    );
+    const alerts = steps.flatMap((step) =>
+      step.kind === "fire" || step.kind === "resolve"
+        ? {
+            labels: step.labels,
+            annotations: step.annotations,
+            startsAt: timeOf(step.startSlot),
+            endsAt: timeOf(step.kind === "fire" ? slot + 1000 : slot),
+            generatorURL: "http://prometheus.test/graph",
+          }
+        : [],
+    );
+    if (alerts.length > 0) await request(`${url}/api/v2/alerts`, "POST", alerts);
+    await Promise.all(
+      steps.map(async (step) => {
+        const key = `${step.seed} ${step.id}`;
+        if (step.kind === "expire")
+          await request(`${url}/api/v2/silence/${silences.get(key)}`, "DELETE");
+        if (step.kind !== "silence") return;
+        const period = { startsAt: timeOf(slot), endsAt: timeOf(1000) };
+        const body = { matchers: step.matchers, ...period, createdBy: "test", comment: "test" };
+        silences.set(key, (await request(`${url}/api/v2/silences`, "POST", body)).silenceID);
+      }),
+    );
+  }
+}
+
+async function runBoth(seeds: readonly number[]): Promise<{ ours: Sent; theirs: Sent }> {
+  const scenarios = seeds.map(scenarioOf);
+  let startMs = 0;
+  const [ours, theirs] = [openReceiver(() => startMs), openReceiver(() => startMs)];
+  await using stack = new AsyncDisposableStack();
+  stack.defer(ours.close);
+  stack.defer(theirs.close);
+  const directory = mkdtempSync(join(tmpdir(), "differential-"));
+  stack.defer(() => rmSync(directory, { recursive: true }));
+  writeFiles(directory, scenarios, ours.url);
+  const sections = `[load]\n  enabled = true\n  dir = ${JSON.stringify(directory)}\n`;
+  const daemon = await startLone({ directory: join(directory, "daemon"), sections });
+  stack.defer(daemon.close);
+  await until("the file is loaded", () => daemon.log().includes("load directory read"));
+  expect(daemon.log()).not.toContain("failed to load");
+  const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
+  const real = await startServer(
+    "prometheus-alertmanager",
+    (own) => [
+      `--config.file=${writeFiles(own, scenarios, theirs.url)}`,
+      `--storage.path=${own}`,
+      `--web.listen-address=${address}`,
+      "--cluster.listen-address=",
+    ],
+    async () => (await fetch(`http://${address}/-/ready`).catch(() => undefined))?.ok === true,
+  );
+  stack.defer(real.close);
+  startMs = Date.now() + 200;
+  await Promise.all([daemon.url, `http://${address}`].map((url) => play(url, scenarios, startMs)));
+  return { ours: ours.sent, theirs: theirs.sent };
+}
+
+const linesOf = (sent: Sent, seed: number) => (sent.get(seed) ?? []).toSorted();
+
+test.skipIf(missingProgram("prometheus-alertmanager") !== undefined)(
+  "both send the same notifications for random routes, inhibitions, silences and alerts",
+  async () => {
+    let left = SEEDS;
+    let compared = 0;
+    for (let attempt = 1; left.length > 0; attempt++) {
+      const differing: number[] = [];
+      for (let i = 0; i < left.length; i += SEEDS_AT_ONCE) {
+        const seeds = left.slice(i, i + SEEDS_AT_ONCE);
+        const { ours, theirs } = await runBoth(seeds);
+        for (const seed of seeds) {
+          const [got, wanted] = [linesOf(ours, seed), linesOf(theirs, seed)];
+          if (attempt === ATTEMPTS) expect({ seed, sent: got }).toEqual({ seed, sent: wanted });
+          if (Bun.deepEquals(got, wanted)) compared += got.length;
+          else differing.push(seed);
+        }
+      }
+      console.log(
+        `attempt ${attempt}: ${compared} equal notifications, other seeds: [${differing}]`,
+      );
+      left = differing;
+    }
+    expect(compared).toBeGreaterThan(SEEDS.length);
+  },
+);
