@@ -1,8 +1,10 @@
 /** Test files that run only with `--full` or by name, so that a default run takes under ten minutes. */
 
 export const SLOW_TESTS: readonly string[] = [
+  "test/docs/migrate-from-alertmanager.test.ts",
   "test/e2e/alert-soak.test.ts",
   "test/e2e/alertmanager-receivers.test.ts",
+  "test/e2e/alertmanager/differential.test.ts",
   "test/e2e/amtool.test.ts",
   "test/e2e/api-fuzz.test.ts",
   "test/e2e/bench.test.ts",

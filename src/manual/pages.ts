@@ -1,5 +1,6 @@
 /** The pages of the manual by their path below `docs/`. Written by `./scripts/tidy`. */
 
+import alertmanagerPage from "../../docs/alertmanager.md" with { type: "text" };
 import alertmanagerApiPage from "../../docs/alertmanager-api.md" with { type: "text" };
 import alertmanagerReceiversPage from "../../docs/alertmanager-receivers.md" with { type: "text" };
 import apiPage from "../../docs/api.md" with { type: "text" };
@@ -23,6 +24,9 @@ import installPage from "../../docs/install.md" with { type: "text" };
 import kubernetesPage from "../../docs/kubernetes.md" with { type: "text" };
 import limitsPage from "../../docs/limits.md" with { type: "text" };
 import messageTemplatesPage from "../../docs/message-templates.md" with { type: "text" };
+import migrateFromAlertmanagerPage from "../../docs/migrate-from-alertmanager.md" with {
+  type: "text",
+};
 import migrateFromKapacitorPage from "../../docs/migrate-from-kapacitor.md" with { type: "text" };
 import migrateFromPrometheusPage from "../../docs/migrate-from-prometheus.md" with { type: "text" };
 import alertPage from "../../docs/nodes/alert.md" with { type: "text" };
@@ -76,6 +80,7 @@ import troubleshootingPage from "../../docs/troubleshooting.md" with { type: "te
 import webUiPage from "../../docs/web-ui.md" with { type: "text" };
 
 export const PAGES: ReadonlyMap<string, string> = new Map([
+  ["alertmanager.md", alertmanagerPage],
   ["alertmanager-api.md", alertmanagerApiPage],
   ["alertmanager-receivers.md", alertmanagerReceiversPage],
   ["api.md", apiPage],
@@ -99,6 +104,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["kubernetes.md", kubernetesPage],
   ["limits.md", limitsPage],
   ["message-templates.md", messageTemplatesPage],
+  ["migrate-from-alertmanager.md", migrateFromAlertmanagerPage],
   ["migrate-from-kapacitor.md", migrateFromKapacitorPage],
   ["migrate-from-prometheus.md", migrateFromPrometheusPage],
   ["nodes/alert.md", alertPage],

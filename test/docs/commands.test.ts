@@ -47,6 +47,8 @@ const KNOWN: Readonly<Record<string, string>> = {
   "kapacitorctl member decrypt": "kapacitorctl member decrypt -dry-run",
   "kapacitorctl member encrypt": "kapacitorctl member encrypt -dry-run",
   "kapacitord init": "kapacitord init -config another.conf -no-start",
+  "kapacitord init -alertmanager FILE":
+    "kapacitord init -alertmanager alertmanager.yml -config third.conf -no-start",
   "kapacitord config -check FILE": "kapacitord config -check ~/.kapacitor/kapacitor.conf",
 };
 
@@ -64,6 +66,11 @@ const USAGES = [
 
 /** The files that the commands read. */
 const FILES = `
+\`\`\`yaml alertmanager.yml
+route: {receiver: nobody}
+receivers: [{name: nobody}]
+\`\`\`
+
 \`\`\`yaml storm.yaml
 topic: cpu
 id: storm

@@ -6,7 +6,11 @@ import { manualPages } from "../../scripts/lib/manual/generate.ts";
 import { matchesPage, stepsOf } from "./session.ts";
 import { runs } from "./surroundings.ts";
 
+/** This page needs real servers, and has a test of its own. */
+const APART = "docs/migrate-from-alertmanager.md";
+
 const PAGES = ["README.md", ...manualPages()]
+  .filter((path) => path !== APART)
   .map((path) => ({ path, text: readFileSync(path, "utf8") }))
   .filter(({ text }) => stepsOf(text).some((step) => "commands" in step));
 

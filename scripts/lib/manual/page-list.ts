@@ -5,12 +5,16 @@ import { basename } from "node:path";
 import { manualPages } from "./generate.ts";
 
 const LIST = "src/manual/pages.ts";
+/** The formatter wraps longer lines, and it checks the generated file too. */
+const LINE_WIDTH = 100;
 
 export function generatePageList(write: boolean): readonly string[] {
   const pages = manualPages().map((path) => ({ path, name: variableOf(path) }));
-  const imports = pages.map(
-    ({ path, name }) => `import ${name} from "../../${path}" with { type: "text" };`,
-  );
+  const imports = pages.map(({ path, name }) => {
+    const start = `import ${name} from "../../${path}" with {`;
+    const line = `${start} type: "text" };`;
+    return line.length <= LINE_WIDTH ? line : `${start}\n  type: "text",\n};`;
+  });
   const entries = pages.map(({ path, name }) => `  ["${path.replace("docs/", "")}", ${name}],`);
   const text = `/** The pages of the manual by their path below \`docs/\`. Written by \`./scripts/tidy\`. */
 
