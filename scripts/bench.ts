@@ -79,22 +79,42 @@ scriptArguments({
     rules:
       "what a point costs beside 10 to 100,000 rules of which ten are for it, and what the rules cost",
     ...RULES_ARGUMENTS,
+    traffic: "bytes per alert between simulated members; takes --members 3,6,12",
+    "--redundancy": "the owners per topic for traffic (0, which means all members)",
+    "--alerts": "the alerts for each order of arrival in traffic (50)",
+    "--burst": "the alerts per write in traffic (1)",
+    "--slow": "traffic with a receiver that takes 1.7 s",
     startup: "time of `kapacitor version` and from start to the first /ping",
   },
 });
 const [, , first = "run"] = process.argv;
 const verb = first.startsWith("-") ? "run" : first;
 const args = process.argv.slice(first === verb ? 3 : 2);
-const VERBS = ["failover", "gossip", "list", "restart", "rules", "run", "scale", "soak", "startup"];
+const VERBS = [
+  "failover",
+  "gossip",
+  "list",
+  "restart",
+  "rules",
+  "run",
+  "scale",
+  "soak",
+  "startup",
+  "traffic",
+];
 if (!VERBS.includes(verb)) {
   console.error(
-    "say which: ./scripts/bench [run], scale, soak, failover, gossip, restart, rules, startup or list",
+    "say which: ./scripts/bench [run], scale, soak, failover, gossip, restart, rules, startup, traffic or list",
   );
   process.exit(2);
 }
 if (verb === "list") {
   listBenches();
   process.exit();
+}
+if (verb === "traffic") {
+  const command = [process.execPath, "test/bench/traffic.ts", ...args];
+  process.exit(await Bun.spawn(command, { stdout: "inherit" }).exited);
 }
 // A binary given by `KAPACITOR_BINARY` is measured without rebuilding.
 if (process.env["KAPACITOR_BINARY"] === undefined) await build();

@@ -71,6 +71,7 @@ export const CAPABILITIES: readonly string[] = [
   "template activeAt and expr",
   "handler alertmanager-receiver",
   "alertmanager.yml",
+  "event keys",
 ];
 
 /**

@@ -326,6 +326,7 @@ function makeOwnership(parts: Stamped, settings: ClusterSettings): OwnershipServ
       log: log.with({ service: "alert" }),
       receiver: alerts,
       peersKeepLog: () => isKnownToAll(membership, "notification log"),
+      peersKnowKeys: () => isKnownToAll(membership, "event keys"),
       order: new EventSequencer({
         leavesGap: () => isKnownToAll(membership, "room after late notifications"),
         stateOf: ({ topic, id }) => alerts.event(topic, id),

@@ -12,6 +12,7 @@ import { ReasonCounts } from "./counters.ts";
 import { Acceptance } from "./dedup/acceptance.ts";
 import { Deduplicator } from "./dedup/deduplicator.ts";
 import { DisputedEvents } from "./dedup/disputed-events.ts";
+import { EventRelay } from "./dedup/event-relay.ts";
 import { ForwardSuppression } from "./dedup/forward-suppression.ts";
 import { ProducerCopies } from "./dedup/producer-copies.ts";
 import { Dispatch } from "./dispatch/dispatch.ts";
@@ -111,6 +112,7 @@ export class CoreComponents {
   readonly dispatch: Dispatch;
   readonly acceptance: Acceptance;
   readonly producerCopies: ProducerCopies;
+  readonly relay: EventRelay;
   readonly forwardSuppression: ForwardSuppression;
   readonly deduplicator: Deduplicator;
   readonly inbox: Inbox;
@@ -158,6 +160,7 @@ export class CoreComponents {
     this.dispatch = new Dispatch(this);
     this.acceptance = new Acceptance(this);
     this.producerCopies = new ProducerCopies(this);
+    this.relay = new EventRelay(this);
     this.forwardSuppression = new ForwardSuppression(this);
     this.deduplicator = new Deduplicator(this);
     this.inbox = new Inbox(this);

@@ -68,6 +68,8 @@ export type Reason =
   | "settled_dropped_full"
   | "left_to_first_owner"
   | "first_owner_missed"
+  | "key_sent"
+  | "copy_requested"
   | "batch_repeated"
   | "batch_refused"
   | "settled_forwarded"

@@ -25,6 +25,10 @@ export const FORWARD_WAIT_MS = 50;
  * delayed.
  */
 export const DELAYED_EVENTS_MAX = 10_000;
+/** The number of owners that get an event's copy from its producer. The others get it by relay. */
+export const DIRECT_OWNERS = 3;
+/** How long the first owner waits for distant owners to raise an event before it relays it. */
+export const RELAY_WAIT_MS = 500;
 /** After a miss, the first owner must forward this many consecutive events to be trusted again. */
 export const FORWARDS_AFTER_MISS = 16;
 /** Maximum items, events and estimated bytes in one message, well below the frame limit. */

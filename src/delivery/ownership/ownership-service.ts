@@ -71,6 +71,8 @@ export interface OwnershipDeps {
   readonly peersKeepLog?: () => boolean;
   /** See `CorePorts`. */
   readonly settledByOwners?: (event: AlertEvent) => void;
+  /** See `CorePorts`. Defaults to true. */
+  readonly peersKnowKeys?: () => boolean;
 }
 
 export interface OwnershipOptions extends Omit<CoreOptions, "boot"> {
@@ -138,6 +140,7 @@ export class OwnershipService implements Ownership {
         ended: (...end) => receiver.ended(...end),
         learned: (...completion) => receiver.learned(...completion),
         settledByOwners: (...settled) => settledByOwners?.(...settled),
+        peersKnowKeys: () => deps.peersKnowKeys?.() ?? true,
       },
       random,
       { ...options, boot: options.boot.toString(16) },

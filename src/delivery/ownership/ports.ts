@@ -29,6 +29,8 @@ export interface CorePorts
   > {
   /** Called when the owners have settled an event that this member raised. */
   settledByOwners(event: AlertEvent): void;
+  /** False while a member lacks the messages `raised` and `want`. */
+  peersKnowKeys?(): boolean;
 }
 
 export interface CoreOptions {

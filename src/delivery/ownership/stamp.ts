@@ -31,3 +31,6 @@ export function compareStamps(a: Stamp, b: Stamp): number {
 export function keyOf(topic: string, id: string, stamp: Stamp): string {
   return eventKey({ topic, id, time: stamp, level: stamp.level });
 }
+
+/** The parts of an event that its key consists of. */
+export type KeyedEvent = Pick<AlertEvent, "topic" | "id" | "time" | "level">;

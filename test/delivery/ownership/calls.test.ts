@@ -113,6 +113,12 @@ const NOTICES: readonly (readonly [PeerMessage, string])[] = [
     { kind: "settled", topic: "t", id: "i", stamp, done: [], dropped: true },
     '["settled","t","i",[5,6,3],[],true]',
   ],
+  [{ kind: "raised", topic: "t", id: "i", stamp, before: "first" }, '["raised","t","i",[5,6,3],0]'],
+  [
+    { kind: "raised", topic: "t", id: "i", stamp, before: stamp },
+    '["raised","t","i",[5,6,3],[5,6,3]]',
+  ],
+  [{ kind: "want", topic: "t", id: "i", stamp }, '["want","t","i",[5,6,3]]'],
 ];
 
 test("the bytes of notices do not change", () => {

@@ -19,10 +19,12 @@ export class SimCluster {
   readonly clock = new Scheduler();
   readonly members: SimMember[] = [];
   readonly random: SeededRandom;
+  readonly network: Network;
 
   constructor(seed: number, size: number, depsOf: (member: SimMember) => ServerDeps) {
     this.random = new SeededRandom(seed);
     const network = new Network(this.clock, new SeededRandom(seed ^ 0x5bd1e995));
+    this.network = network;
     network.faults = {
       ...CALM,
       delayMin: 0.1 + this.random.float(),

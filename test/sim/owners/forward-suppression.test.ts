@@ -22,7 +22,7 @@ function started(members: number, redundancy = 0): { crew: Crew; others: number[
 }
 
 describe("members that all raise the same", () => {
-  test.each([2, 3, 5])("%i: copies of all but the first owner stay at home", (members) => {
+  test.each([2, 3])("%i: copies of all but the first owner stay at home", (members) => {
     const { crew } = started(members);
     const first = crew.ranking()[0] ?? 0;
     stream(crew, "id", 100, 200, crew.members);

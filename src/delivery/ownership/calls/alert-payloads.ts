@@ -25,7 +25,7 @@ import {
   tuple,
   Unknown,
 } from "#lib/decoder.ts";
-import type { PeerMessage, SendQueueId } from "../protocol/peer-messages.ts";
+import type { Before, PeerMessage, SendQueueId } from "../protocol/peer-messages.ts";
 import { positionAt, type Stamp } from "../stamp.ts";
 
 const NAMES_MAX = 10_000;
@@ -42,6 +42,16 @@ export const sendQueue = { topic: Text, id: Text, handler: Text };
 
 export function encodeStamp({ ms, ns, level }: Stamp): unknown {
   return [ms, ns, level];
+}
+
+export const BeforeSchema = convert(
+  Type.Union([Type.Null(), Type.Literal(0), StampSchema]),
+  (before): Before => (before === 0 ? "first" : (before ?? undefined)),
+);
+
+export function encodeBefore(before: Before): unknown {
+  if (before === undefined) return null;
+  return before === "first" ? 0 : encodeStamp(before);
 }
 
 export function encodeSendQueueId({ topic, id, handler }: SendQueueId): unknown {
@@ -113,8 +123,16 @@ export function encodePeerMessage(message: PeerMessage): unknown {
         message.done,
         ...(message.dropped === true ? [true] : []),
       ];
+    case "raised": {
+      const { topic, id, stamp, before } = message;
+      return ["raised", topic, id, encodeStamp(stamp), encodeBefore(before)];
+    }
+    case "want":
+      return ["want", message.topic, message.id, encodeStamp(message.stamp)];
   }
 }
+
+const eventId = { topic: Text, id: Text, stamp: StampSchema };
 
 export const PeerMessageSchema: Schema<PeerMessage> = tagged(0, {
   done: tuple({ kind: Type.Literal("done"), ...sendQueue, stamp: StampSchema, by: MemberSchema }),
@@ -135,12 +153,12 @@ export const PeerMessageSchema: Schema<PeerMessage> = tagged(0, {
   }),
   settled: tuple({
     kind: Type.Literal("settled"),
-    topic: Text,
-    id: Text,
-    stamp: StampSchema,
+    ...eventId,
     done: HandlerIds,
     dropped: Marker,
   }),
+  raised: tuple({ kind: Type.Literal("raised"), ...eventId, before: BeforeSchema }),
+  want: tuple({ kind: Type.Literal("want"), ...eventId }),
 });
 
 function encodeRate({ pausedMs, gapMs, dueMs }: ReceiverRate): unknown {

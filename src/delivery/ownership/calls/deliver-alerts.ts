@@ -7,23 +7,18 @@ import { Type } from "@sinclair/typebox";
 import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
 import { convert, listOf } from "#lib/decoder.ts";
 import { encodeLogEntries, LogEntries, withLogEntries } from "../protocol/log-entry.ts";
-import type { Batch, Before } from "../protocol/peer-messages.ts";
+import type { Batch } from "../protocol/peer-messages.ts";
 import {
+  BeforeSchema,
   EventSchema,
   encodeAlert,
+  encodeBefore,
   encodePeerMessage,
-  encodeStamp,
   PeerMessageSchema,
-  StampSchema,
 } from "./alert-payloads.ts";
 
 /** Sanity limit, far above the size of a real batch. */
 const ITEMS_MAX = 100_000;
-
-const BeforeSchema = convert(
-  Type.Union([Type.Null(), Type.Literal(0), StampSchema]),
-  (before): Before => (before === 0 ? "first" : (before ?? undefined)),
-);
 
 export const deliverAlerts = defineCall<Batch, null>({
   number: 1,
@@ -49,9 +44,4 @@ export function encodeBatch({ notices, events, before }: Batch): unknown {
   };
   const isSaid = before?.some((one) => one !== undefined) === true;
   return isSaid ? { ...batch, before: before.map(encodeBefore) } : batch;
-}
-
-function encodeBefore(before: Before): unknown {
-  if (before === undefined) return null;
-  return before === "first" ? 0 : encodeStamp(before);
 }

@@ -11,7 +11,14 @@ import { SETTLE_WAIT_MAX_MS } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
 
 type AcceptanceDeps = Deps<
-  "dispatch" | "events" | "journal" | "disputes" | "outbox" | "persistence" | "inlineMembers"
+  | "dispatch"
+  | "events"
+  | "journal"
+  | "disputes"
+  | "outbox"
+  | "persistence"
+  | "inlineMembers"
+  | "relay"
 >;
 
 export class Acceptance {
@@ -40,7 +47,10 @@ export class Acceptance {
       return;
     }
     pending.role = "owner";
-    if (!pending.solo) pending.firstOwner = this.#deps.rankings.of(pending.event.topic).acting[0];
+    if (!pending.solo) {
+      pending.firstOwner = this.#deps.rankings.of(pending.event.topic).acting[0];
+      this.#deps.relay.accepted(pending);
+    }
     pending.receivedAt = this.#deps.now();
     const { event, inline, only } = pending;
     const accepted = ports.accept(event, orderOf(pending), this.#isShared(pending), only);

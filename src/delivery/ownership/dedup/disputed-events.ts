@@ -13,7 +13,7 @@ import type { Deps } from "../components.ts";
 import { DELAYED_EVENTS_MAX, DISPUTE_DELAY_SHARE } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
 import type { Before } from "../protocol/peer-messages.ts";
-import { stampOf } from "../stamp.ts";
+import { type KeyedEvent, stampOf } from "../stamp.ts";
 import { ProducerArbiter, type ProducerReport, type Verdict } from "./producer-arbiter.ts";
 
 type DisputedEventsDeps = Deps<
@@ -68,14 +68,14 @@ export class DisputedEvents {
    * True if the event was dropped as another producer's duplicate, but is a real change for this
    * producer.
    */
-  isOverruled(event: AlertEvent, producer: MemberId, last: Before): boolean {
+  isOverruled(event: KeyedEvent, producer: MemberId, last: Before): boolean {
     const { topic, id } = event;
     const before = producer === this.#deps.self ? this.#arbiter.lastOf(topic, id, producer) : last;
     return this.#arbiter.isOverruled(reportOf(producer, event, before, true));
   }
 
   /** Records that a producer has raised an already known event. */
-  note(producer: MemberId, event: AlertEvent, last: Before): void {
+  note(producer: MemberId, event: KeyedEvent, last: Before): void {
     if (last === undefined) return;
     this.#arbiter.report(reportOf(producer, event, last, false), false);
   }
@@ -142,7 +142,7 @@ export class DisputedEvents {
 
 function reportOf(
   producer: MemberId,
-  event: AlertEvent,
+  event: KeyedEvent,
   last: Before,
   isNew: boolean,
 ): ProducerReport {

@@ -8,12 +8,12 @@
  */
 
 import type { MemberId } from "#cluster/ports.ts";
-import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Deps } from "../components.ts";
 import { CACHED_MAX, DELAYED_EVENTS_MAX, FORWARD_WAIT_MS, FORWARDS_AFTER_MISS } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
+import { ExpiringMap } from "./expiring-map.ts";
 
-type ForwardSuppressionDeps = Deps<"disputes" | "outbox">;
+type ForwardSuppressionDeps = Deps<"disputes" | "outbox" | "relay">;
 
 /** Tracks whether a topic's first owner reliably raises the same events as this member. */
 interface Trust {
@@ -22,37 +22,35 @@ interface Trust {
   wanted: number;
 }
 
-interface Waiting {
-  readonly pending: PendingEvent;
-  readonly until: number;
-}
-
 export class ForwardSuppression {
   readonly #deps: ForwardSuppressionDeps;
   readonly #trust = new Map<string, Trust>();
-  /** By event key, oldest first. */
-  readonly #waiting = new Map<string, Waiting>();
-  #timer: HeapTimer | undefined;
+  /** By event key. */
+  readonly #waiting: ExpiringMap<PendingEvent>;
 
   constructor(deps: ForwardSuppressionDeps) {
     this.#deps = deps;
+    this.#waiting = new ExpiringMap(deps, FORWARD_WAIT_MS, (pending) => this.#missed(pending));
   }
 
   /** Forwards a local event to the owners, either now or after waiting for the first owner. */
   raised(pending: PendingEvent): void {
     // A copy would keep the other producers from forwarding theirs, which decide the dispute.
     if (pending.disputed !== undefined) return;
-    const { counts, outbox } = this.#deps;
+    const { counts, outbox, relay } = this.#deps;
     const { topic } = pending.event;
     const first = this.#first(topic);
     if (first !== undefined && pending.copies.get(first) === "said") {
       this.#recordForward(topic, first);
       counts.add("left_to_first_owner");
-    } else if (first !== undefined && this.#isReliable(pending, first)) {
-      outbox.planForOwners(pending);
-      this.#waiting.set(pending.key, { pending, until: this.#deps.now() + FORWARD_WAIT_MS });
-      this.#arm();
-    } else outbox.sendToOwners(pending);
+      return;
+    }
+    if (relay.announce(pending)) return;
+    const owners = relay.directOwners(topic);
+    if (first !== undefined && this.#isReliable(pending, first)) {
+      outbox.planForOwners(pending, owners);
+      this.#waiting.set(pending.key, pending);
+    } else outbox.sendToOwners(pending, owners);
   }
 
   /** Records that another member has raised an event that is pending here. */
@@ -63,14 +61,13 @@ export class ForwardSuppression {
   /** Records that another member has raised an event that is already settled here. */
   settledRaisedByPeer(key: string, from: MemberId): void {
     const waiting = this.#waiting.get(key);
-    if (waiting !== undefined) this.#raisedByPeer(waiting.pending, from);
+    if (waiting !== undefined) this.#raisedByPeer(waiting, from);
   }
 
   /** Forwards all waiting events now. */
   release(): void {
-    for (const { pending } of this.#waiting.values()) this.#deps.outbox.sendPlanned(pending);
-    this.#waiting.clear();
-    this.#arm();
+    for (const pending of this.#waiting.takeAll()) this.#deps.outbox.sendPlanned(pending);
+    this.#deps.relay.release();
   }
 
   #raisedByPeer(pending: PendingEvent, from: MemberId): void {
@@ -79,7 +76,7 @@ export class ForwardSuppression {
     this.#recordForward(topic, from);
     this.#deps.counts.add("left_to_first_owner");
     pending.copies.forgetQueued();
-    if (this.#waiting.delete(pending.key)) this.#arm();
+    this.#waiting.take(pending.key);
   }
 
   /** Returns the first acting owner, if this member is one of the later owners. */
@@ -107,31 +104,14 @@ export class ForwardSuppression {
     this.#trust.set(topic, { member: first, wanted: 0 });
   }
 
-  /** All waiting events share one timer, which is set again if it fires early. */
-  #arm(): void {
-    if (this.#waiting.size === 0) {
-      if (this.#timer !== undefined) this.#timer.live = false;
-    } else if (this.#timer?.live !== true) {
-      const [oldest] = this.#waiting.values();
-      const at = oldest?.until ?? this.#deps.now();
-      this.#timer = this.#deps.timers.set(at, () => this.#sendOverdue());
+  #missed(pending: PendingEvent): void {
+    const { counts, hasBug, outbox } = this.#deps;
+    // The first owner forwards nothing if it has sent another producer's copy before raising its own.
+    if (!pending.settled) {
+      const trust = this.#trust.get(pending.event.topic);
+      if (trust !== undefined) trust.wanted = FORWARDS_AFTER_MISS;
+      counts.add("first_owner_missed");
     }
-  }
-
-  #sendOverdue(): void {
-    const { counts, outbox } = this.#deps;
-    const now = this.#deps.now();
-    for (const [key, { pending, until }] of this.#waiting) {
-      if (until > now) break;
-      this.#waiting.delete(key);
-      // The first owner forwards nothing if it has sent another producer's copy before raising its own.
-      if (!pending.settled) {
-        const trust = this.#trust.get(pending.event.topic);
-        if (trust !== undefined) trust.wanted = FORWARDS_AFTER_MISS;
-        counts.add("first_owner_missed");
-      }
-      if (!this.#deps.hasBug("trusts-first-word")) outbox.sendPlanned(pending);
-    }
-    this.#arm();
+    if (!hasBug("trusts-first-word")) outbox.sendPlanned(pending);
   }
 }

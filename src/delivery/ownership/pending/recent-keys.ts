@@ -6,22 +6,22 @@
  * they may be a real change when a different producer raises them.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { RECENT_KEYS_MAX } from "../limits.ts";
 import type { Before } from "../protocol/peer-messages.ts";
+import type { KeyedEvent } from "../stamp.ts";
 
 /** Marks an event that was dropped as a duplicate of another producer's event. */
 const DROPPED: readonly string[] = [];
 const NONE: readonly string[] = [];
 
 export class RecentKeys {
-  readonly #isOverruled: (event: AlertEvent, producer: MemberId, before: Before) => boolean;
+  readonly #isOverruled: (event: KeyedEvent, producer: MemberId, before: Before) => boolean;
   /** Key → handlers that have sent the event. */
   readonly #keys = new Map<string, readonly string[]>();
 
   /** `isOverruled` returns true if a dropped event is a real change for the given producer. */
-  constructor(isOverruled: (event: AlertEvent, producer: MemberId, before: Before) => boolean) {
+  constructor(isOverruled: (event: KeyedEvent, producer: MemberId, before: Before) => boolean) {
     this.#isOverruled = isOverruled;
   }
 
@@ -38,7 +38,7 @@ export class RecentKeys {
    * True if the event was settled recently, unless it was dropped and is a real change for this
    * producer.
    */
-  isSettled(key: string, event: AlertEvent, producer: MemberId, before: Before): boolean {
+  isSettled(key: string, event: KeyedEvent, producer: MemberId, before: Before): boolean {
     const sent = this.#keys.get(key);
     if (sent !== DROPPED || !this.#isOverruled(event, producer, before)) return sent !== undefined;
     this.#keys.delete(key);

@@ -1,5 +1,5 @@
 /**
- * Applies the `done`, `hold`, `pass` and `settled` messages of other members.
+ * Applies the events and messages of other members.
  *
  * Any message can arrive twice, out of order, or before its event.
  */
@@ -28,6 +28,7 @@ type InboxDeps = Deps<
   | "outbox"
   | "logSyncServer"
   | "recent"
+  | "relay"
 >;
 
 export class Inbox {
@@ -104,6 +105,12 @@ export class Inbox {
       case "settled":
         if (message.dropped === true) this.#dropped(message);
         else this.#settled(from, message);
+        return;
+      case "raised":
+        this.#deps.relay.raisedByPeer(from, message);
+        return;
+      case "want":
+        this.#deps.relay.wanted(message);
         return;
     }
   }

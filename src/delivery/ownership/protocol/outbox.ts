@@ -41,14 +41,14 @@ export class Outbox {
 
   // Queueing.
 
-  /** Sends an event to the acting owners that are not known to have a copy. */
-  sendToOwners(pending: PendingEvent): void {
-    for (const member of this.#plan(pending)) this.#queue(member, pending);
+  /** Sends an event to the owners that are not known to have a copy, by default all acting ones. */
+  sendToOwners(pending: PendingEvent, owners?: readonly MemberId[]): void {
+    for (const member of this.#plan(pending, owners)) this.#queue(member, pending);
   }
 
   /** Like `sendToOwners`, but only marks the recipients. `sendPlanned` sends the event later. */
-  planForOwners(pending: PendingEvent): void {
-    this.#plan(pending);
+  planForOwners(pending: PendingEvent, owners: readonly MemberId[]): void {
+    this.#plan(pending, owners);
   }
 
   /** Sends the event to the marked owners that still need it. */
@@ -222,10 +222,12 @@ export class Outbox {
   }
 
   /** Marks and returns the owners that need a copy. */
-  #plan({ copies, event }: PendingEvent): readonly MemberId[] {
-    const { rankings, self } = this.#deps;
-    const { acting } = rankings.of(event.topic);
-    const without = acting.filter((member) => member !== self && !copies.has(member));
+  #plan(
+    { copies, event }: PendingEvent,
+    owners = this.#deps.rankings.of(event.topic).acting,
+  ): readonly MemberId[] {
+    const { self } = this.#deps;
+    const without = owners.filter((member) => member !== self && !copies.has(member));
     for (const member of without) copies.set(member, "queued");
     return without;
   }

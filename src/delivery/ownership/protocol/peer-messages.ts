@@ -6,6 +6,8 @@
  * - `hold`: the sender is working on this send queue, so the others keep waiting.
  * - `pass`: the sender cannot send the event, so the next owner tries immediately.
  * - `settled`: the event is finished, so a producer that is not an owner can drop its copy.
+ * - `raised`: a distant owner has raised the event, so it needs no copy.
+ * - `want`: the first owner lacks an event that was reported as `raised`.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -51,18 +53,37 @@ export interface PassMessage {
   readonly never?: readonly MemberId[];
 }
 
-export interface SettledMessage {
+export interface SettledMessage extends EventId {
   readonly kind: "settled";
-  readonly topic: string;
-  readonly id: string;
-  readonly stamp: Stamp;
   /** Handlers that have sent the event. */
   readonly done: readonly string[];
   /** True if the event was dropped as a duplicate of another producer's event. */
   readonly dropped?: true;
 }
 
-export type PeerMessage = DoneMessage | HoldMessage | PassMessage | SettledMessage;
+interface EventId {
+  readonly topic: string;
+  readonly id: string;
+  readonly stamp: Stamp;
+}
+
+export interface RaisedMessage extends EventId {
+  readonly kind: "raised";
+  /** See `Batch`. */
+  readonly before: Before;
+}
+
+export interface WantMessage extends EventId {
+  readonly kind: "want";
+}
+
+export type PeerMessage =
+  | DoneMessage
+  | HoldMessage
+  | PassMessage
+  | SettledMessage
+  | RaisedMessage
+  | WantMessage;
 
 /** Messages are applied before events. */
 export interface Batch {
