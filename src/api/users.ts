@@ -32,6 +32,12 @@ export const Session = named("Session", {
   name: string("Empty if nobody is signed in."),
   ...rights,
   authentication: boolean("The server requires credentials."),
+  source: optional(oneOf(["oidc", "proxy"], "Present for a single sign-on user.")),
+  person: optional(string("The ID of the person on call that a single sign-on user maps to.")),
+  "sign-on": optional(
+    object({ name: string(), url: string("Where a sign-in with OpenID Connect starts.") }),
+  ),
+  error: optional(string("Why the last single sign-on failed.")),
 });
 export type Session = Static<typeof Session>;
 
@@ -69,6 +75,14 @@ export const ApiTokenBody = named("ApiTokenBody", {
 });
 export type ApiTokenBody = Static<typeof ApiTokenBody>;
 
+const SIGN_ON = {
+  status: 303,
+  statuses: {
+    303: "The next step. After a failure, that is the sign-in page, which shows the reason.",
+    501: "[oidc] is not enabled.",
+  },
+};
+
 export const endpoints = {
   "GET /users": {
     id: "listUsers",
@@ -101,7 +115,8 @@ export const endpoints = {
   },
   "DELETE /users/:name": {
     id: "deleteUser",
-    summary: "Deletes a user, if it exists, and revokes its API tokens.",
+    summary:
+      "Deletes a user, if it exists, and revokes its API tokens. A single sign-on user, such as oidc:eva, is signed out.",
     pattern: "/users/*",
     query: query({ local: flag("Delete only this member's local user of that name.") }),
     errors: [400, 403],
@@ -147,5 +162,18 @@ export const endpoints = {
   "DELETE /sessions": {
     id: "signOut",
     summary: "Signs out of the web UI.",
+  },
+  "GET /sessions/oidc": {
+    id: "startSignOn",
+    summary: "Redirects a browser to the OpenID Connect provider. It needs no credentials.",
+    query: query({ page: string("The page of the web UI to return to, such as #oncall.") }),
+    ...SIGN_ON,
+  },
+  "GET /sessions/oidc/callback": {
+    id: "finishSignOn",
+    summary:
+      "The redirect URI for the OpenID Connect provider. Sets the session cookie, and redirects to the web UI.",
+    query: query({ code: string(), state: string(), iss: string(), error: string() }),
+    ...SIGN_ON,
   },
 } satisfies Endpoints;

@@ -110,7 +110,11 @@ export class ApiTokens {
 
   /** Revokes the tokens whose owner is no longer an administrator, and returns them. */
   async revokeOrphans(owner: string): Promise<readonly StoredToken[]> {
-    if (this.#deps.isAdmin(owner)) return [];
+    return this.#deps.isAdmin(owner) ? [] : this.revokeOwnedBy(owner);
+  }
+
+  /** Returns the revoked tokens. */
+  async revokeOwnedBy(owner: string): Promise<readonly StoredToken[]> {
     const owned = this.table.all().filter(({ value }) => value.owner === owner);
     await Promise.all(owned.map(({ scope, value }) => this.table.delete(scope, value.id)));
     return owned.map(({ value }) => value);

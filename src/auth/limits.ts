@@ -50,6 +50,9 @@ export const SUBSCRIPTION_TOKENS_MAX = 20_000;
 /** The idle timeout of a web UI session. */
 export const SESSION_IDLE_MS = 12 * HOUR_MS;
 
+/** The time that a user has to sign in at the identity provider. */
+export const SIGN_IN_MS = 15 * MINUTE_MS;
+
 /** The last use of a session is replicated at most this often. */
 export const SESSION_USE_STEP_MS = 10 * MINUTE_MS;
 

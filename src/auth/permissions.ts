@@ -41,6 +41,12 @@ export interface Principal {
   readonly permissions: readonly Permission[];
   /** Set if the member shares users with others, but this account is valid only here. */
   readonly isLocal?: true;
+  /** Set for a single sign-on user. See `external-users.ts`. */
+  readonly external?: {
+    readonly source: "oidc" | "proxy";
+    readonly username: string;
+    readonly email: string;
+  };
 }
 
 export function isPermission(word: string): word is Permission {

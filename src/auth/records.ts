@@ -49,8 +49,18 @@ export const clusterTokens = sharedRecord<StoredToken>({
 const Subject = Type.Union([
   /** A stored user. `credential` is a digest of the password hash, to detect a password change. */
   Type.Object({ name: Text, credential: Text }),
-  /** A user that an identity provider has authenticated, with the rights that it has granted. */
-  Type.Object({ name: Text, provider: Text, isAdmin: Type.Boolean(), permissions: listOf(Text) }),
+  /**
+   * A user of the OpenID Connect provider `issuer`. Permissions follow from `groups` on each request,
+   * so that a changed configuration applies to open sessions.
+   */
+  Type.Object({
+    name: Text,
+    issuer: Text,
+    username: Text,
+    email: Text,
+    groups: listOf(Text),
+    expiresMs: Type.Number(),
+  }),
 ]);
 /** Who is signed in. */
 export type Subject = Readonly<Static<typeof Subject>>;

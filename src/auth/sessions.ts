@@ -81,6 +81,18 @@ export class Sessions {
     if (!this.#local.delete(id) && tables !== undefined) await deleteSessions(tables, [id]);
   }
 
+  /** Ends a user's cluster sessions, and local ones on this member. Rejects with `StorageError`. */
+  async closeAllOf(name: string): Promise<void> {
+    for (const [id, { subject }] of this.#local) if (subject.name === name) this.#local.delete(id);
+    const tables = this.#deps.cluster?.tables;
+    if (tables === undefined) return;
+    const own = tables.sessions.list().filter(({ subject }) => subject.name === name);
+    await deleteSessions(
+      tables,
+      own.map(({ id }) => id),
+    );
+  }
+
   #useLocal(id: string): Subject | undefined {
     const session = this.#local.get(id);
     if (session === undefined) return undefined;

@@ -16,6 +16,12 @@ import type { Random } from "#lib/random.ts";
 import type { Store } from "#storage/store.ts";
 import { ApiTokens, type TokenDraft, tokenUserName } from "./api-tokens.ts";
 import { type AuthCluster, type Sharing, sharingOf } from "./auth-cluster.ts";
+import {
+  type ExternalIdentity,
+  externalUser,
+  type Grants,
+  isExternalName,
+} from "./external-users.ts";
 import { USER_CHANGES_WAITING_MAX, USERS_MAX } from "./limits.ts";
 import { LocalUsers } from "./local-users.ts";
 import { Passwords } from "./passwords.ts";
@@ -31,6 +37,13 @@ export interface UserChange {
   readonly password?: string;
   readonly type?: "normal" | "admin";
   readonly permissions?: readonly string[];
+}
+
+/** The part of `[oidc]` that decides about sessions. */
+export interface ProviderRules {
+  readonly issuer: string;
+  readonly sessionMs: number;
+  readonly grants: Grants;
 }
 
 export interface UserServiceDeps {
@@ -49,6 +62,7 @@ export class UserService {
   readonly sessions: Sessions;
   readonly tokens: ApiTokens;
   readonly #cluster: AuthCluster | undefined;
+  readonly #clock: Clock;
   readonly #log: Log;
   readonly #users: ScopedTable<StoredUser>;
   readonly #localUsers: LocalUsers | undefined;
@@ -60,6 +74,7 @@ export class UserService {
   /** `bcryptCost` 4 … 31. */
   constructor({ store, clock, random, log, cluster }: UserServiceDeps, bcryptCost: number) {
     this.#cluster = cluster;
+    this.#clock = clock;
     this.#log = (log ?? silentLog).with({ service: "auth" });
     this.#users = new ScopedTable<StoredUser>({
       store,
@@ -72,7 +87,9 @@ export class UserService {
     this.#localUsers = cluster && new LocalUsers(cluster, this.#users);
     this.#passwords = new Passwords({ clock, random }, bcryptCost);
     this.sessions = new Sessions({ clock, random, log: this.#log, cluster });
+    // The groups of an external user are unknown between sign-ins, so only `delete` revokes tokens.
     const isAdmin = (name: string): boolean =>
+      isExternalName(name) ||
       this.#users.get("cluster", name)?.isAdmin === true ||
       this.#users.get("local", name)?.isAdmin === true;
     this.tokens = new ApiTokens({ store, clock, random, cluster, isAdmin });
@@ -197,10 +214,16 @@ export class UserService {
   /**
    * Deletes the user and its API tokens. A cluster administrator deletes the name on all members,
    * unless `only` is `local`. Deleting an unknown user succeeds. Returns the names of the principals
-   * that no longer exist. Throws `UserError`.
+   * that no longer exist. For an external user, it ends the sessions and revokes the API tokens.
+   * Throws `UserError`.
    */
   delete(name: string, actor = SYSTEM, only?: "local"): Promise<readonly string[]> {
     return this.#change(async () => {
+      if (isExternalName(name)) {
+        this.#assertManagesCluster(actor, `sign out ${name}`);
+        await this.sessions.closeAllOf(name);
+        return [name, ...(await this.tokens.revokeOwnedBy(name)).map(tokenUserName)];
+      }
       const scope = only ?? this.#target(name, actor)?.scope;
       const doomed = this.#users
         .find(name)
@@ -255,7 +278,8 @@ export class UserService {
       const owner = prefer(this.#users.find(actor.name), actor.isLocal ? "local" : "cluster");
       const isOwned = owner?.value.isAdmin === true;
       const scope = isOwned ? owner.scope : this.#scopeOfNew(actor, isKnown);
-      return this.tokens.create(draft, isOwned ? actor.name : "", scope);
+      const creator = isOwned || actor.external !== undefined ? actor.name : "";
+      return this.tokens.create(draft, creator, scope);
     });
   }
 
@@ -287,11 +311,36 @@ export class UserService {
     return { ...(await this.sessions.open(subject, user.scope)), user: this.#principalOf(user) };
   }
 
-  /** The session of a stored user ends when the user is deleted or gets another password. */
-  sessionUser(token: string): Principal | undefined {
+  /** Opens a session for a user whom the OpenID Connect provider has authenticated. */
+  signInExternal(
+    { username, email, groups }: ExternalIdentity,
+    { issuer, sessionMs, grants }: ProviderRules,
+  ): Promise<OpenedSession> {
+    const subject = {
+      name: `oidc:${username}`,
+      issuer,
+      username,
+      email,
+      // Users can be in thousands of groups.
+      groups: [...new Set(groups)].filter((group) => grants.groups.has(group)),
+      expiresMs: this.#clock.now().ms + sessionMs,
+    };
+    return this.sessions.open(subject, "cluster");
+  }
+
+  /**
+   * The session of a stored user ends when the user is deleted or gets another password. That of an
+   * external user ends at its expiry, or when `provider` no longer grants any permission.
+   */
+  sessionUser(token: string, provider?: ProviderRules): Principal | undefined {
     const subject = this.sessions.use(token);
     if (subject === undefined) return undefined;
-    if ("provider" in subject) return rightsOf(subject);
+    if ("issuer" in subject) {
+      if (subject.issuer !== provider?.issuer || subject.expiresMs <= this.#clock.now().ms)
+        return undefined;
+      const user = externalUser("oidc", subject, provider.grants);
+      return typeof user === "string" ? undefined : user;
+    }
     const { name, credential } = subject;
     const user = this.#users.find(name).find(({ value }) => hashOf(value.hash) === credential);
     return user && this.#principalOf(user);

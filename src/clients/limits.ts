@@ -29,3 +29,12 @@ export const KAFKA_BATCH_BYTES_MAX = 64 * 1024 * 1024;
  */
 export const KAFKA_PARTITION_FETCH_BYTES = 1024 * 1024;
 export const KAFKA_FETCH_BYTES = 2 * 1024 * 1024;
+
+/** Timeout of each request to an OpenID Connect provider. */
+export const OIDC_TIMEOUT_MS = 10_000;
+
+/** The size of a response of an OpenID Connect provider. */
+export const OIDC_RESPONSE_BYTES_MAX = 1024 * 1024;
+
+/** Sign-ins that wait for the OpenID Connect provider at once. Anyone can start one. */
+export const OIDC_CALLBACKS_MAX = 64;

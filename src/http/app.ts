@@ -17,6 +17,7 @@ import { HEADERS_LENGTH_MAX, URL_LENGTH_MAX } from "./limits.ts";
 import { httpCounters } from "./metrics/http-counters.ts";
 import { checkAccess, type Peer, UNRESTRICTED, type Visit } from "./middleware/access.ts";
 import { CsrfGuard } from "./middleware/csrf.ts";
+import { ForwardedPeer } from "./middleware/forwarded.ts";
 import { HostCheck } from "./middleware/host-check.ts";
 import {
   belowRoot,
@@ -58,7 +59,7 @@ export function createApp(services: HttpServices): App {
   const ids = new TimeUuids(services.random);
   const log = services.log.with({ service: "http" });
   const counters = httpCounters(services);
-  const csrf = new CsrfGuard(services.settings.allowedOrigins, log);
+  const csrf = new CsrfGuard(services.settings, log);
   const hostCheck = new HostCheck(services, csrf, log);
   const writeResponse = writeResponseFactory(services);
   const streamer = new ResponseStreamer(services.clock);
@@ -88,12 +89,16 @@ export function createApp(services: HttpServices): App {
     const { handler, search, uri } = direct;
     const sender = () => peer.address;
     return handler(
-      { request, rest: [], search, uri, user, sender, keepOpen: () => peer.keepOpen() },
+      { request, rest: [], search, uri, user, peer, sender, keepOpen: () => peer.keepOpen() },
       services,
     );
   };
   return {
-    async handle(request, peer = NO_PEER) {
+    async handle(request, connection = NO_PEER) {
+      const { isTrustedProxy } = services.settings;
+      const peer = isTrustedProxy
+        ? new ForwardedPeer(request, connection, isTrustedProxy)
+        : connection;
       const startMs = services.settings.logEnabled ? services.clock.monoMs() : 0;
       const start = services.clock.now();
       const requestId = ids.next(start);
@@ -105,7 +110,7 @@ export function createApp(services: HttpServices): App {
       try {
         if (direct === undefined && !isAck) {
           const isWrite = POINT_WRITES.has(belowRoot(target.path));
-          csrf.check(request, isWrite);
+          csrf.check(visit, isWrite);
           if (!isWrite && !PING.has(target.path)) hostCheck.check(request);
         }
         const early = isAck
@@ -137,7 +142,7 @@ export function createApp(services: HttpServices): App {
       // Acknowledgement pages may face the internet, so they do not reveal the version.
       const version = isAck ? undefined : services.version;
       const finished = isWritten ? response : finish(request, response, requestId, version);
-      csrf.addCorsHeaders(request, response);
+      csrf.addCorsHeaders(visit, response);
       response = finished instanceof Promise ? await finished : finished;
       if (services.settings.logEnabled) {
         log.info(REQUEST_LOG_MESSAGE, {
@@ -300,7 +305,7 @@ function withoutPassword({ path, query }: RequestPath): string {
   return query === "" ? path : hidePassword(`${path}?${query}`);
 }
 
-/** Redacts the `p` query parameter, in which old clients send the password. */
+/** Redacts the password that old clients send as `p`, and the code of a single sign-on. */
 function hidePassword(url: string): string {
-  return url.replace(/([?&])p=[^&]*/g, "$1p=[REDACTED]");
+  return url.replace(/([?&](?:p|code))=[^&]*/g, "$1=[REDACTED]");
 }

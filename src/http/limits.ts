@@ -179,3 +179,9 @@ export const AUDIT_NAMES_MAX = 100;
 
 /** The length of one name or path in an audit entry. */
 export const AUDIT_TEXT_LENGTH_MAX = 1_000;
+
+/** The address of the web UI page that a single sign-on returns to. It travels in a cookie. */
+export const SIGN_IN_PAGE_LENGTH_MAX = 1200;
+
+/** The reason for a failed single sign-on. It travels in a cookie. */
+export const SIGN_IN_ERROR_LENGTH_MAX = 400;

@@ -11,6 +11,7 @@ import type {
   ResponseBody,
 } from "#api/endpoints.ts";
 import type { Principal } from "#auth/permissions.ts";
+import type { Peer } from "./middleware/access.ts";
 import type { BodyRules } from "./middleware/validate.ts";
 import { API_ROOT, type JsonResponse, PREVIEW_ROOT, type Sent } from "./response.ts";
 import type { HttpServices } from "./services.ts";
@@ -26,6 +27,7 @@ export interface RouteRequest {
   readonly uri: string;
   /** An administrator if authentication is disabled. */
   readonly user: Principal;
+  readonly peer: Peer;
   /** The client's IP address, or `-` if there is none. */
   sender(): string;
   /** Disables the idle timeout for a long-running response. */

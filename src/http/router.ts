@@ -103,6 +103,7 @@ function addRoute(plugin: Elysia, route: Route, shared: Shared): void {
         search: new URLSearchParams(target.query),
         uri: stableUri(target),
         user,
+        peer,
         sender: () => peer.address,
         keepOpen: () => peer.keepOpen(),
       };

@@ -18,8 +18,10 @@ import type {
 import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
 import type { RuleSettings } from "#api/prometheus.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
+import type { Grants } from "#auth/external-users.ts";
 import type { Permission } from "#auth/permissions.ts";
-import type { UserService } from "#auth/user-service.ts";
+import type { ProviderRules, UserService } from "#auth/user-service.ts";
+import type { OidcClientSettings } from "#clients/oidc.ts";
 import type { JoinTokens } from "#cluster/join-tokens.ts";
 import type { Membership } from "#cluster/ports.ts";
 import type { SettingsChanges } from "#cluster/replication/settings-changes.ts";
@@ -88,6 +90,19 @@ export interface HttpSettings {
   readonly allowedHosts: readonly string[];
   /** The external URL of the web UI. May be empty. */
   readonly publicUrl: string;
+  /** Absent if `trusted-proxies` is empty. */
+  readonly isTrustedProxy?: ((address: string) => boolean) | undefined;
+  /** Present if `[oidc]` is enabled. `name` is shown on the sign-in button. */
+  readonly oidc?: (OidcClientSettings & ProviderRules & { readonly name: string }) | undefined;
+  readonly authProxy?: AuthProxySettings | undefined;
+}
+
+/** Headers with an empty name are not read. */
+export interface AuthProxySettings {
+  readonly userHeader: string;
+  readonly groupsHeader: string;
+  readonly emailHeader: string;
+  readonly grants: Grants;
 }
 
 /** In bytes. */

@@ -73,6 +73,7 @@ import readmePage from "../../docs/README.md" with { type: "text" };
 import recipesPage from "../../docs/recipes.md" with { type: "text" };
 import selfMonitoringPage from "../../docs/self-monitoring.md" with { type: "text" };
 import silencesPage from "../../docs/silences.md" with { type: "text" };
+import singleSignOnPage from "../../docs/single-sign-on.md" with { type: "text" };
 import storagePage from "../../docs/storage.md" with { type: "text" };
 import testingPage from "../../docs/testing.md" with { type: "text" };
 import tickscriptPage from "../../docs/tickscript.md" with { type: "text" };
@@ -151,6 +152,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["recipes.md", recipesPage],
   ["self-monitoring.md", selfMonitoringPage],
   ["silences.md", silencesPage],
+  ["single-sign-on.md", singleSignOnPage],
   ["storage.md", storagePage],
   ["testing.md", testingPage],
   ["tickscript.md", tickscriptPage],

@@ -67,7 +67,7 @@ function Pages() {
     refresh();
   };
   if (isUnknown || needsSignIn)
-    return <SignIn isExpired={needsSignIn || isIn.current} onDone={signedIn} />;
+    return <SignIn session={user} isExpired={needsSignIn || isIn.current} onDone={signedIn} />;
   if (
     user === undefined &&
     session.loadError === undefined &&

@@ -161,17 +161,6 @@ describe("a session", () => {
     expect(await world.statuses(stolen)).toEqual(NOWHERE);
   });
 
-  test("can carry a principal that is not a stored user", async () => {
-    const { a, c } = await newCluster();
-    const subject = { name: "ida", provider: "oidc", isAdmin: false, permissions: ["read"] };
-    const { token } = await a.users.sessions.open(subject, "cluster");
-    expect(c.users.sessionUser(token)).toEqual({
-      name: "ida",
-      isAdmin: false,
-      permissions: ["read"],
-    });
-  });
-
   test("works on its own member if the disk is full, or after too many sign-ins", async () => {
     const { world, a } = await newCluster();
     const commit = spyOn(a.store, "commit").mockRejectedValue(new StorageError("disk full"));

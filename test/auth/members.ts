@@ -109,7 +109,8 @@ export class Member {
       else caller.cookies.set(name, value);
     }
     const text = await response.text();
-    return { status: response.status, body: text.startsWith("{") ? JSON.parse(text) : text };
+    const { status, headers } = response;
+    return { status, headers, body: text.startsWith("{") ? JSON.parse(text) : text };
   }
 
   /** Like `call`, but throws unless the request succeeds. */

@@ -51,6 +51,8 @@ const byRoute = Map.groupBy(pinned, (item) => {
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["GET /cluster/doctor 200", "other members to look at"],
   ["GET /rotas/:id/calendar 403", "a read-only user: resources/deleted-users.test.ts"],
+  ["GET /sessions/oidc 303", "an identity provider: auth/oidc.test.ts"],
+  ["GET /sessions/oidc/callback 303", "the same"],
   ["POST /cluster/tokens 200", "a token that differs each time"],
   ["GET /cluster/owners/* 200", "a cluster's members to rank"],
   ["GET /cluster/tasks 200", "other members with tasks: resources/cluster-tasks.test.ts"],

@@ -124,6 +124,9 @@ export const http = defineSection({
         "Additional hostnames that browsers may use to reach this server when authentication is off. * allows all names. " +
         "IP addresses, names without a dot, this machine's names and the host in `public-url` are always allowed.",
     }),
+    "trusted-proxies": texts([], {
+      doc: "IP addresses or CIDR ranges of the reverse proxies whose X-Forwarded-* headers, and user headers for [auth-proxy], are believed.",
+    }),
   },
   validate([element]) {
     const reached = element?.["public-url"] ?? "";

@@ -66,6 +66,7 @@ import {
   twilio,
   webex,
 } from "./services.ts";
+import { authProxy, oidc } from "./sign-on.ts";
 import { httppost, kafka, mqtt, sensu, smtp, snmptrap } from "./transports.ts";
 
 export const SECTIONS = [
@@ -143,4 +144,6 @@ export const SECTIONS = [
   webex,
   prometheus,
   prometheusRules,
+  oidc,
+  authProxy,
 ] as const;

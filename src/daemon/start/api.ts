@@ -36,6 +36,7 @@ import { machineNames } from "../process/machine-names.ts";
 import { processProfiler } from "../process/profiler.ts";
 import { commandLine } from "../process/system.ts";
 import { API_LEVEL, COMMIT, VERSION } from "../process/version.ts";
+import { signOnSettings } from "../sign-on-settings.ts";
 import type { Alerting } from "./alerting.ts";
 import type { Base } from "./base.ts";
 import type { Engine } from "./engine.ts";
@@ -232,6 +233,7 @@ function apiServices(parts: ApiDeps): HttpServices {
       allowedOrigins: config.http["allowed-origins"],
       allowedHosts: config.http["allowed-hosts"],
       publicUrl: config.http["public-url"],
+      ...signOnSettings(config),
     },
     pages: config.http["ui-enabled"] ? embeddedPages : undefined,
     statistics: (isWanted) => [

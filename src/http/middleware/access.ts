@@ -5,16 +5,19 @@ import { ApiError, asCoded } from "../errors.ts";
 import { isDataWrite, PROBES, V2_WRITE } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { authenticate, authorize, basicOfToken, isOpenForProfiling } from "./authenticate.ts";
+import { proxyUser } from "./forwarded.ts";
 import { isDirectToLoopback } from "./local-request.ts";
 import { pageUser } from "./page-session.ts";
 import { belowRoot, type RequestPath } from "./request-path.ts";
 
 /** The client at the other end of the connection. */
 export interface Peer {
-  /** Address of the client, for the access log. */
+  /** Address of the client, for logs and rate limits. Trusted proxies are looked through. */
   readonly address: string;
   /** The client is on this machine. */
   readonly isLocal: boolean;
+  /** Whether the connection comes from one of `trusted-proxies`. Absent if that list is empty. */
+  readonly isTrustedProxy?: boolean;
   keepOpen(): void;
 }
 
@@ -31,6 +34,8 @@ export const UNRESTRICTED = administrator("-");
 /** A client without credentials. */
 const ANONYMOUS: Principal = { name: "", isAdmin: false, permissions: [] };
 
+const SIGN_ON_PATHS: ReadonlySet<string> = new Set(["/sessions/oidc", "/sessions/oidc/callback"]);
+
 /** Returns the user, or throws 401 or 403. */
 export async function checkAccess(
   { request, target, peer }: Visit,
@@ -44,8 +49,11 @@ export async function checkAccess(
   const authorization = request.headers.get("authorization");
   // The web UI calls `/sessions` without credentials to find out whether it must sign in, and to
   // sign in.
-  if (path === "/sessions" && authorization === null)
-    return (await pageUser(request, services)) ?? ANONYMOUS;
+  if (path === "/sessions" && authorization === null) {
+    const user = (await pageUser(request, services)) ?? proxyUser(request, peer, services.settings);
+    return typeof user === "object" ? user : ANONYMOUS;
+  }
+  if (request.method === "GET" && SIGN_ON_PATHS.has(path)) return ANONYMOUS;
   const isV2 = path === V2_WRITE;
   const isWrite = isDataWrite(request.method, path);
   const offered = {
@@ -54,12 +62,7 @@ export async function checkAccess(
   };
   const isLocal = (): boolean => peer.isLocal && isDirectToLoopback(request);
   try {
-    const user = await authenticate(
-      request,
-      offered,
-      { address: peer.address, isLocal, isWrite },
-      services,
-    );
+    const user = await authenticate(request, offered, { peer, isLocal, isWrite }, services);
     authorize(user, request.method, isWrite ? "/write" : path, target.query);
     return user;
   } catch (error) {

@@ -44,7 +44,7 @@ export function audit(log: Log, origin: Origin, { user, action, object, more }: 
   log.with({ service: AUDIT_SERVICE }).info("change", {
     user: shown(user),
     address: origin.sender(),
-    // Any client can set this header, so it does not replace the address.
+    // As sent. Only the entries of trusted proxies have replaced the address.
     "forwarded-for": shown(origin.request.headers.get("x-forwarded-for")),
     action,
     object: shown(object),

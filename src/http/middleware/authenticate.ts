@@ -23,12 +23,14 @@ import { UserError } from "#auth/user-error.ts";
 import type { UserService } from "#auth/user-service.ts";
 import { ApiError, unauthorized } from "../errors.ts";
 import type { HttpServices } from "../services.ts";
+import type { Peer } from "./access.ts";
+import { proxyUser } from "./forwarded.ts";
 import { pageUser } from "./page-session.ts";
 import { requestPath } from "./request-path.ts";
 
 /** The origin of a request, and its purpose. */
 export interface Requester {
-  readonly address: string;
+  readonly peer: Peer;
   /** The request comes directly from this host, not through a proxy. */
   isLocal(): boolean;
   readonly isWrite: boolean;
@@ -53,9 +55,16 @@ export async function authenticate(
       : undefined;
   if (sessionUser !== undefined) return sessionUser;
   const credentials = readCredentials(offered);
+  // A proxy's sign-in is as exposed to CSRF as the cookie. A password or JWT that arrives with it
+  // is usually the proxy's own, but an API token is meant for this server.
+  const proxied =
+    requester.isWrite || credentials.kind === "api-token"
+      ? undefined
+      : proxyUser(request, requester.peer, services.settings);
+  if (typeof proxied === "object") return proxied;
   switch (credentials.kind) {
     case "none":
-      throw unauthorized("unable to parse authentication credentials");
+      throw unauthorized(proxied ?? "unable to parse authentication credentials");
     case "bearer":
       return bearer(credentials.token, services);
     case "api-token":
@@ -174,7 +183,7 @@ async function login(
 ): Promise<Principal> {
   const { users } = services;
   if (users === undefined && name !== "") return unverifiedUser(name, requester, services);
-  return checkedLogin(name, () => users?.verify(name, password, requester.address));
+  return checkedLogin(name, () => users?.verify(name, password, requester.peer.address));
 }
 
 /** Throws 401 for a wrong name or password, and 503 if too many password checks are queued. */

@@ -10,6 +10,9 @@
 import type { Log } from "#lib/log.ts";
 import { ApiError } from "../errors.ts";
 import { FOREIGN_ORIGINS_LOGGED_MAX } from "../limits.ts";
+import type { HttpSettings } from "../services.ts";
+import type { Visit } from "./access.ts";
+import { forwardedHost } from "./forwarded.ts";
 
 /** The wildcard in `allowed-origins`. */
 const ANY_ORIGIN = "*";
@@ -20,11 +23,16 @@ const SIMPLE_CONTENT_TYPE =
 
 export class CsrfGuard {
   readonly #allowed: ReadonlySet<string>;
+  readonly #publicOrigin: string | undefined;
   readonly #log: Log;
   readonly #logged = new Set<string>();
 
-  constructor(allowed: readonly string[], log: Log) {
-    this.#allowed = new Set(allowed.map((origin) => origin.replace(/\/+$/, "")));
+  constructor(
+    { allowedOrigins, publicUrl }: Pick<HttpSettings, "allowedOrigins" | "publicUrl">,
+    log: Log,
+  ) {
+    this.#publicOrigin = URL.parse(publicUrl)?.origin;
+    this.#allowed = new Set(allowedOrigins.map((origin) => origin.replace(/\/+$/, "")));
     this.#log = log;
   }
 
@@ -40,10 +48,10 @@ export class CsrfGuard {
    * Throws 403 for a forbidden cross-origin request. Writing points is allowed from any origin, for
    * compatibility.
    */
-  check(request: Request, isWrite: boolean): void {
-    const origin = this.#foreignOrigin(request);
+  check(visit: Visit, isWrite: boolean): void {
+    const origin = this.#foreignOrigin(visit);
     if (origin === undefined) return;
-    const { method, headers } = request;
+    const { method, headers } = visit.request;
     const isPreflight = method === "OPTIONS" && headers.has("access-control-request-method");
     const isSimplePost = method === "POST" && !isWrite && isSimple(headers.get("content-type"));
     if (!isPreflight && !isSimplePost) return;
@@ -56,9 +64,9 @@ export class CsrfGuard {
   }
 
   /** Adds the CORS headers if the request's origin is allowed. */
-  addCorsHeaders(request: Request, { headers }: Response): void {
-    const origin = request.headers.get("origin");
-    if (origin === null || this.#foreignOrigin(request) !== undefined) return;
+  addCorsHeaders(visit: Visit, { headers }: Response): void {
+    const origin = visit.request.headers.get("origin");
+    if (origin === null || this.#foreignOrigin(visit) !== undefined) return;
     headers.set("Access-Control-Allow-Origin", origin);
     headers.set("Vary", "Origin");
     headers.set("Access-Control-Allow-Methods", "DELETE, GET, OPTIONS, POST, PATCH");
@@ -69,13 +77,16 @@ export class CsrfGuard {
   }
 
   /** The request's origin, if it is neither this server nor in `allowed-origins`. */
-  #foreignOrigin({ headers, url }: Request): string | undefined {
+  #foreignOrigin({ request, peer }: Visit): string | undefined {
+    const { headers, url } = request;
     const origin = headers.get("origin");
     if (this.isAllowed(origin)) return undefined;
     // Browsers omit Origin from some requests, but still send Sec-Fetch-Site.
     if (origin === null)
       return headers.get("sec-fetch-site") === "cross-site" ? "another site" : undefined;
-    return isSameHost(origin, url) ? undefined : origin;
+    if (origin === this.#publicOrigin || isSameHost(origin, url)) return undefined;
+    const host = forwardedHost(request, peer);
+    return host !== undefined && isSameHost(origin, `http://${host}`) ? undefined : origin;
   }
 }
 

@@ -7,13 +7,20 @@
 
 import type { Principal } from "#auth/permissions.ts";
 import type { OpenedSession } from "#auth/sessions.ts";
+import { SIGN_IN_ERROR_LENGTH_MAX } from "../limits.ts";
+import { API_ROOT } from "../response.ts";
+import type { RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
+import { usesHttps } from "./forwarded.ts";
 
 /** The web UI sends this with every request (`src/ui/api/api.ts`). */
 const PAGE_HEADER = "X-Kapacitor-Page";
 
 /** Cookies are shared across the ports of a host, so each cluster and member has its own name. */
-function cookieName(scope: OpenedSession["scope"], { identity }: HttpServices): string {
+export function sessionCookieName(
+  scope: OpenedSession["scope"],
+  { identity }: HttpServices,
+): string {
   return `kapacitor-${(scope === "cluster" ? identity.clusterId() : identity.serverId).slice(0, 8)}`;
 }
 
@@ -25,7 +32,7 @@ export function pageSessions(
   if (!headers.has(PAGE_HEADER)) return [];
   const cookies = new Bun.CookieMap(headers.get("cookie") ?? "");
   return (["local", "cluster"] as const).flatMap((scope) => {
-    const token = cookies.get(cookieName(scope, services));
+    const token = cookies.get(sessionCookieName(scope, services));
     return token ? [{ scope, token }] : [];
   });
 }
@@ -35,13 +42,13 @@ export async function pageUser(
   request: Request,
   services: HttpServices,
 ): Promise<Principal | undefined> {
-  const { users } = services;
+  const { users, settings } = services;
   for (const { scope, token } of pageSessions(request, services)) {
-    let user = users?.sessionUser(token);
+    let user = users?.sessionUser(token, settings.oidc);
     if (user === undefined && scope === "cluster") {
       // The session may be newer than this member's last contact with the one that opened it.
       await users?.refresh();
-      user = users?.sessionUser(token);
+      user = users?.sessionUser(token, settings.oidc);
     }
     if (user !== undefined) return user;
   }
@@ -52,14 +59,43 @@ export async function pageUser(
  * The `Set-Cookie` value. An empty token deletes the cookie. Omitting Path scopes it to the API.
  */
 export function sessionCookie(
-  request: Request,
+  { request, peer }: Pick<RouteRequest, "request" | "peer">,
   { scope, token }: OpenedSession,
   services: HttpServices,
 ): string {
-  const isSecure =
-    request.url.startsWith("https:") || request.headers.get("x-forwarded-proto") === "https";
-  const parts = [`${cookieName(scope, services)}=${token}`, "HttpOnly", "SameSite=Strict"];
-  if (isSecure) parts.push("Secure");
+  const parts = [`${sessionCookieName(scope, services)}=${token}`, "HttpOnly", "SameSite=Strict"];
+  if (usesHttps(request, peer)) parts.push("Secure");
   if (token === "") parts.push("Max-Age=0");
   return parts.join("; ");
+}
+
+/** A `Set-Cookie` value for the API below `public-url`. An empty value deletes the cookie. */
+export function publicCookie(
+  name: string,
+  value: string,
+  { settings }: HttpServices,
+  options: Pick<Bun.CookieInit, "sameSite" | "maxAge"> = {},
+): string {
+  const { pathname, protocol } = new URL(settings.publicUrl);
+  return new Bun.Cookie(name, value, {
+    path: `${pathname.replace(/\/+$/, "")}${API_ROOT}`,
+    httpOnly: true,
+    secure: protocol === "https:",
+    sameSite: "strict",
+    ...options,
+    ...(value === "" ? { maxAge: 0 } : {}),
+  }).serialize();
+}
+
+/** Carries the reason for a failed single sign-on to the sign-in page, on whichever member. */
+const ERROR_COOKIE = "kapacitor-sign-in-error";
+const ERROR_COOKIE_S = 60;
+
+export function signInErrorCookie(reason: string, services: HttpServices): string {
+  const text = reason.slice(0, SIGN_IN_ERROR_LENGTH_MAX).toWellFormed();
+  return publicCookie(ERROR_COOKIE, text, services, { maxAge: ERROR_COOKIE_S });
+}
+
+export function signInError({ headers }: Request): string | undefined {
+  return new Bun.CookieMap(headers.get("cookie") ?? "").get(ERROR_COOKIE) || undefined;
 }

@@ -9,6 +9,7 @@ import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { authorOf } from "../oncall/author.ts";
 import type { Sent } from "../response.ts";
 import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
@@ -58,7 +59,7 @@ function draftOf(body: AckBody, call: RouteRequest, services: HttpServices): Ack
   const { clock, settings } = services;
   const until = untilOf(body.duration ?? "", clock.now());
   return {
-    who: settings.authEnabled ? call.user.name : (body.user ?? ""),
+    who: settings.authEnabled ? authorOf(call.user, services) : (body.user ?? ""),
     isVerified: settings.authEnabled,
     comment: body.comment ?? "",
     ...(until === undefined ? {} : { until }),

@@ -10,6 +10,7 @@ import { routingOf } from "../alertmanager/routing.ts";
 import { selectSilences, silenceDraftOf, silenceJson } from "../alertmanager/silences.ts";
 import { unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { authorOf } from "../oncall/author.ts";
 import { compactJsonResponse } from "../response.ts";
 import { route } from "../route.ts";
 import { edited } from "./silences.ts";
@@ -28,8 +29,9 @@ export const alertmanagerApi = [
   }),
   route(
     "POST /api/v2/silences",
-    async ({ body, user }, { silences, clock, settings }) => {
-      const createdBy = body.createdBy || (settings.authEnabled ? user.name : "");
+    async ({ body, user }, services) => {
+      const { silences, clock, settings } = services;
+      const createdBy = body.createdBy || (settings.authEnabled ? authorOf(user, services) : "");
       const draft = silenceDraftOf({ ...body, createdBy }, clock.now());
       const edit = await (body.id ? silences.replace(body.id, draft) : silences.create(draft));
       return { silenceID: edited(edit).id };

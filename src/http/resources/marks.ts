@@ -7,6 +7,7 @@ import { formatTime, parseTime, type Time } from "#lib/time.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { readTimeRange } from "../middleware/time-range.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { authorOf } from "../oncall/author.ts";
 import { route } from "../route.ts";
 
 export const marks = [
@@ -26,7 +27,7 @@ export const marks = [
       const edit = await definitions.create({
         text,
         ...(given === undefined ? { time: services.clock.now(), isNow: true } : { time: given }),
-        user: services.settings.authEnabled ? call.user.name : (user ?? ""),
+        user: services.settings.authEnabled ? authorOf(call.user, services) : (user ?? ""),
       });
       return markJson(edited(edit));
     },

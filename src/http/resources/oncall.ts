@@ -22,6 +22,7 @@ import { badRequest, unknown } from "../errors.ts";
 import { ONCALL_DAYS_MAX } from "../limits.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { authorOf } from "../oncall/author.ts";
 import { pagePerson } from "../oncall/pages.ts";
 import { moveAlerts } from "../oncall/takeover.ts";
 import type { Sent } from "../response.ts";
@@ -58,7 +59,7 @@ export const oncall = [
     "POST /oncall/swaps",
     async (call, services) => {
       const { rota, who, user } = call.body;
-      const by = services.settings.authEnabled ? call.user.name : (user ?? "");
+      const by = services.settings.authEnabled ? authorOf(call.user, services) : (user ?? "");
       const times = timesOf(call.body, services.clock.now().ms);
       const swap = unwrapEdit(await services.oncall.swaps.make({ rota, who, by, ...times }));
       return resultOf(swap, services, call.body["keep-alerts"] === true);
@@ -69,7 +70,7 @@ export const oncall = [
     resultOf(unwrapEdit(await services.oncall.swaps.accept(params.id)), services),
   ),
   route("DELETE /oncall/swaps/:id", async ({ params, user }, services) => {
-    const by = services.settings.authEnabled ? user.name : "";
+    const by = services.settings.authEnabled ? authorOf(user, services) : "";
     unwrapEdit(await services.oncall.swaps.end(params.id, by));
   }),
   route(
@@ -77,7 +78,7 @@ export const oncall = [
     ({ body, user }, services) => {
       const { authEnabled } = services.settings;
       const by = {
-        who: authEnabled ? user.name : body.user || "somebody",
+        who: authEnabled ? authorOf(user, services) : body.user || "somebody",
         isVerified: authEnabled,
       };
       return pagePerson(body, by, services);

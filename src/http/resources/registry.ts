@@ -23,6 +23,7 @@ import { management } from "./management.ts";
 import { marks } from "./marks.ts";
 import { measurements } from "./measurements.ts";
 import { metrics } from "./metrics.ts";
+import { oidc } from "./oidc.ts";
 import { oncall } from "./oncall.ts";
 import { oncallReport } from "./oncall-report.ts";
 import { openapi } from "./openapi.ts";
@@ -93,6 +94,7 @@ const listed = {
   scripts,
   serviceTests,
   sessions,
+  oidc,
   sideload,
   silences,
   silencePlans,

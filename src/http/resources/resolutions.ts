@@ -5,6 +5,7 @@ import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { authorOf } from "../oncall/author.ts";
 import { route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
@@ -21,7 +22,7 @@ export const resolutions = [
       const resolvable = call.body.task === undefined ? [] : wanted.filter(canResolve);
       const alerts = resolvable.length > 0 ? resolvable : wanted;
       for (const alert of alerts) rejectIfTaskRuns(alert, force, services);
-      const who = settings.authEnabled ? call.user.name : user;
+      const who = settings.authEnabled ? authorOf(call.user, services) : user;
       await openAlerts.end(alerts, `${who || "Someone"} resolved this alert manually.`);
       const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
       return { ended };

@@ -8,13 +8,21 @@ import type { Principal } from "#auth/permissions.ts";
 import type { OpenedSession } from "#auth/sessions.ts";
 import { ApiError } from "../errors.ts";
 import { checkedLogin } from "../middleware/authenticate.ts";
-import { pageSessions, sessionCookie } from "../middleware/page-session.ts";
-import { jsonResponse, noContent } from "../response.ts";
-import { route } from "../route.ts";
+import { proxyUser } from "../middleware/forwarded.ts";
+import { pageSessions, sessionCookie, signInError } from "../middleware/page-session.ts";
+import { personOf } from "../oncall/author.ts";
+import { jsonResponse, noContent, type Sent } from "../response.ts";
+import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
+import { signOnUrl } from "./oidc.ts";
 
 export const sessions = [
-  route("GET /sessions", ({ user }, { settings }) => sessionJson(user, settings.authEnabled)),
+  route("GET /sessions", ({ user, request, peer }, services) => {
+    const session = sessionJson(user, services.settings.authEnabled, services);
+    if (user.name !== "") return session;
+    const proxied = proxyUser(request, peer, services.settings);
+    return { ...session, error: typeof proxied === "string" ? proxied : signInError(request) };
+  }),
   route(
     "POST /sessions",
     async (call, services) => {
@@ -22,13 +30,13 @@ export const sessions = [
       const opened = await checkedLogin(name, () =>
         usersOf(services).signIn(name, password, call.sender()),
       );
-      const response = jsonResponse(sessionJson(opened.user, true));
+      const response = jsonResponse(sessionJson(opened.user, true, services));
       // The new cookie replaces one of the same scope. One of the other scope would compete with it.
       const others = pageSessions(call.request, services).filter(
         ({ scope }) => scope !== opened.scope,
       );
-      await closeSessions(others, call.request, response, services);
-      response.headers.append("Set-Cookie", sessionCookie(call.request, opened, services));
+      await closeSessions(others, call, response, services);
+      response.headers.append("Set-Cookie", sessionCookie(call, opened, services));
       return response;
     },
     {
@@ -38,9 +46,9 @@ export const sessions = [
       before: (_, services) => usersOf(services),
     },
   ),
-  route("DELETE /sessions", async ({ request }, services) => {
+  route("DELETE /sessions", async (call, services) => {
     const response = noContent();
-    await closeSessions(pageSessions(request, services), request, response, services);
+    await closeSessions(pageSessions(call.request, services), call, response, services);
     return response;
   }),
 ];
@@ -48,22 +56,30 @@ export const sessions = [
 /** Ends the sessions and deletes their cookies. */
 async function closeSessions(
   sessions: readonly OpenedSession[],
-  request: Request,
+  call: RouteRequest,
   { headers }: Response,
   services: HttpServices,
 ): Promise<void> {
   for (const { scope, token } of sessions) {
     await services.users?.sessions.close(token);
-    headers.append("Set-Cookie", sessionCookie(request, { scope, token: "" }, services));
+    headers.append("Set-Cookie", sessionCookie(call, { scope, token: "" }, services));
   }
 }
 
-function sessionJson({ name, isAdmin, permissions }: Principal, authentication: boolean): Session {
+function sessionJson(
+  user: Principal,
+  authentication: boolean,
+  services: HttpServices,
+): Sent<Session> {
+  const { oidc } = services.settings;
   return {
-    name: authentication ? name : "",
-    type: isAdmin ? "admin" : "normal",
-    permissions,
+    name: authentication ? user.name : "",
+    type: user.isAdmin ? "admin" : "normal",
+    permissions: user.permissions,
     authentication,
+    source: user.external?.source,
+    person: personOf(user, services),
+    "sign-on": oidc && { name: oidc.name, url: signOnUrl(services) },
   };
 }
 

@@ -4,6 +4,7 @@ import type { RecurringSilence } from "#alert/silences/recurring-silence.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { authorOf } from "../oncall/author.ts";
 import { type Call, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { definitionOf, unwrapEdit } from "./people.ts";
@@ -13,12 +14,13 @@ export const silencePlans = [
   route("GET /silences/plans/:id", (call, services) => planOf(call, services)),
   route(
     "PUT /silences/plans/:id",
-    async (call, { plans, settings }) => {
+    async (call, services) => {
+      const { plans, settings } = services;
       const given = definitionOf(call);
       const isMap = isRecord(given);
       const named: Readonly<Record<string, unknown>> = isMap ? { ...given } : {};
       // The author defaults to the authenticated user.
-      const author = named["author"] || (settings.authEnabled ? call.user.name : "");
+      const author = named["author"] || (settings.authEnabled ? authorOf(call.user, services) : "");
       return unwrapEdit(await plans.save(isMap ? { ...given, author } : given));
     },
     bodyOf("plan"),

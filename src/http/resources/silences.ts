@@ -8,6 +8,7 @@ import { formatTime, type Time } from "#lib/time.ts";
 import { draftOf } from "#tasks/definition-bodies.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { authorOf } from "../oncall/author.ts";
 import { link, type Sent } from "../response.ts";
 import { route } from "../route.ts";
 
@@ -30,7 +31,7 @@ export const silences = [
       const now = services.clock.now();
       const { authEnabled } = services.settings;
       // The author defaults to the authenticated user.
-      const author = call.body.author || (authEnabled ? call.user.name : "");
+      const author = call.body.author || (authEnabled ? authorOf(call.user, services) : "");
       const silence = edited(await definitions.create(draftOf({ ...call.body, author }, now)));
       return silenceJson(silence, now);
     },

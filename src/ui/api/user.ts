@@ -6,10 +6,10 @@ import type { Session } from "#api/users.ts";
 
 export const CurrentUser = createContext<Session | undefined>(undefined);
 
-/** Returns the signed-in username, or an empty string if authentication is disabled. */
+/** The name under which the server records the user's actions. Empty without authentication. */
 export function useUserName(): string {
   const user = useContext(CurrentUser);
-  return user?.authentication === true ? user.name : "";
+  return user?.authentication === true ? (user.person ?? user.name) : "";
 }
 
 /** Whether the user has write access. Edit controls are hidden from other users. */

@@ -271,13 +271,22 @@ function UserMenu({ user, onSignOut }: { user: Session; onSignOut: () => void })
       <summary>{user.name}</summary>
       <div>
         Signed in as {user.name} ({permissions})<br />
-        <a class="link" href={linkTo("person", { id: user.name })}>
-          Your contact methods
-        </a>
+        {user.source !== undefined && user.person === undefined ? (
+          <a class="link" href="docs/single-sign-on.md#people-on-call">
+            Not linked to a person on call
+          </a>
+        ) : (
+          <a class="link" href={linkTo("person", { id: user.person ?? user.name })}>
+            Your contact methods
+          </a>
+        )}
         <br />
-        <button type="button" class="link" onClick={leave}>
-          Sign out
-        </button>
+        {/* Only the proxy can end its own session. */}
+        {user.source !== "proxy" && (
+          <button type="button" class="link" onClick={leave}>
+            Sign out
+          </button>
+        )}
       </div>
     </details>
   );

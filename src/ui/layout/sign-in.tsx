@@ -1,16 +1,19 @@
 /** The sign-in page. The password is sent once and exchanged for an HttpOnly session cookie. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { Session } from "#api/users.ts";
 import { type ApiError, call, setConnectionState } from "../api/api.ts";
 import { setTitle } from "../components/title.ts";
 
 interface Props {
+  readonly session: Session | undefined;
   /** The user's previous session has expired. */
   readonly isExpired: boolean;
   readonly onDone: () => void;
 }
 
-export function SignIn({ isExpired, onDone }: Props) {
+export function SignIn({ session, isExpired, onDone }: Props) {
+  const signOn = session?.["sign-on"];
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
   const [errorText, setErrorText] = useState("");
@@ -38,6 +41,16 @@ export function SignIn({ isExpired, onDone }: Props) {
           Your session has expired, for example because Kapacitor restarted. Sign in again to
           continue where you left off.
         </p>
+      )}
+      {session?.error !== undefined && (
+        <p class="failure" role="alert">
+          Single sign-on failed: {session.error}.
+        </p>
+      )}
+      {signOn !== undefined && (
+        <a class="primary sign-on" href={`${signOn.url}?page=${encodeURIComponent(location.hash)}`}>
+          Continue with {signOn.name}
+        </a>
       )}
       <form onSubmit={submit}>
         <label>
@@ -67,7 +80,7 @@ export function SignIn({ isExpired, onDone }: Props) {
             {errorText}
           </p>
         )}
-        <button type="submit" class="primary">
+        <button type="submit" class={signOn === undefined ? "primary" : "act"}>
           Sign in
         </button>
       </form>

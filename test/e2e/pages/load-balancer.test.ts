@@ -10,8 +10,9 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { browserMissing, openBrowser, openPage } from "#scripts/lab/browser.ts";
 import { freePort, Member, runWhileServing, Webhook } from "#scripts/lab/lab.ts";
-import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
+import { missingProgram } from "#scripts/lab/real-server.ts";
 import { SELF_SIGNED_CERT, SELF_SIGNED_KEY } from "#test/handlers/self-signed.ts";
+import { startNginx } from "#test/support/nginx.ts";
 import { until } from "#test/support/until.ts";
 
 const HOST = "127.0.0.1";
@@ -80,19 +81,11 @@ async function startCluster(directory: string): Promise<readonly Member[]> {
   return members;
 }
 
-/** The manual's configuration, with TLS to the members too. Returns its URL. */
-async function startNginx(directory: string, members: readonly Member[]): Promise<string> {
+/** The manual's configuration, with TLS to the members too. */
+async function startProxy(directory: string, members: readonly Member[]) {
   const port = await freePort(HOST);
-  const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
-  const configOf = (own: string) => `daemon off;
-master_process off;
-pid ${own}/pid;
-events {}
-http {
-  ${temporary.map((name) => `${name}_temp_path ${own}/${name};`).join(" ")}
-  log_format short '$status $upstream_addr $request';
-  access_log ${directory}/access.log short;
-  upstream kapacitor {
+  const config = `
+upstream kapacitor {
     ${members.map(({ apiPort }) => `server ${HOST}:${apiPort} max_fails=0;`).join(" ")}
   }
   server {
@@ -107,23 +100,10 @@ http {
       proxy_connect_timeout 2s;
       proxy_buffering off;
     }
-  }
-}`;
-  const url = `https://${HOST}:${port}`;
-  const server = await startServer(
-    "nginx",
-    (own) => {
-      writeFileSync(join(own, "nginx.conf"), configOf(own));
-      return ["-p", own, "-e", join(own, "error.log"), "-c", join(own, "nginx.conf")];
-    },
-    () =>
-      fetch(`${url}/kapacitor/v1/ping`, { method: "HEAD", tls }).then(
-        ({ ok }) => ok,
-        () => false,
-      ),
-  );
+  }`;
+  const server = await startNginx(port, config);
   stack.defer(() => server.close());
-  return url;
+  return { url: `https://${HOST}:${port}`, accessLog: join(server.directory, "access.log") };
 }
 
 async function editRule(page: Page, url: string, threshold: number): Promise<void> {
@@ -166,7 +146,7 @@ test.if((browserMissing() ?? missingProgram("nginx")) === undefined)(
     writeFileSync(join(directory, "cert.pem"), SELF_SIGNED_CERT);
     writeFileSync(join(directory, "key.pem"), SELF_SIGNED_KEY, { mode: 0o600 });
     const members = await startCluster(directory);
-    const url = await startNginx(directory, members);
+    const { url, accessLog } = await startProxy(directory, members);
     const create = ["token", "create", "test", "-permissions", "all"];
     const token = (await run(members[1], "kapacitor", ...create)).trim();
     const task = { id: "disk", type: "stream", status: "enabled" };
@@ -235,7 +215,7 @@ test.if((browserMissing() ?? missingProgram("nginx")) === undefined)(
     }
 
     expect([...sessionNames]).toEqual([EVA.name]);
-    const requests = readFileSync(join(directory, "access.log"), "utf8").split("\n");
+    const requests = readFileSync(accessLog, "utf8").split("\n");
     expect(requests.filter((line) => line.startsWith("401"))).toEqual([]);
     expect(requests.filter((line) => line.includes("POST /kapacitor/v1/sessions"))).toHaveLength(1);
     for (const { apiPort } of members)
