@@ -16,6 +16,7 @@ export const SLOW_TESTS: readonly string[] = [
   "test/e2e/pages/backtest-estimate.test.ts",
   "test/e2e/pages/faults.test.ts",
   "test/e2e/pages/load-balancer.test.ts",
+  "test/e2e/pages/path-prefix.test.ts",
   "test/e2e/pages/single-sign-on.test.ts",
   "test/e2e/profile.test.ts",
   "test/e2e/sources/kafka-takeover.test.ts",

@@ -19,6 +19,7 @@ import { checkAccess, type Peer, UNRESTRICTED, type Visit } from "./middleware/a
 import { CsrfGuard } from "./middleware/csrf.ts";
 import { ForwardedPeer } from "./middleware/forwarded.ts";
 import { HostCheck } from "./middleware/host-check.ts";
+import { pathPrefixOf, withoutPrefix } from "./middleware/path-prefix.ts";
 import {
   belowRoot,
   cleanPath,
@@ -60,6 +61,7 @@ export function createApp(services: HttpServices): App {
   const log = services.log.with({ service: "http" });
   const counters = httpCounters(services);
   const csrf = new CsrfGuard(services.settings, log);
+  const prefix = pathPrefixOf(services.settings.publicUrl);
   const hostCheck = new HostCheck(services, csrf, log);
   const writeResponse = writeResponseFactory(services);
   const streamer = new ResponseStreamer(services.clock);
@@ -94,7 +96,8 @@ export function createApp(services: HttpServices): App {
     );
   };
   return {
-    async handle(request, connection = NO_PEER) {
+    async handle(sent, connection = NO_PEER) {
+      const request = withoutPrefix(sent, prefix);
       const { isTrustedProxy } = services.settings;
       const peer = isTrustedProxy
         ? new ForwardedPeer(request, connection, isTrustedProxy)
@@ -116,7 +119,7 @@ export function createApp(services: HttpServices): App {
         const early = isAck
           ? await handleAck(request, target.path, peer)
           : direct === undefined
-            ? (earlyResponse(request, target) ??
+            ? (earlyResponse(request, target, prefix) ??
               (await manualResponse(request.method, target)) ??
               (await webUiResponse(request, target.path, services.pages)))
             : undefined;
@@ -173,13 +176,19 @@ function isPing({ request: { method }, target }: Visit): boolean {
 }
 
 /** Handles requests that need no route. Throws `ApiError` for malformed requests. */
-function earlyResponse(request: Request, target: RequestPath): Response | undefined {
+function earlyResponse(
+  request: Request,
+  target: RequestPath,
+  prefix: string,
+): Response | undefined {
   const { method } = request;
   if (method === "OPTIONS") return new Response(null, { status: 200 });
   if (!METHODS.has(method)) return plainNotFound();
   checkSizes(request, target);
   const clean = cleanPath(target.path);
-  if (clean !== target.path) return redirect(clean, target.query);
+  if (clean !== target.path) return redirect(prefix + clean, target.query);
+  // The web UI's relative URLs need the final slash.
+  if (target.path === prefix) return redirect(`${prefix}/`, target.query);
   const isProbe = PING.has(target.path) || PROBES.has(belowRoot(target.path));
   if (method === "HEAD" && !isProbe) throw notFound();
   if (!isDecodable(target.path)) throw badRequest("invalid URL escape in path");

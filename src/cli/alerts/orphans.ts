@@ -82,7 +82,7 @@ export async function warnOfOrphans(
   const orphans = events.filter((event) => Boolean(event.stuck));
   const reasons = [...Map.groupBy(orphans, (event) => event.stuck)];
   const defaultUrl = environment.variables["KAPACITOR_URL"] || "http://localhost:9092";
-  const server = defaultUrl.includes(new URL(api.origin).host) ? "" : `-url ${api.origin} `;
+  const server = defaultUrl.includes(new URL(api.base).host) ? "" : `-url ${api.base} `;
   for (const [reason, alerts] of reasons.slice(0, REASONS_MAX)) {
     const isOne = alerts.length === 1;
     const what = isOne ? "1 alert is still firing" : `${alerts.length} alerts are still firing`;

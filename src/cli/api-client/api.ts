@@ -2,7 +2,7 @@
  * The HTTP client of the CLI.
  *
  * Credentials come from the URL: `user:password@` becomes Basic authentication, and `?u=…&p=…` is
- * added to every request.
+ * added to every request. The URL's path is the prefix under which a proxy serves the API.
  *
  * Responses have the types of this version's API. Upstream and older releases omit newer
  * properties, and upstream sends `null` for some empty lists, so commands default those.
@@ -63,6 +63,9 @@ const PAGE_ROWS = 100;
 /** Timeout of the probe that checks whether a port expects TLS. */
 const TLS_PROBE_TIMEOUT_MS = 2_000;
 
+/** Timeout of the probe that checks whether the URL's path is a prefix. */
+const PREFIX_PROBE_TIMEOUT_MS = 10_000;
+
 /** Guards against a server whose pagination never ends. */
 const PAGES_MAX = 100_000;
 
@@ -99,7 +102,10 @@ export class ApiClient {
   readonly #isDry: boolean;
   #hasResponse = false;
   /** For example `http://host:9092`, without credentials. */
-  readonly origin: string;
+  readonly #origin: string;
+  /** Without a final slash. May be empty. */
+  #prefix: string;
+  #prefixCheck: Promise<void> | undefined;
   readonly #authorization: string | undefined;
   readonly #credentials = new URLSearchParams();
   readonly #skipVerify: boolean;
@@ -114,7 +120,8 @@ export class ApiClient {
       createClient((request) => this.#json(key, request)).call(key, given as never);
     this.call = options.dryRun?.intercept(send as Call) ?? (send as Call);
     this.#isDry = options.dryRun !== undefined;
-    this.origin = url.origin;
+    this.#origin = url.origin;
+    this.#prefix = url.pathname.replace(/(?:\/kapacitor\/v1(?:preview)?(?:\/.*)?|\/+)$/, "");
     this.#skipVerify = options.skipVerify;
     this.#warn = options.warn;
     this.#requestTimeoutMs = options.requestTimeoutMs;
@@ -128,6 +135,11 @@ export class ApiClient {
       const value = url.searchParams.get(name);
       if (value !== null) this.#credentials.set(name, value);
     }
+  }
+
+  /** The server's URL without credentials and without a final slash. */
+  get base(): string {
+    return this.#origin + this.#prefix;
   }
 
   /**
@@ -184,7 +196,7 @@ export class ApiClient {
   }
 
   #incompatible(detail: string, cause?: unknown): ApiError {
-    const question = `is ${this.origin} a compatible Kapacitor server?`;
+    const question = `is ${this.base} a compatible Kapacitor server?`;
     return new ApiError(200, `invalid response: ${detail}; ${question}`, { cause });
   }
 
@@ -250,6 +262,8 @@ export class ApiClient {
   }
 
   async #send(method: string, path: string, extra: RequestOptions = {}): Promise<Response> {
+    this.#prefixCheck ??= this.#checkPrefix();
+    await this.#prefixCheck;
     const response = await this.#fetch(method, this.#url(path), extra);
     const warning = response.headers.get(WARNING_HEADER);
     if (warning !== null) await this.#warn?.(textOfHeader(warning));
@@ -261,9 +275,24 @@ export class ApiClient {
     throw new ApiError(response.status, text + name, { code });
   }
 
+  /**
+   * Earlier releases ignored the URL's path, so scripts can have any. It is dropped if Kapacitor
+   * itself does not know it. Another server's 404 keeps it, so that no credentials go elsewhere.
+   */
+  async #checkPrefix(): Promise<void> {
+    if (this.#prefix === "") return;
+    const response = await fetch(`${this.base}${ROOT}/ping`, {
+      method: "HEAD",
+      signal: AbortSignal.timeout(PREFIX_PROBE_TIMEOUT_MS),
+      tls: { rejectUnauthorized: !this.#skipVerify },
+      // The real request reports why the server is unreachable.
+    }).catch(() => undefined);
+    if (response?.status === 404 && response.headers.has(VERSION_HEADER)) this.#prefix = "";
+  }
+
   #credentialsHint(): string {
-    const { protocol, host } = new URL(this.origin);
-    return `pass credentials in -url or KAPACITOR_URL: ${protocol}//USER:PASSWORD@${host}`;
+    const { protocol, host } = new URL(this.#origin);
+    return `pass credentials in -url or KAPACITOR_URL: ${protocol}//USER:PASSWORD@${host}${this.#prefix}`;
   }
 
   async #fetch(
@@ -288,21 +317,21 @@ export class ApiClient {
         ...(this.#skipVerify ? { tls: { rejectUnauthorized: false } } : {}),
       });
     } catch (error) {
-      const reason = reasonOf(error, this.origin);
-      const remedy = (await schemeHint(this.origin, reason)) ?? this.#hint;
+      const reason = reasonOf(error, this.#origin);
+      const remedy = (await schemeHint(this.#origin, reason)) ?? this.#hint;
       const trust = /certificate/i.test(reason)
         ? "; to trust its certificate authority, set SSL_CERT_FILE=ca.pem"
         : "";
-      const message = `cannot reach ${this.origin}: ${reason}${trust}${remedy}`;
+      const message = `cannot reach ${this.#origin}: ${reason}${trust}${remedy}`;
       // A message that already suggests a fix needs no second hint.
-      const hasFix = remedy !== "" || new URL(this.origin).port === "";
+      const hasFix = remedy !== "" || new URL(this.#origin).port === "";
       throw new ApiError(0, message, { cause: error, code: hasFix ? undefined : errorCode(error) });
     }
   }
 
   /** `path` is relative to the API root, unless it names a root of its own. */
   #url(path: string): string {
-    const url = this.origin + (path.startsWith("/kapacitor/") ? path : ROOT + path);
+    const url = this.base + (path.startsWith("/kapacitor/") ? path : ROOT + path);
     if (this.#credentials.size === 0) return url;
     return `${url}${path.includes("?") ? "&" : "?"}${this.#credentials}`;
   }

@@ -260,5 +260,5 @@ async function showCalendar(
   if (args.end) return api.call("DELETE /rotas/:id/calendar", { params });
   const known = args.renew ? undefined : await api.call("GET /rotas/:id/calendar", { params });
   const address = known?.path ? known : await api.call("POST /rotas/:id/calendar", { params });
-  report(context, address, [address.url || `${api.origin}${address.path}`]);
+  report(context, address, [address.url || `${api.base}${address.path}`]);
 }
