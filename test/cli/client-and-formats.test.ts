@@ -130,7 +130,7 @@ describe("the client", () => {
   test.each([
     ["http://bob:p%40ss@HOST", "Basic Ym9iOnBAc3M=", ""],
     ["http://HOST?u=bob&p=x", null, "u=bob&p=x"],
-    ["http://HOST/some/path", null, ""],
+    ["http://HOST/kapacitor/v1", null, ""],
   ])("%s", async (template, authorization, query) => {
     const seen: { headers: Headers; url: URL }[] = [];
     const server = Bun.serve({
