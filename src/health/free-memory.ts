@@ -14,10 +14,14 @@ export function freeMemory(): number | undefined {
   return known.length === 0 ? undefined : Math.min(...known);
 }
 
-/** True when the process can grow by less than a quarter, on its host or within `limitBytes`. */
+/** Returns the bytes by which the process can grow, on its host and within `limitBytes`. */
+export function spareMemory(limitBytes: number): number {
+  return Math.min(freeMemory() ?? Infinity, limitBytes - process.memoryUsage.rss());
+}
+
+/** True when the process can grow by less than a quarter. */
 export function isMemoryShort(limitBytes: number): boolean {
-  const used = process.memoryUsage.rss();
-  return Math.min(freeMemory() ?? Infinity, limitBytes - used) < used / 4;
+  return spareMemory(limitBytes) < process.memoryUsage.rss() / 4;
 }
 
 /** The free memory in this process's cgroup, or NaN if it has no limit. */

@@ -26,8 +26,14 @@ export const SHAPES_MAX = 65_536;
  */
 export const SHAPE_NAMES_MAX = 2_000_000;
 
-/** Maximum interned series keys. Each takes about 0.5 KB with five tags. */
+/** Maximum interned series keys, unless they are active and memory is available. */
 export const SERIES_KEYS_MAX = 2_000_000;
+
+/** The memory that an interned series with five tags takes, without its key. */
+export const SERIES_MEMORY_BYTES = 400;
+
+/** A full series table grows if this share of its newest keys had been in it before. */
+export const SERIES_RETURNING_SHARE = 1 / 3;
 
 /** Maximum total size of interned series keys. */
 export const SERIES_KEY_BYTES_MAX = 512 * 1024 * 1024;

@@ -66,6 +66,22 @@ test.each([
   expect(total).toBe(14);
 });
 
+test.each([
+  ["active series grows", { spare: Infinity, step: 0 }, true],
+  ["active series is cleared if memory is short", { spare: 100_000, step: 0 }, false],
+  ["short-lived series is cleared", { spare: Infinity, step: 25_000 }, false],
+])("a table that is too small for its %s", (_, { spare, step }, grows) => {
+  const { series, table } = setup({ keysMax: 10_000, spareBytes: () => spare });
+  const round = (n) => {
+    const hosts = Array.from({ length: 25_000 }, (_, i) => `m,h=${n * step + i} v=1`);
+    return [0, 1, 2, 3, 4].flatMap(() => series(hosts.splice(0, 5_000).join("\n")));
+  };
+  for (const n of [0, 1, 2]) round(n);
+  const [before, after] = [round(3), round(4)];
+  expect(after.every((one, i) => one === before[i])).toBe(grows);
+  expect(table.keys > 10_000).toBe(grows);
+});
+
 test("measurement counters survive a restart of the table", () => {
   const { series, table } = setup({ keysMax: 2 });
   for (let i = 0; i < 10; i++) series(`m${i % 3} v=1`);

@@ -152,7 +152,7 @@ async function onCallReport(): Promise<Figures> {
   };
 }
 
-/** The CPU seconds per point, in the two rounds after every series has had its first point. */
+/** The CPU seconds per point, once the series cache has grown to hold all series. */
 async function pointCost(hosts: number): Promise<number> {
   await using daemon = await BenchDaemon.start();
   const alert = `alert().crit(lambda: "v" > 1000.0).stateChangesOnly()`;
@@ -163,9 +163,9 @@ async function pointCost(hosts: number): Promise<number> {
       yield post(WRITE_PATH, bytes, lines);
     }
   }
-  await drive(daemon.url, [feed(0, 1)]);
+  await drive(daemon.url, [feed(0, 3)]);
   const before = daemon.cpuSeconds();
-  const { points } = await drive(daemon.url, [feed(1, 2)]);
+  const { points } = await drive(daemon.url, [feed(3, 3)]);
   return daemon.cpuSecondsSince(before) / points;
 }
 

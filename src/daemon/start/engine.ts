@@ -14,7 +14,7 @@ import { defineUdf } from "#engine/points/udf-node.ts";
 import type { EngineServices } from "#engine/ports.ts";
 import type { TaskMasterOptions } from "#engine/runtime/task-master.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
-import { isMemoryShort } from "#health/free-memory.ts";
+import { isMemoryShort, spareMemory } from "#health/free-memory.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { SeriesTable } from "#model/series-table.ts";
@@ -90,6 +90,7 @@ export function openEngine(
     [...NODE_SPECS.values(), ...nodes.values()].map((spec) => [spec.method, spec]),
   );
   const options = { environment, specs, ...memoryOptions(config) };
+  const memoryLimit = byteSize(config.task["memory-limit"]) || Infinity;
   const engine = new InProcessEngine(
     {
       ...services,
@@ -98,14 +99,14 @@ export function openEngine(
       ...(taskStarting === undefined ? {} : { taskStarting }),
       ...(written === undefined ? {} : { written }),
     },
-    new SeriesTable({ seed: random.u32() }),
+    new SeriesTable({ seed: random.u32(), spareBytes: () => spareMemory(memoryLimit) }),
     {
       ...options,
       name: "main",
       partitioned: partitionedDatabases(config),
       idleGroups: {
         forgetsSilent: config.task["forget-silent"],
-        isMemoryShort: () => isMemoryShort(byteSize(config.task["memory-limit"]) || Infinity),
+        isMemoryShort: () => isMemoryShort(memoryLimit),
       },
       snapshotIntervalMs: milliseconds(config.task["snapshot-interval"]),
     },
