@@ -54,7 +54,7 @@ export class BenchDaemon implements AsyncDisposable {
     const directory = mkdtempSync(join(tmpdir(), "kapacitor-bench-"));
     const influx = influxUrl === undefined ? {} : { influxUrl };
     const around = watch?.launch() ?? [];
-    const launch = environment.length === 0 ? around : [...around, "env", ...environment];
+    const launch = environment.length === 0 ? around : ["env", ...environment, ...around];
     const options = { name: "bench", host: "127.0.0.1", directory, launch, config, ...influx };
     return new BenchDaemon(await Member.create(options));
   }
