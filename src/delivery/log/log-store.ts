@@ -22,13 +22,22 @@ export interface LogStoreDeps {
   flushStates(): void;
 }
 
+interface Commit {
+  /** By row. */
+  readonly writes: ReadonlyMap<string, Write>;
+  isDone: boolean;
+}
+
 export class LogStore {
   readonly #deps: LogStoreDeps;
   readonly #changed = new Set<LogRecord>();
   /** Prepared writes, such as deletions, and failed writes that will be retried, by row. */
-  readonly #writes = new Map<string, Write>();
-  /** The newest commit that writes each row, while that commit is in progress. */
-  readonly #committing = new Map<string, readonly Write[]>();
+  #writes = new Map<string, Write>();
+  /**
+   * Commits in progress, in order. A finished commit stays while an earlier one is pending, because
+   * it may supersede that one's rows.
+   */
+  readonly #commits: Commit[] = [];
   /** Topics with a change that must be durable before data writes are acknowledged. */
   #urgent = new Set<string>();
   #durable: Promise<void> = Promise.resolve();
@@ -110,38 +119,41 @@ export class LogStore {
     this.#changed.clear();
     const urgent = this.#urgent;
     if (urgent.size > 0) this.#urgent = new Set();
+    if (database === undefined || this.#writes.size === 0) return;
+    const commit = { writes: this.#writes, isDone: false };
+    this.#writes = new Map();
     // A row that cannot be stored must not make the others fail.
-    const writes = [...this.#writes.values()].filter(({ key }) => isStorableKey(key));
-    this.#writes.clear();
-    if (database === undefined || writes.length === 0) return;
-    for (const write of writes) this.#committing.set(rowOf(write), writes);
+    const writes = [...commit.writes.values()].filter(({ key }) => isStorableKey(key));
+    if (writes.length === 0) return;
+    this.#commits.push(commit);
     const ended = database.commit(writes).then(
-      () => this.#stored(writes),
-      (error: unknown) => this.#refused(writes, urgent, error),
+      () => this.#stored(commit),
+      (error: unknown) => this.#refused(commit, urgent, error),
     );
     const earlier = this.#durable;
     if (urgent.size > 0) this.#durable = ended.then(() => earlier);
   }
 
-  #stored(writes: readonly Write[]): void {
-    for (const write of writes) this.#isNewest(write, writes);
+  #stored(commit: Commit): void {
+    this.#end(commit);
     if (this.#writes.size === 0) this.#refusal = undefined;
   }
 
-  #refused(writes: readonly Write[], urgent: ReadonlySet<string>, error: unknown): void {
-    for (const write of writes) {
-      const isReplaced = !this.#isNewest(write, writes) || this.#writes.has(rowOf(write));
-      if (!isReplaced) this.#writes.set(rowOf(write), write);
+  #refused(commit: Commit, urgent: ReadonlySet<string>, error: unknown): void {
+    const later = this.#commits.slice(this.#commits.indexOf(commit) + 1);
+    for (const [row, write] of commit.writes) {
+      const isReplaced = this.#writes.has(row) || later.some(({ writes }) => writes.has(row));
+      if (!isReplaced) this.#writes.set(row, write);
     }
+    this.#end(commit);
     this.#refusal = { error, topics: urgent.union(this.#refusal?.topics ?? new Set()) };
     this.#deps.log.error("the notification log is not on disk yet", { err: errorMessage(error) });
     this.#writeAfter(DISK_RETRY_MS);
   }
 
-  /** Stops tracking a row's commit. Returns false if a later commit has also written the row. */
-  #isNewest(write: Write, commit: readonly Write[]): boolean {
-    const row = rowOf(write);
-    return this.#committing.get(row) === commit && this.#committing.delete(row);
+  #end(commit: Commit): void {
+    commit.isDone = true;
+    while (this.#commits[0]?.isDone === true) this.#commits.shift();
   }
 
   #queue(write: Write): void {

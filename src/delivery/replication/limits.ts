@@ -8,6 +8,9 @@ import { HOUR_MS } from "#lib/time-units.ts";
 export const DIGEST_PAGE_MAX = 2_000;
 export const STATE_PAGE_BYTES = 256 * 1024;
 
+/** The number of states from which a topic's hashes are kept for the next sync. */
+export const HASHES_KEPT_FROM = 1_000;
+
 /** Maximum pages of event states fetched in one sync. The rest follows in the next sync. */
 export const STATE_PAGES_MAX = 1_000;
 

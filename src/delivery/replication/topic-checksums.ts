@@ -26,20 +26,62 @@ export function isLongResolved({ level, raisedAt, time }: EventState, nowMs: num
   return (raisedAt === undefined ? time.ms : millisOf(raisedAt)) < before;
 }
 
-/** Returns one checksum per bucket, or an empty string for an empty bucket. */
-export function bucketChecksums(states: Iterable<EventState>): readonly string[] {
-  const sums = new Map<number, bigint>();
-  for (const state of states) {
-    const bucket = bucketOf(state.id);
-    sums.set(bucket, (sums.get(bucket) ?? 0n) ^ hashOf(state));
-  }
-  return Array.from({ length: BUCKETS }, (_, bucket) => sums.get(bucket)?.toString(16) ?? "");
-}
+/** The states of a topic at one moment, with their hashes. */
+export class HashedStates {
+  readonly #states: readonly EventState[];
+  /** Two 32-bit halves for each state, because every operation on a bigint allocates. */
+  readonly #hashes: Uint32Array;
+  readonly #buckets: Uint8Array;
 
-export function topicChecksum(states: Iterable<EventState>): string {
-  let sum = 0n;
-  for (const state of states) sum ^= hashOf(state);
-  return sum.toString(16);
+  /** Reuses the hashes in `earlier` for unchanged states, provided that their order is the same. */
+  constructor(states: readonly EventState[], earlier?: HashedStates) {
+    const hashes = new BigUint64Array(states.length);
+    this.#states = states;
+    this.#hashes = new Uint32Array(hashes.buffer);
+    this.#buckets = new Uint8Array(states.length);
+    const known = earlier === undefined ? [] : earlier.#states;
+    for (let i = 0, at = 0; i < states.length; i++, at++) {
+      const state = states[i] as EventState;
+      while (at < known.length && known[at] !== state && known[at]?.id !== state.id) at++;
+      if (earlier !== undefined && known[at] === state) {
+        earlier.#mix(at, this.#hashes, i);
+        this.#buckets[i] = earlier.#buckets[at] as number;
+      } else {
+        hashes[i] = hashOf(state);
+        this.#buckets[i] = bucketOf(state.id);
+      }
+    }
+  }
+
+  topicChecksum(nowMs: number): string {
+    return this.#sums(nowMs, 1)[0] || "0";
+  }
+
+  /** Returns one checksum per bucket, or an empty string for an empty bucket. */
+  bucketChecksums(nowMs: number): readonly string[] {
+    return this.#sums(nowMs, BUCKETS);
+  }
+
+  /** Returns the IDs in the buckets whose checksums differ from the given ones. */
+  differingIds(theirs: readonly string[], nowMs: number): readonly string[] {
+    const differs = this.bucketChecksums(nowMs).map((sum, bucket) => sum !== theirs[bucket]);
+    return this.#states.filter((_, i) => differs[this.#buckets[i] as number]).map(({ id }) => id);
+  }
+
+  #sums(nowMs: number, count: number): readonly string[] {
+    const sums = new BigUint64Array(count);
+    const halves = new Uint32Array(sums.buffer);
+    this.#states.forEach((state, i) => {
+      if (!isLongResolved(state, nowMs)) this.#mix(i, halves, (this.#buckets[i] as number) % count);
+    });
+    return Array.from(sums, (sum) => (sum === 0n ? "" : sum.toString(16)));
+  }
+
+  /** XORs the hash of state `from` into the 64-bit value `to` of `target`. */
+  #mix(from: number, target: Uint32Array, to: number): void {
+    (target[2 * to] as number) ^= this.#hashes[2 * from] as number;
+    (target[2 * to + 1] as number) ^= this.#hashes[2 * from + 1] as number;
+  }
 }
 
 export function bucketOf(id: string): number {

@@ -32,13 +32,14 @@ import {
 } from "./calls/sync-topic.ts";
 import {
   DIGEST_PAGE_MAX,
+  HASHES_KEPT_FROM,
   REFRESH_MEMBERS_MAX,
   REFRESH_MIN_MS,
-  STATE_PAGE_BYTES,
   STATE_PAGES_MAX,
   STATE_TIMEOUT_MS,
 } from "./limits.ts";
-import { bucketChecksums, bucketOf, isLongResolved, topicChecksum } from "./topic-checksums.ts";
+import { StatePages } from "./state-pages.ts";
+import { HashedStates, isLongResolved } from "./topic-checksums.ts";
 
 export interface TopicSyncDeps {
   readonly clock: Clock;
@@ -70,23 +71,23 @@ export class TopicSync {
   readonly #counters = { topic_syncs: 0, topic_syncs_failed: 0, topic_states_merged: 0 };
   #settled: (() => void)[] = [];
   #refreshedAt = Number.NEGATIVE_INFINITY;
-  /**
-   * Cached bucket checksums of the topic that a peer is paging through, to avoid recomputing them
-   * for every page.
-   */
-  #paged: { readonly topic: string; readonly own: readonly string[] } | undefined;
+  /** The hashes of large topics from the last sync, by topic. */
+  readonly #hashed = new Map<string, HashedStates>();
+  readonly #pages: StatePages;
   #closed = false;
 
   constructor(deps: TopicSyncDeps) {
     this.#deps = deps;
+    this.#pages = new StatePages(deps.states);
   }
 
   /** Registers the RPC handlers. Call it before RPC accepts connections. */
   open(): void {
     const { rpc } = this.#deps;
     serve(rpc, digestTopics, (_from, { after }) => this.#digests(after));
-    serve(rpc, syncTopic, (_from, request) => encodeSyncTopicResponse(this.#page(request)));
+    serve(rpc, syncTopic, (from, request) => encodeSyncTopicResponse(this.#page(from, request)));
     rpc.onConnectionChange((member, state) => {
+      if (state === "refused") this.#pages.forget(member);
       if (state === "refused") this.#unreachable.add(member);
       else this.#unreachable.delete(member);
       if (this.#isAlone()) this.#wake();
@@ -194,8 +195,7 @@ export class TopicSync {
       const { topics, collected, next } = await callPeer(rpc, digestTopics, member, options);
       for (const [i, [topic, digest]] of topics.entries()) {
         if (isShared(topic)) this.#deps.states.mergeCollected?.(topic, collected?.[i] ?? 0);
-        if (isShared(topic) && topicChecksum(this.#compared(topic)) !== digest)
-          differing.push(topic);
+        if (isShared(topic) && this.#checksum(topic) !== digest) differing.push(topic);
       }
       after = next;
     } while (after !== "" && !this.#closed);
@@ -203,8 +203,8 @@ export class TopicSync {
   }
 
   async #fetchTopic(member: MemberId, topic: string, progress: SyncProgress): Promise<void> {
-    const { rpc } = this.#deps;
-    const buckets = bucketChecksums(this.#compared(topic));
+    const { clock, rpc } = this.#deps;
+    const buckets = this.#hash(topic).bucketChecksums(clock.now().ms);
     let after = "";
     do {
       if (this.#closed || progress.pages <= 0) return;
@@ -240,11 +240,12 @@ export class TopicSync {
 
   #digests(after: string): DigestResponse {
     const { states, isShared } = this.#deps;
+    for (const topic of this.#hashed.keys()) if (!states.get(topic)) this.#hashed.delete(topic);
     const all = states.list("", OK).filter(({ id }) => isShared(id) && isAfter(id, after));
     const chosen = all.slice(0, DIGEST_PAGE_MAX);
     const nonEmpty = chosen
       .filter(({ id }) => this.#statesOf(id).length > 0)
-      .map(({ id, collected }) => ({ id, collected, digest: topicChecksum(this.#compared(id)) }));
+      .map(({ id, collected }) => ({ id, collected, digest: this.#checksum(id) }));
     const topics = nonEmpty.map(({ id, digest }) => [id, digest] as const);
     const collected = nonEmpty.map((one) => one.collected);
     return {
@@ -254,35 +255,27 @@ export class TopicSync {
     };
   }
 
-  #page({ topic, buckets, after }: SyncTopicRequest): SyncTopicResponse {
-    if (!this.#deps.isShared(topic)) return { states: [], next: "" };
-    if (after === "" || this.#paged?.topic !== topic) {
-      this.#paged = { topic, own: bucketChecksums(this.#compared(topic)) };
-    }
-    const { own } = this.#paged;
-    const wanted = this.#statesOf(topic)
-      .filter(({ id }) => own[bucketOf(id)] !== buckets[bucketOf(id)])
-      .filter(({ id }) => isAfter(id, after))
-      .sort((a, b) => compareBytes(a.id, b.id));
-    let bytes = 0;
-    const fits = wanted.findIndex(({ id, message, details, tags = {} }) => {
-      bytes += 160 + 2 * (id.length + message.length + details.length);
-      for (const key in tags) bytes += 6 + 2 * (key.length + (tags[key]?.length ?? 0));
-      return bytes > STATE_PAGE_BYTES;
-    });
-    if (fits < 0) return { states: wanted, next: "" };
-    // Always send at least one state, even if it exceeds the page size.
-    const states = wanted.slice(0, Math.max(1, fits));
-    return { states, next: states.length < wanted.length ? cursorOf(states.at(-1)?.id) : "" };
+  #page(from: MemberId, { topic, buckets, after }: SyncTopicRequest): SyncTopicResponse {
+    const { clock, isShared } = this.#deps;
+    if (!isShared(topic)) return { states: [], next: "" };
+    if (after !== "") return this.#pages.next(from, after);
+    return this.#pages.first(from, topic, this.#hash(topic).differingIds(buckets, clock.now().ms));
   }
 
   #statesOf(topic: string) {
     return this.#deps.states.events(topic, OK) ?? [];
   }
 
-  #compared(topic: string): readonly EventState[] {
-    const nowMs = this.#deps.clock.now().ms;
-    return this.#statesOf(topic).filter((state) => !isLongResolved(state, nowMs));
+  #hash(topic: string): HashedStates {
+    const states = this.#statesOf(topic);
+    const hashed = new HashedStates(states, this.#hashed.get(topic));
+    if (states.length >= HASHES_KEPT_FROM) this.#hashed.set(topic, hashed);
+    else this.#hashed.delete(topic);
+    return hashed;
+  }
+
+  #checksum(topic: string): string {
+    return this.#hash(topic).topicChecksum(this.#deps.clock.now().ms);
   }
 
   #shuffled(topics: readonly string[]): readonly string[] {
@@ -294,7 +287,7 @@ export class TopicSync {
 }
 
 /**
- * Builds a pagination cursor. The prefix distinguishes an empty event ID from the empty cursor of
+ * Builds a pagination cursor. The prefix distinguishes an empty topic ID from the empty cursor of
  * the first page.
  */
 function cursorOf(id = ""): string {

@@ -6,7 +6,8 @@ import type { TopicStates } from "#alert/ports.ts";
 import { TopicTable } from "#alert/topic-table.ts";
 import { EventStamps } from "#delivery/ownership/event-stamps.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
-import { bucketChecksums, bucketOf, topicChecksum } from "#delivery/replication/topic-checksums.ts";
+import { StatePages } from "#delivery/replication/state-pages.ts";
+import { bucketOf, HashedStates } from "#delivery/replication/topic-checksums.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { lastOf } from "#lib/hybrid-clock.ts";
@@ -247,6 +248,20 @@ describe("states of two members", () => {
     expect(b.member.calls - calls).toBeLessThanOrEqual(1);
   });
 
+  test("a transfer omits states that were deleted meanwhile, and rejects an old cursor", async () => {
+    const states = table();
+    const ids = ["a", "b", "c"];
+    for (const id of ids) states.mergeState("t", state(id, 1, 1, "x".repeat(100_000)));
+    const pages = new StatePages(states);
+    const old = pages.first(memberId(1), "t", ids);
+    const { next } = pages.first(memberId(1), "t", ids);
+    expect(() => pages.next(memberId(1), old.next)).toThrow("interrupted");
+    expect(() => pages.next(memberId(2), next)).toThrow("interrupted");
+    await states.delete("t");
+    states.mergeState("t", state("c", 2));
+    expect(pages.next(memberId(1), next)).toEqual({ states: [state("c", 2)], next: "" });
+  });
+
   const stamped = (at: number, by: number, level: Level = 2, message = "m"): EventState => ({
     ...state("i", 1, level, message),
     raisedAt: at,
@@ -410,6 +425,29 @@ describe("reads", () => {
 });
 
 describe("digests", () => {
+  const topicChecksum = (states) => new HashedStates(states).topicChecksum(0);
+  const bucketChecksums = (states) => new HashedStates(states).bucketChecksums(0);
+
+  test("are those that released members compute", () => {
+    const states = [state("a", 1), state("b", 2), state("c", 3)];
+    expect([topicChecksum([]), topicChecksum(states)]).toEqual(["0", "291c0caa37cd1f50"]);
+    expect(bucketChecksums(states).flatMap((sum, i) => (sum ? `${i} ${sum}` : []))).toEqual([
+      "91 3d24f3bd84edb8b9",
+      "155 fcbd37cd6e7bbe56",
+      "237 e885c8dadd5b19bf",
+    ]);
+  });
+
+  test("are the same with the hashes of an earlier moment", () => {
+    const all = Array.from({ length: 12 }, (_, i) => state(`id${i % 6}`, i));
+    fc.assert(
+      fc.property(fc.shuffledSubarray(all), fc.shuffledSubarray(all), (before, after) => {
+        const hashed = new HashedStates(after, new HashedStates(before));
+        expect(hashed.bucketChecksums(0)).toEqual(bucketChecksums(after));
+      }),
+    );
+  });
+
   test("do not depend on order and differ where a state does", () => {
     const states = [state("a", 1), state("b", 2), state("c", 3)];
     expect(topicChecksum(states.toReversed())).toBe(topicChecksum(states));

@@ -60,8 +60,8 @@ export class EventSequencer {
     this.#last.delete(key);
     this.#last.set(key, before);
     if (this.#last.size > RAISED_IDS_MAX) {
-      const [oldest = ""] = this.#last.keys();
-      this.#last.delete(oldest);
+      // Evict many at once, because finding a map's first key skips all that were deleted before it.
+      for (const oldest of this.#last.keys().take(RAISED_IDS_MAX / 100)) this.#last.delete(oldest);
     }
     return placedAfter(before, event, () => this.#deps.leavesGap());
   }

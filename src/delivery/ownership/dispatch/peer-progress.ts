@@ -22,22 +22,23 @@ export interface QueueProgress {
   readonly pausedUntil: number;
 }
 
+type MutableProgress = { -readonly [Name in keyof QueueProgress]: QueueProgress[Name] };
+
 const NEVER = Number.NEGATIVE_INFINITY;
 const NONE: QueueProgress = { heardAt: NEVER, queuedAt: NEVER, sentAt: NEVER, pausedUntil: NEVER };
 
 export class PeerProgress {
   readonly #now: () => number;
-  readonly #progress = new Map<
-    string,
-    { -readonly [Name in keyof QueueProgress]: QueueProgress[Name] }
-  >();
+  /** By member, topic and handler. Three lookups are cheaper than building a combined key. */
+  readonly #members = new Map<MemberId, Map<string, Map<string, MutableProgress>>>();
+  #size = 0;
 
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  of(handler: Omit<SendQueueId, "id">, member: MemberId): QueueProgress {
-    return this.#progress.get(keyOf(handler, member)) ?? NONE;
+  of({ topic, handler }: Omit<SendQueueId, "id">, member: MemberId): QueueProgress {
+    return this.#members.get(member)?.get(topic)?.get(handler) ?? NONE;
   }
 
   /** The member has sent an event for the handler. */
@@ -54,20 +55,23 @@ export class PeerProgress {
       progress.pausedUntil = progress.heardAt + Math.min(pausedMs, RATE_LIMITS.askedMaxMs);
   }
 
-  #change(handler: Omit<SendQueueId, "id">, member: MemberId) {
-    const key = keyOf(handler, member);
-    let progress = this.#progress.get(key);
-    if (progress === undefined) {
-      // Clearing the cache is harmless: it only shortens the current waits.
-      if (this.#progress.size >= CACHED_MAX) this.#progress.clear();
-      progress = { ...NONE };
-      this.#progress.set(key, progress);
-    }
+  #change({ topic, handler }: Omit<SendQueueId, "id">, member: MemberId): MutableProgress {
+    const progress =
+      this.#members.get(member)?.get(topic)?.get(handler) ?? this.#add(member, topic, handler);
     progress.heardAt = this.#now();
     return progress;
   }
-}
 
-function keyOf({ topic, handler }: Omit<SendQueueId, "id">, member: MemberId): string {
-  return JSON.stringify([member, topic, handler]);
+  #add(member: MemberId, topic: string, handler: string): MutableProgress {
+    // Clearing the cache is harmless: it only shortens the current waits.
+    if (++this.#size > CACHED_MAX) {
+      this.#members.clear();
+      this.#size = 1;
+    }
+    const progress = { ...NONE };
+    const topics = this.#members.get(member) ?? new Map<string, Map<string, MutableProgress>>();
+    const handlers = topics.get(topic) ?? new Map<string, MutableProgress>();
+    this.#members.set(member, topics.set(topic, handlers.set(handler, progress)));
+    return progress;
+  }
 }

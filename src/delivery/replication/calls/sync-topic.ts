@@ -1,5 +1,5 @@
 /**
- * `sync-topic`: returns one page of a topic's event states, sorted by ID, from the buckets whose
+ * `sync-topic`: returns one page of a topic's event states, from the buckets whose
  * checksums differ from the caller's.
  */
 
