@@ -130,7 +130,7 @@ export class RecordUpdater {
       this.#context.records.save(record, "soon");
       return;
     }
-    record.decided = positionOf(latest);
+    if (latest !== record.decided) record.decided = positionOf(latest);
     record.pending = "no";
     if (latest.level === OK) record.escalation = undefined;
     else if (
