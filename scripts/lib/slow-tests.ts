@@ -2,6 +2,7 @@
 
 export const SLOW_TESTS: readonly string[] = [
   "test/docs/migrate-from-alertmanager.test.ts",
+  "test/docs/production.test.ts",
   "test/e2e/alert-soak.test.ts",
   "test/e2e/alertmanager-receivers.test.ts",
   "test/e2e/alertmanager/differential.test.ts",

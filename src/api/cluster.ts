@@ -83,6 +83,12 @@ export const DoctorReport = named("DoctorReport", {
   checks: list(PathCheck),
   clocks: list(object({ ...path, "offset-ms": number(), "error-ms": number() })),
   problems: list(ClusterProblem),
+  production: optional(
+    list(
+      ClusterProblem,
+      "The steps of the production guide that are left out. They do not affect ok.",
+    ),
+  ),
 });
 export type DoctorReport = Static<typeof DoctorReport>;
 

@@ -54,7 +54,7 @@ export async function runKapacitorctl(
     const args = parseGlobal(format.rest, { ...ROOT_ARGS, ...DRY_RUN_ARGS });
     const [name, next] = translate(
       args.rest,
-      { ...ROOT_ARGS, ...member.args },
+      { ...ROOT_ARGS, ...member.args, ...doctor.args },
       "anywhere",
     ).positionals;
     if (name === "help" || args.help) {

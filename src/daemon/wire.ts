@@ -13,6 +13,7 @@ import { SharedOverrides, sharedOverrideKind } from "#config/overrides/shared-ov
 import type { WriteChunk } from "#engine/ports.ts";
 import { trustsLocalRequests, usersState } from "#health/doctor/api-exposure.ts";
 import { inventoryOf, sharedDefinitions } from "#health/doctor/local-inventory.ts";
+import { setupInventory } from "#health/doctor/production.ts";
 import { userInventory } from "#health/doctor/user-findings.ts";
 import { Readiness } from "#health/readiness.ts";
 import type { HttpServices } from "#http/services.ts";
@@ -90,6 +91,14 @@ export async function wire(
     onClusterId: () => clusterIdChanged(),
     inventory: () => ({
       users: userInventory(users.service, config.http["auth-enabled"]),
+      setup: setupInventory({
+        config: base.overrides.current(),
+        store: base.store,
+        subscriptions: subscribing.subscriptions.count,
+        hasPrometheusData:
+          (engine.outside.prometheus.lastResultMs ?? tasks.receivedAlerts.lastPostMs) !== undefined,
+        healthReceivers: alerting.alerts.reports.receivers(HEALTH_TOPIC),
+      }),
       ...inventoryOf({
         tasks: tasks.tasks,
         templates: tasks.templates,

@@ -68,6 +68,7 @@ import onCallPage from "../../docs/on-call.md" with { type: "text" };
 import operationsPage from "../../docs/operations.md" with { type: "text" };
 import pagerdutyPage from "../../docs/pagerduty.md" with { type: "text" };
 import performancePage from "../../docs/performance.md" with { type: "text" };
+import productionPage from "../../docs/production.md" with { type: "text" };
 import protocolPage from "../../docs/protocol.md" with { type: "text" };
 import readmePage from "../../docs/README.md" with { type: "text" };
 import recipesPage from "../../docs/recipes.md" with { type: "text" };
@@ -147,6 +148,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["operations.md", operationsPage],
   ["pagerduty.md", pagerdutyPage],
   ["performance.md", performancePage],
+  ["production.md", productionPage],
   ["protocol.md", protocolPage],
   ["README.md", readmePage],
   ["recipes.md", recipesPage],

@@ -9,6 +9,8 @@ export const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ],
   ["authentication.md#reset-a-password", ["forgot password", "lost password"]],
   ["authentication.md#reverse-proxies", ["reverse proxy", "proxy", "nginx"]],
+  ["single-sign-on.md", ["sso", "oidc", "oauth", "keycloak", "okta"]],
+  ["authentication.md#path-prefix", ["subpath", "base path", "route prefix"]],
   ["cluster.md", ["high availability", "ha", "redundancy", "replication"]],
   ["cluster.md#create-a-cluster", ["add member", "second server", "firewall", "ports"]],
   [

@@ -1,8 +1,12 @@
 /** Signing in with a real OpenID Connect provider. Each step goes to another member. */
 
 import { afterAll, afterEach, describe, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { OIDC_CALLBACKS_MAX, OIDC_RESPONSE_BYTES_MAX } from "#clients/limits.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
+import { SELF_SIGNED_CERT, SELF_SIGNED_KEY } from "#test/handlers/self-signed.ts";
 import { CLIENT, IdentityProvider } from "#test/support/identity-provider.ts";
 import { until } from "#test/support/until.ts";
 import { Browser, type Member } from "./members.ts";
@@ -171,6 +175,24 @@ describe("a sign-in fails with its reason", () => {
     expect(await start(a, browser)).toBe(PUBLIC);
     expect((await a.must(browser, "GET /sessions")).error).toContain(reason);
   });
+});
+
+test("a provider with a private CA is trusted only with ca-file", async () => {
+  const tls = { cert: SELF_SIGNED_CERT, key: SELF_SIGNED_KEY };
+  const metadata = () =>
+    Response.json({ issuer: server.url.href, authorization_endpoint: `${server.url}auth` });
+  await using server = Bun.serve({ hostname: "127.0.0.1", port: 0, tls, fetch: metadata });
+  const directory = mkdtempSync(join(tmpdir(), "kapacitor-oidc-"));
+  using stack = new DisposableStack();
+  stack.defer(() => rmSync(directory, { recursive: true }));
+  await Bun.write(join(directory, "ca.pem"), SELF_SIGNED_CERT);
+  const issuer = `"${server.url}"`;
+  const { world, a } = await signOnCluster(toml({ issuer }));
+  const browser = new Browser();
+  expect(await start(a, browser)).toBe(PUBLIC);
+  expect((await a.must(browser, "GET /sessions")).error).toContain("certificate");
+  await configure(world, toml({ issuer, "ca-file": `"${directory}/ca.pem"` }));
+  expect(await start(a, browser)).toStartWith(`${server.url}auth?`);
 });
 
 test("a provider that hangs holds up a limited number of callbacks, and no password", async () => {

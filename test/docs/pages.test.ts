@@ -10,6 +10,8 @@ import { runs } from "./surroundings.ts";
 const APART = "docs/migrate-from-alertmanager.md";
 
 const PAGES = ["README.md", ...manualPages()]
+  // It needs several hosts: see `production.test.ts`.
+  .filter((path) => path !== "docs/production.md")
   .filter((path) => path !== APART)
   .map((path) => ({ path, text: readFileSync(path, "utf8") }))
   .filter(({ text }) => stepsOf(text).some((step) => "commands" in step));

@@ -112,7 +112,7 @@ function again(command: string): string {
   return `for _ in {1..30}; do ${asked}; done; printf '%s\\n' "$said"; (exit $code)`;
 }
 
-function commandsOf(text: string): readonly Typed[] {
+export function commandsOf(text: string): readonly Typed[] {
   return text
     .split(/^\$ /m)
     .slice(1)

@@ -30,11 +30,14 @@ export class IdentityProvider {
   readonly #server = createServer();
   #port = 0;
 
-  /** Without `claimsInToken`, only the UserInfo endpoint has the user's claims. */
-  static async start(redirectUri: string, { claimsInToken = true } = {}) {
+  /**
+   * Without `claimsInToken`, only the UserInfo endpoint has the user's claims. With `publicIssuer`,
+   * requests must come through `forward`.
+   */
+  static async start(redirectUri: string, { claimsInToken = true, publicIssuer = "" } = {}) {
     const provider = new IdentityProvider();
     await provider.resume();
-    provider.#serve(redirectUri, claimsInToken);
+    provider.#serve(publicIssuer || provider.issuer, redirectUri, claimsInToken);
     return provider;
   }
 
@@ -54,6 +57,17 @@ export class IdentityProvider {
     await closed;
   }
 
+  /** Handles a request as a proxy that terminates TLS would. */
+  async forward(request: Request): Promise<Response> {
+    const { host, pathname, search } = new URL(request.url);
+    const headers = new Headers(request.headers);
+    headers.set("X-Forwarded-Proto", "https");
+    headers.set("X-Forwarded-Host", host);
+    const body = request.method === "POST" ? await request.text() : undefined;
+    const init = { method: request.method, headers, body, redirect: "manual" };
+    return fetch(`${this.issuer}${pathname}${search}`, init);
+  }
+
   /** Logs in as a browser would, and returns the URL of the callback. */
   async logIn(authorizationUrl: string, account: string): Promise<string> {
     const cookies = new Map<string, string>();
@@ -71,9 +85,9 @@ export class IdentityProvider {
     return url;
   }
 
-  #serve(redirectUri: string, claimsInToken: boolean): void {
+  #serve(issuer: string, redirectUri: string, claimsInToken: boolean): void {
     const lifetimes = ["AccessToken", "Grant", "IdToken", "Interaction", "Session"];
-    const provider = new Provider(this.issuer, {
+    const provider = new Provider(issuer, {
       clients: [
         {
           client_id: CLIENT.id,
@@ -96,6 +110,7 @@ export class IdentityProvider {
       interactions: { url: (_, { uid }) => `/login/${uid}` },
       findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ ...this.accounts[sub], sub }) }),
     });
+    provider.proxy = true;
     provider.use(async (context, next) => {
       this.requests.push(context.path);
       if (context.path.startsWith("/login/")) return this.#interact(provider, context);

@@ -1,7 +1,7 @@
 /** `doctor`: runs the cluster diagnostics and prints each problem with its fix. Not in upstream. */
 
 import type { ClusterProblem, DoctorReport } from "#api/cluster.ts";
-import type { Parsed } from "../arguments/definitions.ts";
+import { boolean, type Parsed } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
@@ -10,6 +10,8 @@ import { tableLines } from "../output/table.ts";
 
 /** The server finishes its checks within about six seconds, even if members are down. */
 const REQUEST_TIMEOUT_MS = 15_000;
+
+const ARGS = { production: boolean("Explain each step of the production guide that is left out.") };
 
 export const doctor: Command = command({
   name: "doctor",
@@ -21,13 +23,19 @@ such as full disks, unreachable receivers and failing tasks. Each member audits 
 every receiver is up to date.
 
 Prints one line per problem, with the fix. Exit codes: 0 no problems, 1 problems found. Notes do not affect the exit
-code. They describe things that may be intentional, such as a task that exists on only some members.`,
+code. They describe things that may be intentional, such as a task that exists on only some members.
+
+The last line names the steps of the production guide that are left out. They do not affect the exit code either.`,
   json: "all checks and problems, as returned by GET /kapacitor/v1/cluster/doctor",
   requestTimeoutMs: REQUEST_TIMEOUT_MS,
+  args: ARGS,
   run: runDoctor,
 });
 
-async function runDoctor({ rest }: Parsed, context: CommandContext): Promise<void> {
+async function runDoctor(
+  { rest, production }: Parsed<typeof ARGS>,
+  context: CommandContext,
+): Promise<void> {
   if (rest.length > 0) throw new UsageError("doctor takes no arguments");
   const found = await context.api.call("GET /cluster/doctor");
   const problems = found.problems;
@@ -37,6 +45,7 @@ async function runDoctor({ rest }: Parsed, context: CommandContext): Promise<voi
     summary(found, problemCount, notes.length),
     ...table(problems),
     ...deliveryLines(found.members),
+    ...productionLines(found.production, production === true),
   ]);
   if (problemCount > 0) throw new ProblemsFound();
 }
@@ -88,6 +97,25 @@ export function deliveryLines(members: DoctorReport["members"]): readonly string
   const names = skipped.map((member) => member["api-address"]).join(", ");
   const note = `Note: notifications were not audited on ${names} (older release, or no response in time)`;
   return skipped.length === members.length ? [note] : [line, note];
+}
+
+function productionLines(
+  steps: DoctorReport["production"],
+  isDetailed: boolean,
+): readonly string[] {
+  const line = (text: string): string => `Production guide: ${text}`;
+  if (steps === undefined) return isDetailed ? [line("this server is too old to check it")] : [];
+  if (steps.length === 0) return isDetailed ? [line("all steps are done")] : [];
+  const names = steps.map(({ check }) => check).join(", ");
+  if (!isDetailed) return [line(`left out ${names}; see kapacitorctl doctor -production`)];
+  const number = steps.length === 1 ? "1 step is" : `${steps.length} steps are`;
+  return [
+    line(`${number} left out; see kapacitor help production`),
+    ...tableLines(
+      ["Step", "Members", "Finding", "What to do"],
+      steps.map(({ check, to, problem, advice }) => [check, to, problem, advice]),
+    ),
+  ];
 }
 
 function table(problems: readonly ClusterProblem[]): readonly string[] {

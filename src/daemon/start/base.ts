@@ -12,6 +12,7 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { splitAddress } from "#config/sections/shared.ts";
+import { backupTimes } from "#health/doctor/production.ts";
 import { alertSenders } from "#ingest/posted-alerts/senders.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
@@ -73,6 +74,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...KINDS,
   ...CLUSTER_KINDS,
   alertSenders as AnyTableCodec,
+  backupTimes as AnyTableCodec,
   ...DEFINITION_KINDS,
 ];
 

@@ -18,6 +18,7 @@ import { type CollectedReport, diagnose } from "./diagnose.ts";
 import type { Inventory } from "./inventory.ts";
 import { CHECK_MS, checkOthers, type GossipPaths, type MemberCheckDeps } from "./member-checks.ts";
 import { type Defined, missingCapabilityProblems } from "./missing-capabilities.ts";
+import { missingSteps } from "./production.ts";
 import type { ClusterDoctor, DoctorReport, MemberFacts, MemberReport, Problem } from "./report.ts";
 
 /** Timeout for a member's report, in ms: two consecutive checks plus the round trip. */
@@ -95,6 +96,10 @@ export class Doctor implements ClusterDoctor {
         delivery: report?.delivery,
       };
     });
+    const setups = view.members.map(({ id, apiAddress }) => ({
+      name: apiAddress,
+      setup: reports.find((one) => one.id === id)?.report.holdings?.setup,
+    }));
     return {
       clusterId: view.clusterId,
       localId,
@@ -111,6 +116,7 @@ export class Doctor implements ClusterDoctor {
         ...overdueProblems(summaries),
         ...others,
       ],
+      production: missingSteps(setups, this.#deps.clock.now().ms),
     };
   }
 

@@ -8,6 +8,7 @@ import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import { listOf, Marker, mapOf, Text } from "#lib/decoder.ts";
 import { few } from "./few.ts";
+import { SetupInventory } from "./production.ts";
 import type { Problem } from "./report.ts";
 import { UserInventory, userProblems } from "./user-findings.ts";
 
@@ -65,6 +66,8 @@ export const Inventory = Type.Object({
   lacksAdmin: Marker,
   /** Older releases omit this. */
   users: Type.Optional(UserInventory),
+  /** Older releases omit this. */
+  setup: Type.Optional(SetupInventory),
   /** The missing setting that prevents acknowledging by keypress in a phone call. */
   keyless: Type.Optional(Text),
 });

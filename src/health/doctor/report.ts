@@ -118,6 +118,8 @@ export interface DoctorReport {
   readonly checks: readonly (PathCheck & { readonly from: MemberId })[];
   readonly clocks: readonly (ClockOffset & { readonly from: MemberId })[];
   readonly problems: readonly Problem[];
+  /** The steps of the production guide that are left out. `check` names the step. */
+  readonly production?: readonly Problem[];
 }
 
 /** The doctor's interface for the API. */

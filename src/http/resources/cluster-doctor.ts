@@ -3,6 +3,7 @@
 import type { DoctorReport as ReportJson } from "#api/cluster.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { DoctorReport } from "#health/doctor/report.ts";
+import type { Sent } from "../response.ts";
 import { route } from "../route.ts";
 
 export const clusterDoctor = [
@@ -18,7 +19,8 @@ function reportJson({
   checks,
   clocks,
   problems,
-}: DoctorReport): ReportJson {
+  production,
+}: DoctorReport): Sent<ReportJson> {
   return {
     id: clusterId,
     "local-member-id": localId,
@@ -48,6 +50,7 @@ function reportJson({
       "error-ms": rounded(errorMs),
     })),
     problems,
+    production,
   };
 }
 

@@ -1,5 +1,7 @@
 /** `/storage`: backups, and upstream's list of stores. */
 
+import { recordBackup } from "#health/doctor/production.ts";
+import { errorMessage } from "#lib/errors.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { link } from "../response.ts";
 import { route } from "../route.ts";
@@ -20,7 +22,14 @@ const UNKNOWN_ACTION = `${INVALID}unknown StorageAction `;
 
 export const storage = [
   route("GET /storage/backup", async (_call, services) => {
-    const copy = await services.store.backup();
+    const { store, clock, log } = services;
+    const copy = await store.backup();
+    await recordBackup(store, clock.now().ms).catch((error: unknown) => {
+      log.warn("failed to store the time of a backup", {
+        service: "storage",
+        err: errorMessage(error),
+      });
+    });
     return new Response(copy, {
       headers: {
         "Content-Type": "application/octet-stream",

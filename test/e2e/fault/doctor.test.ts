@@ -39,6 +39,9 @@ function says<T>(ask: () => T, expected: T): Promise<void> {
   });
 }
 
+const leftOut = (first: string): string =>
+  `Production guide: left out ${first}, sharing, authentication, sign-on, public-url, proxy, influxdb, prometheus, heartbeat, health-alerts, backup; see kapacitorctl doctor -production`;
+
 describe("a cluster on one host", () => {
   let cluster: TestCluster;
   beforeAll(async () => {
@@ -65,8 +68,7 @@ describe("a cluster on one host", () => {
   test("no problems: a summary, exit 0, and every check in JSON", async () => {
     for (const at of [0, 1, 2]) {
       await says(() => doctor(at), {
-        stdout:
-          "3 members, 3 responded, 33 checks: no problems\nNotifications: every receiver is up to date\n",
+        stdout: `3 members, 3 responded, 33 checks: no problems\nNotifications: every receiver is up to date\n${leftOut("tls")}\n`,
         stderr: "",
         code: 0,
       });
@@ -93,8 +95,7 @@ describe("a cluster on one host", () => {
     cluster.members.pop();
     try {
       expect(cli("kapacitorctl", "doctor", "-url", alone.process.url)).toMatchObject({
-        stdout:
-          "1 member, 1 responded, 1 check: no problems\nNotifications: every receiver is up to date\n",
+        stdout: `1 member, 1 responded, 1 check: no problems\nNotifications: every receiver is up to date\n${leftOut("members, tls")}\n`,
         code: 0,
       });
     } finally {
@@ -118,6 +119,7 @@ describe("a cluster on one host", () => {
     expect(rest).toEqual([
       "Notifications: none overdue",
       `Note: notifications were not audited on ${api} (older release, or no response in time)`,
+      leftOut("tls").replace(", backup", ""),
       "",
     ]);
     expect(row).toStartWith(`all  ${api} member it is not running (`);

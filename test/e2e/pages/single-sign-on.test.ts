@@ -160,6 +160,15 @@ describe.if((browserMissing() ?? missingProgram("nginx")) === undefined)("single
     await page.close();
   });
 
+  test("user remove signs the user out", async () => {
+    const page = await toProvider();
+    await logIn(page);
+    await page.locator(".who summary").waitFor();
+    await run("kapacitor", "user", "remove", "oidc:i.berg");
+    await page.getByRole("link", { name: "Continue with Example ID" }).waitFor();
+    await page.close();
+  });
+
   test("a wrong state is rejected", async () => {
     const page = await toProvider();
     await page.getByLabel("Account").waitFor();
