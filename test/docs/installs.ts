@@ -28,6 +28,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench gossip": "takes ten minutes on a machine that does nothing else",
   "./scripts/bench rules": "takes minutes and two gigabytes",
   "./scripts/bench soak": "takes an hour",
+  "./scripts/bench traffic": "is a benchmark that needs a checkout",
   "./scripts/test --full e2e/sources":
     "takes three minutes; without --full it is one of these tests",
   "./scripts/test --full e2e/short-lived-hosts": "takes half an hour",
