@@ -65,6 +65,11 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly #groupedBy: readonly string[] | undefined;
   /** Firing groups from an older script that grouped by different tags. */
   #orphaned: readonly AlertGroup[] = [];
+  /**
+   * Set while no snapshot has this node's ID template and topics. If the server were killed and the
+   * script changed, its firing alerts could not be found again.
+   */
+  #saveNames: (() => void) | undefined;
 
   constructor(
     options: AlertOptions,
@@ -87,6 +92,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       options.flapping === undefined && !options.noRecoveries && hasIdPerGroup(id, context);
     this.#states = context.groupState(this);
     context.addKeeper(this);
+    const [, ...topics] = events.names;
+    if (topics.some((topic) => topic !== "")) this.#saveNames = () => context.saveSoon();
     context.saved(this.#names(events.names));
   }
 
@@ -98,6 +105,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return {
       isBlank: true,
       save: (out) => {
+        this.#saveNames = undefined;
         const moved = this.#stillMoved().map(({ group, movedFrom = [] }) => [
           out.group(group),
           ...movedFrom,
@@ -118,7 +126,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           .map((all) => savedList(all).map((one) => savedList(one).map(savedText)));
         this.#earlier.take([...earlierNames, before], names);
         this.#gone.take(gone, names);
-        const [, ...topics] = names.every((name, i) => name === before[i]) ? [] : before;
+        const isUnchanged = names.every((name, i) => name === before[i]);
+        if (isUnchanged) this.#saveNames = undefined;
+        const [, ...topics] = isUnchanged ? [] : before;
         const earlier = new Map(
           savedList(parts[names.length] ?? []).map((one) => {
             const [group, ...movedFrom] = savedList(one);
@@ -251,6 +261,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
 
   /** Allocates state for the group. */
   begin(group: Group): AlertGroup {
+    this.#saveNames?.();
+    this.#saveNames = undefined;
     return this.#states.set(group, this.#make(group));
   }
 

@@ -44,6 +44,29 @@ test("inline handlers get the recovery after their node is renumbered", async ()
   expect(await raised(script(""), script(EVAL), 2, 0)).toEqual(ends);
 });
 
+test("they also get it if the server was killed before its first periodic snapshot", async () => {
+  const script = (more: string) => `${FROM}${more}${alert("x", ".post('u')")}`;
+  const saved = new Map();
+  const snapshots = {
+    load: (task) => saved.get(task),
+    save: async (task, snapshot) => void saved.set(task, structuredClone(snapshot)),
+  };
+  const killed = new TestEngine({ snapshots, snapshotIntervalMs: 60_000 });
+  killed.start("a", script(""));
+  await killed.write("m,h=x v=0 1000000000\n");
+  await killed.clock.advance(10);
+  expect(saved.size).toBe(0);
+  await killed.write("m,h=x v=2 2000000000\n");
+  await killed.clock.advance(10);
+  const t = new TestEngine({ snapshots });
+  for (const [key, state] of killed.alerts.states) t.alerts.states.set(key, state);
+  t.start("a", script(EVAL));
+  await t.write("m,h=x v=0 3000000000\n");
+  expect(t.alerts.events.map((e) => `${e.topic} ${e.id} ${e.level}`)).toEqual([
+    "main:a:alert3 x 0",
+  ]);
+});
+
 test("two alerts keep their own handlers apart", async () => {
   const both = alert("x", ".post('u')");
   const script = (more: string) =>
