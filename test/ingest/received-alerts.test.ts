@@ -227,6 +227,21 @@ test("messages that waited while the process was paused do not open an alert tha
   expect(site.topic.told).toHaveLength(2);
 });
 
+test("a member that gets one late post in each of two incidents reopens neither", async () => {
+  const site = new Site();
+  const lagging = new Site(site.topic);
+  for (let i = 0; i < 2; i++) {
+    const startMs = site.clock.now().ms;
+    const firing = alertOf("Down", { startMs, endMs: startMs + 4 * MINUTE_MS });
+    await site.alerts.take([firing]);
+    await site.wait(1);
+    await site.alerts.take([alertOf("Down", { startMs, endMs: site.clock.now().ms })]);
+    await lagging.alerts.take([firing]);
+    await site.wait(1);
+  }
+  expect(site.topic.events.map(({ level }) => level)).toEqual([3, 0, 3, 0]);
+});
+
 test("members raise equal events, also when the clock of one is behind", async () => {
   const one = new Site();
   const other = new Site(one.topic, 10_000);

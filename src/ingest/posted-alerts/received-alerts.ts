@@ -67,14 +67,20 @@ interface Post {
   readonly endsMs: number;
 }
 
+interface LatePost {
+  readonly monoMs: number;
+  /** The end of the incident that the post repeats. `undefined` stands for any incident. */
+  readonly endedMs?: number;
+}
+
 export class ReceivedAlerts {
   /** When the last alert was posted, in monotonic ms. */
   lastPostMs: number | undefined;
   readonly #deps: ReceivedAlertsDeps;
   readonly #senders: Senders;
   readonly #leases: Leases;
-  /** When each resolved alert was first posted as firing again, in monotonic ms. */
-  readonly #resolved = new Map<string, number>();
+  /** The first post that had each resolved alert as firing again. */
+  readonly #resolved = new Map<string, LatePost>();
   #queue: Promise<void> = Promise.resolve();
   #waiting = 0;
   /** True while published events may not be durable yet. */
@@ -219,9 +225,12 @@ export class ReceivedAlerts {
     if ((alert.starts ?? now).ms > endedMs) return true;
     // A single post may have been delayed by a process pause, so wait for another one.
     const monoMs = this.#deps.clock.monoMs();
-    const firstMs = this.#resolved.get(id);
-    if (firstMs === undefined) this.#noteResolved(id, monoMs);
-    return firstMs !== undefined && monoMs - firstMs >= POSTED_APART_MS;
+    const first = this.#resolved.get(id);
+    if (first !== undefined && (first.endedMs ?? endedMs) === endedMs) {
+      return monoMs - first.monoMs >= POSTED_APART_MS;
+    }
+    this.#noteResolved(id, { monoMs, endedMs });
+    return false;
   }
 
   #fire({ id, alert, sender, endsMs, now }: Post, last: EventState | undefined): void {
@@ -261,7 +270,7 @@ export class ReceivedAlerts {
       const isRenewed = this.#leases.get(id)?.isAssumed === false;
       if (last === undefined || last.level === OK || isRenewed || !isPosted(last)) return;
       // No sender has resolved the alert, so its next post fires it again without a wait.
-      this.#noteResolved(id, Number.NEGATIVE_INFINITY);
+      this.#noteResolved(id, { monoMs: Number.NEGATIVE_INFINITY });
       this.#resolve(last, endsMs, `${sender.name} has not repeated this alert, so it has expired.`);
     });
   }
@@ -270,9 +279,9 @@ export class ReceivedAlerts {
     this.#publish(sharedRecoveryOf(RULES_TOPIC, last, { at: { ms: endsMs, ns: 0 }, why }));
   }
 
-  #noteResolved(id: string, monoMs: number): void {
+  #noteResolved(id: string, post: LatePost): void {
     if (this.#resolved.size >= POSTED_RESOLVED_MAX) this.#resolved.clear();
-    this.#resolved.set(id, monoMs);
+    this.#resolved.set(id, post);
   }
 
   #publish(event: AlertEvent): void {
