@@ -65,6 +65,7 @@ scriptArguments({
     ...RUN_ARGUMENTS,
     list: "the names of these benches",
     scale: "many alerts beside Alertmanager, and many silences, rules and series; takes --members",
+    capacity: "CPU of the busiest of 1, 3, 6 and 12 members, for Prometheus rules and for Kafka",
     soak: "half of the maximum load for an hour: memory and latency of its halves",
     "--minutes": "how long soak lasts (60)",
     "--rate": "points/s of soak instead of half of the maximum",
@@ -91,6 +92,7 @@ const [, , first = "run"] = process.argv;
 const verb = first.startsWith("-") ? "run" : first;
 const args = process.argv.slice(first === verb ? 3 : 2);
 const VERBS = [
+  "capacity",
   "failover",
   "gossip",
   "list",
@@ -104,7 +106,7 @@ const VERBS = [
 ];
 if (!VERBS.includes(verb)) {
   console.error(
-    "say which: ./scripts/bench [run], scale, soak, failover, gossip, restart, rules, startup, traffic or list",
+    "say which: ./scripts/bench [run], scale, capacity, soak, failover, gossip, restart, rules, startup, traffic or list",
   );
   process.exit(2);
 }
@@ -118,7 +120,8 @@ if (verb === "traffic") {
 }
 // A binary given by `KAPACITOR_BINARY` is measured without rebuilding.
 if (process.env["KAPACITOR_BINARY"] === undefined) await build();
-if (verb === "run" || verb === "scale") process.exit((await benchRun(verb, args)) === 0 ? 0 : 1);
+if (verb === "run" || verb === "scale" || verb === "capacity")
+  process.exit((await benchRun(verb, args)) === 0 ? 0 : 1);
 if (verb === "soak") process.exit((await benchSoak(args)) === 0 ? 0 : 1);
 if (verb === "gossip") process.exit((await benchGossip(gossipBench(args))) === 0 ? 0 : 1);
 if (verb === "failover") {

@@ -123,14 +123,18 @@ async function loadProfiled(load: (typeof SCENARIOS)[number]): Promise<Profiled>
 /** Profiles every process that a benchmark starts. */
 async function benchProfiled(): Promise<readonly Profiled[]> {
   const found: Profiled[] = [];
-  let [processes, start] = [0, 0];
+  const starts = new Map<string, number>();
   watchDaemons({
     launch() {
-      start = performance.now();
-      return launched(pathOf(++processes), "KAPACITOR_PROFILE_START=1");
+      const path = pathOf(starts.size + 1);
+      starts.set(path, performance.now());
+      return launched(path, "KAPACITOR_PROFILE_START=1");
     },
     async ending(daemon) {
-      found.push(await finished(daemon, pathOf(processes), { cpu: 0, start }));
+      for (const [path, start] of starts) {
+        if (daemon.launch.includes(`KAPACITOR_PROFILE=${path}`))
+          found.push(await finished(daemon, path, { cpu: 0, start }));
+      }
     },
   });
   if (bench === undefined) await restartRounds(1);

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BINARY, Member, runWhileServing, until } from "../lab/lab.ts";
+import { BINARY, Member, until } from "../lab/lab.ts";
 import { atExit, CPU_TICK_SECONDS, cpuSeconds, memoryMiB, resetPeak } from "./bench-process.ts";
 
 export const DATABASE = "bench";
@@ -32,6 +32,15 @@ let watch: DaemonWatch | undefined;
 
 export function watchDaemons(watcher: DaemonWatch): void {
   watch = watcher;
+}
+
+/** Runs a command of the binary, and returns its CPU seconds. A watched binary is a source file. */
+async function runBinary(...args: readonly string[]): Promise<number> {
+  const runtime = watch === undefined ? [] : [process.execPath];
+  const run = Bun.spawn([...runtime, BINARY, ...args], { stdout: "ignore", stderr: "pipe" });
+  const [errors, code] = await Promise.all([new Response(run.stderr).text(), run.exited]);
+  if (code !== 0) throw new Error(`kapacitor ${args.join(" ")}: exit ${code}\n${errors}`);
+  return Number(run.resourceUsage()?.cpuTime.total) / 1e6;
 }
 
 export class BenchDaemon implements AsyncDisposable {
@@ -67,6 +76,11 @@ export class BenchDaemon implements AsyncDisposable {
     return this.#member.pid;
   }
 
+  /** The command prefix of the running process. */
+  get launch(): readonly string[] {
+    return this.#member.launch;
+  }
+
   get directory(): string {
     return this.#member.directory;
   }
@@ -90,23 +104,12 @@ export class BenchDaemon implements AsyncDisposable {
 
   /** Adds another daemon to this one's cluster. */
   async addMember(other: BenchDaemon): Promise<void> {
-    await runWhileServing(
-      "kapacitorctl",
-      "member",
-      "add",
-      "-url",
-      this.url,
-      other.#member.rpcAddress,
-    );
+    await runBinary("kapacitorctl", "member", "add", "-url", this.url, other.#member.rpcAddress);
   }
 
   /** Runs a `kapacitor` command against the daemon, and returns the command's CPU seconds. */
-  async command(...args: readonly string[]): Promise<number> {
-    const words = [...(watch === undefined ? [] : [process.execPath]), BINARY, "-url", this.url];
-    const run = Bun.spawn([...words, ...args], { stdout: "ignore", stderr: "pipe" });
-    const [errors, code] = await Promise.all([new Response(run.stderr).text(), run.exited]);
-    if (code !== 0) throw new Error(`kapacitor ${args.join(" ")}: exit ${code}\n${errors}`);
-    return Number(run.resourceUsage()?.cpuTime.total) / 1e6;
+  command(...args: readonly string[]): Promise<number> {
+    return runBinary("-url", this.url, ...args);
   }
 
   /** Defines and enables a task. Throws if the daemon rejects it. */

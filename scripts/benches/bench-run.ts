@@ -27,6 +27,7 @@ import { LIFECYCLE_BENCHES } from "./bench-lifecycle.ts";
 import { LOAD_BENCHES } from "./bench-load.ts";
 import { OVERLOAD_BENCHES } from "./bench-overload.ts";
 import { PAGE_BENCHES } from "./bench-pages.ts";
+import { CAPACITY_BENCHES } from "./capacity/bench-capacity.ts";
 import { SCALE_BENCHES } from "./scale/bench-scale.ts";
 
 const USUAL_BENCHES: readonly Measurement[] = [
@@ -39,7 +40,9 @@ const USUAL_BENCHES: readonly Measurement[] = [
   ...PAGE_BENCHES,
 ];
 
-export const MEASUREMENTS: readonly Measurement[] = [...USUAL_BENCHES, ...SCALE_BENCHES];
+const SUITES = { run: USUAL_BENCHES, scale: SCALE_BENCHES, capacity: CAPACITY_BENCHES } as const;
+
+export const MEASUREMENTS: readonly Measurement[] = Object.values(SUITES).flat();
 
 export const RUN_ARGUMENTS = {
   "--rounds": "how often each bench is run; the table gives medians (3)",
@@ -69,7 +72,10 @@ export function listBenches(): void {
  * Runs a suite, or the benchmarks in `--only`, and prints the results. Returns the number of failed
  * benchmarks.
  */
-export async function benchRun(suite: "run" | "scale", args: readonly string[]): Promise<number> {
+export async function benchRun(
+  suite: keyof typeof SUITES,
+  args: readonly string[],
+): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
@@ -82,7 +88,7 @@ export async function benchRun(suite: "run" | "scale", args: readonly string[]):
   });
   const [rounds, scale] = [positive("--rounds", values.rounds), positive("--scale", values.scale)];
   const members = positive("--members", values.members);
-  const usual = (suite === "run" ? USUAL_BENCHES : SCALE_BENCHES).map(({ name }) => name);
+  const usual = SUITES[suite].map(({ name }) => name);
   const chosen = choose(values.only?.split(",") ?? usual);
   const origin = originOf();
   const measured: Kept[] = [];

@@ -21,7 +21,13 @@ import { FULL } from "../support/full.ts";
 const TRIAL = 0.01;
 
 /** These take long at any size, and only the full run tries them. */
-const LONG: ReadonlySet<string> = new Set(["prometheus", "browsers", "kafka"]);
+const LONG: ReadonlySet<string> = new Set([
+  "prometheus",
+  "browsers",
+  "kafka",
+  "cluster-rules",
+  "cluster-kafka",
+]);
 
 /** In CI, one of those that differ only in a number. */
 const TRIED = MEASUREMENTS.filter(({ name }, place) => {

@@ -1,7 +1,5 @@
 /** The benchmarks of `./scripts/bench scale`: cost by the number of alerts, rules and series. */
 
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { until } from "../../lab/lab.ts";
 import { PrometheusMock } from "../../lab/prometheus-mock.ts";
 import { drive, type Feed, post } from "../bench-client.ts";
@@ -10,6 +8,7 @@ import type { Figures, Measurement } from "../bench-figures.ts";
 import { latency } from "../bench-latency.ts";
 import { LINES_PER_BODY, WRITE_PATH } from "../bench-load.ts";
 import { mainThreadMs } from "../bench-process.ts";
+import { prometheusConfig, writeFiles, writeRules } from "../rule-files.ts";
 import { bodies } from "../scenario-data.ts";
 import { POST_BENCHES } from "./bench-posts.ts";
 import { AlertCounter, AlertSender, instanceOf } from "./posted-alerts.ts";
@@ -88,32 +87,12 @@ async function pendingEscalations(scale: number): Promise<Figures> {
   return { "alerts sent early": webhook.count, "MiB peak": daemon.memoryMiB("peak") };
 }
 
-const prometheusConfig = ({ url }: PrometheusMock): string => `[[prometheus]]\n  url = "${url}"`;
-
-function writeFiles(directory: string, files: Readonly<Record<string, unknown>>): string {
-  for (const [path, content] of Object.entries(files)) {
-    mkdirSync(join(directory, path, ".."), { recursive: true });
-    writeFileSync(join(directory, path), Bun.YAML.stringify(content, null, 2));
-  }
-  return directory;
-}
-
 /** The CPU seconds of the command and the server for one `apply` of new rules. */
 async function applyCost(rules: number): Promise<number> {
   await using stack = new AsyncDisposableStack();
   const prometheus = stack.adopt(new PrometheusMock(), (mock) => mock.close());
   const daemon = stack.use(await BenchDaemon.start({ config: prometheusConfig(prometheus) }));
-  const all = Array.from({ length: rules }, (_, i) => ({
-    alert: `Rule${i}`,
-    expr: `rate(errors_total{job="job${i}"}[5m]) > ${i}`,
-    for: "5m",
-    labels: { severity: "warning" },
-    annotations: { summary: "{{ $labels.instance }} has {{ $value }} errors per second" },
-  }));
-  const files = Object.entries(Object.groupBy(all, (_, i) => Math.floor(i / 16))).map(
-    ([name, some]) => [`rules/${name}.yml`, { groups: [{ name: `group${name}`, rules: some }] }],
-  );
-  const directory = writeFiles(join(daemon.directory, "wanted"), Object.fromEntries(files));
+  const directory = writeRules(daemon, rules);
   const before = daemon.cpuSeconds();
   return (await daemon.command("apply", directory)) + daemon.cpuSecondsSince(before);
 }
@@ -136,7 +115,7 @@ async function onCallReport(): Promise<Figures> {
   const behind = ((new Date().getUTCHours() + 34) % 24) - 12;
   const zone = `Etc/GMT${behind < 0 ? "" : "+"}${behind}`;
   const rules = [{ alert: "Down", expr: "up == 0" }];
-  const directory = writeFiles(join(daemon.directory, "wanted"), {
+  const directory = writeFiles(daemon, {
     "people/a.yaml": { zone, ways: [{ kind: "post", options: { url: webhook.url } }] },
     "rotas/r.yaml": { zone, people: ["a"], turn: "daily 09:00" },
     "handlers/h.yaml": { topic: "prometheus", id: "h", kind: "oncall", options: { rota: "r" } },

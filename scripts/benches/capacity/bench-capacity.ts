@@ -1,0 +1,146 @@
+/** The benchmarks of `./scripts/bench capacity`: the same load on clusters of different sizes. */
+
+import { kafkaMissing, startKafka } from "../../lab/kafka-mock.ts";
+import { until } from "../../lab/lab.ts";
+import { PrometheusMock } from "../../lab/prometheus-mock.ts";
+import { DATABASE } from "../bench-daemon.ts";
+import type { Figures, Measurement } from "../bench-figures.ts";
+import { Receiver } from "../bench-receiver.ts";
+import { prometheusConfig, writeRules } from "../rule-files.ts";
+import { BenchCluster, REDUNDANCY, SETTLE_BOUND_MS, sum } from "./bench-cluster.ts";
+
+const SIZES = [1, 3, 6, 12];
+const RULES = 10_000;
+const RULE_INTERVAL_SECONDS = 60;
+const HOSTS = 5_000;
+/** Each host sends a point every second, and every fifth host fires in every task. */
+const FIRING_EVERY = 5;
+const TASKS = 10;
+const PARTITIONS = 48;
+const WINDOW_SECONDS = 10;
+const WINDOWS_PER_PERIOD = 3;
+/** Keeps the periods of a trial run long enough for a busy machine. */
+const PERIOD_SECONDS_MIN = 3;
+
+const sleepUntil = (ms: number): Promise<void> => Bun.sleep(Math.max(0, ms - Date.now()));
+
+function postTo(cluster: BenchCluster, topic: string, { url }: Receiver): Promise<unknown> {
+  const handler = { id: "hook", kind: "post", options: { url } };
+  return cluster.first.request(`/alerts/topics/${topic}/handlers`, handler);
+}
+
+/** Every rule is evaluated once per period, and later fires for one series. */
+async function measureRules(size: number, scale: number): Promise<Figures> {
+  const rules = Math.ceil(RULES * scale);
+  const periodMs = 1_000 * Math.max(PERIOD_SECONDS_MIN, Math.ceil(RULE_INTERVAL_SECONDS * scale));
+  await using stack = new AsyncDisposableStack();
+  const receiver = stack.use(await Receiver.start());
+  const prometheus = stack.adopt(new PrometheusMock(), (mock) => mock.close());
+  let [firesFromMs, evaluated] = [Number.POSITIVE_INFINITY, 0];
+  prometheus.answer = ({ params }) => {
+    if (params.get("query")?.startsWith("rate(") !== true) return undefined;
+    evaluated++;
+    const time = Number(params.get("time"));
+    const series = { metric: { instance: "host-1:9100" }, value: [time, "1"] };
+    const result = time * 1_000 >= firesFromMs ? [series] : [];
+    return Response.json({ status: "success", data: { resultType: "vector", result } });
+  };
+  const cluster = stack.use(await BenchCluster.start(size, prometheusConfig(prometheus)));
+  await postTo(cluster, "prometheus", receiver);
+  const directory = writeRules(cluster.first, rules, { interval: `${periodMs}ms`, for: "0s" });
+  // Rules run at multiples of their interval, so a period ends just before the next evaluation.
+  const leadMs = periodMs / RULE_INTERVAL_SECONDS;
+  const queries = rules * Math.min(size, REDUNDANCY);
+  const countQueries = async (): Promise<number> => {
+    [prometheus.questions.length, evaluated] = [0, 0];
+    await sleepUntil((Math.floor((Date.now() + 2 * leadMs) / periodMs) + 1) * periodMs - leadMs);
+    return evaluated;
+  };
+  const applying = await cluster.cpuDuring(async () => {
+    await cluster.first.command("apply", directory);
+    const isComplete = async (): Promise<unknown> =>
+      (await countQueries()) === queries || evaluated;
+    await until(`a period has ${queries} queries`, isComplete, SETTLE_BOUND_MS);
+  });
+  const period = async (): Promise<void> => {
+    if ((await countQueries()) !== queries && firesFromMs === Number.POSITIVE_INFINITY)
+      throw new Error(`a period had ${evaluated} queries instead of ${queries}`);
+  };
+  const fire = (): void => {
+    firesFromMs = Date.now();
+  };
+  return {
+    ...(await cluster.measure({ periodMs, alerts: rules, period, fire }, receiver)),
+    "CPU-s until all rules have run": Math.max(...applying),
+  };
+}
+
+/** Ten tasks with windows, each with its own topic. A record has one point, as Telegraf sends it. */
+async function measureKafka(size: number, scale: number): Promise<Figures> {
+  const [hosts, windowSeconds] = [Math.ceil(HOSTS * scale), Math.ceil(WINDOW_SECONDS * scale)];
+  const seconds = WINDOWS_PER_PERIOD * windowSeconds;
+  await using stack = new AsyncDisposableStack();
+  const receiver = stack.use(await Receiver.start());
+  const kafka = stack.adopt(await startKafka({ bench: PARTITIONS }), (mock) => mock.close());
+  const config = `[[kafka-input]]
+  enabled = true
+  brokers = ["${kafka.address}"]
+  topics = ["bench"]
+  partitioned-by = ["host"]
+  database = "${DATABASE}"
+  retention-policy = "autogen"
+  begin = "oldest"`;
+  const cluster = stack.use(await BenchCluster.start(size, config));
+  const window = `window().period(${windowSeconds}s).every(${windowSeconds}s).align()`;
+  for (let i = 0; i < TASKS; i++) {
+    await postTo(cluster, `topic${i}`, receiver);
+    await cluster.first.define(
+      `task${i}`,
+      `stream|from().measurement('cpu').groupBy('host')|${window}|mean('usage_user')
+        |alert().crit(lambda: "mean" > ${50 + i}.0).stateChangesOnly().topic('topic${i}')`,
+    );
+  }
+  const areShared = async (): Promise<boolean> =>
+    (await cluster.statistic("kafka-input", "partitions")).every(
+      (own) => own * size === PARTITIONS,
+    );
+  await until("the members share the partitions", areShared, SETTLE_BOUND_MS);
+  let [second, high, sent] = [Math.floor(Date.now() / 1_000), 10, 0];
+  const record = (_: unknown, host: number): string => {
+    const user = (host % FIRING_EVERY === 0 ? high : 10) + ((host + second) % 97) / 97;
+    const fields = `usage_idle=${99 - user},usage_iowait=0.25,usage_system=0.75,usage_user=${user}`;
+    return `host-${host}|cpu,cpu=cpu-total,host=host-${host} ${fields} ${second}000000000`;
+  };
+  const period = async (): Promise<void> => {
+    const startMs = Date.now();
+    for (let i = 1; i <= seconds; i++, second++, sent += hosts) {
+      await kafka.produce("bench", Array.from({ length: hosts }, record));
+      await sleepUntil(startMs + 1_000 * i);
+    }
+    const isRead = async () => sum(await cluster.statistic("kafka-input", "points_tx")) >= sent;
+    await until("all points are read", isRead, SETTLE_BOUND_MS);
+  };
+  const fire = (): void => {
+    high = 95;
+  };
+  // Lets the JIT compiler warm up.
+  await period();
+  const alerts = TASKS * Math.ceil(hosts / FIRING_EVERY);
+  return await cluster.measure({ periodMs: 1_000 * seconds, alerts, period, fire }, receiver);
+}
+
+export const CAPACITY_BENCHES: readonly Measurement[] = [
+  ...SIZES.map((size) => ({
+    name: `cluster-rules-${size}`,
+    what: `10,000 Prometheus rules every minute, and then 10,000 alerts, on a cluster of ${size}`,
+    targets: { "alerts twice": 0 },
+    run: (scale: number) => measureRules(size, scale),
+  })),
+  ...SIZES.map((size) => ({
+    name: `cluster-kafka-${size}`,
+    what: `5,000 points/s from Kafka in ten tasks, and then 10,000 alerts, on a cluster of ${size}`,
+    targets: { "alerts twice": 0 },
+    missing: kafkaMissing,
+    run: (scale: number) => measureKafka(size, scale),
+  })),
+];
