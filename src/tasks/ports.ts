@@ -158,7 +158,8 @@ export type TaskQuery =
 /** Tracks which members are assigned to each cluster task, and which ones run it. */
 export interface TaskRunners {
   join(local: LocalTasks): Promise<void>;
-  onChange(listener: () => void): void;
+  /** `tasks` are the only tasks that the change affects. Without it, the change affects all. */
+  onChange(listener: (tasks?: readonly string[]) => void): void;
   /** `keep` leaves the task as it is, because its assigned members have not started it yet. */
   decide(task: string): "run" | "keep" | "stop";
   runners(task: string): readonly TaskMember[];
@@ -168,8 +169,8 @@ export interface TaskRunners {
   present(): { readonly self: TaskMember; readonly others: readonly TaskMember[] };
   /** Reports this member's running tasks to the others, if they have changed. */
   report(): void;
-  /** Live members that have a local task with this ID. */
-  owners(task: string): Promise<readonly TaskMember[]>;
+  /** The IDs that a live member uses for a local task, each with that member. */
+  owners(tasks: readonly string[]): Promise<ReadonlyMap<string, TaskMember>>;
   /** Rejects if the member does not respond. */
   ask(member: string, query: TaskQuery): Promise<string | undefined>;
   /** Refreshes topic states from the peers, for at most one second. */

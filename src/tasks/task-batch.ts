@@ -6,7 +6,6 @@
  * old rows. Callers must hold the locks of all tasks and templates.
  */
 
-import { errorMessage } from "#lib/errors.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { put, remove } from "#storage/store.ts";
 import type { SharedTaskRows } from "./cluster/shared-task-rows.ts";
@@ -107,16 +106,10 @@ export class TaskBatch {
     tasks: readonly StoredTask[],
     { check }: BatchOptions,
   ): Promise<readonly DefinitionError[]> {
-    const errors: DefinitionError[] = [];
-    if (check !== "checked") return errors;
     const added = tasks.filter(({ id, cluster }) => cluster !== undefined && !this.#isShared(id));
-    await inGroups(added, ({ id }) =>
-      this.#deps.rows
-        .shared()
-        .checkIdIsFree(id)
-        .catch((error) => void errors.push({ kind: "task", id, error: errorMessage(error) })),
-    );
-    return errors;
+    if (check !== "checked" || added.length === 0) return [];
+    const taken = await this.#deps.rows.shared().takenIds(added.map(({ id }) => id));
+    return [...taken].map(([id, error]) => ({ kind: "task", id, error }));
   }
 
   /** Returns the start errors by task ID. An atomic change ends at the first one. */

@@ -12,7 +12,9 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { LocalTasks, TaskMember, TaskQuery } from "../ports.ts";
+import { inGroups } from "../task-batch.ts";
 import { failed } from "../task-error.ts";
 import type { TaskService } from "../task-service.ts";
 import type { StoredTask } from "../task-store.ts";
@@ -64,7 +66,7 @@ export class ClusterTasks implements LocalTasks {
     const { shared } = this.#deps;
     await shared.runners.join(this);
     shared.table.follow((keys) => this.#markDirty(keys));
-    shared.runners.onChange(() => void this.#markDirty(this.#taskKeys()));
+    shared.runners.onChange((ids) => void this.#markDirty(ids?.map(taskKey) ?? this.#taskKeys()));
     await this.#markDirty([...this.#templateKeys(), ...this.#taskKeys()]);
   }
 
@@ -78,11 +80,16 @@ export class ClusterTasks implements LocalTasks {
   }
 
   running(): readonly string[] {
-    return this.#deps.shared.taskIds().filter((id) => this.runs(id));
+    const { shared, tasks } = this.#deps;
+    const stored = new Set(tasks.sharedIds());
+    return shared.taskIds().filter((id) => stored.has(id) && tasks.isExecuting(id));
   }
 
   blocked(): readonly string[] {
-    return this.#deps.shared.taskIds().filter((id) => this.owns(id));
+    const { shared, tasks } = this.#deps;
+    // The index saves reading the row of every task.
+    const stored = new Set(tasks.sharedIds());
+    return shared.taskIds().filter((id) => !stored.has(id) && this.owns(id));
   }
 
   runs(task: string): boolean {
@@ -188,7 +195,12 @@ export class ClusterTasks implements LocalTasks {
       const keys = [...this.#dirty].map(ofKey);
       this.#dirty.clear();
       for (const { kind, id } of keys) if (kind === "template") await this.#followTemplate(id);
-      for (const { kind, id } of keys) if (kind === "task") await this.#followTask(id);
+      const slice = new TimeSlice(this.#deps.clock);
+      const ids = keys.flatMap(({ kind, id }) => (kind === "task" ? id : []));
+      await inGroups(ids, async (id) => {
+        await this.#followTask(id);
+        await slice.yieldIfDue();
+      });
       this.#deps.shared.runners.report();
     }
     this.#pass = undefined;

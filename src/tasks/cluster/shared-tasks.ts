@@ -84,15 +84,21 @@ export class SharedTasks {
     return this.#ids(TEMPLATE);
   }
 
-  /** Throws an `invalid` `TaskError` when the ID is taken, here or by another member's own task. */
+  /** Returns an error message for each ID that the cluster or another member's local task uses. */
+  async takenIds(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const known = ids.filter((id) => this.task(id) !== undefined);
+    const taken = new Map(known.map((id) => [id, `task ${id} already exists in the cluster`]));
+    for (const [id, owner] of await this.runners.owners(ids.filter((one) => !taken.has(one)))) {
+      const where = `on member ${owner.id} (${owner.address})`;
+      taken.set(id, `task ${id} already exists ${where} as a local task; delete it there first`);
+    }
+    return taken;
+  }
+
+  /** Throws an `invalid` `TaskError` if the ID is taken. */
   async checkIdIsFree(id: string): Promise<void> {
-    if (this.task(id) !== undefined) throw invalid(`task ${id} already exists in the cluster`);
-    const [owner] = await this.runners.owners(id);
-    if (owner === undefined) return;
-    throw invalid(
-      `task ${id} already exists on member ${owner.id} (${owner.address}) as a local task; ` +
-        "delete it there first",
-    );
+    const error = (await this.takenIds([id])).get(id);
+    if (error !== undefined) throw invalid(error);
   }
 
   /**

@@ -10,6 +10,7 @@
 import { isAway, type PlacementOptions, TaskPlacement } from "#cluster/placement/task-placement.ts";
 import type { ClusterView, MemberId, MemberView, Rpc } from "#cluster/ports.ts";
 import { SYNC_RETRY_MS } from "#cluster/replication/limits.ts";
+import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -28,7 +29,9 @@ import {
   RUNNERS_TIMEOUT_MS,
   TASK_HANDOVER_MS,
   TASK_READ_TIMEOUT_MS,
+  TASKS_PER_QUERY,
 } from "./limits.ts";
+import type { TaskRun } from "./task-runs.ts";
 
 /** The tasks of this member. */
 export interface LocalTasks {
@@ -88,6 +91,9 @@ const NO_TASKS: LocalTasks = {
   endpoint: () => undefined,
 };
 
+/** `tasks` are the only tasks that the change affects. Without it, the change affects all. */
+type ChangeListener = (tasks?: readonly string[]) => void;
+
 interface PeerReport {
   readonly number: number;
   readonly running: ReadonlySet<string>;
@@ -103,13 +109,14 @@ export class TaskRunners {
   /** The number of the last report that each member has received. */
   readonly #acked = new Map<MemberId, number>();
   readonly #sending = new Set<MemberId>();
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Set<ChangeListener>();
   readonly #counters = { task_reports: 0, task_reports_failed: 0 };
   #local: LocalTasks = NO_TASKS;
   #number = 0;
   #lastReport = "";
   #isLeaving = false;
   #statesAt = Number.NEGATIVE_INFINITY;
+  #refreshing = Promise.resolve();
   #cancelTimer: Cancel = () => {};
   #cancelLeaving: Cancel = () => {};
   #clusterId = "";
@@ -160,7 +167,7 @@ export class TaskRunners {
   }
 
   /** Registers a listener for any change that may affect `decide`. */
-  onChange(listener: () => void): void {
+  onChange(listener: ChangeListener): void {
     this.#listeners.add(listener);
   }
 
@@ -201,17 +208,19 @@ export class TaskRunners {
   }
 
   /**
-   * Returns the live members that have a local task with this ID. Unresponsive members are skipped.
+   * Returns the IDs that a live member uses for a local task, each with that member. Unresponsive
+   * members are skipped.
    */
-  async owners(task: string): Promise<readonly TaskMember[]> {
-    const query = { what: "own", task } as const;
-    const responses = await Promise.all(
-      this.#others().map(async (member) => {
-        const text = await this.#query(member.id, query, RUNNERS_TIMEOUT_MS).catch(() => undefined);
-        return text === undefined ? [] : [toTaskMember(member)];
-      }),
-    );
-    return responses.flat();
+  async owners(tasks: readonly string[]): Promise<ReadonlyMap<string, TaskMember>> {
+    const owners = new Map<string, TaskMember>();
+    const askAll = async (member: MemberView): Promise<void> => {
+      for (let at = 0; at < tasks.length; at += TASKS_PER_QUERY) {
+        for (const task of await this.#ownedBy(member.id, tasks.slice(at, at + TASKS_PER_QUERY)))
+          owners.set(task, toTaskMember(member));
+      }
+    };
+    await Promise.allSettled(this.#others().map(askAll));
+    return owners;
   }
 
   /** Queries a member about a task. Rejects if the member does not respond. */
@@ -223,12 +232,19 @@ export class TaskRunners {
 
   /**
    * Refreshes topic states from the peers, for at most one second. Call it before starting a task.
+   * Tasks that start together wait for the same refresh.
    */
-  async refreshStates(): Promise<void> {
+  refreshStates(): Promise<void> {
+    const now = this.#deps.clock.monoMs();
+    if (this.#connected.size > 0 && now - this.#statesAt >= FRESH_STATES_MS) {
+      this.#statesAt = now;
+      this.#refreshing = this.#fetchStates();
+    }
+    return this.#refreshing;
+  }
+
+  async #fetchStates(): Promise<void> {
     const { clock, fetchStates } = this.#deps;
-    const now = clock.monoMs();
-    if (this.#connected.size === 0 || now - this.#statesAt < FRESH_STATES_MS) return;
-    this.#statesAt = now;
     const late = Promise.withResolvers<void>();
     const cancel = clock.after(RUNNERS_TIMEOUT_MS, late.resolve);
     await Promise.race([Promise.all([...this.#connected].map(fetchStates)), late.promise]);
@@ -323,8 +339,8 @@ export class TaskRunners {
     this.#changed();
   }
 
-  #changed(): void {
-    for (const listener of this.#listeners) listener();
+  #changed(tasks?: readonly string[]): void {
+    for (const listener of this.#listeners) listener(tasks);
   }
 
   #handle(from: MemberId, request: TaskRequest): TaskResponse {
@@ -408,7 +424,32 @@ export class TaskRunners {
     if (before !== undefined && number <= before.number) return;
     const peerReport = { number, running: new Set(running), blocked: new Set(blocked), leaving };
     this.#reports.set(member, peerReport);
-    if (!Bun.deepEquals({ ...peerReport, number: 0 }, { ...before, number: 0 })) this.#changed();
+    if (before?.leaving !== leaving) {
+      this.#changed();
+      return;
+    }
+    const affected = [
+      ...peerReport.running.symmetricDifference(before.running),
+      ...peerReport.blocked.symmetricDifference(before.blocked),
+    ];
+    if (affected.length > 0) this.#changed(affected);
+  }
+
+  /** Returns the IDs that the member uses for local tasks. Rejects if it does not respond. */
+  async #ownedBy(member: MemberId, tasks: readonly string[]): Promise<readonly string[]> {
+    const ask = (query: TaskQuery) => this.#query(member, query, RUNNERS_TIMEOUT_MS);
+    const text = await ask({ what: "runs", tasks }).catch((error: unknown) => {
+      if (error instanceof RpcError && error.reason === "answered") return undefined;
+      throw error;
+    });
+    // The JSON was produced by `TaskRuns` on the other member.
+    if (text !== undefined)
+      return (JSON.parse(text) as TaskRun[]).flatMap(({ id, isShared }) => (isShared ? [] : id));
+    // Releases before 1.0.0 can only be asked about one task at a time.
+    const owned: string[] = [];
+    for (const task of tasks)
+      if ((await ask({ what: "own", task })) !== undefined) owned.push(task);
+    return owned;
   }
 
   async #query(member: MemberId, query: TaskQuery, timeoutMs: number): Promise<string | undefined> {

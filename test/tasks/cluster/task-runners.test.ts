@@ -237,10 +237,9 @@ describe("placement", () => {
     sites.site(3).own.add(task);
     await sites.open();
     expect(sites.where(task)).toEqual([1, 2]);
-    expect(await sites.site(1).runners.owners(task)).toEqual([
-      { id: memberId(3), address: "host3:9092" },
+    expect([...(await sites.site(1).runners.owners(["other", task]))]).toEqual([
+      [task, { id: memberId(3), address: "host3:9092" }],
     ]);
-    expect(await sites.site(1).runners.owners("other")).toEqual([]);
   });
 
   test("a member that was removed runs tasks of its own cluster immediately", async () => {
