@@ -66,6 +66,7 @@ scriptArguments({
     list: "the names of these benches",
     scale: "many alerts beside Alertmanager, and many silences, rules and series; takes --members",
     capacity: "CPU of the busiest of 1, 3, 6 and 12 members, for Prometheus rules and for Kafka",
+    placement: "the busiest simulated member's share of rules and partitions; takes --members",
     soak: "half of the maximum load for an hour: memory and latency of its halves",
     "--minutes": "how long soak lasts (60)",
     "--rate": "points/s of soak instead of half of the maximum",
@@ -96,6 +97,7 @@ const VERBS = [
   "failover",
   "gossip",
   "list",
+  "placement",
   "restart",
   "rules",
   "run",
@@ -106,7 +108,7 @@ const VERBS = [
 ];
 if (!VERBS.includes(verb)) {
   console.error(
-    "say which: ./scripts/bench [run], scale, capacity, soak, failover, gossip, restart, rules, startup, traffic or list",
+    "say which: ./scripts/bench [run], scale, capacity, placement, soak, failover, gossip, restart, rules, startup, traffic or list",
   );
   process.exit(2);
 }
@@ -114,8 +116,8 @@ if (verb === "list") {
   listBenches();
   process.exit();
 }
-if (verb === "traffic") {
-  const command = [process.execPath, "test/bench/traffic.ts", ...args];
+if (verb === "traffic" || verb === "placement") {
+  const command = [process.execPath, `test/bench/${verb}.ts`, ...args];
   process.exit(await Bun.spawn(command, { stdout: "inherit" }).exited);
 }
 // A binary given by `KAPACITOR_BINARY` is measured without rebuilding.

@@ -59,7 +59,6 @@ const BETTER = {
   "% of a core, all members": "less",
   "ms CPU per alert, busiest member": "less",
   "ms CPU per alert, all members": "less",
-  "CPU-s until all rules have run": "less",
 } as const;
 
 export type FigureName = keyof typeof BETTER;

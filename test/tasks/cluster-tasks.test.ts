@@ -43,6 +43,18 @@ describe("a cluster task", () => {
     }
   });
 
+  test("is checked against the local tasks of each member in one call for many IDs", async () => {
+    const cluster = await TaskCluster.open(3);
+    await define(cluster.at(3), { id: "t1500", cluster: false });
+    await define(cluster.at(2), { id: "t7" });
+    await cluster.settle();
+    const { member, runners } = cluster.at(1);
+    const before = member.calls;
+    const owners = await runners.owners(Array.from({ length: 2_000 }, (_, i) => `t${i}`));
+    expect([...owners]).toEqual([["t1500", { id: memberId(3), address: "host3:9092" }]]);
+    expect(member.calls - before).toBe(4);
+  });
+
   test("is rejected while a member does not know what its script names, and can still be disabled", async () => {
     const cluster = await TaskCluster.open(2);
     const script = `${good}|swarmAutoscale()`;

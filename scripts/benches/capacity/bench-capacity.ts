@@ -11,7 +11,7 @@ import { BenchCluster, REDUNDANCY, SETTLE_BOUND_MS, sum } from "./bench-cluster.
 
 const SIZES = [1, 3, 6, 12];
 const RULES = 10_000;
-const RULE_INTERVAL_SECONDS = 60;
+const RULE_INTERVAL_SECONDS = 120;
 const HOSTS = 5_000;
 /** Each host sends a point every second, and every fifth host fires in every task. */
 const FIRING_EVERY = 5;
@@ -49,30 +49,18 @@ async function measureRules(size: number, scale: number): Promise<Figures> {
   await postTo(cluster, "prometheus", receiver);
   const directory = writeRules(cluster.first, rules, { interval: `${periodMs}ms`, for: "0s" });
   // Rules run at multiples of their interval, so a period ends just before the next evaluation.
-  const leadMs = periodMs / RULE_INTERVAL_SECONDS;
+  const leadMs = periodMs / 30;
   const queries = rules * Math.min(size, REDUNDANCY);
-  const countQueries = async (): Promise<number> => {
+  const period = async (): Promise<boolean> => {
     [prometheus.questions.length, evaluated] = [0, 0];
     await sleepUntil((Math.floor((Date.now() + 2 * leadMs) / periodMs) + 1) * periodMs - leadMs);
-    return evaluated;
+    return evaluated === queries;
   };
-  const applying = await cluster.cpuDuring(async () => {
-    await cluster.first.command("apply", directory);
-    const isComplete = async (): Promise<unknown> =>
-      (await countQueries()) === queries || evaluated;
-    await until(`a period has ${queries} queries`, isComplete, SETTLE_BOUND_MS);
-  });
-  const period = async (): Promise<void> => {
-    if ((await countQueries()) !== queries && firesFromMs === Number.POSITIVE_INFINITY)
-      throw new Error(`a period had ${evaluated} queries instead of ${queries}`);
-  };
+  await cluster.first.command("apply", directory);
   const fire = (): void => {
     firesFromMs = Date.now();
   };
-  return {
-    ...(await cluster.measure({ periodMs, alerts: rules, period, fire }, receiver)),
-    "CPU-s until all rules have run": Math.max(...applying),
-  };
+  return await cluster.measure({ periodMs, alerts: rules, period, fire }, receiver);
 }
 
 /** Ten tasks with windows, each with its own topic. A record has one point, as Telegraf sends it. */
@@ -111,7 +99,7 @@ async function measureKafka(size: number, scale: number): Promise<Figures> {
     const fields = `usage_idle=${99 - user},usage_iowait=0.25,usage_system=0.75,usage_user=${user}`;
     return `host-${host}|cpu,cpu=cpu-total,host=host-${host} ${fields} ${second}000000000`;
   };
-  const period = async (): Promise<void> => {
+  const period = async (): Promise<boolean> => {
     const startMs = Date.now();
     for (let i = 1; i <= seconds; i++, second++, sent += hosts) {
       await kafka.produce("bench", Array.from({ length: hosts }, record));
@@ -119,12 +107,11 @@ async function measureKafka(size: number, scale: number): Promise<Figures> {
     }
     const isRead = async () => sum(await cluster.statistic("kafka-input", "points_tx")) >= sent;
     await until("all points are read", isRead, SETTLE_BOUND_MS);
+    return true;
   };
   const fire = (): void => {
     high = 95;
   };
-  // Lets the JIT compiler warm up.
-  await period();
   const alerts = TASKS * Math.ceil(hosts / FIRING_EVERY);
   return await cluster.measure({ periodMs: 1_000 * seconds, alerts, period, fire }, receiver);
 }
@@ -132,7 +119,7 @@ async function measureKafka(size: number, scale: number): Promise<Figures> {
 export const CAPACITY_BENCHES: readonly Measurement[] = [
   ...SIZES.map((size) => ({
     name: `cluster-rules-${size}`,
-    what: `10,000 Prometheus rules every minute, and then 10,000 alerts, on a cluster of ${size}`,
+    what: `10,000 Prometheus rules every two minutes, and then 10,000 alerts, on a cluster of ${size}`,
     targets: { "alerts twice": 0 },
     run: (scale: number) => measureRules(size, scale),
   })),

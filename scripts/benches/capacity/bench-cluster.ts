@@ -13,8 +13,8 @@ export interface PeriodicLoad {
   readonly periodMs: number;
   /** The number of notifications that `fire` causes. */
   readonly alerts: number;
-  /** Resolves when the work of one more period is done. */
-  period(): Promise<void>;
+  /** Runs one more period. Returns false if the members did more or less than its work. */
+  period(): Promise<boolean>;
   /** Makes the alerts fire from the next period on. */
   fire(): void;
 }
@@ -68,11 +68,19 @@ export class BenchCluster implements AsyncDisposable {
   }
 
   /**
-   * Runs one period without alerts, and then whole periods until the alerts have arrived. The cost
-   * of the alerts is what those periods need beyond the one without alerts.
+   * Warms up, measures one regular period, and then whole periods until the alerts have arrived. The
+   * cost of the alerts is what those periods need beyond the regular one.
    */
   async measure(load: PeriodicLoad, receiver: Receiver): Promise<Figures> {
-    const steady = await this.cpuDuring(() => load.period());
+    let [steady, isRegular]: [readonly number[], boolean] = [[], false];
+    const measureSteady = async (): Promise<boolean> => {
+      steady = await this.cpuDuring(async () => {
+        isRegular = await load.period();
+      });
+      return isRegular;
+    };
+    await until("the whole load runs", () => load.period(), SETTLE_BOUND_MS);
+    await until("the members keep up for a whole period", measureSteady, SETTLE_BOUND_MS);
     load.fire();
     let periods = 0;
     const firing = await this.cpuDuring(() =>

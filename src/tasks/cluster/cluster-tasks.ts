@@ -14,7 +14,6 @@ import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { LocalTasks, TaskMember, TaskQuery } from "../ports.ts";
-import { inGroups } from "../task-batch.ts";
 import { failed } from "../task-error.ts";
 import type { TaskService } from "../task-service.ts";
 import type { StoredTask } from "../task-store.ts";
@@ -44,6 +43,9 @@ export interface ShownTask {
 
 /** Delay before retrying a remote change that could not be stored here, in ms. */
 const FOLLOW_RETRY_MS = 5_000;
+
+/** Tasks that are reconciled concurrently, so that their rows share a disk flush. */
+const FOLLOWED_AT_ONCE = 64;
 
 type View = "attributes" | "labels";
 
@@ -197,10 +199,10 @@ export class ClusterTasks implements LocalTasks {
       for (const { kind, id } of keys) if (kind === "template") await this.#followTemplate(id);
       const slice = new TimeSlice(this.#deps.clock);
       const ids = keys.flatMap(({ kind, id }) => (kind === "task" ? id : []));
-      await inGroups(ids, async (id) => {
-        await this.#followTask(id);
+      for (let at = 0; at < ids.length; at += FOLLOWED_AT_ONCE) {
+        await Promise.all(ids.slice(at, at + FOLLOWED_AT_ONCE).map((id) => this.#followTask(id)));
         await slice.yieldIfDue();
-      });
+      }
       this.#deps.shared.runners.report();
     }
     this.#pass = undefined;

@@ -101,6 +101,8 @@ interface PeerReport {
   readonly leaving: boolean;
 }
 
+const NO_REPORT: PeerReport = { number: 0, running: new Set(), blocked: new Set(), leaving: false };
+
 export class TaskRunners {
   readonly #deps: TaskRunnersDeps;
   readonly #placement: TaskPlacement;
@@ -138,7 +140,11 @@ export class TaskRunners {
         void this.#sendReport(member);
       } else {
         this.#connected.delete(member);
-        if (this.#reports.delete(member)) this.#changed();
+        const before = this.#reports.get(member);
+        this.#reports.delete(member);
+        // Tasks that the member ran stay where they are until the placement changes.
+        if (before !== undefined)
+          this.#reportChanged(before, { ...NO_REPORT, running: before.running });
       }
     });
     membership.onChange(() => this.#reconcile());
@@ -424,15 +430,16 @@ export class TaskRunners {
     if (before !== undefined && number <= before.number) return;
     const peerReport = { number, running: new Set(running), blocked: new Set(blocked), leaving };
     this.#reports.set(member, peerReport);
-    if (before?.leaving !== leaving) {
-      this.#changed();
-      return;
-    }
+    this.#reportChanged(before ?? NO_REPORT, peerReport);
+  }
+
+  #reportChanged(before: PeerReport, after: PeerReport): void {
     const affected = [
-      ...peerReport.running.symmetricDifference(before.running),
-      ...peerReport.blocked.symmetricDifference(before.blocked),
+      ...after.running.symmetricDifference(before.running),
+      ...after.blocked.symmetricDifference(before.blocked),
     ];
-    if (affected.length > 0) this.#changed(affected);
+    if (before.leaving !== after.leaving) this.#changed();
+    else if (affected.length > 0) this.#changed(affected);
   }
 
   /** Returns the IDs that the member uses for local tasks. Rejects if it does not respond. */

@@ -25,6 +25,7 @@ class Site implements LocalTasks {
   readonly history: string[] = [];
   readonly #tasks: readonly string[];
   broken = false;
+  fetched = Promise.resolve();
 
   constructor(member: FakeMember, clock: VirtualClock, tasks: readonly string[]) {
     this.member = member;
@@ -35,7 +36,10 @@ class Site implements LocalTasks {
         log: logTo(() => {}),
         rpc: member,
         membership: member,
-        fetchStates: async (from) => void this.synced.push(from),
+        fetchStates: (from) => {
+          this.synced.push(from);
+          return this.fetched;
+        },
       },
       { goneMs: GONE, returnMs: RETURN },
     );
@@ -240,6 +244,32 @@ describe("placement", () => {
     expect([...(await sites.site(1).runners.owners(["other", task]))]).toEqual([
       [task, { id: memberId(3), address: "host3:9092" }],
     ]);
+  });
+
+  test("a member's report names only the tasks that it has started or stopped", async () => {
+    const sites = new Sites(2, ["a", "b", "c"]);
+    await sites.open();
+    const changes = [];
+    sites.site(1).runners.onChange((tasks) => changes.push(tasks));
+    sites.site(2).started.delete("b");
+    sites.site(2).runners.report();
+    await sites.settle();
+    expect(changes).toEqual([["b"]]);
+  });
+
+  test("tasks that start together all wait for fresh topic states", async () => {
+    const sites = new Sites(2, []);
+    await sites.open();
+    const site = sites.site(1);
+    const fetched = Promise.withResolvers<void>();
+    site.fetched = fetched.promise;
+    let started = 0;
+    for (const _ of [1, 2]) void site.runners.refreshStates().then(() => started++);
+    await promises();
+    expect(started).toBe(0);
+    fetched.resolve();
+    await promises();
+    expect([started, site.synced.length]).toEqual([2, 1]);
   });
 
   test("a member that was removed runs tasks of its own cluster immediately", async () => {
