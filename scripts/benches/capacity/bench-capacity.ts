@@ -11,6 +11,8 @@ import { BenchCluster, REDUNDANCY, SETTLE_BOUND_MS, sum } from "./bench-cluster.
 
 const SIZES = [1, 3, 6, 12];
 const RULES = 10_000;
+/** All members share this machine, and would starve each other if they got all rules at once. */
+const RULES_PER_APPLY = 1_000;
 const RULE_INTERVAL_SECONDS = 120;
 const HOSTS = 5_000;
 /** Each host sends a point every second, and every fifth host fires in every task. */
@@ -47,7 +49,11 @@ async function measureRules(size: number, scale: number): Promise<Figures> {
   };
   const cluster = stack.use(await BenchCluster.start(size, prometheusConfig(prometheus)));
   await postTo(cluster, "prometheus", receiver);
-  const directory = writeRules(cluster.first, rules, { interval: `${periodMs}ms`, for: "0s" });
+  for (let first = 0; first < rules; first += RULES_PER_APPLY) {
+    const options = { first, interval: `${periodMs}ms`, hold: "0s" };
+    const count = Math.min(RULES_PER_APPLY, rules - first);
+    await cluster.first.command("apply", writeRules(cluster.first, count, options));
+  }
   // Rules run at multiples of their interval, so a period ends just before the next evaluation.
   const leadMs = periodMs / 30;
   const queries = rules * Math.min(size, REDUNDANCY);
@@ -56,7 +62,6 @@ async function measureRules(size: number, scale: number): Promise<Figures> {
     await sleepUntil((Math.floor((Date.now() + 2 * leadMs) / periodMs) + 1) * periodMs - leadMs);
     return evaluated === queries;
   };
-  await cluster.first.command("apply", directory);
   const fire = (): void => {
     firesFromMs = Date.now();
   };
