@@ -12,6 +12,7 @@ export const SLOW_TESTS: readonly string[] = [
   "test/e2e/cluster/cluster-alerts-elastic.test.ts",
   "test/e2e/cluster/cluster-auto-join.test.ts",
   "test/e2e/cluster/cluster-fuzz.test.ts",
+  "test/e2e/cluster/cluster-partitioned-senders.test.ts",
   "test/e2e/fault/cut-pair.test.ts",
   "test/e2e/pages/accessibility.test.ts",
   "test/e2e/pages/backtest-estimate.test.ts",
