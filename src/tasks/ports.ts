@@ -169,8 +169,10 @@ export interface TaskRunners {
   present(): { readonly self: TaskMember; readonly others: readonly TaskMember[] };
   /** Reports this member's running tasks to the others, if they have changed. */
   report(): void;
+  /** Live members that have a local task with this ID. */
+  owners(task: string): Promise<readonly TaskMember[]>;
   /** The IDs that a live member uses for a local task, each with that member. */
-  owners(tasks: readonly string[]): Promise<ReadonlyMap<string, TaskMember>>;
+  takenIds(tasks: readonly string[]): Promise<ReadonlyMap<string, TaskMember>>;
   /** Rejects if the member does not respond. */
   ask(member: string, query: TaskQuery): Promise<string | undefined>;
   /** Refreshes topic states from the peers, for at most one second. */

@@ -50,7 +50,7 @@ describe("a cluster task", () => {
     await cluster.settle();
     const { member, runners } = cluster.at(1);
     const before = member.calls;
-    const owners = await runners.owners(Array.from({ length: 2_000 }, (_, i) => `t${i}`));
+    const owners = await runners.takenIds(Array.from({ length: 2_000 }, (_, i) => `t${i}`));
     expect([...owners]).toEqual([["t1500", { id: memberId(3), address: "host3:9092" }]]);
     expect(member.calls - before).toBe(4);
   });

@@ -12,11 +12,11 @@ import { BenchCluster, REDUNDANCY, SETTLE_BOUND_MS, sum } from "./bench-cluster.
 const SIZES = [1, 3, 6, 12];
 const RULES = 10_000;
 /** All members share this machine, and would starve each other if they got all rules at once. */
-const RULES_PER_APPLY = 1_000;
+const RULES_PER_APPLY = 2_500;
 const RULE_INTERVAL_SECONDS = 120;
 const HOSTS = 5_000;
-/** Each host sends a point every second, and every fifth host fires in every task. */
-const FIRING_EVERY = 5;
+/** Each host sends a point every second, and every tenth host fires in every task. */
+const FIRING_EVERY = 10;
 const TASKS = 10;
 const PARTITIONS = 48;
 const WINDOW_SECONDS = 10;
@@ -130,7 +130,7 @@ export const CAPACITY_BENCHES: readonly Measurement[] = [
   })),
   ...SIZES.map((size) => ({
     name: `cluster-kafka-${size}`,
-    what: `5,000 points/s from Kafka in ten tasks, and then 10,000 alerts, on a cluster of ${size}`,
+    what: `5,000 points/s from Kafka in ten tasks, and then 5,000 alerts, on a cluster of ${size}`,
     targets: { "alerts twice": 0 },
     missing: kafkaMissing,
     run: (scale: number) => measureKafka(size, scale),

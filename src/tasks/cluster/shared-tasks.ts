@@ -88,7 +88,7 @@ export class SharedTasks {
   async takenIds(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const known = ids.filter((id) => this.task(id) !== undefined);
     const taken = new Map(known.map((id) => [id, `task ${id} already exists in the cluster`]));
-    for (const [id, owner] of await this.runners.owners(ids.filter((one) => !taken.has(one)))) {
+    for (const [id, owner] of await this.runners.takenIds(ids.filter((one) => !taken.has(one)))) {
       const where = `on member ${owner.id} (${owner.address})`;
       taken.set(id, `task ${id} already exists ${where} as a local task; delete it there first`);
     }

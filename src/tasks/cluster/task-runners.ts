@@ -214,10 +214,24 @@ export class TaskRunners {
   }
 
   /**
+   * Returns the live members that have a local task with this ID. Unresponsive members are skipped.
+   */
+  async owners(task: string): Promise<readonly TaskMember[]> {
+    const query = { what: "own", task } as const;
+    const responses = await Promise.all(
+      this.#others().map(async (member) => {
+        const text = await this.#query(member.id, query, RUNNERS_TIMEOUT_MS).catch(() => undefined);
+        return text === undefined ? [] : [toTaskMember(member)];
+      }),
+    );
+    return responses.flat();
+  }
+
+  /**
    * Returns the IDs that a live member uses for a local task, each with that member. Unresponsive
    * members are skipped.
    */
-  async owners(tasks: readonly string[]): Promise<ReadonlyMap<string, TaskMember>> {
+  async takenIds(tasks: readonly string[]): Promise<ReadonlyMap<string, TaskMember>> {
     const owners = new Map<string, TaskMember>();
     const askAll = async (member: MemberView): Promise<void> => {
       for (let at = 0; at < tasks.length; at += TASKS_PER_QUERY) {

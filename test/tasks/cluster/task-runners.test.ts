@@ -241,7 +241,12 @@ describe("placement", () => {
     sites.site(3).own.add(task);
     await sites.open();
     expect(sites.where(task)).toEqual([1, 2]);
-    expect([...(await sites.site(1).runners.owners(["other", task]))]).toEqual([
+    expect(await sites.site(1).runners.owners(task)).toEqual([
+      { id: memberId(3), address: "host3:9092" },
+    ]);
+    expect(await sites.site(1).runners.owners("other")).toEqual([]);
+    // These members cannot answer for several tasks at once, like releases before 1.0.0.
+    expect([...(await sites.site(1).runners.takenIds(["other", task]))]).toEqual([
       [task, { id: memberId(3), address: "host3:9092" }],
     ]);
   });
