@@ -14,6 +14,11 @@ export interface Route {
   readonly matchers: readonly Matcher[];
   readonly continues: boolean;
   readonly receiver: string;
+  /**
+   * Routes to one receiver that the same alert may reach have different lanes, counted from 0. The
+   * lane does not depend on the alert, so that one handler has all alerts of a group.
+   */
+  readonly lane: number;
   /** With `all`, each alert is its own group. */
   readonly groupBy: readonly string[] | "all";
   readonly groupWaitMs: number;
@@ -50,20 +55,6 @@ export function matchRoutes(
   return found;
 }
 
-/** Returns, for each receiver, an upper bound on the number of routes by which one alert reaches it. */
-export function routesPerReceiver(route: Route): ReadonlyMap<string, number> {
-  const most = new Map([[route.receiver, 1]]);
-  const continued = new Map<string, number>();
-  for (const child of route.routes) {
-    for (const [receiver, count] of routesPerReceiver(child)) {
-      const sum = (continued.get(receiver) ?? 0) + count;
-      most.set(receiver, Math.max(most.get(receiver) ?? 0, sum));
-      if (child.continues) continued.set(receiver, sum);
-    }
-  }
-  return most;
-}
-
 export function* allRoutes(route: Route): Generator<Route> {
   yield route;
   for (const child of route.routes) yield* allRoutes(child);
@@ -85,21 +76,26 @@ export function groupKeyOf({ key }: Route, groupLabels: Labels): string {
   return `${key}:{${pairs.join(", ")}}`;
 }
 
-/** Names the `nth` route, counted from 0, by which an alert reaches a receiver. */
-export function slotOf(receiver: string, nth: number): string {
-  return `${nth} ${receiver}`;
+/** Names the handlers of a receiver that send the groups of the routes in one lane. */
+export function slotOf(receiver: string, lane: number): string {
+  return `${lane} ${receiver}`;
+}
+
+/** Names the first route by which an alert reaches a receiver, whatever its lane. */
+export function firstSlotOf(receiver: string): string {
+  return `first ${receiver}`;
 }
 
 /** Returns the routes of an alert by slot. Alertmanager deduplicates identical routes too. */
 export function routesBySlot(root: Route, labels: Labels): ReadonlyMap<string, Route> {
   const slots = new Map<string, Route>();
-  for (const route of matchRoutes(root, labels)) {
-    for (let nth = 0; ; nth++) {
-      const slot = slotOf(route.receiver, nth);
-      const taken = slots.get(slot);
-      if (taken === undefined) slots.set(slot, route);
-      if (taken === undefined || isSameGroup(taken, route, labels)) break;
-    }
+  const routes = matchRoutes(root, labels);
+  for (const [i, route] of routes.entries()) {
+    const { lane, receiver } = route;
+    const earlier = routes.slice(0, i).filter((one) => one.receiver === receiver);
+    if (earlier.length === 0) slots.set(firstSlotOf(receiver), route);
+    if (!earlier.some((one) => isSameGroup(one, route, labels)))
+      slots.set(slotOf(receiver, lane), route);
   }
   return slots;
 }

@@ -3,7 +3,7 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { Routed } from "#alert/handler-kinds.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
-import { type Route, routesPerReceiver, slotOf } from "../routes.ts";
+import { allRoutes, firstSlotOf, type Route, slotOf } from "../routes.ts";
 import type { Receiver } from "./receivers.ts";
 import type { RotaTarget } from "./rotas.ts";
 
@@ -15,33 +15,36 @@ export interface RoutedSpec {
 
 /**
  * A handler has one record for each alert. A receiver that one alert can reach by several routes
- * therefore gets several sets of handlers. The IDs do not depend on the position of a route, so that
- * records survive changes of the tree.
+ * therefore gets a set of handlers for each lane. Otherwise the IDs do not depend on the position of a
+ * route, so that records survive changes of the tree.
  */
 export function handlersOf(
   root: Route,
   receivers: ReadonlyMap<string, Receiver>,
   rotas: ReadonlyMap<string, readonly RotaTarget[]>,
 ): readonly RoutedSpec[] {
-  return [...routesPerReceiver(root)].flatMap(([receiver, count]) => {
-    const specOf = (name: string, nth: number) => ({
+  const lanes = new Map<string, number>();
+  for (const { lane, receiver } of allRoutes(root))
+    lanes.set(receiver, Math.max(lanes.get(receiver) ?? 0, lane + 1));
+  return [...lanes].flatMap(([receiver, count]) => {
+    const specOf = (name: string, lane: number) => ({
       topic: RULES_TOPIC,
       // A colon separates the person in the IDs of on-call handlers.
-      id: `${receiver.replace(/[%:]/g, encodeURIComponent)}/${name}${nth === 0 ? "" : `.${nth + 1}`}`,
+      id: `${receiver.replace(/[%:]/g, encodeURIComponent)}/${name}${lane === 0 ? "" : `.${lane + 1}`}`,
       match: "",
     });
     const integrations = receivers.get(receiver)?.integrations ?? [];
     const grouped = integrations.flatMap(({ kind, line, name, options, sendResolved }) =>
-      Array.from({ length: count }, (_, nth) => ({
-        spec: { ...specOf(name, nth), kind, options },
-        routed: { slot: slotOf(receiver, nth), groups: { sendsResolved: sendResolved } },
+      Array.from({ length: count }, (_, lane) => ({
+        spec: { ...specOf(name, lane), kind, options },
+        routed: { slot: slotOf(receiver, lane), groups: { sendsResolved: sendResolved } },
         line,
       })),
     );
     // People are paged once for an alert, whichever routes lead to them.
     const people = (rotas.get(receiver) ?? []).map(({ line, name, ...definition }) => ({
       spec: { ...specOf(name, 0), ...definition },
-      routed: { slot: slotOf(receiver, 0) },
+      routed: { slot: firstSlotOf(receiver) },
       line,
     }));
     return [...grouped, ...people];

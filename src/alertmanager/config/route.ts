@@ -1,7 +1,7 @@
 /** Reads the route tree, and fills in the settings that each route inherits. */
 
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
-import type { Route } from "../routes.ts";
+import { allRoutes, type Route } from "../routes.ts";
 import type { TimeInterval } from "../time-intervals.ts";
 import { readMatchers } from "./matchers.ts";
 import type { ConfigMap, ConfigValue } from "./reader.ts";
@@ -29,7 +29,7 @@ const KEYS = [
 type RouteMap = ConfigMap<(typeof KEYS)[number]>;
 type Inherited = Omit<
   Route,
-  "line" | "matchers" | "continues" | "muteIntervals" | "activeIntervals" | "routes"
+  "line" | "lane" | "matchers" | "continues" | "muteIntervals" | "activeIntervals" | "routes"
 >;
 
 const DEFAULTS: Inherited = {
@@ -58,10 +58,13 @@ export function readRouteTree(value: ConfigValue, targets: RouteTargets): Route 
     const count = given?.kind === "map" ? given.entries().size : map.list(key).length;
     if (count > 0) map.fail("not allowed in the root route, which takes every alert", key);
   }
-  return readRoute(map, DEFAULTS, targets);
+  return readRoute(map, DEFAULTS, targets, new Map());
 }
 
-function readRoute(map: RouteMap, parent: Inherited, targets: RouteTargets): Route {
+/** For each receiver, the number of lanes that earlier routes with `continue` have taken. */
+type Lanes = ReadonlyMap<string, number>;
+
+function readRoute(map: RouteMap, parent: Inherited, targets: RouteTargets, lanes: Lanes): Route {
   const matchers = readMatchers(map);
   const receiver = map.text("receiver") || parent.receiver;
   if (!targets.receivers.has(receiver))
@@ -81,12 +84,29 @@ function readRoute(map: RouteMap, parent: Inherited, targets: RouteTargets): Rou
   return {
     ...inherited,
     line: map.value.line,
+    lane: lanes.get(receiver) ?? 0,
     matchers,
     continues: map.flag("continue") ?? false,
     muteIntervals: map.list("mute_time_intervals").map(intervalOf),
     activeIntervals: map.list("active_time_intervals").map(intervalOf),
-    routes: map.list("routes").map((child) => readRoute(child.map(KEYS), inherited, targets)),
+    routes: readChildren(map.list("routes"), inherited, targets, lanes),
   };
+}
+
+function readChildren(
+  values: readonly ConfigValue[],
+  parent: Inherited,
+  targets: RouteTargets,
+  before: Lanes,
+): readonly Route[] {
+  if (values.length === 0) return [];
+  const lanes = new Map(before);
+  return values.map((value) => {
+    const child = readRoute(value.map(KEYS), parent, targets, lanes);
+    for (const { lane, receiver } of child.continues ? allRoutes(child) : [])
+      lanes.set(receiver, Math.max(lanes.get(receiver) ?? 0, lane + 1));
+    return child;
+  });
 }
 
 function readGroupBy(map: RouteMap): Route["groupBy"] | undefined {
