@@ -22,6 +22,9 @@ export const INHIBITOR_PREFIX = "inhibited by the alert ";
 /** Followed by the names of time intervals. */
 export const OFF_HOURS_PREFIX = "the route is muted by the time interval ";
 
+/** The step's handler is the name of a receiver in `alertmanager.yml`. */
+export const NO_INTEGRATIONS = "the receiver has no integrations, so it discards its alerts";
+
 export const MATCH_FALSE = "the match expression is false";
 
 /** The reason of a failed step is one of these words, optionally followed by `: ` and an error. */
@@ -39,6 +42,7 @@ export type ReasonCode =
   | "silenced"
   | "off-hours"
   | "match-false"
+  | "no-integrations"
   | "service-disabled"
   | "failed"
   | "expired"
@@ -54,6 +58,7 @@ export function decodeReason(reason: string): {
   readonly detail: string;
 } {
   if (reason === SENT_ELSEWHERE) return { code: "sent-elsewhere", detail: "" };
+  if (reason === NO_INTEGRATIONS) return { code: "no-integrations", detail: "" };
   if (reason === MATCH_FALSE) return { code: "match-false", detail: "" };
   if (reason.startsWith(ANOTHER_OWNER)) return { code: "other-owner", detail: "" };
   if (reason.startsWith(OFF_HOURS_PREFIX)) return { code: "off-hours", detail: "" };

@@ -40,6 +40,8 @@ export interface Routing {
   /** Returns the route by which an alert reaches a handler. */
   routeOf(handler: Routed, tags: AlertEvent["tags"]): Route | undefined;
   handlersOf(tags: AlertEvent["tags"]): readonly ActiveHandler[];
+  /** Returns the receivers without integrations that the alert is routed to. */
+  emptyReceiversOf(tags: AlertEvent["tags"]): readonly string[];
   /** Returns the ID of an alert that inhibits one with these tags. */
   inhibitorOf(tags: AlertEvent["tags"]): string | undefined;
   /** Changes whenever an inhibition ends. */
@@ -52,6 +54,7 @@ export interface Routing {
 export const NO_ROUTING: Routing = {
   routeOf: () => undefined,
   handlersOf: () => [],
+  emptyReceiversOf: () => [],
   inhibitorOf: () => undefined,
   inhibitionVersion: 0,
   mutingIntervals: () => [],

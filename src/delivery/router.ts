@@ -5,13 +5,13 @@
  * record, and the reconciler takes over.
  */
 
-import { type AlertEvent, nonFiniteFields } from "#alert/event.ts";
+import { type AlertEvent, nonFiniteFields, RULES_TOPIC } from "#alert/event.ts";
 import type { Routed } from "#alert/handler-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { MatchVerdict } from "#alert/match.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
-import { MATCH_FALSE } from "#alert/trace-reasons.ts";
+import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { Dispatcher } from "./dispatcher.ts";
@@ -54,6 +54,7 @@ export class HandlerRouter {
   route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
     if (event.resendTo !== undefined) return this.#routeLate(event, event.resendTo);
+    if (event.topic === RULES_TOPIC) this.#traceEmptyReceivers(event);
     const external: string[] = [];
     let internal: ActiveHandler[] | undefined;
     for (const handler of this.#context.registry.of(event.topic)) {
@@ -315,6 +316,13 @@ export class HandlerRouter {
   #trace(event: AlertEvent, { identity }: ActiveHandler, { stage, verdict, reason }: Explanation) {
     const { clock, trace } = this.#context;
     trace.step(event, { stage, verdict, reason, handler: identity.id, at: clock.now() });
+  }
+
+  /** Without a step, a discarded alert would look like one that fired before it had a handler. */
+  #traceEmptyReceivers(event: AlertEvent): void {
+    const { clock, routing, trace } = this.#context;
+    for (const handler of routing.emptyReceiversOf(event.tags))
+      trace.step(event, { ...stopped("match", NO_INTEGRATIONS), handler, at: clock.now() });
   }
 
   #traceNonFinite(event: AlertEvent): void {

@@ -14,7 +14,7 @@ import { ConfigError } from "#alertmanager/config/reader.ts";
 import { differencesOf } from "#alertmanager/differences.ts";
 import { InhibitionIndex } from "#alertmanager/inhibition.ts";
 import { renderRouteLabels } from "#alertmanager/route-labels.ts";
-import { type Route, routesBySlot } from "#alertmanager/routes.ts";
+import { firstSlotOf, type Route, routesBySlot, slotOf } from "#alertmanager/routes.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
 import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
@@ -111,6 +111,15 @@ export class RoutedHandlers implements Routing {
     return [...this.#routesOf(tags).keys()]
       .flatMap((slot) => this.#bySlot.get(slot) ?? [])
       .flatMap(({ spec }) => registry.find(RULES_TOPIC, spec.id) ?? []);
+  }
+
+  emptyReceiversOf(tags: Tags): readonly string[] {
+    const names: string[] = [];
+    for (const [slot, { lane, receiver }] of this.#routesOf(tags)) {
+      const isEmpty = !this.#bySlot.has(slot) && !this.#bySlot.has(slotOf(receiver, lane));
+      if (isEmpty && slot === firstSlotOf(receiver)) names.push(receiver);
+    }
+    return names;
   }
 
   inhibitorOf(tags: Tags): string | undefined {

@@ -1,7 +1,7 @@
 /** Explains the outcome of an alert's notifications, overall and for each handler. */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
-import { reasonCode } from "#alert/trace-reasons.ts";
+import { type ReasonCode, reasonCode } from "#alert/trace-reasons.ts";
 import { formatList } from "../acks/ack-format.ts";
 import { formatTime } from "../components/format.ts";
 import type { StatusIconName } from "../components/level-icon.tsx";
@@ -69,6 +69,11 @@ export interface Explanation {
   readonly command: string;
   readonly fix?: { readonly label: string; readonly link: string };
 }
+
+const MUTED = new Map<ReasonCode | undefined, string>([
+  ["silenced", "Muted by a silence"],
+  ["off-hours", "Muted by a time interval"],
+]);
 
 const ORDER: readonly StatusIconName[] = ["failure", "muted", "waiting", "moved", "success"];
 
@@ -169,12 +174,7 @@ export function explainDelivery(
   const silenced = steps.find(({ stage }) => stage === "silence");
   if (silenced !== undefined) {
     return explain({
-      headline:
-        reasonCode(silenced.reason) === "silenced"
-          ? "Muted by a silence"
-          : reasonCode(silenced.reason) === "off-hours"
-            ? "Muted by a time interval"
-            : "This member does not send notifications",
+      headline: MUTED.get(reasonCode(silenced.reason)) ?? "This member does not send notifications",
       detail: formatSilence(silenced.reason, known),
     });
   }

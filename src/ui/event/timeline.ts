@@ -189,7 +189,7 @@ export function entryOf(step: TraceStep, known: AlertContext): StepLine {
   if (verdict === "passed" && handler === "") return line("moved", "Note.", reason);
   if (verdict === "passed") return line("waiting", "queued.", waitingFor(handler, known));
   if (stage === "silence") return line("muted", "not notified.", formatSilence(reason, known));
-  if (stage === "match")
+  if (stage === "match" && reasonCode(reason) !== "no-integrations")
     return line("muted", "did not match.", formatMismatch(handler, reason, known));
   if (stage === "inhibit")
     return line("muted", handler === "" ? "Inhibited." : "inhibited.", `${capitalize(reason)}.`);

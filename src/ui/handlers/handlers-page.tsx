@@ -1,6 +1,7 @@
 /** The Handlers page: the health and queue of each handler, and test notifications. */
 
 import { useEffect, useState } from "preact/hooks";
+import { isOfRoute } from "#alert/receiver-name.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
 import { redactValue } from "#lib/http/redact-url.ts";
 import { shortTopic } from "../alerts/alert.ts";
@@ -275,9 +276,9 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
         <a
           class="link"
           href={editLink(topic, handler)}
-          aria-label={`Edit ${escapeHidden(handler)}`}
+          aria-label={`${isOfRoute(handler) ? "Routes to" : "Edit"} ${escapeHidden(handler)}`}
         >
-          Edit
+          {isOfRoute(handler) ? "Routes" : "Edit"}
         </a>
         <button type="button" class="act" onClick={test}>
           Send test
@@ -305,6 +306,7 @@ function Queue({ topic, handler, defined }: QueueProps) {
   );
   if (queue === undefined)
     return <small>{loadError === undefined ? "Loading…" : escapeHidden(loadError.message)}</small>;
+  const source = isOfRoute(handler) ? "alertmanager.yml" : "the task’s script";
   const facts: readonly (readonly [name: string, value: string])[] = [
     ["Kind", queue.kind],
     ["Sent", String(queue.sent)],
@@ -313,12 +315,7 @@ function Queue({ topic, handler, defined }: QueueProps) {
     ["Not matched", String(queue.stopped.matchFalse)],
     ["Rate limit", queue.perSecond === null ? "" : `${queue.perSecond} per second`],
     ["Match", defined?.match ?? ""],
-    [
-      "Options",
-      defined === undefined
-        ? "Defined in the task’s script"
-        : JSON.stringify(redactValue(defined.options)),
-    ],
+    ["Options", defined ? JSON.stringify(redactValue(defined.options)) : `Defined in ${source}`],
   ];
   return (
     <dl class="facts">

@@ -16,6 +16,7 @@ export function InhibitedBy({ found }: { found: AlertRoutes }) {
         <a class="link" href={linkTo("event", { topic: ROUTED_TOPIC, id: source.id })}>
           <Name>{source.id}</Name>
         </a>
+        .
       </strong>{" "}
       The inhibition rule {source.rule !== "" && <Name>{`${source.rule} `}</Name>}is on line{" "}
       {source.line} of <Name>{found.file}</Name>.

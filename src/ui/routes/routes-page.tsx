@@ -112,7 +112,7 @@ function RouteLine({ one }: { one: AlertRoute }) {
   const { depth, integrations, matchers, result } = one;
   const [icon, word] = result === undefined ? [] : RESULTS[result];
   const group =
-    one["group-labels"] && `Group: ${formatLabels(one["group-labels"]) || "all alerts"}`;
+    one["group-labels"] && `Group labels: ${formatLabels(one["group-labels"]) || "none"}`;
   return (
     <li>
       <div style={{ paddingLeft: `${Math.min(depth, 8) * 1.25}rem` }}>

@@ -25,6 +25,8 @@ export class RoutedCluster {
   readonly errors: string[] = [];
   /** Receivers that refuse connections. */
   readonly down = new Set<string>();
+  /** Receivers that get the request, and respond with an error that is not worth a retry. */
+  readonly rejecting = new Set<string>();
   #beganMs = 0;
   readonly #starts = new Map<string, number>();
 
@@ -137,7 +139,8 @@ export class RoutedCluster {
           const isDown = this.down.has(to);
           const ms = this.sim.clock.now - this.#beganMs;
           if (!isDown) this.received.push({ ms, to, group: event.groupNotification, id: event.id });
-          clock.after(20, () => resolve(isDown ? { kind: "retry", error: "refused" } : SENT));
+          const response = this.rejecting.has(to) ? { kind: "rejected", error: "400" } : SENT;
+          clock.after(20, () => resolve(isDown ? { kind: "retry", error: "refused" } : response));
           return promise;
         },
       }),

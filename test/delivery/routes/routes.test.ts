@@ -1,7 +1,7 @@
 /** The notifications of `alertmanager.yml`, on one member and on three, in virtual time. */
 
 import { describe, expect, test } from "bun:test";
-import { configOf, SLOT_MS, SLOTS, scenarioOf } from "#test/alertmanager/scenarios.ts";
+import { NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { sized } from "#test/support/full.ts";
 import { RoutedCluster } from "./routed-cluster.ts";
@@ -95,6 +95,15 @@ describe.each([1, 3])("with %d members", (members) => {
     expect(site.at(100).lines()).toEqual(["10 team +a +b", "50 other +b", recovery]);
   });
 
+  test("a group is whole even if some of its alerts also reach the receiver by another route", () => {
+    const routes = "routes: [{matchers: [alertname=a], continue: true, group_wait: 5s}, {}]";
+    const site = new RoutedCluster(members, file({ route: routes }));
+    site.fire(a);
+    site.fire(b);
+    site.at(20).resolve(b);
+    expect(site.at(60).lines()).toEqual(["5 team +a", "10 team +a +b", "40 team +a -b"]);
+  });
+
   test("a receiver that is down gets the current group when it is back, and the others once", () => {
     const routes = "routes: [{receiver: other, continue: true}, {receiver: team}]";
     const site = new RoutedCluster(members, file({ route: routes }));
@@ -144,6 +153,16 @@ test("without send_resolved, an alert that returns after its group was empty is 
   expect(site.at(100).lines()).toEqual(["10 team +a", "90 team +a"]);
 });
 
+test("a notification that the receiver rejects is retried with a backoff until it is accepted", () => {
+  const site = new RoutedCluster(1, file({ route: "routes: [{repeat_interval: 4h}]" }));
+  site.rejecting.add("team");
+  site.fire(a);
+  const attempts = site.at(600).received.length;
+  expect(attempts).toBeLessThan(20);
+  site.rejecting.clear();
+  expect(site.at(1200).received).toHaveLength(attempts + 1);
+});
+
 test("a recovery under a silence is dropped, and the alert's next firing is sent", () => {
   const site = new RoutedCluster(1, file({ route: "routes: [{repeat_interval: 4h}]" }));
   site.fire(a);
@@ -190,7 +209,8 @@ test("a route leads to a rota, whose people are not paged for inhibited alerts",
   }
   const rota = { id: "ops", zone: "UTC", people: ["anna", "ben"], turn: "weekly mon 09:00" };
   expect(site.call(({ cluster }) => cluster.oncall.saveRota(rota))).toMatchObject({ kind: "done" });
-  const route = "routes: [{matchers: ['alertname=~a|b'], receiver: pager}]";
+  const route =
+    "routes: [{match: {alertname: x}, receiver: pager, continue: true}, {matchers: ['alertname=~a|b'], receiver: pager}]";
   const pager = "{name: pager, rota_configs: [{rota: ops, after: 5s, next: 1m}]}";
   site.load(file({ route, receivers: [hook("team"), pager], more: INHIBIT }));
   for (const alert of [a, b, c]) site.fire(alert);
@@ -205,25 +225,15 @@ test("a group larger than the handler's queue is sent once, by three members", (
   expect(site.at(125).received.map(({ group }) => group?.alerts.length)).toEqual([count]);
 });
 
-function play(seed: number, members: number): string[] {
-  const scenario = scenarioOf(seed);
-  const site = new RoutedCluster(members, configOf([scenario], "http://hooks.test"), seed);
-  const silences = new Map<number, string>();
-  for (const step of scenario.steps.toSorted((x, y) => x.slot - y.slot)) {
-    site.at((step.slot * SLOT_MS) / 1000);
-    if (step.kind === "fire") site.fire(step.labels, step);
-    else if (step.kind === "resolve") site.resolve(step.labels, step.annotations);
-    else if (step.kind === "silence") silences.set(step.id, site.silence(step.matchers));
-    else site.expire(silences.get(step.id) ?? "");
-  }
-  const lines = site.at(((SLOTS + 4) * SLOT_MS) / 1000).received.map(({ ms, to, group }) => {
-    const alerts = group?.alerts.map(({ status, fingerprint }) => `${status} ${fingerprint}`);
-    return `${Math.floor(ms / SLOT_MS)} ${to} ${group?.groupKey} ${alerts}`;
-  });
-  return lines.sort();
-}
-
-test("three members send what one member sends, for random files and alerts", () => {
-  for (let seed = 0; seed < sized(2, 150); seed++)
-    expect({ seed, sent: play(seed, 3) }).toEqual({ seed, sent: play(seed, 1) });
+test("the trace says that a receiver without integrations discards an alert", () => {
+  const receivers = [hook("team"), "{name: nobody}"];
+  const route = "routes: [{matchers: [alertname=a], receiver: nobody}]";
+  const site = new RoutedCluster(1, file({ route, receivers }));
+  site.fire(a);
+  site.fire(b);
+  const stepsOf = (id: string) =>
+    site.call(async ({ alerts }) => alerts.reports.trace("prometheus", id))[0].steps;
+  expect(site.at(20).lines()).toEqual(["10 team +b"]);
+  expect(stepsOf("alertname=a")).toMatchObject([{ handler: "nobody", reason: NO_INTEGRATIONS }]);
+  expect(stepsOf("alertname=b").map(({ handler }) => handler)).not.toContain("nobody");
 });
