@@ -12,7 +12,11 @@ export function differencesOf({
   route,
   source,
 }: AlertmanagerConfig): readonly string[] {
-  const long = [...allRoutes(route)].find((one) => one.repeatIntervalMs > RETENTION_MS);
+  const routes = [...allRoutes(route)];
+  const long = routes.find((one) => one.repeatIntervalMs > RETENTION_MS);
+  const emptied = routes
+    .flatMap((parent) => (parent.groupBy.length > 0 ? parent.routes : []))
+    .find((child) => child.groupBy.length === 0);
   const differences = [
     "a group is not repeated while all of its firing alerts are acknowledged",
     "if Prometheus stops sending, its alerts keep firing without reminders instead of resolving",
@@ -21,7 +25,11 @@ export function differencesOf({
     inhibitRules.length > 0 && "inhibit_rules apply only to the receivers of this file",
     long && `the repeat_interval of the route on line ${long.line} is not capped at 5 days`,
   ];
-  return differences.flatMap((one) =>
-    one ? `${source.file}: unlike in Alertmanager, ${one}` : [],
-  );
+  const lines = differences.flatMap((one) => (one ? `unlike in Alertmanager, ${one}` : []));
+  if (emptied !== undefined) {
+    lines.push(
+      `unlike before Alertmanager 0.31, the empty group_by of the route on line ${emptied.line} overrides that of its parent`,
+    );
+  }
+  return lines.map((line) => `${source.file}: ${line}`);
 }

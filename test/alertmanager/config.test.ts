@@ -4,11 +4,12 @@ import { describe, expect, test } from "bun:test";
 import { readConfig } from "#alertmanager/config/config.ts";
 import { ConfigError } from "#alertmanager/config/reader.ts";
 import { redactedText } from "#alertmanager/config/redact.ts";
+import { differencesOf } from "#alertmanager/differences.ts";
 import { InhibitionIndex } from "#alertmanager/inhibition.ts";
 import { matchesAll } from "#alertmanager/matchers.ts";
 import { RECEIVER_TYPES } from "#alertmanager/receivers/registry.ts";
 import { renderRouteLabels } from "#alertmanager/route-labels.ts";
-import { matchRoutes, routesBySlot } from "#alertmanager/routes.ts";
+import { matchRoutes, routesBySlot, slotOf } from "#alertmanager/routes.ts";
 import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import { ZERO_TIME } from "#lib/time.ts";
@@ -128,12 +129,22 @@ test("for random files, every route has its handlers, and the index finds what a
           ),
       );
       expect(index.inhibitorOf(labels) !== undefined).toBe(isInhibited);
-      for (const [slot, { receiver }] of routesBySlot(route, labels)) {
+      for (const one of matchRoutes(route, labels)) {
+        const { lane, receiver } = one;
+        const slot = slotOf(receiver, lane);
+        expect(routesBySlot(route, labels).get(slot)).toBe(one);
         const count = handlers.filter(({ routed }) => routed.slot === slot).length;
         expect(count).toBe(receivers.get(receiver).integrations.length);
       }
     }
   }
+});
+
+test("an empty group_by overrides that of the parent, and is listed as a difference", () => {
+  const config = withRoute("group_by: []", "  group_by: [job]");
+  expect(config.route.routes[0].groupBy).toEqual([]);
+  expect(differencesOf(config).at(-1)).toContain("empty group_by of the route on line 5");
+  expect(differencesOf(withRoute("group_by: []")).join()).not.toContain("group_by");
 });
 
 test("route labels are inherited, and are templates that can use each other", () => {

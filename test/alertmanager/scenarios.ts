@@ -83,9 +83,11 @@ export function scenarioOf(seed: number): Scenario {
     webhooks: times(i === 2 ? 0 : 1 + below(2), () => random.float() < 0.7),
     hasSlack: random.float() < 0.4,
   }));
+  // Alertmanager 0.25 ignores an empty `group_by`, so a label that no alert has stands in for it.
+  const groupBy = (names: string[]) => (names.length === 0 ? ["absent"] : names);
   const settings = (chance: number) => ({
     ...maybe(Math.max(chance, 0.7), { receiver: pick(receivers).name }),
-    ...maybe(chance, { group_by: random.float() < 0.15 ? ["..."] : someNames() }),
+    ...maybe(chance, { group_by: random.float() < 0.15 ? ["..."] : groupBy(someNames()) }),
     ...maybe(chance, { group_wait: `${FLUSH_MS + below(2) * SLOT_MS}ms` }),
     ...maybe(chance, { group_interval: `${(1 + below(2.5)) * SLOT_MS}ms` }),
     ...maybe(chance, { repeat_interval: `${pick([1, 2, 4, 900]) * SLOT_MS + 300}ms` }),
@@ -180,4 +182,13 @@ function slackOf(api_url: string): object {
     title: "{{ .Receiver }} {{ .Status }}: {{ len .Alerts.Firing }} of {{ .GroupLabels.Values }}",
     text: '{{ template "list" . }}{{ .CommonLabels.Names }} {{ .CommonAnnotations.summary }}',
   };
+}
+
+/** What Alertmanager sent for the first seeds, so that a default run can compare without a server. */
+export const RECORDING = { path: `${import.meta.dir}/recorded-webhooks.txt`, seeds: 20 };
+
+/** A webhook notification as a line of the recording. */
+export function recordedLine(slot: number, to: string, { groupKey, alerts }): string {
+  const listed = alerts.map(({ status, fingerprint }) => `${status} ${fingerprint}`);
+  return `${to} ${String(slot).padStart(2, "0")} ${groupKey} ${listed.join(", ")}`;
 }

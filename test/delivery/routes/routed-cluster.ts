@@ -63,17 +63,22 @@ export class RoutedCluster {
   }
 
   fire(labels: Labels, { annotations = {}, ageMs = 0 } = {}): void {
-    this.#post(labels, annotations, (nowMs) => {
+    this.#post([labels], annotations, (nowMs) => {
       const key = JSON.stringify(labels);
       if (!this.#starts.has(key)) this.#starts.set(key, nowMs - ageMs);
       return [this.#starts.get(key) ?? 0, nowMs + 30 * 86_400_000];
     });
   }
 
+  /** In one request, because each request waits for the disk. */
+  fireAll(all: readonly Labels[]): void {
+    this.#post(all, {}, (nowMs) => [nowMs, nowMs + 30 * 86_400_000]);
+  }
+
   resolve(labels: Labels, annotations = {}): void {
     const startMs = this.#starts.get(JSON.stringify(labels)) ?? 0;
     this.#starts.delete(JSON.stringify(labels));
-    this.#post(labels, annotations, (nowMs) => [startMs, nowMs - 1]);
+    this.#post([labels], annotations, (nowMs) => [startMs, nowMs - 1]);
   }
 
   silence(matchers: readonly object[]): string {
@@ -113,14 +118,20 @@ export class RoutedCluster {
   }
 
   /** Like Prometheus, it posts to every member. */
-  #post(labels: Labels, annotations: Labels, times: (nowMs: number) => [number, number]): void {
+  #post(
+    all: readonly Labels[],
+    annotations: Labels,
+    times: (nowMs: number) => [number, number],
+  ): void {
     let period: [number, number] | undefined;
     for (const member of this.sim.ready()) {
       member.run(() => {
         const { clock, tasks } = serverOf(member) as Server;
         period ??= times(clock.now().ms);
         const [starts, ends] = period.map((ms) => ({ ms, ns: 0 }));
-        void tasks.receivedAlerts.take([{ labels, annotations, starts, ends, generatorUrl: "" }]);
+        void tasks.receivedAlerts.take(
+          all.map((labels) => ({ labels, annotations, starts, ends, generatorUrl: "" })),
+        );
       });
     }
   }

@@ -220,7 +220,7 @@ test("a route leads to a rota, whose people are not paged for inhibited alerts",
 test("a group larger than the handler's queue is sent once, by three members", () => {
   const site = new RoutedCluster(3, file());
   const count = sized(40, 6_000);
-  for (let i = 0; i < count; i++) site.fire({ alertname: "a", instance: `${i}` });
+  site.fireAll(Array.from({ length: count }, (_, i) => ({ alertname: "a", instance: `${i}` })));
   site.at(100).sim.members[site.sender()].crash();
   expect(site.at(125).received.map(({ group }) => group?.alerts.length)).toEqual([count]);
 });

@@ -1,7 +1,10 @@
-/** Runs Debian's Alertmanager beside the daemon, with the same file and the same requests. */
+/**
+ * Runs Debian's Alertmanager beside the daemon, with the same file and the same requests. `SEEDS=1,2`
+ * selects seeds. After a change of the scenarios, `UPDATE_RECORDING=1` rewrites the recording.
+ */
 
 import { expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort, until } from "#scripts/lab/lab.ts";
@@ -9,6 +12,8 @@ import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import {
   configOf,
+  RECORDING,
+  recordedLine,
   type Scenario,
   SLOT_MS,
   SLOTS,
@@ -17,13 +22,15 @@ import {
 } from "#test/alertmanager/scenarios.ts";
 import { sized } from "#test/support/full.ts";
 
-const SEEDS = process.env["SEEDS"]?.split(",").map(Number) ?? [...Array(sized(6, 200)).keys()];
+const SEEDS = process.env["SEEDS"]?.split(",").map(Number) ?? [
+  ...Array(sized(RECORDING.seeds, 200)).keys(),
+];
 const SEEDS_AT_ONCE = 25;
 /** On a busy machine, a notification can slip into the next slot. A real difference always repeats. */
 const ATTEMPTS = 4;
 
 /** What one server has sent for each seed, one line per notification. */
-type Sent = Map<number, string[]>;
+type Sent = Map<number, { whole: string; recorded: string | undefined }[]>;
 
 function openReceiver(startMs: () => number) {
   const sent: Sent = new Map();
@@ -31,11 +38,13 @@ function openReceiver(startMs: () => number) {
     hostname: "127.0.0.1",
     port: 0,
     async fetch(request) {
-      const slot = String(Math.floor((Date.now() - startMs()) / SLOT_MS)).padStart(2);
+      const slot = Math.floor((Date.now() - startMs()) / SLOT_MS);
       const { pathname } = new URL(request.url);
       const seed = Number(/^\/s(\d+)-/.exec(pathname)?.[1]);
-      const line = `${slot} ${pathname} ${JSON.stringify(comparable(await request.json()))}`;
-      if (Number(slot) < SLOTS) sent.set(seed, [...(sent.get(seed) ?? []), line]);
+      const body = await request.json();
+      const whole = `${String(slot).padStart(2)} ${pathname} ${JSON.stringify(comparable(body))}`;
+      const recorded = body.alerts && recordedLine(slot, pathname.slice(1), body);
+      if (slot < SLOTS) sent.set(seed, [...(sent.get(seed) ?? []), { whole, recorded }]);
       return new Response("ok");
     },
   });
@@ -139,13 +148,15 @@ async function runBoth(seeds: readonly number[]): Promise<{ ours: Sent; theirs: 
   return { ours: ours.sent, theirs: theirs.sent };
 }
 
-const linesOf = (sent: Sent, seed: number) => (sent.get(seed) ?? []).toSorted();
+const linesOf = (sent: Sent, seed: number) =>
+  (sent.get(seed) ?? []).map(({ whole }) => whole).sort();
 
 test.skipIf(missingProgram("prometheus-alertmanager") !== undefined)(
   "both send the same notifications for random routes, inhibitions, silences and alerts",
   async () => {
     let left = SEEDS;
     let compared = 0;
+    const recording: string[] = [];
     for (let attempt = 1; left.length > 0; attempt++) {
       const differing: number[] = [];
       for (let i = 0; i < left.length; i += SEEDS_AT_ONCE) {
@@ -154,8 +165,13 @@ test.skipIf(missingProgram("prometheus-alertmanager") !== undefined)(
         for (const seed of seeds) {
           const [got, wanted] = [linesOf(ours, seed), linesOf(theirs, seed)];
           if (attempt === ATTEMPTS) expect({ seed, sent: got }).toEqual({ seed, sent: wanted });
-          if (Bun.deepEquals(got, wanted)) compared += got.length;
-          else differing.push(seed);
+          if (!Bun.deepEquals(got, wanted)) {
+            differing.push(seed);
+            continue;
+          }
+          compared += got.length;
+          if (seed < RECORDING.seeds)
+            recording.push(...(theirs.get(seed) ?? []).flatMap(({ recorded }) => recorded ?? []));
         }
       }
       console.log(
@@ -164,5 +180,9 @@ test.skipIf(missingProgram("prometheus-alertmanager") !== undefined)(
       left = differing;
     }
     expect(compared).toBeGreaterThan(SEEDS.length);
+    if (process.env["SEEDS"] !== undefined) return;
+    const text = `${recording.sort().join("\n")}\n`;
+    if (process.env["UPDATE_RECORDING"] === "1") writeFileSync(RECORDING.path, text);
+    expect(readFileSync(RECORDING.path, "utf8")).toBe(text);
   },
 );
