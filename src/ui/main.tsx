@@ -12,7 +12,6 @@ import { LazyPage } from "./components/lazy-page.tsx";
 import type { Route } from "./components/route.ts";
 import { initScrollRestore } from "./components/scroll-restore.tsx";
 import { useRoute } from "./components/use-route.ts";
-import { ConfigPage } from "./config/config-page.tsx";
 import { EventPage } from "./event/event-page.tsx";
 import { HandlersPage } from "./handlers/handlers-page.tsx";
 import { HistoryPage } from "./history/history-page.tsx";
@@ -21,7 +20,6 @@ import { SignIn } from "./layout/sign-in.tsx";
 import { LogPage } from "./log/log-page.tsx";
 import { OnCallPage } from "./oncall/oncall-page.tsx";
 import { OnCallReportPage } from "./oncall-report/report-page.tsx";
-import { RecordingsPage } from "./recordings/recordings-page.tsx";
 import { SilencesPage } from "./silences/silences-page.tsx";
 import { TaskPage } from "./tasks/task-page.tsx";
 import { TasksPage } from "./tasks/tasks-page.tsx";
@@ -36,6 +34,9 @@ const LET_IN = "kapacitor-let-in";
 /** Loaded lazily, because the editor and its dependencies are larger than the rest of the UI. */
 const loadEditor = async () => (await import("./editor/editor-page.tsx")).EditorPage;
 /** Loaded lazily, because they are not needed to respond to an alert. */
+const loadConfig = async () => (await import("./config/config-page.tsx")).ConfigPage;
+const loadRecordings = async () =>
+  (await import("./recordings/recordings-page.tsx")).RecordingsPage;
 const loadRota = async () => (await import("./rota/rota-page.tsx")).RotaPage;
 const loadRoutes = async () => (await import("./routes/routes-page.tsx")).RoutesPage;
 const loadPerson = async () => (await import("./person/person-page.tsx")).PersonPage;
@@ -112,9 +113,9 @@ function pageOf(route: Route, user: Session | undefined) {
     case "log":
       return <LogPage route={route} />;
     case "recordings":
-      return <RecordingsPage />;
+      return <LazyPage key="recordings" load={loadRecordings} route={route} />;
     case "config":
-      return <ConfigPage route={route} />;
+      return <LazyPage key="config" load={loadConfig} route={route} />;
     case "users":
       return <UsersPage self={user?.name ?? ""} />;
     case "tokens":
