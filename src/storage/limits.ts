@@ -26,8 +26,8 @@ export const GROUP_LENGTH_MAX = 16 * 1024 * 1024;
 export const FLUSH_PAUSE_MAX_MS = 5;
 
 /**
- * Maximum delay before lazy deletions (`removalsMayWait`) are synced. They are written immediately,
- * so only a power failure can undo them.
+ * Maximum delay before commits that may wait (`mayWait`, `removalsMayWait`) are synced. They are
+ * written immediately, so only a power failure can undo them.
  */
 export const LATE_FLUSH_MS = 250;
 

@@ -89,7 +89,7 @@ export class SqliteStore implements Store {
   #isOverdue = false;
   /** True if any commit in the open group needs a disk flush. */
   #isAwaited = false;
-  /** Cancels the delayed flush of lazy deletions. */
+  /** Cancels the delayed flush of commits that may wait. */
   #cancelLateFlush: Cancel | undefined;
   /**
    * Set after a failed flush. A later fsync may succeed even though earlier WAL pages were lost, so
@@ -180,7 +180,7 @@ export class SqliteStore implements Store {
     };
   }
 
-  commit(writes: readonly Write[]): Promise<void> {
+  commit(writes: readonly Write[], options?: { readonly mayWait: boolean }): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw new StorageError("the store is closed");
       if (writes.length === 0 && this.#waiting.length === 0) {
@@ -193,7 +193,7 @@ export class SqliteStore implements Store {
         const encoded = encodeWrites(writes, (table) => this.#kinds.has(table));
         this.#apply(encoded);
         this.#counters.writes += encoded.length;
-        this.#enqueue({ resolve, reject }, encoded, waitsForDisk(writes));
+        this.#enqueue({ resolve, reject }, encoded, !options?.mayWait && waitsForDisk(writes));
       } catch (error) {
         this.#counters.rejected++;
         throw error;

@@ -58,8 +58,9 @@ export interface Store {
   table<T>(kind: TableCodec<T>): Table<T>;
   /**
    * Applies the writes immediately and resolves when they are on disk. Rejects with `StorageError`.
+   * With `mayWait`, it resolves once they survive a kill, and the disk flush follows later.
    */
-  commit(writes: readonly Write[]): Promise<void>;
+  commit(writes: readonly Write[], options?: { readonly mayWait: boolean }): Promise<void>;
   /** Makes all writes so far survive a kill of the process. It does not wait for the disk. */
   commitNow?(): void;
   /**

@@ -123,6 +123,19 @@ describe("group commit", () => {
     await store.close();
   });
 
+  test("a commit that may wait is flushed later", async () => {
+    const clock = new VirtualClock();
+    const store = open(clock);
+    const stored = store.commit([put(things, "a", 1)], { mayWait: true });
+    clock.advance(0);
+    await stored;
+    expect(store.counters()).toMatchObject({ commits: 1, flushes: 0 });
+    clock.advance(LATE_FLUSH_MS);
+    await store.commit([]);
+    expect(store.counters().flushes).toBe(1);
+    await store.close();
+  });
+
   test("commits that come during a flush share the next one, and an empty one waits for it", async () => {
     const clock = new VirtualClock();
     const store = open(clock);

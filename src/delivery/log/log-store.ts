@@ -126,7 +126,9 @@ export class LogStore {
     const writes = [...commit.writes.values()].filter(({ key }) => isStorableKey(key));
     if (writes.length === 0) return;
     this.#commits.push(commit);
-    const ended = database.commit(writes).then(
+    // Losing an outcome in a power failure only repeats a notification.
+    const mayWait = urgent.size === 0 && this.#refusal === undefined;
+    const ended = database.commit(writes, { mayWait }).then(
       () => this.#stored(commit),
       (error: unknown) => this.#refused(commit, urgent, error),
     );
