@@ -7,6 +7,7 @@ import { drive } from "./bench-client.ts";
 import { BenchDaemon } from "./bench-daemon.ts";
 import { type Figures, type Measurement, quantile } from "./bench-figures.ts";
 import { defineTasks, feedsOf, WRITE_PATH } from "./bench-load.ts";
+import { runQueueMs } from "./bench-process.ts";
 import { probeTask, Receiver } from "./bench-receiver.ts";
 import { scenarioOf } from "./bench-scenarios.ts";
 
@@ -40,15 +41,19 @@ export async function latency(pointsPerSecond: number, scale: number): Promise<F
   const probe = { base: daemon.url, path: WRITE_PATH, perSecond: PROBES_PER_SECOND };
   await receiver.probe({ ...probe, seconds: warm });
   isMeasured = true;
-  const cpu = daemon.cpuSeconds();
+  const [cpu, queuedMs] = [daemon.cpuSeconds(), runQueueMs(daemon.pid)];
   const start = performance.now();
   const { p50, p99, sent, lost } = await receiver.probe({ ...probe, seconds: measured });
-  const cores = ((daemon.cpuSeconds() - cpu) * 1000) / (performance.now() - start);
+  const tookMs = performance.now() - start;
+  const machine = {
+    cores: ((daemon.cpuSeconds() - cpu) * 1000) / tookMs,
+    "% of the time waiting for a core": (100 * (runQueueMs(daemon.pid) - queuedMs)) / tookMs,
+  };
   isOver = true;
   await background;
   if (sent === 0) throw new Error("no probe was sent");
   answers.sort((a, b) => a - b);
-  const alerts = { "alert p50 ms": p50, "alert p99 ms": p99, "alerts lost": lost, cores };
+  const alerts = { "alert p50 ms": p50, "alert p99 ms": p99, "alerts lost": lost, ...machine };
   if (answers.length === 0) return alerts;
   const writes = {
     "write p50 ms": quantile(answers, 0.5),

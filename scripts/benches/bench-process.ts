@@ -21,6 +21,11 @@ export function mainThreadMs(pid: number): number {
   return Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "utf8"), 10) / 1e6;
 }
 
+/** Returns how long the process's main thread has waited for a core, in ms. */
+export function runQueueMs(pid: number): number {
+  return Number(readFileSync(`/proc/${pid}/schedstat`, "utf8").split(" ")[1]) / 1e6;
+}
+
 /** Returns the current resident memory, or its peak since `resetPeak`, in MiB. */
 export function memoryMiB(pid: number, which: "now" | "peak"): number {
   const name = which === "now" ? "VmRSS" : "VmHWM";

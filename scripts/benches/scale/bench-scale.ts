@@ -157,8 +157,9 @@ async function series(scale: number): Promise<Figures> {
 }
 
 async function latencySpread(scale: number): Promise<Figures> {
-  const { "alert p50 ms": p50 = 0, "alert p99 ms": p99 = 0 } = await latency(50_000, scale);
-  return { "alert p50 ms": p50, "alert p99 ms": p99, "times the median at p99": p99 / p50 };
+  const figures = await latency(50_000, scale);
+  const { "alert p50 ms": p50 = 0, "alert p99 ms": p99 = 0 } = figures;
+  return { ...figures, "times the median at p99": p99 / p50 };
 }
 
 export const SCALE_BENCHES: readonly Measurement[] = [
@@ -202,7 +203,8 @@ export const SCALE_BENCHES: readonly Measurement[] = [
   {
     name: "latency-spread",
     what: "from point to notification beside 50,000 points/s",
-    targets: { "times the median at p99": 10 },
+    // Without the first target, an overloaded machine would meet the second.
+    targets: { "alert p50 ms": 2, "times the median at p99": 10 },
     run: latencySpread,
   },
 ];
