@@ -23,13 +23,16 @@ const GONE_MS = 10_000;
 const SEEDS = [1, 2, 3];
 
 /** The rules of each member. `zoneOf` takes the index of a member. */
-function placeRules(view: ClusterView, zoneOf = (_: number) => ""): Map<string, string[]> {
+function placeRules(
+  placement: TaskPlacement,
+  view: ClusterView,
+  zoneOf = (_: number) => "",
+): Map<string, string[]> {
   const members = view.members.map((member, i) => ({
     ...member,
     redundancy: REDUNDANCY,
     zone: zoneOf(i),
   }));
-  const placement = new TaskPlacement({ goneMs: GONE_MS, returnMs: GONE_MS });
   for (const now of [0, GONE_MS]) placement.update({ ...view, members }, now);
   const placed = new Map<string, string[]>(members.map(({ id }) => [id, []]));
   for (const rule of RULES) {
@@ -54,20 +57,22 @@ function busiestConsumer(view: ClusterView, count: number): number {
 function measure(size: number, seed: number): Record<string, number> {
   const { village } = formed(size, seed);
   const view = clusterView(village.at(0).swim);
-  const placed = placeRules(view);
+  const placement = new TaskPlacement({ goneMs: GONE_MS, returnMs: GONE_MS });
+  const placed = placeRules(placement, view);
+  const zoned = most(placeRules(placement, view, (i) => `${i % 3}`));
+  const unequal = most(placeRules(placement, view, (i) => (i % 10 === 0 ? "small" : `${i % 2}`)));
   village.at(1).crash(false);
   const isKnownDead = () => clusterView(village.at(0).swim).members.some((m) => isAway(m.status));
   village.until(isKnownDead, 60_000);
-  const added = [...placeRules(clusterView(village.at(0).swim))].map(
+  const added = [...placeRules(placement, clusterView(village.at(0).swim))].map(
     ([member, rules]) => rules.length - (placed.get(member)?.length ?? 0),
   );
   const even = (RULES.length * REDUNDANCY) / size;
   return {
     "rules of the busiest member": most(placed),
     "rules, times an even share": most(placed) / even,
-    "the same in three equal zones": most(placeRules(view, (i) => `${i % 3}`)) / even,
-    "the same with a tenth in one zone":
-      most(placeRules(view, (i) => (i % 10 === 0 ? "small" : `${i % 2}`))) / even,
+    "the same in three equal zones": zoned / even,
+    "the same with a tenth in one zone": unequal / even,
     "most rules that one member takes over": Math.max(...added),
     "points, 4 partitions per member": busiestConsumer(view, 4 * size),
     "points, one more partition than members": busiestConsumer(view, size + 1),

@@ -13,9 +13,10 @@ const SIZES = [1, 3, 6, 12];
 const RULES = 10_000;
 /** All members share this machine, and would starve each other if they got all rules at once. */
 const RULES_PER_APPLY = 2_500;
-const RULE_INTERVAL_SECONDS = 120;
+const RULE_INTERVAL_SECONDS = 60;
 const HOSTS = 5_000;
-/** Each host sends a point every second, and every tenth host fires in every task. */
+const POINTS_PER_SECOND = 5;
+/** Every tenth host fires in every task. */
 const FIRING_EVERY = 10;
 const TASKS = 10;
 const PARTITIONS = 48;
@@ -34,7 +35,9 @@ function postTo(cluster: BenchCluster, topic: string, { url }: Receiver): Promis
 /** Every rule is evaluated once per period, and later fires for one series. */
 async function measureRules(size: number, scale: number): Promise<Figures> {
   const rules = Math.ceil(RULES * scale);
-  const periodMs = 1_000 * Math.max(PERIOD_SECONDS_MIN, Math.ceil(RULE_INTERVAL_SECONDS * scale));
+  // Down to a quarter of the rules, a smaller scale lowers the load instead of shortening the run.
+  const seconds = Math.ceil(RULE_INTERVAL_SECONDS * Math.min(1, 4 * scale));
+  const periodMs = 1_000 * Math.max(PERIOD_SECONDS_MIN, seconds);
   await using stack = new AsyncDisposableStack();
   const receiver = stack.use(await Receiver.start());
   const prometheus = stack.adopt(new PrometheusMock(), (mock) => mock.close());
@@ -99,15 +102,17 @@ async function measureKafka(size: number, scale: number): Promise<Figures> {
     );
   await until("the members share the partitions", areShared, SETTLE_BOUND_MS);
   let [second, high, sent] = [Math.floor(Date.now() / 1_000), 10, 0];
-  const record = (_: unknown, host: number): string => {
+  const length = hosts * POINTS_PER_SECOND;
+  const record = (_: unknown, i: number): string => {
+    const [host, part] = [i % hosts, Math.floor(i / hosts)];
     const user = (host % FIRING_EVERY === 0 ? high : 10) + ((host + second) % 97) / 97;
     const fields = `usage_idle=${99 - user},usage_iowait=0.25,usage_system=0.75,usage_user=${user}`;
-    return `host-${host}|cpu,cpu=cpu-total,host=host-${host} ${fields} ${second}000000000`;
+    return `host-${host}|cpu,cpu=cpu-total,host=host-${host} ${fields} ${second}${part}00000000`;
   };
   const period = async (): Promise<boolean> => {
     const startMs = Date.now();
-    for (let i = 1; i <= seconds; i++, second++, sent += hosts) {
-      await kafka.produce("bench", Array.from({ length: hosts }, record));
+    for (let i = 1; i <= seconds; i++, second++, sent += length) {
+      await kafka.produce("bench", Array.from({ length }, record));
       await sleepUntil(startMs + 1_000 * i);
     }
     const isRead = async () => sum(await cluster.statistic("kafka-input", "points_tx")) >= sent;
@@ -124,13 +129,13 @@ async function measureKafka(size: number, scale: number): Promise<Figures> {
 export const CAPACITY_BENCHES: readonly Measurement[] = [
   ...SIZES.map((size) => ({
     name: `cluster-rules-${size}`,
-    what: `10,000 Prometheus rules every two minutes, and then 10,000 alerts, on a cluster of ${size}`,
+    what: `10,000 Prometheus rules every minute, and then 10,000 alerts, on a cluster of ${size}`,
     targets: { "alerts twice": 0 },
     run: (scale: number) => measureRules(size, scale),
   })),
   ...SIZES.map((size) => ({
     name: `cluster-kafka-${size}`,
-    what: `5,000 points/s from Kafka in ten tasks, and then 5,000 alerts, on a cluster of ${size}`,
+    what: `25,000 points/s from Kafka in ten tasks, and then 5,000 alerts, on a cluster of ${size}`,
     targets: { "alerts twice": 0 },
     missing: kafkaMissing,
     run: (scale: number) => measureKafka(size, scale),
