@@ -26,6 +26,11 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench --only filter,kafka,kafka-10 --scale 0.5": "takes five minutes; as above",
   "./scripts/bench failover": "takes half an hour on a machine that does nothing else",
   "./scripts/bench gossip": "takes ten minutes on a machine that does nothing else",
+  "./scripts/bench capacity":
+    "starts up to twelve members; test/e2e/bench.test.ts runs it with --full",
+  "./scripts/bench list": "needs a checkout",
+  "./scripts/bench placement": "simulates clusters of 200 members, which takes long",
+  "./scripts/bench scale": "needs Alertmanager, and takes many minutes",
   "./scripts/bench rules": "takes minutes and two gigabytes",
   "./scripts/bench soak": "takes an hour",
   "./scripts/bench traffic": "is a benchmark that needs a checkout",
