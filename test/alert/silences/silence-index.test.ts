@@ -30,8 +30,10 @@ test("random silences match the same random events with and without the index", 
   }
   const all = silences.list().map((one) => ({ id: one.id, covers: coverageOf(one) }));
   for (let i = 0; i < 200; i++) {
-    const [topic, id, host, shownIn] = [0, 1, 2, 3].map(() => text(LETTERS, 2));
-    const event = { topic, id, level: 3, tags: i % 5 ? { host } : {}, ...(i % 2 && { shownIn }) };
+    const word = () => text(LETTERS, 2);
+    const [topic, id, host, shownIn] = [word(), word(), word(), word()];
+    const tags: Record<string, string> = i % 5 ? { host } : {};
+    const event = { topic, id, level: 3 as const, tags, ...(i % 2 && { shownIn }) };
     const ids = all.filter(({ covers }) => covers(event)).map((one) => one.id);
     expect(silences.matching(event, NOW)).toEqual(ids);
     expect(silences.covering(event, NOW)).toBe(ids[0]);
