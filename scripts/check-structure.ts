@@ -65,9 +65,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   model: ["lib"],
   template: ["lib"],
   tick: LOWER,
-  alert: [...LOWER, "template", "tick", "type:alertmanager"],
+  alert: [...LOWER, "template", "tick", "type:alertmanager", "api/definition-shapes.ts"],
   alertmanager: [...LOWER, "template", "tick", "alert"],
-  oncall: [...LOWER, "template", "tick", "alert"],
+  oncall: [...LOWER, "template", "tick", "alert", "api/definition-shapes.ts"],
   delivery: [...LOWER, "template", "tick", "alert", "alertmanager", "oncall", "storage", "cluster"],
   engine: [...LOWER, "template", "tick", "alert"],
   ...Object.fromEntries(

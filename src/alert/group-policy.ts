@@ -1,10 +1,12 @@
 /** Parses and validates the `group` setting of a topic handler. */
 
+import { Grouping } from "#api/definition-shapes.ts";
 import { parseGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { isRecord } from "#lib/is-record.ts";
+import { readShape } from "#lib/formats/schema-error.ts";
+import { quoteValue, type Read, ValidationError, validating } from "#lib/input/validation.ts";
 import { DigestTexts } from "./digest-texts.ts";
-import { GROUP_EVENTS_MAX, GROUP_TAGS_MAX, GROUP_TIME_MAX_MS } from "./limits.ts";
+import { GROUP_EVENTS_MAX, GROUP_TIME_MAX_MS } from "./limits.ts";
 
 export interface GroupPolicy {
   /** The tags to group by. If empty, the whole topic is one group. */
@@ -20,99 +22,52 @@ export interface GroupPolicy {
   readonly lastSent?: { at: number };
 }
 
-export type ReadGroup =
-  | { readonly ok: true; readonly policy: GroupPolicy }
-  | { readonly ok: false; readonly error: string };
+const DEFAULTS = { wait: "30s", interval: "5m", max: 50 } as const;
 
-const KEYS = ["by", "wait", "interval", "max", "message", "details"] as const;
-const DEFAULTS = { by: "topic", wait: "30s", interval: "5m", max: 50 } as const;
-
-class PolicyError extends Error {}
-
-export function readGroup(given: unknown): ReadGroup {
-  try {
-    return { ok: true, policy: policyOf(given) };
-  } catch (error) {
-    if (error instanceof PolicyError) return { ok: false, error: error.message };
-    throw error;
-  }
-}
-
-function policyOf(given: unknown): GroupPolicy {
-  if (!isRecord(given)) {
-    throw new PolicyError(`group: ${shown(given)} is no map; write group: {by: [host], wait: 30s}`);
-  }
-  const values: Readonly<Record<string, unknown>> = { ...given };
-  const unknown = Object.keys(values).find((key) => !KEYS.some((known) => known === key));
-  if (unknown !== undefined) {
-    throw new PolicyError(`group.${unknown}: there is no such key; there are ${KEYS.join(", ")}`);
-  }
-  const chosen = (key: keyof typeof DEFAULTS): unknown => values[key] ?? DEFAULTS[key];
-  return {
-    by: readBy(chosen("by")),
-    waitMs: readDuration("wait", chosen("wait")),
-    intervalMs: readDuration("interval", chosen("interval")),
-    max: readMax(chosen("max")),
-    texts: readTexts(values["message"], values["details"]),
-  };
-}
-
-function readBy(given: unknown): readonly string[] {
-  if (given === "topic") return [];
-  const right = "write a list of tags, by: [host], or by: topic";
-  if (!Array.isArray(given))
-    throw new PolicyError(`group.by: ${shown(given)} is no list; ${right}`);
-  const tags: readonly unknown[] = given;
-  if (tags.length === 0) throw new PolicyError(`group.by: the list is empty; ${right}`);
-  if (tags.length > GROUP_TAGS_MAX) {
-    throw new PolicyError(`group.by: ${tags.length} tags are too many; at most ${GROUP_TAGS_MAX}`);
-  }
-  return tags.map((tag, i) => {
-    if (typeof tag === "string" && tag !== "" && tags.indexOf(tag) === i) return tag;
-    const what = typeof tag === "string" && tag !== "" ? "is there twice" : "is no tag";
-    throw new PolicyError(`group.by[${i}]: ${shown(tag)} ${what}; ${right}`);
+export function readGroup(given: unknown): Read<GroupPolicy> {
+  return validating(() => {
+    const { by, wait, interval, max, message, details } = readShape(Grouping, given, "group");
+    return {
+      by: by == null || by === "topic" ? [] : by.map(readTag),
+      waitMs: readDuration("wait", wait ?? DEFAULTS.wait),
+      intervalMs: readDuration("interval", interval ?? DEFAULTS.interval),
+      max: readMax(max ?? DEFAULTS.max),
+      texts: readTexts({
+        ...(message == null ? {} : { message }),
+        ...(details == null ? {} : { details }),
+      }),
+    };
   });
 }
 
-function readDuration(key: "wait" | "interval", given: unknown): number {
-  const right = `write ${key}: ${DEFAULTS[key]}`;
-  const duration = typeof given === "string" ? parseGoDuration(given) : undefined;
-  if (duration === undefined) {
-    const isNumber = typeof given === "number" || /^\d+$/.test(String(given));
-    const unit = isNumber ? "has no unit" : "is no duration";
-    throw new PolicyError(
-      `group.${key}: ${shown(given)} ${unit}; ${isNumber ? `write ${key}: ${String(given)}s` : right}`,
-    );
-  }
-  const ms = Number(duration) / 1e6;
-  if (ms >= 0 && ms <= GROUP_TIME_MAX_MS) return ms;
-  throw new PolicyError(`group.${key}: ${shown(given)} is not between 0s and 1h; ${right}`);
+function readTag(tag: string, i: number, tags: readonly string[]): string {
+  if (tags.indexOf(tag) === i) return tag;
+  const right = "write a list of tags, by: [host], or by: topic";
+  throw new ValidationError(`group.by[${i}]: ${quoteValue(tag)} is there twice; ${right}`);
 }
 
-function readMax(given: unknown): number {
-  if (Number.isInteger(given) && Number(given) >= 1 && Number(given) <= GROUP_EVENTS_MAX) {
-    return Number(given);
-  }
-  throw new PolicyError(
-    `group.max: ${shown(given)} is no whole number from 1 to ${GROUP_EVENTS_MAX}; write max: ${DEFAULTS.max}`,
+function readDuration(key: "wait" | "interval", given: string): number {
+  const invalid = (why: string, right: string = DEFAULTS[key]) =>
+    new ValidationError(`group.${key}: ${quoteValue(given)} ${why}; write ${key}: ${right}`);
+  const duration = parseGoDuration(given);
+  if (duration === undefined)
+    throw /^\d+$/.test(given) ? invalid("has no unit", `${given}s`) : invalid("is no duration");
+  const ms = Number(duration) / 1e6;
+  if (ms >= 0 && ms <= GROUP_TIME_MAX_MS) return ms;
+  throw invalid("is not between 0s and 1h");
+}
+
+function readMax(max: number): number {
+  if (max >= 1 && max <= GROUP_EVENTS_MAX) return max;
+  throw new ValidationError(
+    `group.max: ${max} is no whole number from 1 to ${GROUP_EVENTS_MAX}; write max: ${DEFAULTS.max}`,
   );
 }
 
-function readTexts(message: unknown, details: unknown): DigestTexts {
-  for (const [key, text] of Object.entries({ message, details })) {
-    if (text === undefined || text === null || typeof text === "string") continue;
-    throw new PolicyError(`group.${key}: ${shown(text)} is no text; write a template in quotes`);
-  }
+function readTexts(templates: ConstructorParameters<typeof DigestTexts>[0]): DigestTexts {
   try {
-    return new DigestTexts({
-      ...(typeof message === "string" ? { message } : {}),
-      ...(typeof details === "string" ? { details } : {}),
-    });
+    return new DigestTexts(templates);
   } catch (error) {
-    throw new PolicyError(errorMessage(error));
+    throw new ValidationError(errorMessage(error));
   }
-}
-
-function shown(value: unknown): string {
-  return JSON.stringify(value) ?? String(value);
 }

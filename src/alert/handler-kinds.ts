@@ -251,7 +251,7 @@ function checkGrouping(kind: HandlerKind, { group, keep }: HandlerSpec): Checked
   }
   const read = readGroup(group);
   if (!read.ok) return read;
-  const policy = kind.groupsItself === true ? {} : { group: read.policy };
+  const policy = kind.groupsItself === true ? {} : { group: read.value };
   return { ok: true, value: { ...policy, keepsAll: false } };
 }
 

@@ -99,9 +99,6 @@ export const KIND_COUNTS_MAX = 1_000;
 /** Maximum events in one grouped notification. */
 export const GROUP_EVENTS_MAX = 1_000;
 
-/** Maximum tags in a group's `by`. */
-export const GROUP_TAGS_MAX = 16;
-
 /** The maximum `wait` and `interval` of a group. */
 export const GROUP_TIME_MAX_MS = HOUR_MS;
 
@@ -190,11 +187,6 @@ export const SWAPS_MAX = 20_000;
 /** Maximum characters in a stored rota, including its earlier revisions. */
 export const ROTA_LENGTH_MAX = 256 * 1024;
 
-/** Maximum people per rota, and contact methods and time-off periods per person. */
-export const ROTA_PEOPLE_MAX = 100;
-export const CONTACT_METHODS_MAX = 20;
-export const TIME_OFF_MAX = 100;
-
 /** Maximum characters in a person's name. */
 export const PERSON_NAME_MAX = 100;
 
@@ -210,9 +202,6 @@ export const ONCALL_AHEAD_MAX_MS = 100 * DAY_MS;
 
 /** A swap ends at most this far ahead, so that one can begin a full year ahead. */
 export const SWAP_AHEAD_MAX_MS = 400 * DAY_MS;
-
-/** Maximum swaps in the definition of a rota. */
-export const FILE_SWAPS_MAX = 1_000;
 
 /** People are told of an edit that moves one of their shifts within this time. */
 export const MOVED_SHIFTS_MS = 28 * DAY_MS;

@@ -3,17 +3,7 @@
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, flag, pattern, query } from "./endpoint.ts";
 import { boolean, string } from "./scalars.ts";
-import {
-  Link,
-  list,
-  map,
-  named,
-  nullable,
-  object,
-  optional,
-  options,
-  unchecked,
-} from "./schema.ts";
+import { Link, list, map, maybe, named, nullable, object, optional, options } from "./schema.ts";
 
 export const ConfigElement = named("ConfigElement", {
   link: Link,
@@ -28,10 +18,10 @@ export const ConfigSection = named("ConfigSection", { link: Link, elements: list
 export type ConfigSection = Static<typeof ConfigSection>;
 
 export const ConfigAction = named("ConfigAction", {
-  set: optional(options()),
-  delete: optional(list(string())),
-  add: optional(options()),
-  remove: optional(list(string())),
+  set: maybe(options()),
+  delete: maybe(list(string())),
+  add: maybe(options()),
+  remove: maybe(list(string())),
 });
 export type ConfigAction = Static<typeof ConfigAction>;
 
@@ -41,7 +31,7 @@ export type ServiceTest = Static<typeof ServiceTest>;
 const change = {
   pattern: "/config/*",
   query: query({ everywhere: flag("Also applies the change to the other members.") }),
-  body: unchecked(ConfigAction),
+  body: nullable(ConfigAction),
   response: object({ failed: list(object({ member: string(), error: string() })) }),
   errors: [400, 403, 500],
   statuses: { 204: "The change was made, without `everywhere`." },
@@ -98,7 +88,7 @@ export const endpoints = {
     id: "runServiceTest",
     summary: "Tests a service. Omitted options use their defaults.",
     pattern: "/service-tests/*",
-    body: unchecked(options()),
+    body: nullable(options()),
     response: object({ success: boolean(), message: string() }),
     errors: [400, 404],
   },

@@ -1,12 +1,12 @@
 /** Sets of definitions: validating them, comparing them with the server, and applying them. */
 
 import type { Static } from "@sinclair/typebox";
+import { PersonBody, RecurringSilenceBody, RotaBody } from "./definition-shapes.ts";
 import { type Endpoints, flag, query } from "./endpoint.ts";
 import { HandlerBody } from "./handlers.ts";
-import { PersonBody, RotaBody } from "./oncall.ts";
 import { boolean, oneOf, string } from "./scalars.ts";
 import { list, named, nullable, object, optional, options, unchecked } from "./schema.ts";
-import { RecurringSilenceBody, SilenceBody } from "./silences.ts";
+import { SilenceBody } from "./silences.ts";
 import { TaskBody, TemplateBody } from "./tasks.ts";
 
 const KINDS = [

@@ -1,7 +1,9 @@
 /** Topic handlers, their kinds, queues and health. */
 
 import { type Static, Type } from "@sinclair/typebox";
+import { Grouping } from "./definition-shapes.ts";
 import { type Endpoints, flag, pattern, query } from "./endpoint.ts";
+import { PATCH_OPERATIONS_MAX } from "./limits.ts";
 import { boolean, duration, integer, number, oneOf, string, time } from "./scalars.ts";
 import {
   Link,
@@ -14,16 +16,6 @@ import {
   options,
   unchecked,
 } from "./schema.ts";
-
-export const Grouping = named("Grouping", {
-  by: maybe(Type.Union([list(string()), Type.Literal("topic")])),
-  wait: maybe(duration()),
-  interval: maybe(duration()),
-  max: maybe(integer()),
-  message: maybe(string()),
-  details: maybe(string()),
-});
-export type Grouping = Static<typeof Grouping>;
 
 const keep = string("Which undelivered events are queued: all, or the newest of each alert.");
 const after = duration("The delay before an unacknowledged alert is sent.");
@@ -59,7 +51,7 @@ export const HandlerBody = named("HandlerBody", {
 export type HandlerBody = Static<typeof HandlerBody>;
 
 export const PatchOperation = named("PatchOperation", {
-  op: oneOf(["add", "remove", "replace", "move", "copy", "test"]),
+  op: unchecked(oneOf(["add", "remove", "replace", "move", "copy", "test"]), string()),
   path: string(),
   from: optional(string()),
   value: optional(Type.Unknown()),
@@ -159,7 +151,7 @@ export const endpoints = {
     summary: "Updates a handler with a JSON Patch (RFC 6902).",
     pattern: "/alerts/topics/:topic/handlers/*",
     query: force,
-    body: unchecked(list(PatchOperation)),
+    body: list(PatchOperation, "A JSON Patch.", { maxItems: PATCH_OPERATIONS_MAX }),
     response: Handler,
     errors: [400, 404, 500],
     examples: { body: [{ op: "replace", path: "/options/channel", value: "#alerts" }] },

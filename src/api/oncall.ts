@@ -1,20 +1,10 @@
 /** People, rotas, shifts and swaps. */
 
 import type { Static } from "@sinclair/typebox";
+import { PersonBody, RotaBody, RotaDraft } from "./definition-shapes.ts";
 import { type Endpoints, query } from "./endpoint.ts";
 import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
-import {
-  Level,
-  list,
-  maybe,
-  named,
-  nullable,
-  object,
-  optional,
-  optionals,
-  options,
-  unchecked,
-} from "./schema.ts";
+import { Level, list, maybe, named, nullable, object, optional, options } from "./schema.ts";
 
 export const ContactMethod = named("ContactMethod", {
   kind: string("A handler kind."),
@@ -25,18 +15,15 @@ export const ContactMethod = named("ContactMethod", {
 export type ContactMethod = Static<typeof ContactMethod>;
 
 const zone = string("Time zone, such as Europe/Berlin.");
-const person = {
+
+export const Person = named("Person", {
   id: string(),
   name: string(),
   ways: list(ContactMethod, "The contact methods, in the order in which they are tried."),
   away: list(string(), "Time off, such as 2027-04-02/2027-04-09."),
-};
-
-export const Person = named("Person", { ...person, zone });
+  zone,
+});
 export type Person = Static<typeof Person>;
-
-export const PersonBody = named("PersonBody", { ...optionals(person), zone });
-export type PersonBody = Static<typeof PersonBody>;
 
 export const Rota = named("Rota", {
   id: string(),
@@ -55,18 +42,11 @@ export const Rota = named("Rota", {
 });
 export type Rota = Static<typeof Rota>;
 
-const fileSwaps = optional(
-  list(
-    object({ who: string(), from: time(), until: time() }),
-    "Swaps to create if they are missing.",
-  ),
-);
-
-export const ExportedRota = named("ExportedRota", { ...Rota.properties, swaps: fileSwaps });
+export const ExportedRota = named("ExportedRota", {
+  ...Rota.properties,
+  swaps: optional(list(object({ who: string(), from: time(), until: time() }))),
+});
 export type ExportedRota = Static<typeof ExportedRota>;
-
-export const RotaBody = named("RotaBody", { ...ExportedRota.properties, id: optional(string()) });
-export type RotaBody = Static<typeof RotaBody>;
 
 export const Shift = named("Shift", {
   from: time(),
@@ -211,7 +191,7 @@ export const endpoints = {
   "PUT /people/:id": {
     id: "savePerson",
     summary: "Creates or replaces a person.",
-    body: unchecked(PersonBody),
+    body: PersonBody,
     response: Person,
     errors: [400, 503],
   },
@@ -238,7 +218,7 @@ export const endpoints = {
     id: "saveRota",
     summary:
       "Creates or replaces a rota. Without start, the person on call keeps the current shift.",
-    body: unchecked(RotaBody),
+    body: RotaBody,
     response: Rota,
     errors: [400, 503],
   },
@@ -252,7 +232,7 @@ export const endpoints = {
     id: "previewRota",
     summary: "Previews the shifts of a rota without storing it.",
     query: query(range),
-    body: unchecked(RotaBody),
+    body: RotaDraft,
     response: object({ turns: list(Shift) }),
     errors: [400],
   },

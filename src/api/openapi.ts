@@ -94,7 +94,7 @@ function convert(given: JsonSchema, components: Components): JsonSchema {
   const source = given as Partial<TSchema>;
   if (source["shape"] !== undefined) return convert(source["shape"], components);
   const inner = (schema: JsonSchema): JsonSchema => convert(schema, components);
-  const { title, properties, items, anyOf, patternProperties, lenient: _, ...rest } = source;
+  const { title, properties, items, anyOf, patternProperties, lenient, hint, ...rest } = source;
   const schema: Record<string, unknown> = Object.fromEntries(Object.entries(rest));
   if (properties)
     schema["properties"] = Object.fromEntries(

@@ -1,6 +1,12 @@
 /** Functions that compose schemas, and the schemas that all resources share. */
 
-import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
+import {
+  type ArrayOptions,
+  type Static,
+  type TProperties,
+  type TSchema,
+  Type,
+} from "@sinclair/typebox";
 import { described, integer, oneOf, string } from "./scalars.ts";
 
 export const object = Type.Object;
@@ -19,15 +25,15 @@ export const options = (description?: string) => map(Type.Unknown(), description
 export const named = <T extends TProperties>(title: string, properties: T) =>
   Type.Object(properties, { title });
 
-export const list = <T extends TSchema>(item: T, description?: string) =>
-  Type.Unsafe<readonly Static<T>[]>(Type.Array(item, described(description)));
+export const list = <T extends TSchema>(item: T, description?: string, size?: ArrayOptions) =>
+  Type.Unsafe<readonly Static<T>[]>(Type.Array(item, { ...described(description), ...size }));
 
 /**
- * Types and documents a value that a service validates, because the service also reads it from
- * files and its error messages suggest a fix. The router accepts any JSON value here.
+ * Types and documents a value as `shape`, while the router accepts all that matches `accepted`.
+ * Released versions ignore a wrong value there, or report it with another status or text.
  */
-export const unchecked = <T extends TSchema>(shape: T) =>
-  Type.Unsafe<Static<T>>(Type.Unknown({ shape }));
+export const unchecked = <T extends TSchema>(shape: T, accepted: TSchema = Type.Unknown()) =>
+  Type.Unsafe<Static<T>>({ ...accepted, shape });
 
 export const Level = Type.Unsafe<Level>({
   ...oneOf(["OK", "INFO", "WARNING", "CRITICAL"]),

@@ -1,9 +1,10 @@
 /** Silences, and recurring silences (weekly maintenance windows). */
 
 import type { Static } from "@sinclair/typebox";
+import { RecurringSilenceBody } from "./definition-shapes.ts";
 import { type Endpoints, query } from "./endpoint.ts";
 import { boolean, duration, oneOf, string, time } from "./scalars.ts";
-import { Link, list, maybe, named, object, optional, unchecked } from "./schema.ts";
+import { Link, list, maybe, named, object, optional } from "./schema.ts";
 
 const condition = {
   name: string("topic, id, level or tag:<key>."),
@@ -17,10 +18,6 @@ const matchers = list(
   object({ ...condition, isRegex: maybe(boolean()), isEqual: maybe(boolean("Default: true.")) }),
 );
 const note = { author: string(), comment: string() };
-const givenNote = {
-  author: maybe(string("Default: the authenticated user. A silence must have one.")),
-  comment: maybe(string()),
-};
 
 export const Silence = named("Silence", {
   link: Link,
@@ -39,27 +36,19 @@ export const SilenceBody = named("SilenceBody", {
   starts: maybe(time("Default: now.")),
   ends: maybe(time()),
   duration: maybe(duration()),
-  ...givenNote,
+  author: maybe(string("Default: the authenticated user. A silence must have one.")),
+  comment: maybe(string()),
 });
 export type SilenceBody = Static<typeof SilenceBody>;
-
-const schedule = { zone: string("Time zone."), hours: string("Such as sun 02:00-04:00.") };
 
 export const RecurringSilence = named("RecurringSilence", {
   id: string(),
   matchers: list(Matcher),
-  ...schedule,
+  zone: string("Time zone."),
+  hours: string("Such as sun 02:00-04:00."),
   ...note,
 });
 export type RecurringSilence = Static<typeof RecurringSilence>;
-
-export const RecurringSilenceBody = named("RecurringSilenceBody", {
-  id: optional(string()),
-  matchers,
-  ...schedule,
-  ...givenNote,
-});
-export type RecurringSilenceBody = Static<typeof RecurringSilenceBody>;
 
 export const endpoints = {
   "GET /alerts/silences": {
@@ -105,7 +94,7 @@ export const endpoints = {
   "PUT /silences/plans/:id": {
     id: "saveRecurringSilence",
     summary: "Creates or replaces a recurring silence.",
-    body: unchecked(RecurringSilenceBody),
+    body: RecurringSilenceBody,
     response: RecurringSilence,
     errors: [400, 503],
   },

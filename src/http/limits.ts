@@ -57,9 +57,6 @@ export const DIRECT_URLS_MAX = 256;
 /** The total length of header names and values. Exceeding it gives 431. */
 export const HEADERS_LENGTH_MAX = 256 * 1024;
 
-/** Operations in one JSON Patch. Exceeding it gives 400. */
-export const PATCH_OPERATIONS_MAX = 1000;
-
 /** Seconds without traffic after which a connection is closed (the runtime's largest value). */
 export const IDLE_TIMEOUT_S = 255;
 

@@ -1,7 +1,7 @@
 /** Parses a rota's `turn` key, which sets the shift length and the handoff time. */
 
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { quoteValue, textOf, ValidationError } from "#lib/input/validation.ts";
+import { quoteValue, ValidationError } from "#lib/input/validation.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { DAY_MINUTES, type LocalTime, localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
 
@@ -46,8 +46,7 @@ const FORM =
 const HINT =
   'write turn: weekly, monday 09:00, or "daily 09:00", "every 2 weeks, monday 09:00", "every 12 hours, 08:00" or "monthly, day 1 09:00"';
 
-export function readHandoffRule(given: unknown): HandoffRule {
-  if (given == null) throw new ValidationError(`turn: is missing; ${HINT}`);
+export function readHandoffRule(given: string): HandoffRule {
   const invalid = (why: string) => new ValidationError(`turn: ${why}; ${HINT}`);
   const match = FORM.exec(normalized(given));
   if (match === null) throw invalid(`${quoteValue(given)} is not a valid shift schedule`);
@@ -76,8 +75,8 @@ export function isDailyOrWeekly(turn: string): boolean {
   return /^(daily|weekly|every \d\d? weeks)/.test(normalized(turn));
 }
 
-function normalized(given: unknown): string {
-  return textOf(given).trim().toLowerCase().replaceAll(/\s+/g, " ");
+function normalized(given: string): string {
+  return given.trim().toLowerCase().replaceAll(/\s+/g, " ");
 }
 
 /** `monday` or `mon` only: the text is stored as written, and earlier releases must read it. */

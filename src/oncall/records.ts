@@ -2,27 +2,33 @@
 
 import { Type } from "@sinclair/typebox";
 import { PEOPLE_MAX, ROTA_LENGTH_MAX, ROTAS_MAX, SWAPS_MAX } from "#alert/limits.ts";
+import { PersonBody, RotaDraft } from "#api/definition-shapes.ts";
 import {
-  AnyObject,
   convert,
-  decoder,
   Flag,
   Integer,
   listOf,
   Marker,
   nullable,
+  type Schema,
   Text,
-  Unknown,
   withDefault,
 } from "#lib/decoder.ts";
-import type { Read } from "#lib/input/validation.ts";
+import { accepted } from "#lib/input/validation.ts";
 import { upgradeStoredHours } from "#lib/input/weekly-hours.ts";
-import { type Fields, sharedRecord } from "#lib/shared-records.ts";
+import { sharedRecord } from "#lib/shared-records.ts";
 import { absencesOf, type PersonDefinition, readPerson, type Span } from "./person.ts";
 import { nextRevisionTime, pastAt, type Revisions } from "./revisions.ts";
 import { type Rota, readRota, ruleOf } from "./rota.ts";
 import type { PersonState, RotaState, Swapped } from "./schedule.ts";
-import { restoredMethods, restoredTurn, storedMethods, storedTurn } from "./stored-forms.ts";
+import {
+  restoredMethods,
+  restoredTurn,
+  StoredLevels,
+  StoredShift,
+  storedMethods,
+  storedTurn,
+} from "./stored-forms.ts";
 
 export interface Edited<T> {
   /** The time of the last edit, in ms. */
@@ -77,6 +83,29 @@ interface Undone extends Span {
   readonly by: string;
 }
 
+function storedEdits<T>(past: Schema<T>) {
+  const revision = Type.Object({
+    since: Integer,
+    value: Type.Optional(nullable(past)),
+    shift: Type.Optional(StoredShift),
+  });
+  return { since: Integer, isGone: Flag, past: withDefault(listOf(revision), []) };
+}
+
+const StoredDays = Type.Object({ zone: Text, away: PersonBody.properties.away });
+const StoredPerson = Type.Object({
+  ...PersonBody.properties,
+  levels: StoredLevels,
+  ...storedEdits(StoredDays),
+});
+
+const anchoredRota = { ...RotaDraft.properties, day: Integer, place: Integer };
+const StoredRota = Type.Object({
+  ...anchoredRota,
+  shift: Type.Optional(StoredShift),
+  ...storedEdits(Type.Object(anchoredRota)),
+});
+
 export const people = sharedRecord<PersonRecord>({
   name: "person",
   idOf: ({ definition }) => definition.id,
@@ -86,11 +115,14 @@ export const people = sharedRecord<PersonRecord>({
     ...storedMethods(definition.ways),
     ...edited,
   }),
-  schema: convert(AnyObject, ({ id, name, zone, ways, levels, away, ...edited }) => ({
-    definition: accepted(readPerson({ id, name, zone, ways: restoredMethods(ways, levels), away })),
-    ...readEdited(edited, (past) => {
-      const { zone: before, away: days } = accepted(readPerson({ id, ...past }));
-      return { zone: before, away: days };
+  schema: convert(StoredPerson, ({ levels, since, isGone, past, ...person }) => ({
+    definition: accepted(readPerson({ ...person, ways: restoredMethods(person.ways, levels) })),
+    since,
+    isGone,
+    past: past.map(({ since: at, value }) => {
+      if (value == null) return { since: at };
+      const { zone, away } = accepted(readPerson({ id: person.id, ...value }));
+      return { since: at, value: { zone, away } };
     }),
   })),
 });
@@ -111,23 +143,27 @@ export const rotas = sharedRecord<RotaRecord>({
       return { since, value: { ...value, turn }, shift };
     }),
   }),
-  schema: convert(AnyObject, (fields) => {
-    const { id, zone, people: line, start, rest, announce, day, place } = fields;
-    const turn = restoredTurn(fields["turn"], fields["shift"]);
-    const hours = upgradeStoredHours(fields["hours"]);
-    const plain = { id, zone, people: line, turn, hours, rest, announce };
-    const whole = readRota({ ...plain, start });
+  schema: convert(StoredRota, ({ day, place, shift, since, isGone, past, start, ...stored }) => {
+    const read = (rota: typeof stored, length: typeof shift, more?: object) =>
+      readRota({
+        ...rota,
+        id: stored.id,
+        turn: restoredTurn(rota.turn, length),
+        hours: rota.hours && upgradeStoredHours(rota.hours),
+        ...more,
+      });
+    const whole = read(stored, shift, { start });
     return {
       // An older release may have changed `turn` so that `start` no longer fits it.
-      definition: whole.ok ? whole.value : accepted(readRota(plain)),
-      start: readStart({ day, place }),
-      ...readEdited(fields, ({ day: first, place: at, ...past }, shift) => {
-        const restored = {
-          turn: restoredTurn(past["turn"], shift),
-          hours: upgradeStoredHours(past["hours"]),
-        };
-        const { id: _, ...before } = accepted(readRota({ id, ...past, ...restored }));
-        return { ...before, ...readStart({ day: first, place: at }) };
+      definition: accepted(whole.ok ? whole : read(stored, shift)),
+      start: { day, place },
+      since,
+      isGone,
+      past: past.map((revision) => {
+        if (revision.value == null) return { since: revision.since };
+        const { day: first, place: at, ...rota } = revision.value;
+        const { id: _, ...before } = accepted(read(rota, revision.shift));
+        return { since: revision.since, value: { ...before, day: first, place: at } };
       }),
     };
   }),
@@ -191,32 +227,4 @@ function revisionsOf<T, State>(
   return allRevisions(edited, now).map(({ since, value }) =>
     value === undefined ? { since } : { since, value: stateOf(value) },
   );
-}
-
-const readStart = decoder(Type.Object({ day: Integer, place: Integer }));
-
-const StoredRevision = Type.Object({
-  since: Integer,
-  value: Type.Optional(nullable(AnyObject)),
-  shift: Type.Optional(Unknown),
-});
-
-const readEdits = decoder(
-  Type.Object({ since: Integer, isGone: Flag, past: withDefault(listOf(StoredRevision), []) }),
-);
-
-function readEdited<T>(fields: Fields, read: (value: Fields, shift: unknown) => T): Edited<T> {
-  const { past, ...edited } = readEdits(fields);
-  return {
-    ...edited,
-    past: past.map(({ since, value, shift }) =>
-      value == null ? { since } : { since, value: read(value, shift) },
-    ),
-  };
-}
-
-/** Throws if validation failed. */
-function accepted<T>(read: Read<T>): T {
-  if (read.ok) return read.value;
-  throw new Error(read.error);
 }

@@ -1,16 +1,15 @@
 /** A rota as a file: its definition, with the start and the swaps that reproduce its schedule. */
 
-import { FILE_SWAPS_MAX } from "#alert/limits.ts";
+import { RotaBody } from "#api/definition-shapes.ts";
+import { readShape } from "#lib/formats/schema-error.ts";
 import {
+  accepted,
   quoteValue,
   type Read,
   readId,
-  readList,
-  readMap,
   ValidationError,
   validating,
 } from "#lib/input/validation.ts";
-import { isRecord } from "#lib/is-record.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
 import type { Span } from "./person.ts";
 import type { RotaRecord, Swap } from "./records.ts";
@@ -26,16 +25,19 @@ export interface RotaFile {
   readonly swaps: readonly FileSwap[];
 }
 
+/** With RFC 3339 times. */
+type WrittenSwap = Readonly<Record<keyof FileSwap, string>>;
+
 export interface ExportedRota extends Rota {
-  /** In the order in which they were made, with RFC 3339 times. */
-  readonly swaps?: readonly Readonly<Record<keyof FileSwap, string>>[];
+  /** In the order in which they were made. */
+  readonly swaps?: readonly WrittenSwap[];
 }
 
 export function readRotaFile(given: unknown): Read<RotaFile> {
-  const { swaps, ...definition } = isRecord(given) ? given : { swaps: undefined };
-  const rota = readRota(isRecord(given) ? definition : given);
-  if (!rota.ok) return rota;
-  return validating(() => ({ rota: rota.value, swaps: swaps == null ? [] : readSwaps(swaps) }));
+  return validating(() => {
+    const { swaps, ...definition } = readShape(RotaBody, given);
+    return { rota: accepted(readRota(definition)), swaps: (swaps ?? []).map(readSwap) };
+  });
 }
 
 /** `swaps` are those of all rotas. Requests, and swaps that are over, are left out. */
@@ -57,21 +59,14 @@ export function exportedRota(
   return { ...definition, start, ...(own.length === 0 ? {} : { swaps: own }) };
 }
 
-function readSwaps(given: unknown): readonly FileSwap[] {
-  const right =
-    "write swaps: [{who: ben, from: 2027-07-26T09:00:00Z, until: 2027-08-02T09:00:00Z}]";
-  return readList("swaps", given, { max: FILE_SWAPS_MAX, right }).map((one, i) => {
-    const place = `swaps[${i}]`;
-    const swap = readMap(one, ["who", "from", "until"], { place, right });
-    const timeOf = (key: "from" | "until"): number => {
-      const text = swap[key];
-      const time = typeof text === "string" ? parseTime(text) : undefined;
-      if (time !== undefined) return time.ms;
-      const why = text == null ? "is missing" : `${quoteValue(text)} is not an RFC 3339 time`;
-      throw new ValidationError(`${place}.${key}: ${why}; ${right}`);
-    };
-    const [from, until] = [timeOf("from"), timeOf("until")];
-    if (until <= from) throw new ValidationError(`${place}: it ends before it begins; ${right}`);
-    return { who: readId(`${place}.who`, swap["who"], "ben"), from, until };
-  });
+function readSwap(swap: WrittenSwap, i: number): FileSwap {
+  const timeOf = (key: "from" | "until"): number => {
+    const time = parseTime(swap[key]);
+    if (time !== undefined) return time.ms;
+    const why = `${quoteValue(swap[key])} is not an RFC 3339 time`;
+    throw new ValidationError(`swaps[${i}].${key}: ${why}; write ${key}: 2027-07-26T09:00:00Z`);
+  };
+  const [from, until] = [timeOf("from"), timeOf("until")];
+  if (until <= from) throw new ValidationError(`swaps[${i}]: it ends before it begins`);
+  return { who: readId(`swaps[${i}].who`, swap.who, "ben"), from, until };
 }

@@ -3,7 +3,7 @@
  * first person, and so determines all other shifts, before and after it.
  */
 
-import { quoteValue, textOf, ValidationError } from "#lib/input/validation.ts";
+import { quoteValue, ValidationError } from "#lib/input/validation.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { momentOf, readDay, remainder } from "#lib/zones/wall-time.ts";
 import {
@@ -18,11 +18,10 @@ import type { RotaRule } from "./rota.ts";
 import { isDaily, type RotaState, turnsAt } from "./schedule.ts";
 
 /** Returns the anchor that `start` stands for. Its `place` may be negative. Throws `ValidationError`. */
-export function readStart(given: unknown, turn: HandoffRule, zone: string): RotaStart {
+export function readStart(given: string, turn: HandoffRule, zone: string): RotaStart {
   const invalid = (why: string) =>
     new ValidationError(`start: ${quoteValue(given)} ${why}; write start: 2027-03-01`);
-  const [, date = "", hour, minute] =
-    /^(\S+)(?: (\d\d):([0-5]\d))?$/.exec(textOf(given).trim()) ?? [];
+  const [, date = "", hour, minute] = /^(\S+)(?: (\d\d):([0-5]\d))?$/.exec(given.trim()) ?? [];
   const day = readDay(date);
   if (day === undefined || day < 0) throw invalid("is not a date");
   if (hour === undefined) {

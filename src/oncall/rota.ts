@@ -1,20 +1,18 @@
 /** Parses and validates a rota, which is an on-call schedule. */
 
-import { ROTA_PEOPLE_MAX } from "#alert/limits.ts";
+import { RotaDraft } from "#api/definition-shapes.ts";
+import { readShape } from "#lib/formats/schema-error.ts";
 import {
   quoteValue,
   type Read,
   readId,
-  readList,
-  readMap,
-  textOf,
   ValidationError,
   validating,
 } from "#lib/input/validation.ts";
 import { normalizeHours, parseWeeklyHours, type WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
 import { type HandoffRule, readHandoffRule } from "./handoff-rule.ts";
-import { type ContactMethodDefinition, readReceiver } from "./person.ts";
+import type { ContactMethodDefinition } from "./person.ts";
 import { daysWithHours } from "./rota-hours.ts";
 import { readStart } from "./rota-start.ts";
 
@@ -49,25 +47,25 @@ export interface RotaRule {
   readonly countedDays: readonly boolean[];
 }
 
-const KEYS = ["id", "zone", "people", "turn", "start", "hours", "rest", "announce"] as const;
-const EXAMPLE =
-  "write {id: storage, zone: Europe/Berlin, people: [anna, ben], turn: weekly, monday 09:00}";
-
 export function readRota(given: unknown): Read<Rota> {
   return validating(() => {
-    const { id, zone, people, turn, start, hours, rest, announce } = readMap(given, KEYS, {
-      place: "",
-      right: EXAMPLE,
-    });
+    const { id, zone, people, turn, start, hours, rest, announce } = readShape(RotaDraft, given);
     const rota = {
       id: readId("id", id, "storage"),
       zone: readZone(zone),
-      people: readPeople(people),
-      turn: textOf(turn).trim(),
-      ...(start == null ? {} : { start: textOf(start).trim() }),
+      people: people.map(readPersonId),
+      turn: turn.trim(),
+      ...(start == null ? {} : { start: start.trim() }),
       ...(hours == null ? {} : { hours: normalizeHours(hours) }),
       ...(rest == null ? {} : { rest: readId("rest", rest, "web") }),
-      ...(announce == null ? {} : { announce: readChannel(announce) }),
+      ...(announce == null
+        ? {}
+        : {
+            announce: {
+              kind: announce.kind,
+              ...(announce.options && { options: announce.options }),
+            },
+          }),
     };
     const rule = readHandoffRule(turn);
     if (start != null) readStart(start, rule, rota.zone);
@@ -91,21 +89,8 @@ export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
   return { zone: rota.zone, people: rota.people, turn, hours, rest: rota.rest, countedDays };
 }
 
-function readChannel(given: unknown): NonNullable<Rota["announce"]> {
-  const about = {
-    place: "announce",
-    right: "write announce: {kind: slack, options: {channel: ops}}",
-  };
-  return readReceiver(readMap(given, ["kind", "options"], about), about);
-}
-
-function readPeople(given: unknown): readonly string[] {
+function readPersonId(id: string, i: number, people: readonly string[]): string {
+  if (people.indexOf(id) === i) return readId(`people[${i}]`, id, "anna");
   const right = "write people: [anna, ben], in rotation order";
-  const people = readList("people", given, { max: ROTA_PEOPLE_MAX, right });
-  if (people.length === 0) throw new ValidationError(`people: the list is empty; ${right}`);
-  return people.map((one, i) => {
-    const id = readId(`people[${i}]`, one, "anna");
-    if (people.indexOf(one) === i) return id;
-    throw new ValidationError(`people[${i}]: ${quoteValue(id)} appears twice; ${right}`);
-  });
+  throw new ValidationError(`people[${i}]: ${quoteValue(id)} appears twice; ${right}`);
 }

@@ -4,10 +4,10 @@
  * the value that it extends, and is ignored if that value has changed.
  */
 
-import { Type } from "@sinclair/typebox";
-import { decoder, Integer, listOf, Text, withDefault } from "#lib/decoder.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import type { PersonBody } from "#api/definition-shapes.ts";
+import { Integer, listOf, Text, withDefault } from "#lib/decoder.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
-import { isRecord } from "#lib/is-record.ts";
 import { formatMinute, isDailyOrWeekly, readHandoffRule } from "./handoff-rule.ts";
 import type { ContactMethodDefinition } from "./person.ts";
 
@@ -20,21 +20,22 @@ export function storedMethods(methods: readonly ContactMethodDefinition[]) {
   return { ways, levels: limited.length === 0 ? undefined : limited };
 }
 
-const readLimited = decoder(
-  withDefault(listOf(Type.Object({ at: Integer, of: Text, levels: listOf(Text) })), []),
+export const StoredLevels = withDefault(
+  listOf(Type.Object({ at: Integer, of: Text, levels: listOf(Text) })),
+  [],
 );
 
-export function restoredMethods(ways: unknown, stored: unknown): unknown {
-  if (!Array.isArray(ways) || stored == null) return ways;
-  const limited = readLimited(stored);
-  return ways.map((method: ContactMethodDefinition, i) => {
+type Method = NonNullable<PersonBody["ways"]>[number];
+
+export function restoredMethods(ways: PersonBody["ways"], limited: Static<typeof StoredLevels>) {
+  return ways?.map((method, i) => {
     const { levels } = limited.find(({ at, of }) => at === i && of === receiverText(method)) ?? {};
     return levels === undefined ? method : { ...method, levels };
   });
 }
 
-function receiverText({ kind, options = {} }: ContactMethodDefinition): string {
-  return encodeJson([kind, sorted(options)]);
+function receiverText({ kind, options }: Method): string {
+  return encodeJson([kind, sorted(options ?? {})]);
 }
 
 /** Release 1.0.0 gets daily shifts in place of a length that it does not know. */
@@ -44,6 +45,8 @@ export function storedTurn(turn: string) {
   return { turn: daily, shift: { of: daily, turn } };
 }
 
-export function restoredTurn(turn: unknown, shift: unknown): unknown {
-  return isRecord(shift) && shift["of"] === turn ? shift["turn"] : turn;
+export const StoredShift = Type.Object({ of: Text, turn: Text });
+
+export function restoredTurn(turn: string, shift: Static<typeof StoredShift> | undefined): string {
+  return shift?.of === turn ? shift.turn : turn;
 }

@@ -4,12 +4,14 @@
  */
 
 import { describe, expect, test } from "bun:test";
+import { ConfigAction } from "#api/config.ts";
 import { LISTENER_MS_MAX, UPDATES_WAITING_MAX } from "#config/limits.ts";
 import { loadConfig } from "#config/load.ts";
-import { readAction, type UpdateAction } from "#config/overrides/override-action.ts";
+import { actionOf, type UpdateAction } from "#config/overrides/override-action.ts";
 import { ConfigService, type UpdateOutcome } from "#config/overrides/overrides.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { matches } from "#lib/formats/schema-error.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";
 import { StorageError } from "#storage/store.ts";
@@ -37,9 +39,8 @@ function world(text = "", store = new MemoryStore()): World {
 }
 
 function action(input: object): UpdateAction {
-  const read = readAction(input);
-  if (typeof read === "string") throw new Error(read);
-  return read;
+  if (!matches(ConfigAction, input)) throw new Error("not an action");
+  return actionOf(input);
 }
 
 /** `smtp/` is the element "" of smtp, `smtp` the section. */
@@ -253,8 +254,8 @@ describe("refusals", () => {
     await fc.assert(
       fc.asyncProperty(fc.jsonValue(), fc.constantFrom("set", "add"), async (value, part) => {
         const here = world(SMTP);
-        const read = readAction({ [part]: value });
-        if (typeof read === "string") return expect(read).toContain("json: cannot unmarshal");
+        const read = { [part]: value };
+        if (!matches(ConfigAction, read)) return;
         for (const path of ["smtp/", "influxdb", "zenoss/"]) {
           const outcome = await update(here, path, read);
           if (outcome.kind !== "done") expect(outcome.error).toStartWith("failed to ");
@@ -266,33 +267,6 @@ describe("refusals", () => {
       }),
       { numRuns: 100 },
     );
-  });
-});
-
-describe("reading an action", () => {
-  test.each<[unknown, string]>([
-    [[], "json: cannot unmarshal array into Go value of type client.ConfigUpdateAction"],
-    ["x", "json: cannot unmarshal string into Go value of type client.ConfigUpdateAction"],
-    [
-      { set: [] },
-      "json: cannot unmarshal array into Go struct field ConfigUpdateAction.set of type map[string]interface {}",
-    ],
-    [
-      { delete: "port" },
-      "json: cannot unmarshal string into Go struct field ConfigUpdateAction.delete of type []string",
-    ],
-    [
-      { remove: [true] },
-      "json: cannot unmarshal bool into Go struct field ConfigUpdateAction.remove of type string",
-    ],
-  ])("%j is rejected", (input, error) => {
-    expect(readAction(input)).toBe(error);
-  });
-
-  test("null is an action that does nothing, unknown members are ignored", () => {
-    const nothing = { set: {}, delete: [], add: {}, remove: [] };
-    expect(readAction(null)).toEqual(nothing);
-    expect(readAction({ other: 1, set: null })).toEqual(nothing);
   });
 });
 

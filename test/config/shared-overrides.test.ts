@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { SettingsChanges } from "#cluster/replication/settings-changes.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import { loadConfig } from "#config/load.ts";
-import { readAction, type UpdateAction } from "#config/overrides/override-action.ts";
+import { actionOf } from "#config/overrides/override-action.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { SharedOverrides, sharedOverrideKind } from "#config/overrides/shared-overrides.ts";
 import { changeOwnSettings } from "#daemon/cluster/own-settings.ts";
@@ -68,17 +68,13 @@ class World {
     const update = async (path: string, input: Record<string, unknown>, isEverywhere = false) => {
       const [section = "", element] = path.split("/");
       let failed: readonly unknown[] = [];
-      const outcome = await shared.update(
-        { section, element },
-        readAction(input) as UpdateAction,
-        async () => {
-          if (isEverywhere)
-            failed = await changes.forwardToOthers(
-              { section, element, action: input },
-              shared.isReplicating,
-            );
-        },
-      );
+      const outcome = await shared.update({ section, element }, actionOf(input), async () => {
+        if (isEverywhere)
+          failed = await changes.forwardToOthers(
+            { section, element, action: input },
+            shared.isReplicating,
+          );
+      });
       expect(outcome).toEqual({ kind: "done" });
       return failed;
     };

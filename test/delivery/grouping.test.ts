@@ -10,21 +10,23 @@ import { bench, event, FakeKind, quiet, spec } from "../alert/support.ts";
 const RIGHT = "write a list of tags, by: [host], or by: topic";
 
 test.each([
-  ["storm", 'group: "storm" is no map; write group: {by: [host], wait: 30s}'],
+  ["storm", "group: must be an object; write group: {by: [host], wait: 30s}"],
+  [{ wiat: "1s" }, "group.wiat: there is no such key; write wait"],
   [
-    { wiat: "1s" },
-    "group.wiat: there is no such key; there are by, wait, interval, max, message, details",
+    { size: 1 },
+    "group.size: there is no such key; there are by, wait, interval, max, message, details",
   ],
-  [{ by: "host" }, `group.by: "host" is no list; ${RIGHT}`],
-  [{ by: [] }, `group.by: the list is empty; ${RIGHT}`],
-  [{ by: ["host", 3] }, `group.by[1]: 3 is no tag; ${RIGHT}`],
+  [{ by: "host" }, `group.by: must be a list or "topic"; ${RIGHT}`],
+  [{ by: [] }, `group.by: must not be empty; ${RIGHT}`],
+  [{ by: ["host", 3] }, `group.by[1]: must be a string; ${RIGHT}`],
   [{ by: ["host", "host"] }, `group.by[1]: "host" is there twice; ${RIGHT}`],
-  [{ wait: 30 }, "group.wait: 30 has no unit; write wait: 30s"],
+  [{ wait: 30 }, "group.wait: must be a string; write a duration with its unit, wait: 30s"],
+  [{ wait: "30" }, 'group.wait: "30" has no unit; write wait: 30s'],
   [{ interval: "soon" }, 'group.interval: "soon" is no duration; write interval: 5m'],
   [{ interval: "2h" }, 'group.interval: "2h" is not between 0s and 1h; write interval: 5m'],
   [{ wait: "-1s" }, 'group.wait: "-1s" is not between 0s and 1h; write wait: 30s'],
   [{ max: 0 }, "group.max: 0 is no whole number from 1 to 1000; write max: 50"],
-  [{ message: 3 }, "group.message: 3 is no text; write a template in quotes"],
+  [{ message: 3 }, "group.message: must be a string; write a template in quotes"],
   [{ message: "{{ .Evnts }}" }, "can't evaluate field Evnts"],
   [{ details: "{{ range .Events }}" }, "group.details"],
 ])("group %j is refused with the place and the right form", (given, error) => {

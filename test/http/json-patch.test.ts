@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { PATCH_OPERATIONS_MAX } from "#http/limits.ts";
 import { applyPatch } from "#http/middleware/json-patch.ts";
 
 describe("applyPatch", () => {
@@ -51,20 +50,6 @@ describe("applyPatch", () => {
   ])("%j fails", (operation, error) => {
     const document = { foo: "bar", list: [1], deep: {} };
     expect(applyPatch(document, [operation])).toEqual({ kind: "failed", error });
-  });
-
-  test.each([[{}], [[1]], [[{ path: "/a" }]], [[{ op: "remove" }]], ["x"], [null]])(
-    "%j is not a patch",
-    (patch) => {
-      expect(applyPatch({}, patch).kind).toBe("malformed");
-    },
-  );
-
-  test("the longest patch is applied, one more operation is rejected", () => {
-    const operation = { op: "add", path: "/a", value: 1 };
-    const longest = Array.from({ length: PATCH_OPERATIONS_MAX }, () => operation);
-    expect(applyPatch({}, longest).kind).toBe("done");
-    expect(applyPatch({}, [...longest, operation]).kind).toBe("malformed");
   });
 
   test("a member called __proto__ is an ordinary member", () => {

@@ -316,12 +316,9 @@ describe("a test", () => {
   });
 
   test.each<[unknown, string]>([
-    [[], "failed to decode JSON body:json: cannot unmarshal array"],
-    ["x", "failed to decode JSON body:json: cannot unmarshal string"],
-    [
-      { message: 5 },
-      "failed to decode JSON body:json: cannot unmarshal number into Go struct field .message",
-    ],
+    [[], "failed to decode JSON body:the body must be an object"],
+    ["x", "failed to decode JSON body:the body must be an object"],
+    [{ message: 5 }, "failed to decode JSON body:message must be a string"],
   ])("with the body %j is rejected", async (body, error) => {
     const { status, json } = await ask(parts(SECTIONS), "POST", "/slack", body);
     expect([status, json.error]).toEqual([400, error]);

@@ -17,7 +17,7 @@ const Body = Type.Object({
 
 test.each([
   [{}, "id is missing"],
-  [{ id: 1 }, "id must be a text"],
+  [{ id: 1 }, "id must be a string"],
   [{ id: "a", dbrps: "a.b" }, "dbrps must be a list"],
   [{ id: "a", dbrps: ["a.b"] }, "dbrps/0 must be an object with db and rp"],
   [{ id: "a", dbrps: [{ db: "a", rp: "b" }, { db: "a" }] }, "dbrps/1/rp is missing"],

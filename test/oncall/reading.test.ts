@@ -39,7 +39,9 @@ const words = fc.constantFrom(
 );
 const phrase = fc.array(words, { maxLength: 5 }).map((some) => some.join(" "));
 const value = fc.oneof(phrase, fc.jsonValue());
-const KEY = /^(?:id|name|zone|people|turn|hours|rest|ways|away)(?:\[\d+\])?(?:\.[^:]*)?: /;
+/** The name of an unknown key may contain a colon. */
+const KEY =
+  /^(?:id|name|zone|people|turn|hours|rest|ways|away)(?:\[\d+\])?(?:(?:\.[^:]*)?: |\..*: there is no such key)/;
 
 test("a rota", () => {
   const rota = fc.record({ turn: value, hours: fc.option(value), rest: fc.constant(undefined) });

@@ -5,26 +5,17 @@
  * honor. An occurrence's ID is a hash of its content, so all members create the same silence.
  */
 
-import { AnyObject, convert } from "#lib/decoder.ts";
+import { Type } from "@sinclair/typebox";
+import { RecurringSilenceBody } from "#api/definition-shapes.ts";
+import { convert } from "#lib/decoder.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import {
-  type Read,
-  readId,
-  readList,
-  readMap,
-  textOf,
-  ValidationError,
-  validating,
-} from "#lib/input/validation.ts";
+import { readShape } from "#lib/formats/schema-error.ts";
+import { accepted, type Read, readId, ValidationError, validating } from "#lib/input/validation.ts";
 import { normalizeHours, parseWeeklyHours, upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
-import {
-  RECURRING_SILENCE_LENGTH_MAX,
-  RECURRING_SILENCES_MAX,
-  SILENCE_MATCHERS_MAX,
-} from "../limits.ts";
+import { RECURRING_SILENCE_LENGTH_MAX, RECURRING_SILENCES_MAX } from "../limits.ts";
 import { checkSilence, type Silence, type SilenceMatcher } from "./silence.ts";
 
 /** The content of a file such as `silence-plans/backups.yaml`. */
@@ -39,26 +30,21 @@ export interface RecurringSilence {
   readonly comment: string;
 }
 
-const KEYS = ["id", "matchers", "zone", "hours", "author", "comment"] as const;
-const MATCHER_KEYS = ["name", "value", "isRegex", "isEqual"] as const;
-const EXAMPLE =
-  "write {id: backups, matchers: [{name: topic, value: disk}], zone: Europe/Berlin, hours: sun 02:00-04:00}";
-const ONE = "write [{name: topic, value: disk}]";
-
 export function readRecurringSilence(given: unknown): Read<RecurringSilence> {
   return validating(() => {
-    const { id, matchers, zone, hours, author, comment } = readMap(given, KEYS, {
-      place: "",
-      right: EXAMPLE,
-    });
-    const list = readList("matchers", matchers, { max: SILENCE_MATCHERS_MAX, right: ONE });
+    const { id, matchers, zone, hours, author, comment } = readShape(RecurringSilenceBody, given);
     const plan = {
       id: readId("id", id, "backups"),
-      matchers: list.map((one, at) => readMatcher(one, `matchers[${at}]`)),
+      matchers: matchers.map(({ name, value, isRegex, isEqual }) => ({
+        name,
+        value,
+        isRegex: isRegex === true,
+        isEqual: isEqual !== false,
+      })),
       zone: readZone(zone),
       hours: normalizeHours(hours),
-      author: textOf(author),
-      comment: textOf(comment),
+      author: typeof author === "string" ? author : "",
+      comment: typeof comment === "string" ? comment : "",
     };
     const [starts, ends] = [0, 1].map((ms) => ({ ms, ns: 0 })) as [
       Silence["starts"],
@@ -70,31 +56,15 @@ export function readRecurringSilence(given: unknown): Read<RecurringSilence> {
   });
 }
 
-function readMatcher(given: unknown, place: string): SilenceMatcher {
-  const { name, value, isRegex, isEqual } = readMap(given, MATCHER_KEYS, { place, right: ONE });
-  if (typeof name !== "string" || typeof value !== "string") {
-    throw new ValidationError(`${place}: name and value must be texts; ${ONE}`);
-  }
-  return { name, value, isRegex: isRegex === true, isEqual: isEqual !== false };
-}
-
 export const silencePlans = sharedRecord<RecurringSilence>({
   name: "silence-plan",
   idOf: ({ id }) => id,
   countMax: RECURRING_SILENCES_MAX,
   lengthMax: RECURRING_SILENCE_LENGTH_MAX,
-  schema: convert(AnyObject, ({ id, matchers, zone, hours, author, comment }) => {
-    const read = readRecurringSilence({
-      id,
-      matchers,
-      zone,
-      hours: upgradeStoredHours(hours),
-      author,
-      comment,
-    });
-    if (read.ok) return read.value;
-    throw new Error(read.error);
-  }),
+  // The copy of the schema drops the properties that later releases add.
+  schema: convert(Type.Object(RecurringSilenceBody.properties), (plan) =>
+    accepted(readRecurringSilence({ ...plan, hours: upgradeStoredHours(plan.hours) })),
+  ),
 });
 
 /** Returns the occurrences that overlap the range from `fromMs` to `untilMs`. */

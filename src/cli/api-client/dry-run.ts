@@ -162,11 +162,11 @@ const STEPS: {
   "POST /tokens": ({ body }) => `create token ${body.name}`,
   "DELETE /tokens/:id": ({ params }) => `revoke token ${params.id}`,
   "POST /config/:section": ({ params, body }) =>
-    `remove ${params.section}/${body.remove?.join(", ")} from the configuration`,
+    `remove ${params.section}/${body?.remove?.join(", ")} from the configuration`,
   // Only option names are printed: values may be secrets, and only the server knows which are.
   "POST /config/:section/:element": ({ params: { section, element }, body }) => {
-    const names = (body.delete ?? Object.keys(body.set ?? {})).join(", ");
-    return `${body.delete ? "reset" : "set"} ${names} of ${section}${element && `/${element}`}`;
+    const names = (body?.delete ?? Object.keys(body?.set ?? {})).join(", ");
+    return `${body?.delete ? "reset" : "set"} ${names} of ${section}${element && `/${element}`}`;
   },
   "POST /loglevel": ({ body }) => `set the log level to ${body.level}`,
   "POST /service-tests/:name": ({ params }) => `test service ${params.name}`,

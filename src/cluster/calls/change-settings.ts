@@ -4,15 +4,16 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { AnyObject, Text } from "#lib/decoder.ts";
+import { AnyObject, listOf, Text } from "#lib/decoder.ts";
 import { defineCall } from "../rpc/define-call.ts";
 
 const SettingsChange = Type.Object({
   section: Text,
   /** Absent when the change adds or removes elements of the section. */
   element: Type.Optional(Type.Union([Type.Undefined(), Text])),
-  /** The action in the API's format. The receiving member validates it. */
-  action: AnyObject,
+  action: Type.Partial(
+    Type.Object({ set: AnyObject, delete: listOf(Text), add: AnyObject, remove: listOf(Text) }),
+  ),
 });
 export type SettingsChange = Static<typeof SettingsChange>;
 

@@ -5,7 +5,6 @@
  * do both. Error texts are upstream's.
  */
 
-import { isTable } from "../decode.ts";
 import type { Section } from "../section.ts";
 import { overrideKey, type StoredOverride } from "./stored-override.ts";
 
@@ -32,61 +31,12 @@ export type OverrideChanges = ReadonlyMap<string, StoredOverride | undefined>;
 
 const NAME = /^[-\w+]+$/;
 
-/** Parses an action. Returns the error message if it is invalid. */
-export function readAction(input: unknown): UpdateAction | string {
-  if (input === null) return { set: {}, delete: [], add: {}, remove: [] };
-  if (!isTable(input)) return mismatch(input, "value of type client.ConfigUpdateAction");
-  const fields = new Map(Object.entries(input));
-  const problem =
-    wrongTable(fields, "set") ??
-    wrongTexts(fields, "delete") ??
-    wrongTable(fields, "add") ??
-    wrongTexts(fields, "remove");
-  return (
-    problem ?? {
-      set: tableOf(fields.get("set")),
-      delete: textsOf(fields.get("delete")),
-      add: tableOf(fields.get("add")),
-      remove: textsOf(fields.get("remove")),
-    }
-  );
-}
-
-function wrongTable(fields: ReadonlyMap<string, unknown>, name: string): string | undefined {
-  const value = fields.get(name) ?? null;
-  if (value === null || isTable(value)) return undefined;
-  return mismatch(value, `struct field ConfigUpdateAction.${name} of type map[string]interface {}`);
-}
-
-function wrongTexts(fields: ReadonlyMap<string, unknown>, name: string): string | undefined {
-  const value = fields.get(name) ?? null;
-  if (value === null) return undefined;
-  const place = `struct field ConfigUpdateAction.${name} of type`;
-  if (!Array.isArray(value)) return mismatch(value, `${place} []string`);
-  const strange: unknown = value.find((item) => typeof item !== "string");
-  return strange === undefined ? undefined : mismatch(strange, `${place} string`);
-}
-
-function mismatch(value: unknown, place: string): string {
-  const isPlain = typeof value === "string" || typeof value === "number";
-  const kind = Array.isArray(value)
-    ? "array"
-    : typeof value === "boolean"
-      ? "bool"
-      : isPlain
-        ? typeof value
-        : typeof value === "bigint"
-          ? "number"
-          : "object";
-  return `json: cannot unmarshal ${kind} into Go ${place}`;
-}
-
-function tableOf(value: unknown): Readonly<Record<string, unknown>> {
-  return isTable(value) ? value : {};
-}
-
-function textsOf(value: unknown): readonly string[] {
-  return Array.isArray(value) ? value.map(String) : [];
+/** Fills in the parts that a request has left out or set to null. */
+export function actionOf(
+  given: { readonly [Part in keyof UpdateAction]?: UpdateAction[Part] | null } | null,
+): UpdateAction {
+  const { set, delete: names, add, remove } = given ?? {};
+  return { set: set ?? {}, delete: names ?? [], add: add ?? {}, remove: remove ?? [] };
 }
 
 /** Throws `ActionError` when the action does not fit its target. */

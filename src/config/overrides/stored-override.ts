@@ -5,8 +5,10 @@
  * `SECTION/ELEMENT`, where the element is empty for a single table.
  */
 
+import { Type } from "@sinclair/typebox";
+import { AnyObject } from "#lib/decoder.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
-import { isTable } from "../decode.ts";
+import { matches } from "#lib/formats/schema-error.ts";
 
 export interface StoredOverride {
   readonly section: string;
@@ -64,11 +66,12 @@ export function deleteOverride(key: string): OverrideWrite {
   return { kind: configOverrides, key, value: undefined };
 }
 
+const Row = Type.Object({ options: AnyObject, create: Type.Boolean() });
+
 /** Returns `undefined` for a malformed row. */
 export function readOverride(key: string, value: unknown): StoredOverride | undefined {
   const slash = key.indexOf("/");
-  if (slash < 0 || !isTable(value)) return undefined;
+  if (slash < 0 || !matches(Row, value)) return undefined;
   const { options, create } = value;
-  if (!isTable(options) || typeof create !== "boolean") return undefined;
   return { section: key.slice(0, slash), element: key.slice(slash + 1), options, create };
 }

@@ -1,7 +1,7 @@
 /** Applies a configuration override that an operator made for all members. */
 
 import type { SettingsChange } from "#cluster/calls/change-settings.ts";
-import { readAction } from "#config/overrides/override-action.ts";
+import { actionOf } from "#config/overrides/override-action.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 
@@ -9,13 +9,11 @@ import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 export async function changeOwnSettings(
   overrides: ConfigService,
   shared: SharedOverrides | undefined,
-  { section, element, action: given }: SettingsChange,
+  { section, element, action }: SettingsChange,
 ): Promise<string> {
   if (!overrides.isEnabled) return "[config-override] is not enabled there";
-  const action = readAction(given);
-  if (typeof action === "string") return action;
   // While overrides replicate, the sender's record follows. Otherwise this member needs its own.
   const service = shared === undefined || shared.isReplicating ? overrides : shared;
-  const outcome = await service.update({ section, element }, action);
+  const outcome = await service.update({ section, element }, actionOf(action));
   return outcome.kind === "done" ? "" : outcome.error;
 }

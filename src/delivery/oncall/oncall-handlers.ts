@@ -327,7 +327,7 @@ export class OnCallHandlers {
     const key = partId("", person, at);
     const read = this.#bundles.has(key) ? undefined : readGroup(PHONE_BUNDLE);
     if (read?.ok === true) {
-      this.#bundles.set(key, { ...read.policy, lastSent: { at: Number.NEGATIVE_INFINITY } });
+      this.#bundles.set(key, { ...read.value, lastSent: { at: Number.NEGATIVE_INFINITY } });
     }
     return this.#bundles.get(key);
   }

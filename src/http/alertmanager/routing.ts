@@ -84,7 +84,7 @@ function routeOf(
   services: HttpServices,
 ): HandlerRoute {
   const read = group == null ? undefined : readGroup(group);
-  const policy = read?.ok ? read.policy : undefined;
+  const policy = read?.ok ? read.value : undefined;
   return {
     receiver: `${topic}/${id}`,
     groupBy: policy?.by ?? "all",

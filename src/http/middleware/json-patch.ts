@@ -5,38 +5,17 @@
  * properties are read, and properties are written with `defineProperty`.
  */
 
-import { isRecord } from "#lib/is-record.ts";
-import { PATCH_OPERATIONS_MAX } from "../limits.ts";
+import type { PatchOperation as Operation } from "#api/handlers.ts";
 
 export type Patched =
   | { readonly kind: "done"; readonly document: unknown }
-  /** The patch itself is invalid. */
-  | { readonly kind: "malformed"; readonly error: string }
-  /** The patch cannot be applied to this document. */
   | { readonly kind: "failed"; readonly error: string };
-
-interface Operation {
-  readonly op: string;
-  readonly path: string;
-  readonly from: string | undefined;
-  readonly value: unknown;
-}
 
 class PatchError extends Error {
   override name = "PatchError";
 }
 
-export function applyPatch(document: unknown, patch: unknown): Patched {
-  if (!Array.isArray(patch)) return { kind: "malformed", error: "a patch must be an array" };
-  if (patch.length > PATCH_OPERATIONS_MAX) {
-    return { kind: "malformed", error: `more than ${PATCH_OPERATIONS_MAX} operations` };
-  }
-  const operations: Operation[] = [];
-  for (const item of patch) {
-    const operation = readOperation(item);
-    if (typeof operation === "string") return { kind: "malformed", error: operation };
-    operations.push(operation);
-  }
+export function applyPatch(document: unknown, operations: readonly Operation[]): Patched {
   try {
     let result: unknown = structuredClone(document);
     for (const operation of operations) result = apply(result, operation);
@@ -45,20 +24,6 @@ export function applyPatch(document: unknown, patch: unknown): Patched {
     if (error instanceof PatchError) return { kind: "failed", error: error.message };
     throw error;
   }
-}
-
-function readOperation(item: unknown): Operation | string {
-  if (!isRecord(item)) {
-    return "an operation must be an object";
-  }
-  const fields = new Map<string, unknown>(Object.entries(item));
-  const op = fields.get("op");
-  const path = fields.get("path");
-  const from = fields.get("from");
-  if (typeof op !== "string") return "an operation needs a string op";
-  if (typeof path !== "string") return "an operation needs a string path";
-  if (from !== undefined && typeof from !== "string") return "from must be a string";
-  return { op, path, from, value: fields.get("value") };
 }
 
 function apply(document: unknown, operation: Operation): unknown {

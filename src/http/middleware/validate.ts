@@ -5,9 +5,9 @@
  */
 
 import type { TObject, TSchema } from "@sinclair/typebox";
-import { type TypeCheck, TypeCompiler } from "@sinclair/typebox/compiler";
+import { Errors } from "@sinclair/typebox/errors";
 import { withSchemaNames } from "#lib/case-insensitive.ts";
-import { schemaError } from "#lib/formats/schema-error.ts";
+import { definitionError, matches, schemaError } from "#lib/formats/schema-error.ts";
 import { badRequest } from "../errors.ts";
 import type { FirstJson } from "./body.ts";
 
@@ -16,7 +16,7 @@ export interface BodyRules {
   /** The start of the error for an invalid body. Default: `invalid JSON: `. */
   readonly invalid?: string;
   /** The whole error for JSON that does not match the schema. */
-  readonly mismatch?: string;
+  readonly mismatch?: string | typeof schemaError;
   /** Keys in another case are unknown keys. By default they match, as in Go. */
   readonly exactKeys?: true;
   /** Default: `JSON_BODY_BYTES_MAX`. */
@@ -29,39 +29,38 @@ export const bodyOf = (noun: string): BodyRules => ({
   exactKeys: true,
 });
 
-/** Schemas are compiled on first use, because most daemons use only a few routes. */
-function validator<Input>(
-  schema: TSchema,
-  read: (input: Input, compiled: TypeCheck<TSchema>) => unknown,
-) {
-  let compiled: TypeCheck<TSchema> | undefined;
-  const validate = (input: unknown) => {
-    compiled ??= TypeCompiler.Compile(schema);
-    return { value: read(input as Input, compiled) };
-  };
+/** The errors of a definition are the same as those of its file. */
+export const definitionBody = (noun: string): BodyRules => ({
+  ...bodyOf(noun),
+  mismatch: definitionError,
+});
+
+function validator<Input>(read: (input: Input) => unknown) {
+  const validate = (input: unknown) => ({ value: read(input as Input) });
   return { "~standard": { version: 1, vendor: "kapacitor", validate, types: undefined } } as const;
 }
 
 export function bodyValidator(schema: TSchema, rules: BodyRules) {
   const { invalid = "invalid JSON: ", mismatch, exactKeys } = rules;
-  return validator(schema, (json: FirstJson, compiled) => {
+  return validator((json: FirstJson) => {
     if (!json.ok) throw badRequest(invalid + json.error);
     const body = exactKeys ? json.value : withSchemaNames(schema, json.value);
-    if (compiled.Check(body)) return body;
-    throw badRequest(mismatch ?? invalid + schemaError(schema, body));
+    if (matches(schema, body)) return body;
+    const whole = typeof mismatch === "function" ? mismatch(schema, body) : mismatch;
+    throw badRequest(whole ?? invalid + schemaError(schema, body));
   });
 }
 
 export function queryValidator(schema: TObject) {
   const parameters = Object.entries(schema.properties);
-  return validator(schema, (search: URLSearchParams, compiled) => {
+  return validator((search: URLSearchParams) => {
     const query: Record<string, unknown> = {};
     for (const [name, parameter] of parameters) {
       const value = search.has(name) ? decode(parameter, search.getAll(name)) : undefined;
       if (value !== undefined) query[name] = value;
     }
-    if (compiled.Check(query)) return query;
-    const name = compiled.Errors(query).First()?.path.slice(1) ?? "";
+    if (matches(schema, query)) return query;
+    const name = Errors(schema, query).First()?.path.slice(1) ?? "";
     const text = search.get(name) ?? "";
     const why = schema.properties[name]?.["type"] === "integer" ? integerError(text) : "";
     throw badRequest(`invalid ${name} parameter "${text}"${why}`);

@@ -5,18 +5,15 @@
  * in upstream, responses are one line of JSON with a trailing line feed.
  */
 
-import { ConfigAction, type ConfigElement, type ConfigSection } from "#api/config.ts";
+import type { ConfigElement, ConfigSection } from "#api/config.ts";
 import type { FailedChange } from "#cluster/replication/settings-changes.ts";
-import { readAction, type Target } from "#config/overrides/override-action.ts";
+import { actionOf, type Target } from "#config/overrides/override-action.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementChange, ElementView } from "#config/overrides/redact.ts";
-import { withSchemaNames } from "#lib/case-insensitive.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
 import { jsonLineResponse, link, pathPart, type Sent } from "../response.ts";
 import { type RouteRequest, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-
-const INVALID = "failed to decode JSON:";
 
 export const config = [
   route("GET /config", ({ query }, services) => {
@@ -47,13 +44,12 @@ export const config = [
     async (call, services) => {
       const service = configOf(services);
       const target = targetOf(call);
-      const action = readAction(withSchemaNames(ConfigAction, call.body));
-      if (typeof action === "string") throw badRequest(INVALID + action);
+      const action = actionOf(call.body);
       const { sharedOverrides: shared, settingsChanges } = services;
       const isEverywhere = call.query.everywhere === true;
       let failed: readonly FailedChange[] = [];
       const forward = async (): Promise<void> => {
-        const change = { ...target, action: { ...action } };
+        const change = { ...target, action };
         if (isEverywhere)
           failed = await settingsChanges.forwardToOthers(change, shared?.isReplicating);
       };
@@ -71,7 +67,7 @@ export const config = [
     },
     {
       also: ["POST /config/:section/:element"],
-      invalid: INVALID,
+      invalid: "failed to decode JSON:",
       before: (call, services) => [configOf(services), targetOf(call)],
     },
   ),

@@ -5,12 +5,11 @@
  * unreachable, unless `force=true`. As in upstream, any POST under a topic creates a handler.
  */
 
-import { Value } from "@sinclair/typebox/value";
 import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
 import type { HandlerEdit } from "#alert/ports.ts";
 import { type Handler, HandlerBody } from "#api/handlers.ts";
 import type { Principal } from "#auth/permissions.ts";
-import { schemaError } from "#lib/formats/schema-error.ts";
+import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import { checkedSpec } from "#tasks/definition-bodies.ts";
 import { ApiError, badRequest, required, unknown } from "../errors.ts";
 import { applyPatch } from "../middleware/json-patch.ts";
@@ -60,14 +59,13 @@ export const handlers = [
     "PATCH /alerts/topics/:topic/handlers/:id",
     (call, services) => {
       const patched = applyPatch(documentOf(existingHandler(call, services)), call.body);
-      if (patched.kind === "malformed") throw badRequest(`invalid patch json: ${patched.error}`);
       if (patched.kind === "failed") throw badRequest(`failed to apply patch: ${patched.error}`);
       const { document } = patched;
-      if (!Value.Check(HandlerBody, document))
+      if (!matches(HandlerBody, document))
         throw badRequest(INVALID + schemaError(HandlerBody, document));
       return replace(call, document, services);
     },
-    { invalid: "invalid patch json: ", before: existingHandler },
+    { invalid: "invalid patch json: ", exactKeys: true, before: existingHandler },
   ),
   route("DELETE /alerts/topics/:topic/handlers/:id", async (call, services) => {
     const { topic, id } = call.params;

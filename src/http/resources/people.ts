@@ -4,11 +4,10 @@ import type { ContactMethod, Person } from "#api/oncall.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { isRecord } from "#lib/is-record.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { optionsFor } from "../middleware/redact.ts";
-import { bodyOf } from "../middleware/validate.ts";
+import { definitionBody } from "../middleware/validate.ts";
 import { type Sent, sortedDeep } from "../response.ts";
 import { route, type WithParams } from "../route.ts";
 
@@ -25,7 +24,7 @@ export const people = [
     "PUT /people/:id",
     async (call, { oncall }) =>
       personJson(call.user, unwrapEdit(await oncall.savePerson(definitionOf(call)))),
-    bodyOf("person"),
+    definitionBody("person"),
   ),
   route("DELETE /people/:id", async ({ params }, { oncall }) => {
     unwrapEdit(await oncall.deletePerson(params.id));
@@ -33,8 +32,7 @@ export const people = [
 ];
 
 /** The body with the ID from the path. */
-export function definitionOf({ body, params }: WithParams<"id"> & { body: unknown }): unknown {
-  if (!isRecord(body)) return body;
+export function definitionOf({ body, params }: WithParams<"id"> & { body: { id?: string } }) {
   const { id = params.id } = body;
   if (id === params.id) return { ...body, id };
   throw badRequest(`id: ${encodeJson(id)} does not match the ID in the path, ${params.id}`);

@@ -6,7 +6,7 @@ import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
-import { bodyOf } from "../middleware/validate.ts";
+import { definitionBody } from "../middleware/validate.ts";
 import { type Call, route, type WithParams } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { redacted, shiftJson, spanOf } from "./oncall.ts";
@@ -26,7 +26,7 @@ export const rotas = [
   route(
     "PUT /rotas/:id",
     async (call, { oncall }) => unwrapEdit(await oncall.saveRota(definitionOf(call))),
-    bodyOf("rota"),
+    definitionBody("rota"),
   ),
   route(
     "POST /rotas/preview",
@@ -35,7 +35,7 @@ export const rotas = [
       if (!turns.ok) throw badRequest(turns.error);
       return { turns: turns.value.map(shiftJson) };
     },
-    bodyOf("rota"),
+    definitionBody("rota"),
   ),
   route("POST /rotas/:id/rehearse", async ({ params }, { oncall }) => {
     const sent = await oncall.sendTestNotifications(params.id);

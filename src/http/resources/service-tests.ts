@@ -1,14 +1,20 @@
 /** `/service-tests`: tests the connection to another service. */
 
+import { type TSchema, Type } from "@sinclair/typebox";
 import type { ServiceTest as TestJson } from "#api/config.ts";
+import { nullable } from "#api/schema.ts";
 import { withKnownNames } from "#lib/case-insensitive.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { isRecord } from "#lib/is-record.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { readGlob } from "../middleware/list-params.ts";
 import { jsonLineResponse, link } from "../response.ts";
 import { route } from "../route.ts";
 import type { HttpServices, ServiceTest } from "../services.ts";
+
+type Options = ServiceTest["options"];
+
+const INVALID = "failed to decode JSON body:";
 
 export const serviceTests = [
   route("GET /service-tests", (call, services) => {
@@ -29,10 +35,7 @@ export const serviceTests = [
       const error = await test.run(withDefaults(test.options, call.body ?? {}));
       return jsonLineResponse({ success: error === undefined, message: error ?? "" });
     },
-    {
-      invalid: "failed to decode JSON body:",
-      before: ({ params }, services) => testOf(params.name, services),
-    },
+    { invalid: INVALID, before: ({ params }, services) => testOf(params.name, services) },
   ),
 ];
 
@@ -41,27 +44,21 @@ function testsOf(services: HttpServices): readonly ServiceTest[] {
 }
 
 /** Merges the given options over the defaults. Null values and unknown properties are ignored. */
-function withDefaults(options: ServiceTest["options"], given: unknown): ServiceTest["options"] {
-  if (!isRecord(given)) {
-    throw badRequest(`failed to decode JSON body:json: cannot unmarshal ${kindOf(given)}`);
-  }
-  const sent = new Map(Object.entries(withKnownNames({ ...given }, Object.keys(options))));
-  const entries = Object.entries(options).map(([key, initial]) => {
-    const value: unknown = sent.get(key) ?? initial;
-    // Only lists are null by default.
-    const wanted = initial === null ? "array" : kindOf(initial);
-    if (value !== null && kindOf(value) !== wanted) {
-      const what = `json: cannot unmarshal ${kindOf(value)} into Go struct field .${key}`;
-      throw badRequest(`failed to decode JSON body:${what}`);
-    }
-    return [key, value] as const;
-  });
-  return Object.fromEntries(entries);
+function withDefaults(options: Options, given: Options): Options {
+  const sent = withKnownNames(given, Object.keys(options));
+  const entries = Object.entries(options);
+  const merged = Object.fromEntries(entries.map(([key, initial]) => [key, sent[key] ?? initial]));
+  const types = entries.map(([key, initial]) => [key, typeOf(initial)]);
+  const error = schemaError(Type.Object(Object.fromEntries(types)), merged);
+  if (error !== undefined) throw badRequest(INVALID + error);
+  return merged;
 }
 
-function kindOf(value: unknown): string {
-  if (Array.isArray(value)) return "array";
-  return typeof value === "boolean" ? "bool" : typeof value;
+/** An option has the type of its default. Only lists are null by default. */
+function typeOf(initial: unknown): TSchema {
+  if (initial === null || Array.isArray(initial)) return nullable(Type.Array(Type.Unknown()));
+  const scalars = { string: Type.String(), number: Type.Number(), boolean: Type.Boolean() };
+  return Reflect.get(scalars, typeof initial) ?? Type.Object({});
 }
 
 function testOf(name: string, services: HttpServices): ServiceTest {

@@ -1,9 +1,8 @@
 /** `/silences/plans`: recurring silences (maintenance windows). An extension. */
 
 import type { RecurringSilence } from "#alert/silences/recurring-silence.ts";
-import { isRecord } from "#lib/is-record.ts";
 import { unknown } from "../errors.ts";
-import { bodyOf } from "../middleware/validate.ts";
+import { definitionBody } from "../middleware/validate.ts";
 import { authorOf } from "../oncall/author.ts";
 import { type Call, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
@@ -16,14 +15,12 @@ export const silencePlans = [
     "PUT /silences/plans/:id",
     async (call, services) => {
       const { plans, settings } = services;
-      const given = definitionOf(call);
-      const isMap = isRecord(given);
-      const named: Readonly<Record<string, unknown>> = isMap ? { ...given } : {};
       // The author defaults to the authenticated user.
-      const author = named["author"] || (settings.authEnabled ? authorOf(call.user, services) : "");
-      return unwrapEdit(await plans.save(isMap ? { ...given, author } : given));
+      const author =
+        call.body.author || (settings.authEnabled ? authorOf(call.user, services) : "");
+      return unwrapEdit(await plans.save({ ...definitionOf(call), author }));
     },
-    bodyOf("plan"),
+    definitionBody("plan"),
   ),
   route("DELETE /silences/plans/:id", async ({ params }, { plans }) => {
     unwrapEdit(await plans.delete(params.id));

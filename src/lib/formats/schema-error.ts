@@ -1,39 +1,97 @@
 /**
- * Turns a schema validation failure into a readable message that names the property and its
- * expected type.
+ * Checks values against the schemas of requests and definitions, and explains a mismatch. The
+ * messages never include values, which may be secrets.
  */
 
-import type { TSchema } from "@sinclair/typebox";
-import { Value, type ValueError } from "@sinclair/typebox/value";
+import type { Static, TSchema } from "@sinclair/typebox";
+import { type TypeCheck, TypeCompiler } from "@sinclair/typebox/compiler";
+import { Errors, type ValueError, ValueErrorType } from "@sinclair/typebox/errors";
+import { nearestName } from "../did-you-mean.ts";
+import { ValidationError } from "../input/validation.ts";
 
-/**
- * Returns a message such as `dbrps/0/db is missing`. It never includes values, which may be
- * secrets.
- */
-export function schemaError(schema: TSchema, input: unknown): string {
-  const errors = [...Value.Errors(schema, input)].flatMap(withInner);
-  // Report the deepest error, which is more specific than that of an enclosing union.
-  const [first, ...others] = errors;
-  if (first === undefined) return "the body has the wrong type";
-  const deepest = others.reduce(
-    (best, error) => (depthOf(error) > depthOf(best) ? error : best),
-    first,
-  );
-  const location = deepest.path === "" ? "the body" : deepest.path.slice(1);
-  if (deepest.value === undefined) return `${location} is missing`;
-  return `${location} must be ${named(deepest.schema)}`;
+const checks = new WeakMap<TSchema, TypeCheck<TSchema>>();
+
+/** Each schema is compiled on first use, because most daemons use only a few. */
+export function matches<T extends TSchema>(schema: T, input: unknown): input is Static<T> {
+  const check = checks.get(schema) ?? TypeCompiler.Compile<TSchema>(schema);
+  checks.set(schema, check);
+  return check.Check(input);
 }
 
-const depthOf = ({ path }: ValueError): number => path.split("/").length;
+/** Returns a message such as `dbrps/0/db is missing`, or `undefined` if the input matches. */
+export function schemaError(schema: TSchema, input: unknown): string | undefined {
+  const error = mainError(schema, input);
+  return error && `${error.path.slice(1) || "the body"} ${reasonOf(error)}`;
+}
+
+/**
+ * Returns a message such as `ways[1].kind: is missing; write kind: ntfy`, which the web UI shows
+ * next to that field. `place` is the key under which the definition stands.
+ */
+export function definitionError(schema: TSchema, input: unknown, place = ""): string | undefined {
+  const error = mainError(schema, input);
+  if (error === undefined) return undefined;
+  const keys = error.path.split("/").slice(1);
+  const isUnknown = error.type === ValueErrorType.ObjectAdditionalProperties;
+  const path = error.path.replaceAll(isUnknown ? /\/(\d+)(?=\/)/g : /\/(\d+)/g, "[$1]");
+  const dotted = (place + path).replace(/^\//, "").replaceAll("/", ".");
+  const location = dotted.replaceAll("~1", "/").replaceAll("~0", "~");
+  if (isUnknown) {
+    const known = Object.keys(error.schema["properties"]);
+    const near = nearestName(keys.at(-1) ?? "", known);
+    const advice = near === undefined ? `there are ${known.join(", ")}` : `write ${near}`;
+    return `${location}: there is no such key; ${advice}`;
+  }
+  const subject = location === "" ? "the definition" : `${location}:`;
+  return `${subject} ${reasonOf(error)}; write ${hintOf(schema, keys)}`;
+}
+
+/** Returns the input if it matches. Throws `ValidationError` with the `definitionError`. */
+export function readShape<T extends TSchema>(schema: T, input: unknown, place = ""): Static<T> {
+  if (matches(schema, input)) return input;
+  throw new ValidationError(definitionError(schema, input, place));
+}
+
+/** An unknown key may explain a missing one. Otherwise, the deepest error is the most specific. */
+function mainError(schema: TSchema, input: unknown): ValueError | undefined {
+  const rank = ({ type, path }: ValueError): number =>
+    type === ValueErrorType.ObjectAdditionalProperties
+      ? Number.POSITIVE_INFINITY
+      : path.split("/").length + (type in SIZES ? 0.5 : 0);
+  let main: ValueError | undefined;
+  for (const error of [...Errors(schema, input)].flatMap(withInner))
+    if (main === undefined || rank(error) > rank(main)) main = error;
+  return main;
+}
 
 function withInner(error: ValueError): readonly ValueError[] {
   return [error, ...error.errors.flatMap((inner) => [...inner].flatMap(withInner))];
 }
 
+/** The `hint` of the innermost schema on the path that has one. */
+function hintOf(schema: TSchema, keys: readonly string[]): string | undefined {
+  const [key, ...rest] = keys;
+  const [choice] = schema["anyOf"] ?? [];
+  if (choice !== undefined) return hintOf(choice, keys) ?? schema["hint"];
+  const inner = key === undefined ? undefined : (schema["items"] ?? schema["properties"]?.[key]);
+  return (inner && hintOf(inner, rest)) ?? schema["hint"];
+}
+
+const SIZES: Partial<Record<ValueErrorType, (schema: TSchema) => string>> = {
+  [ValueErrorType.ArrayMaxItems]: ({ maxItems }) => `must have at most ${maxItems} items`,
+  [ValueErrorType.ArrayMinItems]: () => "must not be empty",
+  [ValueErrorType.StringMinLength]: () => "must not be empty",
+};
+
+function reasonOf({ type, schema, value }: ValueError): string {
+  if (value === undefined) return "is missing";
+  return SIZES[type]?.(schema) ?? `must be ${named(schema)}`;
+}
+
 const TYPES: Readonly<Record<string, string>> = {
-  string: "a text",
+  string: "a string",
   number: "a number",
-  integer: "a whole number",
+  integer: "an integer",
   boolean: "true or false",
   array: "a list",
   null: "null",

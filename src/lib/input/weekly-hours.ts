@@ -27,8 +27,7 @@ const LENGTH_MAX = 2_000;
 const EVERY_DAY: readonly boolean[] = WEEKDAYS.map(() => true);
 
 /** Throws `ValidationError` with the cause. */
-export function parseWeeklyHours(given: unknown): WeeklyHours {
-  if (typeof given !== "string") throw invalid(`${quoteValue(given)} is not a string`);
+export function parseWeeklyHours(given: string): WeeklyHours {
   if (given.length > LENGTH_MAX) throw invalid(`the text is longer than ${LENGTH_MAX} characters`);
   const ranges: HourRange[] = [];
   let days = EVERY_DAY;
@@ -51,9 +50,9 @@ export function parseWeeklyHours(given: unknown): WeeklyHours {
  * Returns the text to store, which is unchanged if earlier releases parse it the same way. Throws
  * `ValidationError`.
  */
-export function normalizeHours(given: unknown): string {
+export function normalizeHours(given: string): string {
   const hours = parseWeeklyHours(given);
-  const text = String(given).trim();
+  const text = given.trim();
   const isPortable = storedRanges(text) !== undefined && upgradeStoredHours(text) === text;
   const stored = isPortable ? text : formatWeeklyHours(hours);
   const count = stored.split(",").length;
@@ -62,8 +61,8 @@ export function normalizeHours(given: unknown): string {
 }
 
 /** Rewrites hours that an earlier release stored, so that they keep the meaning they had there. */
-export function upgradeStoredHours(stored: unknown): unknown {
-  const ranges = typeof stored === "string" ? storedRanges(stored) : undefined;
+export function upgradeStoredHours(stored: string): string {
+  const ranges = storedRanges(stored);
   if (ranges === undefined) return stored;
   const firstWithDays = ranges.findIndex(({ days }) => days !== "");
   const upgraded = ranges.map(({ days, from, until }, i) => {

@@ -3,10 +3,9 @@
 import { isZone } from "../zones/wall-time.ts";
 import { quoteValue, ValidationError } from "./validation.ts";
 
-export function readZone(given: unknown): string {
-  if (typeof given === "string" && isZone(given)) return given;
-  const why = given == null ? "is missing" : `${quoteValue(given)} is no time zone`;
+export function readZone(zone: string): string {
+  if (isZone(zone)) return zone;
   throw new ValidationError(
-    `zone: ${why}; write zone: Europe/Berlin, or another name of that kind`,
+    `zone: ${quoteValue(zone)} is no time zone; write zone: Europe/Berlin, or another name of that kind`,
   );
 }

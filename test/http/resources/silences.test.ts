@@ -67,7 +67,7 @@ describe("silences through the API", () => {
     [{}, "invalid silence json: matchers is missing"],
     [
       { ...BODY, matchers: [{ name: 5, value: "" }] },
-      "invalid silence json: matchers/0/name must be a text",
+      "invalid silence json: matchers/0/name must be a string",
     ],
     [{ ...BODY, ends: undefined }, "invalid silence: set either ends or duration"],
     [{ ...BODY, duration: "1h" }, "invalid silence: set either ends or duration"],

@@ -78,7 +78,7 @@ describe("users through the API", () => {
       { name: "x", password: "p".repeat(PASSWORD_BYTES_MAX + 1) },
       "password must not exceed 72 bytes",
     ],
-    [{ name: 5 }, "invalid JSON: name must be a text"],
+    [{ name: 5 }, "invalid JSON: name must be a string"],
     [{ name: "bob", password: "q" }, "user bob already exists"],
   ])("%j is rejected", async (body, error) => {
     const answer = await ask(app, root, "POST", USERS, body);

@@ -1,0 +1,125 @@
+/**
+ * The definitions that arrive in requests, in files and from storage, and have one schema for all
+ * three. Unknown keys are errors, because a misspelled key would silently change who is notified.
+ */
+
+import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
+import {
+  CONTACT_METHODS_MAX,
+  FILE_SWAPS_MAX,
+  GROUP_TAGS_MAX,
+  ROTA_PEOPLE_MAX,
+  TIME_OFF_MAX,
+} from "./limits.ts";
+import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
+import { type Level, list, maybe, optional, options, unchecked } from "./schema.ts";
+
+const closed = <T extends TProperties>(properties: T, title?: string) =>
+  Type.Object(properties, { ...(title && { title }), additionalProperties: false });
+
+/** `form` is the correct form, which ends the errors of this value and of its parts. */
+const hinted = <T extends TSchema>(schema: T, form: string): T => ({ ...schema, hint: form });
+
+const id = optional(string("Default: the ID in the path."));
+const zone = hinted(
+  string("Time zone, such as Europe/Berlin."),
+  "zone: Europe/Berlin, or another name of that kind",
+);
+const kind = hinted(Type.String({ minLength: 1, description: "A handler kind." }), "kind: ntfy");
+const hours = (description: string) => hinted(string(description), "hours: mon-fri 08:00-18:00");
+
+const levels = list(
+  oneOf<Level>(["INFO", "WARNING", "CRITICAL"]),
+  "The alert levels for which it is used. Default: all.",
+  { minItems: 1, maxItems: 3 },
+);
+const method = closed({
+  kind,
+  after: hinted(maybe(duration("The delay before this method is tried.")), "after: 3m"),
+  levels: hinted(maybe(levels), "levels: [CRITICAL]"),
+  options: maybe(options()),
+});
+const ways = list(method, "The contact methods, in the order in which they are tried.", {
+  maxItems: CONTACT_METHODS_MAX,
+});
+const away = list(string(), "Time off, as days or ranges of days.", { maxItems: TIME_OFF_MAX });
+const person = {
+  id,
+  name: hinted(maybe(string("Default: the ID.")), "name: Anna"),
+  zone,
+  ways: hinted(maybe(ways), "ways: [{kind: ntfy, after: 3m, options: {topic: anna}}]"),
+  away: hinted(maybe(away), "away: [2027-04-02/2027-04-09], both days included"),
+};
+
+export const PersonBody = hinted(
+  closed(person, "PersonBody"),
+  "{id: anna, zone: Europe/Berlin, ways: [{kind: ntfy, options: {topic: anna}}]}",
+);
+export type PersonBody = Static<typeof PersonBody>;
+
+const rota = {
+  id,
+  zone,
+  people: hinted(
+    list(string(), "Person IDs in rotation order.", { minItems: 1, maxItems: ROTA_PEOPLE_MAX }),
+    "people: [anna, ben], in rotation order",
+  ),
+  turn: hinted(string("The shift length and the handoff time."), "turn: weekly, monday 09:00"),
+  start: hinted(maybe(string("A day of the first person's shift.")), "start: 2027-03-01"),
+  hours: maybe(hours("When the rota applies. Default: around the clock.")),
+  rest: hinted(maybe(string("The ID of the off-hours rota.")), "rest: web"),
+  announce: hinted(
+    maybe(closed({ kind, options: maybe(options()) })),
+    "announce: {kind: slack, options: {channel: ops}}",
+  ),
+};
+const ROTA = "{id: storage, zone: Europe/Berlin, people: [anna, ben], turn: weekly, monday 09:00}";
+const swaps = hinted(
+  list(closed({ who: string(), from: time(), until: time() }), "Swaps to create if missing.", {
+    maxItems: FILE_SWAPS_MAX,
+  }),
+  "swaps: [{who: ben, from: 2027-07-26T09:00:00Z, until: 2027-08-02T09:00:00Z}]",
+);
+
+export const RotaDraft = hinted(closed(rota, "RotaDraft"), ROTA);
+export const RotaBody = hinted(closed({ ...rota, swaps: maybe(swaps) }, "RotaBody"), ROTA);
+
+/** Release 1.0.0 takes a value of another type as absent, so the unchecked properties do too. */
+const matcher = closed({
+  name: string("topic, id, level or tag:<key>."),
+  value: string("A string, or a regular expression that must match the whole value."),
+  isRegex: maybe(unchecked(boolean())),
+  isEqual: maybe(unchecked(boolean("Default: true."))),
+});
+const recurringSilence = {
+  id,
+  matchers: hinted(list(matcher), "matchers: [{name: topic, value: disk}]"),
+  zone,
+  hours: hours("Such as sun 02:00-04:00."),
+  author: maybe(unchecked(string("Default: the authenticated user. A silence must have one."))),
+  comment: maybe(unchecked(string())),
+};
+
+export const RecurringSilenceBody = hinted(
+  closed(recurringSilence, "RecurringSilenceBody"),
+  "{id: backups, matchers: [{name: topic, value: disk}], zone: Europe/Berlin, hours: sun 02:00-04:00}",
+);
+
+const tags = list(Type.String({ minLength: 1 }), "Tags.", {
+  minItems: 1,
+  maxItems: GROUP_TAGS_MAX,
+});
+const template = hinted(maybe(string()), "a template in quotes");
+const grouping = {
+  by: hinted(
+    maybe(Type.Union([tags, Type.Literal("topic")])),
+    "a list of tags, by: [host], or by: topic",
+  ),
+  wait: hinted(maybe(duration()), "a duration with its unit, wait: 30s"),
+  interval: hinted(maybe(duration()), "a duration with its unit, interval: 5m"),
+  max: hinted(maybe(integer()), "max: 50"),
+  message: template,
+  details: template,
+};
+
+export const Grouping = hinted(closed(grouping, "Grouping"), "group: {by: [host], wait: 30s}");
