@@ -61,6 +61,10 @@ export class RpcConnection {
   #peer: Hello | undefined;
   #seal: FrameSeal | undefined;
   #receivedAt: number;
+  /** The start of the time in which the peer should have sent something. */
+  #expectedSince: number;
+  /** True if a call or a one-way message was sent since something was last received. */
+  #hasAsked = false;
   #pinged = false;
   /** The last ping sent. Only the pong with the same number gives a valid round-trip time. */
   #ping: { readonly number: number; readonly sentAt: number };
@@ -71,6 +75,7 @@ export class RpcConnection {
     this.#sink = sink;
     this.dialled = dialled;
     this.#receivedAt = deps.clock.monoMs();
+    this.#expectedSince = this.#receivedAt;
     this.#ping = { number: 0, sentAt: this.#receivedAt };
     this.#writes = new WriteQueue(sink);
     const { clock } = deps;
@@ -144,11 +149,13 @@ export class RpcConnection {
 
   /** Starts a call. The caller must check `hasCapacity` first. */
   sendCall(out: OutgoingCall): void {
+    this.#hasAsked = true;
     this.#pending.start(out);
   }
 
   /** Returns false if the message could not be queued. */
   sendOneWay(call: Call, payload: string): boolean {
+    this.#hasAsked = true;
     return this.sendFrame(
       encodeRpcFrame({ kind: "one-way", call: 0, type: call.number, deadlineMs: 0 }, payload),
     );
@@ -157,6 +164,8 @@ export class RpcConnection {
   received(chunk: Uint8Array): void {
     if (this.#closed) return;
     this.#receivedAt = this.#deps.clock.monoMs();
+    this.#expectedSince = this.#receivedAt;
+    this.#hasAsked = false;
     this.#pinged = false;
     try {
       this.#splitter.push(chunk, (body) => this.#frame(body));
@@ -176,14 +185,23 @@ export class RpcConnection {
 
   /**
    * Sends keepalives and detects timeouts. `slept` is true if this process was paused, in which
-   * case the peer's silence is ignored.
+   * case the peer's silence is ignored. `unusedMs` is how long a connection that waits for nothing
+   * may be silent without a ping.
    */
-  tick(slept: boolean): void {
+  tick(slept: boolean, unusedMs = PING_AFTER_MS): void {
     if (this.#closed) return;
-    if (slept) this.#receivedAt = this.#deps.clock.monoMs();
+    const now = this.#deps.clock.monoMs();
+    if (slept) [this.#receivedAt, this.#expectedSince] = [now, now];
     this.#served.sendDone();
     this.#served.expire();
-    const silent = this.silentMs;
+    const isUnused = !this.#pinged && !this.#hasAsked && this.#pending.isEmpty;
+    if (isUnused && this.#peer !== undefined && now - this.#receivedAt < unusedMs) {
+      // The peer gets the usual time to respond to the ping, whenever that is sent.
+      this.#expectedSince = Math.max(this.#expectedSince, now - PING_AFTER_MS);
+      if (this.#isClockOld) this.#sendPing();
+      return;
+    }
+    const silent = now - this.#expectedSince;
     if (silent >= SILENCE_MAX_MS) {
       this.#deps.count("rpc_silent_connections");
       this.close("silent for too long");

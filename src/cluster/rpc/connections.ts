@@ -19,7 +19,7 @@ import { type Hello, NO_CLUSTER } from "../transport/hello.ts";
 import { type ConnectionDeps, RpcConnection } from "./connection.ts";
 import type { Call } from "./define-call.ts";
 import { type HandshakeDeps, RpcHandshake } from "./handshake.ts";
-import { ACCEPTED_MAX, HELLO_TIMEOUT_MS } from "./limits.ts";
+import { ACCEPTED_MAX, HELLO_TIMEOUT_MS, PING_AFTER_MS, UNUSED_PINGS_MAX } from "./limits.ts";
 import type { OutgoingCall } from "./pending-calls.ts";
 import { RpcError } from "./rpc-error.ts";
 import type { CloseCode, Listening, RpcSockets } from "./sockets.ts";
@@ -128,9 +128,17 @@ export class Connections {
     return this.#ring.report(this.#deps.clock.monoMs());
   }
 
-  /** `slept` is true if this process was paused since the last tick. */
-  tick(slept: boolean): void {
-    for (const connection of [...this.#open.keys()]) connection.tick(slept);
+  /**
+   * `slept` is true if this process was paused since the last tick. Unused connections share a
+   * budget of pings, except those to `doubted` members, whose failure has to be confirmed quickly.
+   */
+  tick(slept: boolean, doubted: ReadonlySet<MemberId>): void {
+    const unusedMs = PING_AFTER_MS * Math.max(1, this.#open.size / UNUSED_PINGS_MAX);
+    for (const connection of [...this.#open.keys()]) {
+      const { peer } = connection;
+      const isDoubted = peer !== undefined && doubted.has(peer.memberId);
+      connection.tick(slept, isDoubted ? PING_AFTER_MS : unusedMs);
+    }
   }
 
   close(): void {

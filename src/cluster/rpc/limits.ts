@@ -31,11 +31,17 @@ export const HELLO_TIMEOUT_MS = 5000;
 export const CONNECT_TIMEOUT_MS = 2000;
 /** A keepalive ping is sent when nothing has been received for this long. */
 export const PING_AFTER_MS = 1000;
-/** Maximum interval between pings on a busy connection, to keep the clock offset up to date. */
+/**
+ * With more connections than this, those that wait for nothing are pinged less often in proportion.
+ * Otherwise the pings of an idle cluster would grow with the square of its size.
+ */
+export const UNUSED_PINGS_MAX = 16;
+/** Maximum interval between pings on any connection, to keep the clock offset up to date. */
 export const CLOCK_AFTER_MS = 30_000;
 /**
- * A connection is closed when nothing has been received for this long. The timeout is short because
- * redialling recovers from a partition faster than TCP's exponential retransmission backoff.
+ * A connection is closed when nothing has been received for this long, including `PING_AFTER_MS`
+ * before the ping. The timeout is short because redialling recovers from a partition faster than
+ * TCP's exponential retransmission backoff.
  */
 export const SILENCE_MAX_MS = 4000;
 /**

@@ -66,6 +66,8 @@ type ConnectionListener = (member: MemberId, state: "up" | "lost" | "refused") =
 type ClockListener = (member: MemberId, reading: ClockReading) => void;
 type CallHandler = (from: MemberId, payload: unknown) => unknown | Promise<unknown>;
 
+const isDoubted = ({ status }: MemberView): boolean => status !== "alive";
+
 export class PeerPool implements Rpc, EncryptionStatus {
   readonly #clock: Clock;
   readonly #log: Log;
@@ -84,6 +86,8 @@ export class PeerPool implements Rpc, EncryptionStatus {
   readonly #counters: Record<string, number> = {};
   readonly #closers = new Closers();
   #membership: PoolMembership | undefined;
+  /** The members that gossip does not report as alive. */
+  #doubted: ReadonlySet<MemberId> = new Set();
   #listening: Listening | undefined;
   #closed = false;
 
@@ -129,7 +133,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
         const now = this.#clock.monoMs();
         const slept = now - last > 2 * TICK_MS;
         last = now;
-        this.#connections.tick(slept);
+        this.#connections.tick(slept, this.#doubted);
         for (const peer of this.#peers.values()) peer.tick();
       }),
     );
@@ -202,8 +206,8 @@ export class PeerPool implements Rpc, EncryptionStatus {
   }
 
   /**
-   * Registers a listener for clock offset measurements, which arrive about once a second per idle
-   * peer. Older releases send none.
+   * Registers a listener for clock offset measurements, which arrive with the response to each
+   * ping. Older releases send none.
    */
   onClock(listener: ClockListener): void {
     this.#clockListeners.push(listener);
@@ -313,6 +317,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
   #reconcile(): void {
     if (this.#closed) return;
     const view = this.#view();
+    this.#doubted = new Set(view.members.filter(isDoubted).map(({ id }) => id));
     const present = new Set<MemberId>();
     for (const member of view.members) {
       if (member.id === view.localId) continue;

@@ -240,6 +240,7 @@ export class Peer {
   }
 
   #expire(now: number): void {
+    if (this.#waiting.length === 0) return;
     const late = this.#waiting.filter((item) => item.kind === "call" && item.until <= now);
     if (late.length === 0) return;
     this.#waiting = this.#waiting.filter((item) => item.kind !== "call" || item.until > now);

@@ -121,6 +121,35 @@ describe("the clock of the other member", () => {
   });
 });
 
+describe("an unused connection that may be silent for ten seconds", () => {
+  const UNUSED_MS = 10_000;
+
+  /** The peer never responds. */
+  function closedAfterMs(atTick: (connection: RpcConnection, ms: number) => number): number {
+    const { ours, pass } = pair();
+    let ms = 0;
+    while (ours.closed.length === 0 && ms < 60_000) {
+      pass(TICK_MS);
+      ms += TICK_MS;
+      ours.connection.tick(false, atTick(ours.connection, ms));
+    }
+    return ms;
+  }
+
+  test("leaves the usual time for the response to its ping", () => {
+    expect(closedAfterMs(() => PING_AFTER_MS)).toBe(4_000);
+    expect(closedAfterMs(() => UNUSED_MS)).toBe(12_750);
+  });
+
+  test("is checked at once when it is used", () => {
+    const send = (connection: RpcConnection, ms: number): number => {
+      if (ms === 5_000) connection.sendOneWay({ number: 9 }, "1");
+      return UNUSED_MS;
+    };
+    expect(closedAfterMs(send)).toBe(7_750);
+  });
+});
+
 test.each([
   ["a quicker one wins", { offsetMs: 5, errorMs: 30 }, { offsetMs: 9, errorMs: 2 }, 9],
   [
