@@ -11,6 +11,9 @@ export const STATE_PAGE_BYTES = 256 * 1024;
 /** The number of states from which a topic's hashes are kept for the next sync. */
 export const HASHES_KEPT_FROM = 1_000;
 
+/** A changed state is transferred with about this many others, because they share its checksum. */
+export const STATES_PER_FINE_BUCKET = 8;
+
 /** Maximum pages of event states fetched in one sync. The rest follows in the next sync. */
 export const STATE_PAGES_MAX = 1_000;
 

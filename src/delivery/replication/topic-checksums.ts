@@ -11,8 +11,8 @@ import type { EventState } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { millisOf } from "#lib/hybrid-clock.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
-import { BUCKETS } from "./calls/sync-topic.ts";
-import { COMPARED_FOR_MS } from "./limits.ts";
+import { BUCKETS, FINE_BUCKETS_MAX, type SyncTopicRequest } from "./calls/sync-topic.ts";
+import { COMPARED_FOR_MS, STATES_PER_FINE_BUCKET } from "./limits.ts";
 
 /**
  * True if the event was resolved so long ago that some members may have purged it. Such states are
@@ -31,14 +31,15 @@ export class HashedStates {
   readonly #states: readonly EventState[];
   /** Two 32-bit halves for each state, because every operation on a bigint allocates. */
   readonly #hashes: Uint32Array;
-  readonly #buckets: Uint8Array;
+  /** The hash of each ID. Its remainder by the number of buckets is the bucket. */
+  readonly #buckets: Uint16Array;
 
   /** Reuses the hashes in `earlier` for unchanged states, provided that their order is the same. */
   constructor(states: readonly EventState[], earlier?: HashedStates) {
     const hashes = new BigUint64Array(states.length);
     this.#states = states;
     this.#hashes = new Uint32Array(hashes.buffer);
-    this.#buckets = new Uint8Array(states.length);
+    this.#buckets = new Uint16Array(states.length);
     const known = earlier === undefined ? [] : earlier.#states;
     for (let i = 0, at = 0; i < states.length; i++, at++) {
       const state = states[i] as EventState;
@@ -48,33 +49,50 @@ export class HashedStates {
         this.#buckets[i] = earlier.#buckets[at] as number;
       } else {
         hashes[i] = hashOf(state);
-        this.#buckets[i] = bucketOf(state.id);
+        this.#buckets[i] = bucketOf(state.id, FINE_BUCKETS_MAX);
       }
     }
   }
 
   topicChecksum(nowMs: number): string {
-    return this.#sums(nowMs, 1)[0] || "0";
+    return (this.#sums(nowMs, 1)[0] as bigint).toString(16);
   }
 
   /** Returns one checksum per bucket, or an empty string for an empty bucket. */
   bucketChecksums(nowMs: number): readonly string[] {
-    return this.#sums(nowMs, BUCKETS);
+    return Array.from(this.#sums(nowMs, BUCKETS), (sum) => (sum === 0n ? "" : sum.toString(16)));
+  }
+
+  /**
+   * Returns the checksums of smaller buckets, if the topic is large. A few hundred changes touch all
+   * of the usual buckets, so that every sync would transfer the whole topic.
+   */
+  fineChecksums(nowMs: number): Pick<SyncTopicRequest, "fine"> {
+    const wanted = Math.ceil(this.#states.length / STATES_PER_FINE_BUCKET);
+    return wanted > BUCKETS ? { fine: this.#sums(nowMs, Math.min(wanted, FINE_BUCKETS_MAX)) } : {};
   }
 
   /** Returns the IDs in the buckets whose checksums differ from the given ones. */
-  differingIds(theirs: readonly string[], nowMs: number): readonly string[] {
-    const differs = this.bucketChecksums(nowMs).map((sum, bucket) => sum !== theirs[bucket]);
-    return this.#states.filter((_, i) => differs[this.#buckets[i] as number]).map(({ id }) => id);
+  differingIds(
+    { buckets, fine }: Pick<SyncTopicRequest, "buckets" | "fine">,
+    nowMs: number,
+  ): readonly string[] {
+    const differs =
+      fine === undefined
+        ? this.bucketChecksums(nowMs).map((sum, bucket) => sum !== buckets[bucket])
+        : Array.from(this.#sums(nowMs, fine.length), (sum, bucket) => sum !== fine[bucket]);
+    return this.#states
+      .filter((_, i) => differs[(this.#buckets[i] as number) % differs.length])
+      .map(({ id }) => id);
   }
 
-  #sums(nowMs: number, count: number): readonly string[] {
+  #sums(nowMs: number, count: number): BigUint64Array<ArrayBuffer> {
     const sums = new BigUint64Array(count);
     const halves = new Uint32Array(sums.buffer);
     this.#states.forEach((state, i) => {
       if (!isLongResolved(state, nowMs)) this.#mix(i, halves, (this.#buckets[i] as number) % count);
     });
-    return Array.from(sums, (sum) => (sum === 0n ? "" : sum.toString(16)));
+    return sums;
   }
 
   /** XORs the hash of state `from` into the 64-bit value `to` of `target`. */
@@ -84,8 +102,8 @@ export class HashedStates {
   }
 }
 
-export function bucketOf(id: string): number {
-  return Number(Bun.hash.xxHash64(id) % BigInt(BUCKETS));
+export function bucketOf(id: string, count = BUCKETS): number {
+  return Number(Bun.hash.xxHash64(id) % BigInt(count));
 }
 
 function hashOf({ id, level, time, message, details, duration }: EventState): bigint {

@@ -25,6 +25,7 @@ import type { Random } from "#lib/random.ts";
 import type { EventStamps } from "../ownership/event-stamps.ts";
 import { type DigestResponse, digestTopics } from "./calls/digest-topics.ts";
 import {
+  encodeSyncTopicRequest,
   encodeSyncTopicResponse,
   type SyncTopicRequest,
   type SyncTopicResponse,
@@ -68,7 +69,12 @@ export class TopicSync {
   readonly #unreachable = new Set<MemberId>();
   /** For each member, the time before which it has all our recoveries, in monotonic ms. */
   readonly #knownUntil = new Map<MemberId, number>();
-  readonly #counters = { topic_syncs: 0, topic_syncs_failed: 0, topic_states_merged: 0 };
+  readonly #counters = {
+    topic_syncs: 0,
+    topic_syncs_failed: 0,
+    topic_states_fetched: 0,
+    topic_states_merged: 0,
+  };
   #settled: (() => void)[] = [];
   #refreshedAt = Number.NEGATIVE_INFINITY;
   /** The hashes of large topics from the last sync, by topic. */
@@ -204,14 +210,17 @@ export class TopicSync {
 
   async #fetchTopic(member: MemberId, topic: string, progress: SyncProgress): Promise<void> {
     const { clock, rpc } = this.#deps;
-    const buckets = this.#hash(topic).bucketChecksums(clock.now().ms);
+    const [hashed, nowMs] = [this.#hash(topic), clock.now().ms];
+    const buckets = hashed.bucketChecksums(nowMs);
     let after = "";
     do {
       if (this.#closed || progress.pages <= 0) return;
       progress.pages--;
-      const payload: SyncTopicRequest = { topic, buckets, after };
+      const fine = after === "" && hashed.fineChecksums(nowMs);
+      const payload = encodeSyncTopicRequest({ topic, buckets, after, ...fine });
       const options = { payload, timeoutMs: STATE_TIMEOUT_MS };
       const response = await callPeer(rpc, syncTopic, member, options);
+      this.#counters.topic_states_fetched += response.states.length;
       for (const state of response.states) this.#merge(topic, this.#clamp(state, member), progress);
       after = response.next;
     } while (after !== "");
@@ -255,11 +264,15 @@ export class TopicSync {
     };
   }
 
-  #page(from: MemberId, { topic, buckets, after }: SyncTopicRequest): SyncTopicResponse {
+  #page(from: MemberId, { topic, after, ...checksums }: SyncTopicRequest): SyncTopicResponse {
     const { clock, isShared } = this.#deps;
     if (!isShared(topic)) return { states: [], next: "" };
     if (after !== "") return this.#pages.next(from, after);
-    return this.#pages.first(from, topic, this.#hash(topic).differingIds(buckets, clock.now().ms));
+    return this.#pages.first(
+      from,
+      topic,
+      this.#hash(topic).differingIds(checksums, clock.now().ms),
+    );
   }
 
   #statesOf(topic: string) {

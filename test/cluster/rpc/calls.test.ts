@@ -22,7 +22,10 @@ import { encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
 import { encodeLogSyncResponse } from "#delivery/ownership/calls/pull-completions.ts";
 import { encodeHandler } from "#delivery/replication/calls/handler-payloads.ts";
 import { encodeReadResponse } from "#delivery/replication/calls/read-topics.ts";
-import { encodeSyncTopicResponse } from "#delivery/replication/calls/sync-topic.ts";
+import {
+  encodeSyncTopicRequest,
+  encodeSyncTopicResponse,
+} from "#delivery/replication/calls/sync-topic.ts";
 import { encodeTaskResponse } from "#tasks/cluster/calls/ask-tasks.ts";
 
 interface Sample {
@@ -55,6 +58,7 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   "pull-completions answer": encodeLogSyncResponse,
   "push-handlers request": definitions(encodeHandler),
   "sync-handlers answer": page(encodeHandler),
+  "sync-topic request": encodeSyncTopicRequest,
   "sync-topic answer": encodeSyncTopicResponse,
   "read-topics answer": encodeReadResponse,
   "push-tasks request": definitions(encodeDefinition),

@@ -5,6 +5,7 @@ import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { TopicStates } from "#alert/ports.ts";
 import { TopicTable } from "#alert/topic-table.ts";
 import { EventStamps } from "#delivery/ownership/event-stamps.ts";
+import { syncTopic } from "#delivery/replication/calls/sync-topic.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
 import { StatePages } from "#delivery/replication/state-pages.ts";
 import { bucketOf, HashedStates } from "#delivery/replication/topic-checksums.ts";
@@ -338,6 +339,43 @@ describe("states of two members", () => {
     await b.sync.settled();
     expect(b.sync.counters()["topic_syncs"]).toBe(1);
   });
+});
+
+describe("a large topic of which a few alerts have changed", () => {
+  const [ALERTS, CHANGES] = [10_000, 200];
+
+  function outdated() {
+    const { a, b } = pair();
+    for (let i = 0; i < ALERTS; i++)
+      for (const { states } of [a, b]) states.mergeState("t", state(`h${i}`, 1));
+    for (let i = 0; i < CHANGES; i++)
+      b.states.mergeState("t", i % 2 ? state(`h${i}`, 2, OK) : state(`new${i}`, 2));
+    const fetched = async (): Promise<number | undefined> => {
+      await a.sync.sync(b.member.id);
+      expect(sorted(a.states.events("t", OK))).toEqual(sorted(b.states.events("t", OK)));
+      return a.sync.counters()["topic_states_fetched"];
+    };
+    return { a, b, fetched };
+  }
+
+  test("costs a few states for each change", async () => {
+    expect(await outdated().fetched()).toBeLessThan(10 * CHANGES);
+  });
+
+  test("is also synced with a member that ignores the fine checksums", async () => {
+    const { b, fetched } = outdated();
+    const serve = b.member.answerers.get("sync-topic");
+    b.member.handle("sync-topic", (from, request) => serve(from, { ...request, fine: undefined }));
+    expect(await fetched()).toBeGreaterThan(ALERTS / 2);
+  });
+
+  test.each(["", "AAAA", "not Base64", "A".repeat(32 * 21_846)])(
+    "is not compared with invalid checksums, case %#",
+    (fine) => {
+      const request = { topic: "t", buckets: [], after: "", fine };
+      expect(() => syncTopic.parseRequest(request)).toThrow("fine: ");
+    },
+  );
 });
 
 describe("an event that is over for days", () => {
