@@ -29,4 +29,5 @@ export const SLOW_TESTS: readonly string[] = [
   "test/packages/from-source.test.ts",
   "test/packages/kubernetes.test.ts",
   "test/packages/packages.test.ts",
+  "test/sim/histories/large-cluster.test.ts",
 ];

@@ -1,26 +1,23 @@
 /**
- * Measures the RPC traffic per alert in a simulated cluster, in which every member gets every point.
+ * Measures the work per alert in a simulated cluster, in which every member gets every point.
  *
  *   ./scripts/bench traffic [--members 3,6,12] [--redundancy 0] [--alerts 50] [--burst 1] [--slow]
  *
  * The members run the daemon's services on virtual time. `--burst` is the number of alerts per write.
- * The default of one is the worst case, because no messages are batched. The traffic of an idle
- * cluster is subtracted, and the periodic full sync is off. With `--slow`, the receiver takes 1.7 s to respond.
+ * The default of one is the worst case, because no messages are batched. With `--slow`, the receiver
+ * takes 1.7 s to respond. Pings and the full sync are counted separately.
  */
 
 import { parseArgs } from "node:util";
-import { silentLog } from "#lib/log.ts";
-import { DBRP } from "../sim/histories/definitions.ts";
-import { Receivers } from "../sim/histories/receivers.ts";
-import { SimCluster, serverOf } from "../sim/histories/sim-cluster.ts";
+import { type Costs, MeteredCluster, type Order } from "../sim/histories/alert-costs.ts";
+import { serverOf } from "../sim/histories/sim-cluster.ts";
 
-const SCRIPT = `stream|from().measurement('cpu').groupBy('host')
-  |alert().id('{{ index .Tags "host" }}').crit(lambda: "idle" < 10).stateChangesOnly().topic('cpu')`;
-const WRITE_EVERY_MS = 2_000;
 const WARM_UP_WRITES = 5;
+/** Long enough for a ping on every connection. */
+const IDLE_SECONDS = 30;
+const SYNC_MS = 1_000;
 
-/** When a member gets a point, in ms. `rank` is its place among the owners, and `random` is below 1. */
-const ORDERS: Readonly<Record<string, (rank: number, random: number) => number>> = {
+const ORDERS: Readonly<Record<string, Order>> = {
   "at once": (_, random) => random,
   "first owner first": (rank, random) => (rank === 0 ? 0 : 20 + 300 * random),
   "first owner last": (rank, random) => (rank === 0 ? 400 : 20 * random),
@@ -39,53 +36,45 @@ const { values } = parseArgs({
 const burst = Number(values.burst);
 const writes = Math.ceil(Number(values.alerts) / burst);
 
-function measure(size: number): Record<string, string | number> {
-  const receivers = new Receivers(
-    () => cluster.clock.now,
-    () => (values.slow ? "slow" : undefined),
-  );
-  const cluster = new SimCluster(1, size, () => ({
-    receivers,
-    log: silentLog,
-    settings: { fullSyncIntervalMs: 86_400_000 },
-    onStorageOperation() {},
-  }));
-  for (const member of cluster.members) member.redundancy = Number(values.redundancy);
-  cluster.form();
-  cluster.call(async ({ tasks: { tasks, handlers } }) => {
-    const task = { id: "cpu", script: SCRIPT, cluster: true, templateId: "", vars: {} };
-    await tasks.create({ ...task, dbrps: [DBRP], status: "enabled" });
-    const handler = { id: "h", topic: "cpu", kind: "receiver", match: "", options: { name: "h" } };
-    await handlers.create(handler, true);
-  });
-  cluster.run(30_000);
-  const { ranking } = cluster.call(async (server) => server.cluster.ownership.owners("cpu"));
-  let hosts = 0;
-
-  function write(delayOf: (rank: number, random: number) => number): void {
-    const time = Math.floor((cluster.members[0]?.wallOffsetMs ?? 0) + cluster.clock.now);
-    const lines = Array.from({ length: burst }, () => `cpu,host=server-${++hosts} idle=3 ${time}`);
-    const body = new TextEncoder().encode(lines.join("\n"));
-    for (const member of cluster.members) {
-      const deliver = () => void serverOf(member)?.engine.write({ ...DBRP, precision: "ms", body });
-      const delayMs = delayOf(ranking.indexOf(member.id), cluster.random.float());
-      cluster.clock.after(delayMs, () => member.run(deliver));
-    }
-    cluster.run(WRITE_EVERY_MS);
+/** Makes every other member sync its topic states with the first owner. */
+function syncAll({ sim, ranking }: MeteredCluster): void {
+  const owner = sim.members.find(({ id }) => id === ranking[0]);
+  for (const member of sim.members) {
+    if (owner === undefined || member === owner) continue;
+    member.run(() => void serverOf(member)?.cluster.topicSync.sync(owner.id));
   }
-
-  const idleFrom = cluster.network.streamBytes;
-  cluster.run(writes * WRITE_EVERY_MS);
-  const idleBytes = cluster.network.streamBytes - idleFrom;
-  const row: Record<string, string | number> = { members: size };
-  for (const [order, delayOf] of Object.entries(ORDERS)) {
-    for (let i = 0; i < WARM_UP_WRITES; i++) write(delayOf);
-    const before = cluster.network.streamBytes;
-    for (let i = 0; i < writes; i++) write(delayOf);
-    const bytes = (cluster.network.streamBytes - before - idleBytes) / (writes * burst);
-    row[order] = `${(bytes / 1_000).toFixed(1)} KB`;
-  }
-  return { ...row, alerts: hosts, notifications: receivers.notifications.length };
+  sim.run(SYNC_MS);
 }
 
-console.table(values.members.split(",").map((size) => measure(Number(size))));
+function measure(size: number) {
+  const cluster = new MeteredCluster(size, Number(values.redundancy), values.slow);
+  const traffic: Record<string, string | number> = { members: size };
+  const all = Object.entries(ORDERS).map(([name, order]) => {
+    for (let i = 0; i < WARM_UP_WRITES; i++) cluster.write(order, burst);
+    const costs = cluster.costsOf(() => {
+      for (let i = 0; i < writes; i++) cluster.write(order, burst);
+    });
+    traffic[name] = `${(costs.bytes / (writes * burst) / 1_000).toFixed(1)} KB`;
+    return costs;
+  });
+  const worst = (of: (costs: Costs) => number): number => Math.max(...all.map(of));
+  const perAlert = (count: number): string => (count / (writes * burst)).toFixed(1);
+  const { pings } = cluster.costsOf(() => cluster.sim.run(1_000 * IDLE_SECONDS));
+  const synced = cluster.costsOf(() => syncAll(cluster));
+  const { alerts, receivers } = cluster;
+  return {
+    traffic: { ...traffic, alerts, notifications: receivers.notifications.length },
+    work: {
+      members: size,
+      "members involved": worst(({ members }) => members.size),
+      "frames per alert": perAlert(worst(({ frames }) => frames)),
+      "commits per alert": perAlert(worst(({ commits }) => commits)),
+      "full sync, bytes per alert and member": Math.round(synced.bytes / alerts / size),
+      "idle pings/s per member": (pings / IDLE_SECONDS / size).toFixed(1),
+    },
+  };
+}
+
+const results = values.members.split(",").map((size) => measure(Number(size)));
+console.table(results.map(({ traffic }) => traffic));
+console.table(results.map(({ work }) => work));

@@ -102,8 +102,7 @@ export class Network {
   readonly #recorded: Recorded[] = [];
   datagrams = 0;
   bytes = 0;
-  /** The payload written to all connections. */
-  streamBytes = 0;
+  onRpcWrite: ((from: Host, bytes: Uint8Array) => void) | undefined;
   /** Sees every datagram sent. */
   onDatagram: (from: Host, bytes: Uint8Array) => void = () => {};
 
@@ -146,7 +145,6 @@ export class Network {
 
   /** Sends bytes from one side; they arrive in order, cut anywhere. */
   write(wire: Wire, side: 0 | 1, bytes: Uint8Array): void {
-    this.streamBytes += bytes.length;
     let rest = bytes;
     while (rest.length > 0) {
       const whole = rest.length < 2 || this.#random.below(4) > 0;

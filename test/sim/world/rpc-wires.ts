@@ -156,6 +156,7 @@ export class RpcWires implements Host, RpcSockets {
       write: (bytes) => {
         const open = this.#open.get(key);
         if (open === undefined) return -1;
+        this.#world.network.onRpcWrite?.(this, bytes);
         this.#world.network.write(open.wire, open.side, bytes);
         return bytes.length;
       },

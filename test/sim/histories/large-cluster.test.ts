@@ -1,0 +1,45 @@
+/** What the size of a cluster may and may not change. */
+
+import { describe, expect, test } from "bun:test";
+import { CLOCK_AFTER_MS, UNUSED_PINGS_MAX } from "#cluster/rpc/limits.ts";
+import { MeteredCluster } from "./alert-costs.ts";
+import { serverOf } from "./sim-cluster.ts";
+
+const SIZE = 64;
+const ALERTS = 10;
+const atOnce = (_rank: number, random: number): number => random;
+
+describe("a large cluster with a redundancy of 3", () => {
+  test("leaves an alert to three members that run the task and three owners", () => {
+    const cluster = new MeteredCluster(SIZE, 3);
+    const { members, frames, commits } = cluster.costsOf(() => {
+      for (let i = 0; i < ALERTS; i++) cluster.write(atOnce);
+    });
+    expect(cluster.receivers.notifications).toHaveLength(ALERTS);
+    expect(members.size).toBeLessThanOrEqual(6);
+    // Nine copies, nine `settled` messages and two `done` messages, each with a response.
+    expect(frames / ALERTS).toBeLessThanOrEqual(40);
+    expect(commits / ALERTS).toBeLessThan(20);
+  });
+
+  test("sends few pings, and still disconnects from a silent host soon after gossip doubts it", () => {
+    const cluster = new MeteredCluster(SIZE, 3);
+    const { sim, ranking } = cluster;
+    const { pings } = cluster.costsOf(() => sim.run(CLOCK_AFTER_MS));
+    expect(pings / SIZE / (CLOCK_AFTER_MS / 1_000)).toBeCloseTo(UNUSED_PINGS_MAX, -1);
+
+    const owner = sim.members.find(({ id }) => id === ranking[0]);
+    owner.crash(true);
+    const others = sim.members.filter((member) => member !== owner).map(serverOf);
+    const isDoubted = ({ membership }) =>
+      membership.view().members.some(({ status }) => status !== "alive");
+    sim.runUntil(() => others.every(isDoubted));
+    sim.run(3_250);
+    const links = others.map(({ membership }) => membership.rpc.counters()["rpc_links_up"]);
+    expect(new Set(links)).toEqual(new Set([SIZE - 2]));
+
+    cluster.write(atOnce, ALERTS);
+    sim.run(15_000);
+    expect(cluster.receivers.notifications).toHaveLength(ALERTS);
+  });
+});
