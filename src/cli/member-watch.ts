@@ -8,6 +8,7 @@ import type { Cluster, Member } from "#api/cluster.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { CommandContext } from "./command.ts";
+import { printMessage } from "./output/messages.ts";
 
 const POLL_MS = 1_000;
 
@@ -28,18 +29,18 @@ export async function watchMembers(
   const renderer = screen ? new ScreenRenderer(context, linesOf) : new ChangeRenderer(context);
   for (let first = true; first || !stop.aborted; first = false) {
     try {
-      renderer.show(await api.call("GET /cluster", { signal: first ? undefined : stop }));
+      await renderer.show(await api.call("GET /cluster", { signal: first ? undefined : stop }));
     } catch (error) {
       if (first) throw error;
-      if (!stop.aborted) renderer.showError(errorMessage(error));
+      if (!stop.aborted) await renderer.showError(errorMessage(error));
     }
     await environment.wait(POLL_MS, stop);
   }
 }
 
 interface Renderer {
-  show(cluster: Cluster): void;
-  showError(reason: string): void;
+  show(cluster: Cluster): Promise<void> | void;
+  showError(reason: string): Promise<void> | void;
 }
 
 class ScreenRenderer implements Renderer {
@@ -79,7 +80,7 @@ class ChangeRenderer implements Renderer {
     this.#context = context;
   }
 
-  show(cluster: Cluster): void {
+  async show(cluster: Cluster): Promise<void> {
     const { environment, output } = this.#context;
     const now = new Map(cluster.members.map((member) => [member.id, rowOf(member)]));
     const name = `${cluster.id} ${cluster.state}`;
@@ -88,7 +89,7 @@ class ChangeRenderer implements Renderer {
       ...changesOf(this.#before, now),
     ];
     const at = stamp(this.#context);
-    if (this.#isUnreachable) environment.err(`${at} reachable again\n`);
+    if (this.#isUnreachable) await printMessage(environment, "success", `${at} reachable again`);
     this.#isUnreachable = false;
     this.#cluster = name;
     this.#before = now;
@@ -100,10 +101,11 @@ class ChangeRenderer implements Renderer {
     );
   }
 
-  showError(reason: string): void {
+  async showError(reason: string): Promise<void> {
     if (this.#isUnreachable) return;
     this.#isUnreachable = true;
-    this.#context.environment.err(`${stamp(this.#context)} no response: ${reason}\n`);
+    const text = `${stamp(this.#context)} no response: ${reason}`;
+    await printMessage(this.#context.environment, "warn", text);
   }
 }
 
