@@ -20,7 +20,7 @@ const closed = <T extends TProperties>(properties: T, title?: string) =>
 /** `form` is the correct form, which ends the errors of this value and of its parts. */
 const hinted = <T extends TSchema>(schema: T, form: string): T => ({ ...schema, hint: form });
 
-const id = optional(string("Default: the ID in the path."));
+const id = optional(string("Required unless the path has the ID."));
 const zone = hinted(
   string("Time zone, such as Europe/Berlin."),
   "zone: Europe/Berlin, or another name of that kind",
@@ -42,7 +42,7 @@ const method = closed({
 const ways = list(method, "The contact methods, in the order in which they are tried.", {
   maxItems: CONTACT_METHODS_MAX,
 });
-const away = list(string(), "Time off, as days or ranges of days.", { maxItems: TIME_OFF_MAX });
+const away = list(string(), "Time off, such as 2027-04-02/2027-04-09.", { maxItems: TIME_OFF_MAX });
 const person = {
   id,
   name: hinted(maybe(string("Default: the ID.")), "name: Anna"),

@@ -151,7 +151,7 @@ export const endpoints = {
     summary: "Updates a handler with a JSON Patch (RFC 6902).",
     pattern: "/alerts/topics/:topic/handlers/*",
     query: force,
-    body: list(PatchOperation, "A JSON Patch.", { maxItems: PATCH_OPERATIONS_MAX }),
+    body: list(PatchOperation, "See RFC 6902.", { maxItems: PATCH_OPERATIONS_MAX }),
     response: Handler,
     errors: [400, 404, 500],
     examples: { body: [{ op: "replace", path: "/options/channel", value: "#alerts" }] },

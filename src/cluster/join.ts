@@ -10,6 +10,7 @@
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import { removeMember } from "./calls/remove-member.ts";
 import { ADD_WAIT_MS, HANDOVER_MS, OFFER_MS } from "./limits.ts";
 import { ALIVE, DEAD, LEFT, REMOVED } from "./messages/message.ts";
 import type { MemberId, Rpc } from "./ports.ts";
@@ -20,6 +21,7 @@ import {
   type JoinOffer,
   type JoinResponse,
   makeOffer,
+  parseJoinResponse,
   parseOffer,
 } from "./swim/join-rules.ts";
 import { entryFromJson, entryToJson } from "./swim/snapshot.ts";
@@ -300,11 +302,11 @@ export class Join {
 
   async #handleRemove(payload: unknown): Promise<null> {
     const { swim } = this.#deps;
-    const text = (payload as { readonly id?: unknown } | null)?.id;
-    const id = typeof text === "string" ? parseMemberId(text) : undefined;
+    const text = removeMember.parseRequest(payload).id;
+    const id = parseMemberId(text);
     const entry = id === undefined ? undefined : swim.entry(id);
     if (id === undefined || entry === undefined || id === swim.id) {
-      throw new Error(`unknown member ${String(text)}`);
+      throw new Error(`unknown member ${text}`);
     }
     if (entry.rank !== REMOVED) await this.#deps.durable({ kind: "remove", id });
     return null;
@@ -316,13 +318,4 @@ function plainOffers(rpc: Rpc): OfferChannel {
     send: (address, offer) => rpc.callAddress(address, "join-offer", offer(), OFFER_MS),
     serve: (handle) => rpc.handle("join-offer", (_from, payload) => handle(payload)),
   };
-}
-
-function parseJoinResponse(input: unknown): JoinResponse {
-  const response = input as Partial<Record<string, unknown>> | null;
-  if (typeof response !== "object" || response === null) throw new Error("bad answer");
-  if (response["ok"] === false) return { ok: false, error: String(response["error"]) };
-  if (response["yields"] === true) return { ok: true, yields: true, id: String(response["id"]) };
-  // The caller validates the entry.
-  return { ok: true, member: response["member"] as never };
 }

@@ -10,6 +10,7 @@
 import { KindGuard, type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
 import { TypeCompiler, type ValueError } from "@sinclair/typebox/compiler";
 import { errorMessage } from "./errors.ts";
+import { parseJson } from "./formats/json.ts";
 import { type Time, timeFromNanos } from "./time.ts";
 
 /** A schema that decodes to `T`. */
@@ -37,6 +38,19 @@ export function decoder<T>(schema: Schema<T>): (input: unknown) => T {
   return (input) => {
     decode ??= compile(schema);
     return decode(input) as T;
+  };
+}
+
+/** Like `decoder` for JSON text, but returns `undefined` if the text is absent or invalid. */
+export function jsonReader<T>(schema: Schema<T>): (text: string | undefined) => T | undefined {
+  const decode = decoder(schema);
+  return (text) => {
+    const parsed = text === undefined ? undefined : parseJson(text);
+    try {
+      return parsed?.ok === true ? decode(parsed.value) : undefined;
+    } catch {
+      return undefined;
+    }
   };
 }
 

@@ -8,11 +8,15 @@
  * releases stay in the main table until they are deleted.
  */
 
+import { Count, decoder, listOf, Text, tuple } from "#lib/decoder.ts";
 import { boundsOf, compareKeys } from "./key-order.ts";
 import { DEAD_LENGTH_MAX, PACK_LENGTH_MAX, PACK_ROWS_MAX, REPACK_LENGTH_MAX } from "./limits.ts";
 import type { RangeOptions } from "./store.ts";
 
 export type Row = { readonly key: string; readonly value: string };
+
+const decodeIndexes = decoder(listOf(Count));
+const decodeHead = decoder(tuple({ keys: listOf(Text), lengths: listOf(Count) }));
 
 /** Access to the open database. SQLite errors propagate. */
 export interface Sql {
@@ -312,12 +316,12 @@ export class PackedRows {
     const gone = new Map(
       this.#sql
         .read(`SELECT CAST(id AS TEXT) AS key, places AS value FROM "${name}_gone"`, [])
-        .map(({ key, value }) => [key, JSON.parse(value) as readonly number[]]),
+        .map(({ key, value }) => [key, decodeIndexes(JSON.parse(value))]),
     );
     const heads = `SELECT CAST(id AS TEXT) AS key, substr(rows, 1, instr(rows, char(10)) - 1) AS value
        FROM "${name}_packs" ORDER BY id`;
     for (const { key, value } of this.#sql.read(heads, [])) {
-      const [keys, lengths] = JSON.parse(value) as readonly [readonly string[], readonly number[]];
+      const { keys, lengths } = decodeHead(JSON.parse(value));
       this.#add(Number(key), keys, lengths, gone.get(key) ?? []);
       this.#nextId = Number(key) + 1;
     }

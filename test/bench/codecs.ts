@@ -7,22 +7,35 @@ import { stateOf } from "#alert/event.ts";
 import { decodeEntry, encodeEntry } from "#alert/history/entry.ts";
 import { LevelSchema, Tags } from "#alert/schemas.ts";
 import { deliverAlerts, encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
-import { decimal, decoder, Integer, mapOf, nanoTime, Text, tuple } from "#lib/decoder.ts";
+import { loadValue, savedList, savedNumber, savedTuple } from "#engine/snapshots/snapshot.ts";
+import {
+  convert,
+  decimal,
+  decoder,
+  Integer,
+  listOf,
+  mapOf,
+  nanoTime,
+  Text,
+  tuple,
+} from "#lib/decoder.ts";
 import { timeFromNanos } from "#lib/time.ts";
 import { topicEvents } from "#storage/kinds/topic-events.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import { sampleAlert } from "#test/delivery/ownership/sample-alert.ts";
 
-/** Prints the CPU time of the best round. Each decoder is measured together with `JSON.parse`. */
+/**
+ * Prints the time of the best round. Rounds are short, so that some run without interruption. Each
+ * decoder is measured together with `JSON.parse`.
+ */
 function measure(name: string, text: string, decode: (text: string) => unknown, items = 1): void {
-  const repeats = 10_000 / items;
-  const rounds = Array.from({ length: 15 }, () => {
-    const start = process.threadCpuUsage();
+  const repeats = 1_000 / items;
+  const rounds = Array.from({ length: 300 }, () => {
+    const start = Bun.nanoseconds();
     for (let i = 0; i < repeats; i++) decode(text);
-    const { user, system } = process.threadCpuUsage(start);
-    return user + system;
+    return Bun.nanoseconds() - start;
   });
-  console.log(`${name.padEnd(40)} ${Math.round(Math.min(...rounds) / 10)} ns per item`);
+  console.log(`${name.padEnd(40)} ${Math.round(Math.min(...rounds) / 1_000)} ns per item`);
 }
 
 const hundred = <T>(item: T): T[] => Array.from({ length: 100 }, () => item);
@@ -71,3 +84,35 @@ measure("small row, decoder", small, (text) => decode(JSON.parse(text)));
 measure("small row, TypeBox's Clean and Decode", small, (text) =>
   check.Decode(Value.Clean(schema, JSON.parse(text))),
 );
+
+// The keys of the notification log and of the ordered retry queue.
+const key = JSON.stringify(["main:cpu:alert2", "slack", "cpu:host=web1", 1_500_000_000_000, 0]);
+const decodeKey = decoder(Type.Tuple([Text, Text, Text, Integer, Integer]));
+measure("row key, unchecked", key, JSON.parse);
+measure("row key, schema", key, (text) => decodeKey(JSON.parse(text)));
+
+// A window's snapshot consists almost entirely of points.
+const points = JSON.stringify(hundred([0, 0, [1.5, 7, "ok"], 1_500_000_000_000, 0]));
+const readPoint = (saved: unknown) => {
+  const [series, shape, values, ms, ns] = savedTuple(saved, 5);
+  const numbers = [savedNumber(series), savedNumber(shape), savedNumber(ms), savedNumber(ns)];
+  return [numbers, savedList(values).map(loadValue)];
+};
+measure("snapshot point, hand-written", points, (text) => JSON.parse(text).map(readPoint), 100);
+const SavedValue = Type.Union([
+  Type.Union([Type.Number(), Text, Type.Boolean(), Type.Null()]),
+  convert(Type.Object({ $i: decimal() }), ({ $i }) => $i),
+  convert(Type.Object({ $f: Text }), ({ $f }) => Number($f)),
+]);
+const decodePoints = decoder(
+  listOf(
+    tuple({
+      series: Integer,
+      shape: Integer,
+      values: listOf(SavedValue),
+      ms: Integer,
+      ns: Integer,
+    }),
+  ),
+);
+measure("snapshot point, schema", points, (text) => decodePoints(JSON.parse(text)), 100);

@@ -1,7 +1,10 @@
 /** Tracks outgoing calls until they get a response, time out, or lose their connection. */
 
+import { Type } from "@sinclair/typebox";
 import type { Cancel, Clock } from "#lib/clock.ts";
+import { Text, Unknown } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { matches } from "#lib/formats/schema-error.ts";
 import { decodePayload, encodeRpcFrame, type RpcHeader } from "./codec.ts";
 import type { Call } from "./define-call.ts";
 import { DEADLINE_MAX_MS, IN_FLIGHT_MAX } from "./limits.ts";
@@ -143,10 +146,9 @@ export class PendingCalls {
   }
 }
 
+const Refusal = Type.Object({ error: Text, busy: Type.Optional(Unknown) });
+
 function errorFromResponse(payload: unknown): RpcError {
-  if (typeof payload !== "object" || payload === null || !("error" in payload)) {
-    return new RpcError("answered", "refused without a reason");
-  }
-  const busy = "busy" in payload && payload.busy === true;
-  return new RpcError(busy ? "busy" : "answered", String(payload.error));
+  if (!matches(Refusal, payload)) return new RpcError("answered", "refused without a reason");
+  return new RpcError(payload.busy === true ? "busy" : "answered", payload.error);
 }

@@ -6,7 +6,7 @@
  * members add each other concurrently, the smaller cluster ID wins.
  */
 
-import { Type } from "@sinclair/typebox";
+import { type Static, Type } from "@sinclair/typebox";
 import { AnyObject, convert, decoder, listOf, Text, Unknown } from "#lib/decoder.ts";
 import { formatHostPort, isLoopback, isWildcard } from "../messages/ip.ts";
 import { REMOVED } from "../messages/message.ts";
@@ -31,10 +31,15 @@ export interface JoinOffer {
  * The target's response. `yields` means that the target is concurrently adding the caller, and has
  * the smaller cluster ID.
  */
-export type JoinResponse =
-  | { readonly ok: true; readonly member: EntryJson }
-  | { readonly ok: true; readonly yields: true; readonly id: string }
-  | { readonly ok: false; readonly error: string };
+const JoinResponse = Type.Union([
+  Type.Object({ ok: Type.Literal(false), error: Text }),
+  Type.Object({ ok: Type.Literal(true), yields: Type.Literal(true), id: Text }),
+  Type.Object({ ok: Type.Literal(true), member: Type.Unsafe<EntryJson>(AnyObject) }),
+]);
+export type JoinResponse = Static<typeof JoinResponse>;
+
+/** The caller validates `member`. */
+export const parseJoinResponse = decoder(JoinResponse);
 
 /** The state of the target that the decision depends on. */
 export interface JoinTarget {

@@ -5,7 +5,9 @@
 
 import { readFileSync, statSync } from "node:fs";
 import { setPriority } from "node:os";
+import { Type } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
+import { jsonReader, Text } from "#lib/decoder.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { BacktestDeps, BacktestJob } from "#tasks/backtest/backtest-service.ts";
 import { BACKTEST_MEMORY_BYTES_MAX, REPORT_BYTES_MAX } from "#tasks/backtest/limits.ts";
@@ -76,13 +78,10 @@ function residentBytes(pid: number): number {
   }
 }
 
+const readFailure = jsonReader(Type.Object({ error: Text }));
+
+/** If the last line is not JSON, the process was killed or the runtime crashed. */
 function reasonIn(stderr: string): string {
   const line = stderr.trim().split("\n").at(-1) ?? "";
-  try {
-    const { error } = JSON.parse(line) as { readonly error?: unknown };
-    if (typeof error === "string") return error;
-  } catch {
-    // The output is not JSON, so the process was killed or the runtime crashed.
-  }
-  return line === "" ? "the backtest process was killed" : line;
+  return readFailure(line)?.error ?? (line || "the backtest process was killed");
 }

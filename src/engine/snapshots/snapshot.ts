@@ -8,6 +8,8 @@
  * non-finite floats are wrapped.
  */
 
+import { Type } from "@sinclair/typebox";
+import { decoder, Text } from "#lib/decoder.ts";
 import type { Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
@@ -374,21 +376,12 @@ export function loadValue(saved: unknown): FieldValue {
   throw new SnapshotError("a value wanted");
 }
 
+const Float = Type.Number();
+
 /** Reads a saved batch header. */
-export function readBegin(saved: unknown): BatchBegin {
-  if (typeof saved !== "object" || saved === null) throw new SnapshotError("a batch wanted");
-  const { name, tmaxMs, tmaxNs, sizeHint } = saved as Readonly<Record<string, unknown>>;
-  return {
-    name: savedText(name),
-    tmaxMs: savedNumber(tmaxMs),
-    tmaxNs: savedNumber(tmaxNs),
-    sizeHint: savedNumber(sizeHint),
-  };
-}
+export const readBegin = decoder<BatchBegin>(
+  Type.Object({ name: Text, tmaxMs: Float, tmaxNs: Float, sizeHint: Float }),
+);
 
 /** Reads a saved timestamp. */
-export function readTime(saved: unknown): Time {
-  if (typeof saved !== "object" || saved === null) throw new SnapshotError("a time wanted");
-  const { ms, ns } = saved as Readonly<Record<string, unknown>>;
-  return { ms: savedNumber(ms), ns: savedNumber(ns) };
-}
+export const readTime = decoder<Time>(Type.Object({ ms: Float, ns: Float }));

@@ -19,10 +19,12 @@ import {
 import { levelName } from "#alert/level.ts";
 import { HISTORY_PAGE_MAX, HISTORY_READ_MAX } from "#alert/limits.ts";
 import { matchProblem } from "#alert/match.ts";
+import { LevelSchema } from "#alert/schemas.ts";
 import type { HistoryEvent as EventJson, HistorySummary as SummaryJson } from "#api/history.ts";
+import { jsonReader, nanoTime, Text, tuple } from "#lib/decoder.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { formatTime, nanosText, timeFromNanos } from "#lib/time.ts";
+import { formatTime, nanosText } from "#lib/time.ts";
 import { HOUR_MS, WEEK_MS } from "#lib/time-units.ts";
 import { badRequest } from "../errors.ts";
 import { SUMMARY_NOISE_MAX, SUMMARY_STEPS_MAX } from "../limits.ts";
@@ -230,17 +232,13 @@ function encodeCursor({ time, topic, id, level }: HistoryPosition): string {
   return Buffer.from(cursor).toString("base64url");
 }
 
+const readCursor = jsonReader(
+  tuple({ time: nanoTime(), topic: Text, id: Text, level: LevelSchema }),
+);
+
 function decodeCursor(text: string): HistoryPosition {
-  try {
-    const cursor: unknown = JSON.parse(Buffer.from(text, "base64url").toString());
-    const [nanos, topic, id, number] = Array.isArray(cursor) ? cursor : [];
-    const level = ([0, 1, 2, 3] as const).find((one) => one === number);
-    if (typeof topic === "string" && typeof id === "string" && level !== undefined) {
-      return { time: timeFromNanos(BigInt(nanos)), topic, id, level };
-    }
-  } catch {
-    // Falls through to the error below.
-  }
+  const position = readCursor(Buffer.from(text, "base64url").toString());
+  if (position !== undefined) return position;
   throw badRequest(
     `invalid after parameter ${JSON.stringify(text)}: expected the next value of a previous response`,
   );

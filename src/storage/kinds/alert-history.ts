@@ -6,6 +6,7 @@
  */
 
 import type { HistoryHead } from "#alert/history/ports.ts";
+import { Integer, jsonReader, listOf } from "#lib/decoder.ts";
 import { StorageError, type TableCodec } from "../store.ts";
 
 export const alertHistory: TableCodec<string> = {
@@ -28,12 +29,13 @@ export function encodeHead({ length, fromMs, toMs, writtenMs }: HistoryHead): st
   return JSON.stringify([length, fromMs, toMs, writtenMs]);
 }
 
+const readNumbers = jsonReader(listOf(Integer));
+
 export function decodeHead(key: string, text: string): HistoryHead {
   const id = Number(key.slice(HEADS.length));
-  const numbers: unknown = JSON.parse(text);
-  if (!Array.isArray(numbers) || ![id, ...numbers].every(Number.isSafeInteger)) {
+  const numbers = readNumbers(text);
+  if (numbers === undefined || !Number.isSafeInteger(id))
     throw new StorageError("stored history of an unknown form");
-  }
   const [length = 0, fromMs = 0, toMs = 0, writtenMs = 0] = numbers;
   return { id, length, fromMs, toMs, writtenMs };
 }

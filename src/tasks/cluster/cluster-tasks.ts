@@ -7,10 +7,12 @@
  * does not block the others.
  */
 
-import type { EngineHost, TaskStats } from "#engine/ports.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import type { EngineHost } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
+import { jsonReader, mapOf, nullable, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { encodeJson, parseJson } from "#lib/formats/json.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { LocalTasks, TaskMember, TaskQuery } from "../ports.ts";
@@ -34,12 +36,16 @@ export interface ClusterTasksDeps {
 }
 
 /** The state of a running task, as reported by the member that runs it. */
-export interface ShownTask {
+const ShownTask = Type.Object({
   /** `null` if the task has failed with `error`. */
-  readonly stats: TaskStats | null;
-  readonly dot: string;
-  readonly error: string;
-}
+  stats: nullable(
+    Type.Object({ taskStats: mapOf(Type.Number()), nodeStats: mapOf(mapOf(Type.Number())) }),
+  ),
+  dot: Text,
+  error: Text,
+});
+export type ShownTask = Static<typeof ShownTask>;
+const readShown = jsonReader(ShownTask);
 
 /** Delay before retrying a remote change that could not be stored here, in ms. */
 const FOLLOW_RETRY_MS = 5_000;
@@ -154,9 +160,7 @@ export class ClusterTasks implements LocalTasks {
       this.#deps.log.debug("task not shown", { task, err: errorMessage(error) });
       return undefined;
     });
-    const parsed = text === undefined ? undefined : parseJson(text);
-    // The JSON was produced by `show` on another member.
-    return parsed?.ok === true ? (parsed.value as ShownTask) : undefined;
+    return readShown(text);
   }
 
   /**

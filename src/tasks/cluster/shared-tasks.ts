@@ -8,6 +8,7 @@
 import { type Static, type TSchema, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import { errorMessage } from "#lib/errors.ts";
+import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import type { Log } from "#lib/log.ts";
 import { StorageError, type Write } from "#storage/store.ts";
 import type { Language, Replicate, SharedFields, SharedTable, TaskRunners } from "../ports.ts";
@@ -172,15 +173,14 @@ export class SharedTasks {
     const known = this.#known.get(fields);
     // Each definition is always parsed with the same schema, so the cast is safe.
     if (known !== undefined) return known as Static<T>;
-    if (Value.Check(schema, fields)) {
+    if (matches(schema, fields)) {
       const read = Value.Clean(schema, structuredClone(fields)) as Static<T>;
       this.#known.set(fields, read);
       return read;
     }
     if (!this.#unread.has(key)) {
       this.#unread.add(key);
-      const wrong = Value.Errors(schema, fields).First();
-      const err = `${wrong?.path ?? ""}: ${wrong?.message ?? "unknown shape"}`;
+      const err = schemaError(schema, fields);
       this.#log.error("a definition of the cluster cannot be read", { definition: key, err });
     }
     return undefined;

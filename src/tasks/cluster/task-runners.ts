@@ -31,7 +31,7 @@ import {
   TASK_READ_TIMEOUT_MS,
   TASKS_PER_QUERY,
 } from "./limits.ts";
-import type { TaskRun } from "./task-runs.ts";
+import { readRuns } from "./task-runs.ts";
 
 /** The tasks of this member. */
 export interface LocalTasks {
@@ -463,9 +463,8 @@ export class TaskRunners {
       if (error instanceof RpcError && error.reason === "answered") return undefined;
       throw error;
     });
-    // The JSON was produced by `TaskRuns` on the other member.
-    if (text !== undefined)
-      return (JSON.parse(text) as TaskRun[]).flatMap(({ id, isShared }) => (isShared ? [] : id));
+    const runs = readRuns(text);
+    if (runs !== undefined) return runs.flatMap(({ id, isShared }) => (isShared ? [] : id));
     // Releases before 1.0.0 can only be asked about one task at a time.
     const owned: string[] = [];
     for (const task of tasks)

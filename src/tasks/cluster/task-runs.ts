@@ -1,27 +1,30 @@
 /** Collects the state and counters of tasks from all members. */
 
-import type { EngineHost, NodeErrors, TaskStats } from "#engine/ports.ts";
-import { encodeJson, parseJson } from "#lib/formats/json.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import type { EngineHost, TaskStats } from "#engine/ports.ts";
+import { Count, jsonReader, listOf, oneOf, Text } from "#lib/decoder.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import type { TaskMember, TaskRunners } from "../ports.ts";
 import type { TaskService } from "../task-service.ts";
 
 /** A task's state on one member. */
-export interface TaskRun {
-  readonly id: string;
+const TaskRun = Type.Object({
+  id: Text,
   /** True for a cluster task, false for a local task. */
-  readonly isShared: boolean;
-  readonly status: "enabled" | "disabled";
-  readonly isExecuting: boolean;
-  readonly error: string;
-  /**
-   * Counted since the task started on that member: incoming points or batches, alerts, and node
-   * errors.
-   */
-  readonly points: number;
-  readonly alerts: number;
-  readonly errors: number;
-  readonly nodes: readonly NodeErrors[];
-}
+  isShared: Type.Boolean(),
+  status: oneOf(["enabled", "disabled"]),
+  isExecuting: Type.Boolean(),
+  error: Text,
+  /** Incoming points or batches, alerts and node errors since the task started on that member. */
+  points: Count,
+  alerts: Count,
+  errors: Count,
+  nodes: listOf(Type.Object({ node: Text, errors: Count, message: Text })),
+});
+export type TaskRun = Static<typeof TaskRun>;
+
+/** Reads another member's `localJson`. */
+export const readRuns = jsonReader(listOf(TaskRun));
 
 export interface MemberRuns {
   readonly member: TaskMember;
@@ -73,9 +76,7 @@ export class TaskRuns {
       const text = await runners
         .ask(member.id, { what: "runs", tasks: ids })
         .catch(() => undefined);
-      const parsed = text === undefined ? undefined : parseJson(text);
-      // The JSON was produced by `local` on another member.
-      return { member, runs: parsed?.ok === true ? (parsed.value as TaskRun[]) : undefined };
+      return { member, runs: readRuns(text) };
     });
     return [{ member: self, runs: this.local(ids) }, ...(await Promise.all(theirs))];
   }

@@ -8,7 +8,6 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
 import { INFO, OK } from "#alert/level.ts";
 import type { Topics } from "#alert/ports.ts";
 import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
@@ -16,8 +15,8 @@ import type { AlertService } from "#delivery/alert-service.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
+import { jsonReader } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { parseJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
@@ -41,6 +40,7 @@ import type { OpenAlert } from "./open-alerts.ts";
 /** The data time of each alert's last event, ms, by inline topic and alert ID. */
 const Resolved = Type.Record(Type.String(), Type.Number());
 type Resolved = Static<typeof Resolved>;
+const readResolved = jsonReader(Resolved);
 
 const Deletion = Type.Object({
   /** Wall clock, ms. */
@@ -247,10 +247,7 @@ export class DeletedTasks {
         .present()
         .others.map(({ id }) => runners.ask(id, { what: "resolved", task }).catch(() => undefined)),
     );
-    return responses.flatMap((text) => {
-      const parsed = parseJson(text ?? "{}");
-      return parsed.ok && Value.Check(Resolved, parsed.value) ? [parsed.value] : [];
-    });
+    return responses.map(readResolved).filter((resolved) => resolved !== undefined);
   }
 
   /** The firing alerts of a deleted script that no task continues. */

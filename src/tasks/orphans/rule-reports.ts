@@ -3,10 +3,11 @@
  * run here.
  */
 
+import { Type } from "@sinclair/typebox";
 import type { EngineHost } from "#engine/ports.ts";
 import { RULE_REPORT, type RuleReport, readRuleReport } from "#engine/prometheus/rule-report.ts";
-import { parseJson } from "#lib/formats/json.ts";
-import type { Result } from "#model/result.ts";
+import { jsonReader, listOf, mapOf, nullable, Text, Unknown } from "#lib/decoder.ts";
+import type { Cell } from "#model/result.ts";
 import type { ClusterTasks } from "../cluster/cluster-tasks.ts";
 import type { StoredTask } from "../task-store.ts";
 
@@ -14,6 +15,10 @@ export interface RuleReportsDeps {
   readonly engine: Pick<EngineHost, "endpoint">;
   readonly clusterTasks: Pick<ClusterTasks, "endpointOf">;
 }
+
+const values = listOf(listOf(Type.Unsafe<Cell>(Unknown)));
+const Row = Type.Object({ name: Text, tags: mapOf(Text), columns: listOf(Text), values });
+const readRows = jsonReader(Type.Object({ series: nullable(listOf(Type.Partial(Row))) }));
 
 /** True if the script may contain a PromQL query. */
 export function usesPromql({ type, script }: Pick<StoredTask, "type" | "script">): boolean {
@@ -27,7 +32,5 @@ export async function ruleReportOf(
   const here = engine.endpoint(id, RULE_REPORT);
   if (here !== undefined || cluster === undefined) return readRuleReport(here ?? { series: null });
   const text = await clusterTasks.endpointOf(id, RULE_REPORT).catch(() => undefined);
-  const parsed = parseJson(text ?? "");
-  // The JSON was produced by `endpoint` on another member.
-  return readRuleReport(parsed.ok ? (parsed.value as Result) : { series: null });
+  return readRuleReport(readRows(text) ?? { series: null });
 }
