@@ -55,10 +55,12 @@ const BETTER = {
   "ns CPU per point": "less",
   "times the cost at a fifth of the series": "less",
   "times the median at p99": "less",
+  "% of a core, idle member": "less",
   "% of a core, busiest member": "less",
   "% of a core, all members": "less",
   "ms CPU per alert, busiest member": "less",
   "ms CPU per alert, all members": "less",
+  "ms CPU per alert of the first burst, all members": "less",
 } as const;
 
 export type FigureName = keyof typeof BETTER;

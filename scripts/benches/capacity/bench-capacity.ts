@@ -16,7 +16,7 @@ const RULES_PER_APPLY = 2_500;
 const RULE_INTERVAL_SECONDS = 60;
 const HOSTS = 5_000;
 const POINTS_PER_SECOND = 5;
-/** Every tenth host fires in every task. */
+/** In each burst, every tenth host fires in every task. */
 const FIRING_EVERY = 10;
 const TASKS = 10;
 const PARTITIONS = 48;
@@ -24,6 +24,7 @@ const WINDOW_SECONDS = 10;
 const WINDOWS_PER_PERIOD = 3;
 /** Keeps the periods of a trial run long enough for a busy machine. */
 const PERIOD_SECONDS_MIN = 3;
+const IDLE_MS = 10_000;
 
 const sleepUntil = (ms: number): Promise<void> => Bun.sleep(Math.max(0, ms - Date.now()));
 
@@ -32,7 +33,7 @@ function postTo(cluster: BenchCluster, topic: string, { url }: Receiver): Promis
   return cluster.first.request(`/alerts/topics/${topic}/handlers`, handler);
 }
 
-/** Every rule is evaluated once per period, and later fires for one series. */
+/** Every rule is evaluated once per period, and fires for one more series in each burst. */
 async function measureRules(size: number, scale: number): Promise<Figures> {
   const rules = Math.ceil(RULES * scale);
   // Down to a quarter of the rules, a smaller scale lowers the load instead of shortening the run.
@@ -41,16 +42,19 @@ async function measureRules(size: number, scale: number): Promise<Figures> {
   await using stack = new AsyncDisposableStack();
   const receiver = stack.use(await Receiver.start());
   const prometheus = stack.adopt(new PrometheusMock(), (mock) => mock.close());
-  let [firesFromMs, evaluated] = [Number.POSITIVE_INFINITY, 0];
+  const burstsMs: number[] = [];
+  let evaluated = 0;
   prometheus.answer = ({ params }) => {
     if (params.get("query")?.startsWith("rate(") !== true) return undefined;
     evaluated++;
     const time = Number(params.get("time"));
-    const series = { metric: { instance: "host-1:9100" }, value: [time, "1"] };
-    const result = time * 1_000 >= firesFromMs ? [series] : [];
+    const result = burstsMs
+      .filter((ms) => time * 1_000 >= ms)
+      .map((_, i) => ({ metric: { instance: `host-${i}:9100` }, value: [time, "1"] }));
     return Response.json({ status: "success", data: { resultType: "vector", result } });
   };
   const cluster = stack.use(await BenchCluster.start(size, prometheusConfig(prometheus)));
+  const idle = await cluster.measureIdle(IDLE_MS * scale);
   await postTo(cluster, "prometheus", receiver);
   for (let first = 0; first < rules; first += RULES_PER_APPLY) {
     const options = { first, interval: `${periodMs}ms`, hold: "0s" };
@@ -66,14 +70,16 @@ async function measureRules(size: number, scale: number): Promise<Figures> {
     return evaluated === queries;
   };
   const fire = (): void => {
-    firesFromMs = Date.now();
+    burstsMs.push(Date.now());
   };
-  return await cluster.measure({ periodMs, alerts: rules, period, fire }, receiver);
+  const load = { periodMs, alerts: rules, period, fire };
+  return { ...idle, ...(await cluster.measure(load, receiver)) };
 }
 
 /** Ten tasks with windows, each with its own topic. A record has one point, as Telegraf sends it. */
 async function measureKafka(size: number, scale: number): Promise<Figures> {
-  const [hosts, windowSeconds] = [Math.ceil(HOSTS * scale), Math.ceil(WINDOW_SECONDS * scale)];
+  const hosts = FIRING_EVERY * Math.ceil((HOSTS * scale) / FIRING_EVERY);
+  const windowSeconds = Math.ceil(WINDOW_SECONDS * scale);
   const seconds = WINDOWS_PER_PERIOD * windowSeconds;
   await using stack = new AsyncDisposableStack();
   const receiver = stack.use(await Receiver.start());
@@ -87,6 +93,7 @@ async function measureKafka(size: number, scale: number): Promise<Figures> {
   retention-policy = "autogen"
   begin = "oldest"`;
   const cluster = stack.use(await BenchCluster.start(size, config));
+  const idle = await cluster.measureIdle(IDLE_MS * scale);
   const window = `window().period(${windowSeconds}s).every(${windowSeconds}s).align()`;
   for (let i = 0; i < TASKS; i++) {
     await postTo(cluster, `topic${i}`, receiver);
@@ -101,11 +108,11 @@ async function measureKafka(size: number, scale: number): Promise<Figures> {
       (own) => own * size === PARTITIONS,
     );
   await until("the members share the partitions", areShared, SETTLE_BOUND_MS);
-  let [second, high, sent] = [Math.floor(Date.now() / 1_000), 10, 0];
+  let [second, bursts, sent] = [Math.floor(Date.now() / 1_000), 0, 0];
   const length = hosts * POINTS_PER_SECOND;
   const record = (_: unknown, i: number): string => {
     const [host, part] = [i % hosts, Math.floor(i / hosts)];
-    const user = (host % FIRING_EVERY === 0 ? high : 10) + ((host + second) % 97) / 97;
+    const user = (host % FIRING_EVERY < bursts ? 95 : 10) + ((host + second) % 97) / 97;
     const fields = `usage_idle=${99 - user},usage_iowait=0.25,usage_system=0.75,usage_user=${user}`;
     return `host-${host}|cpu,cpu=cpu-total,host=host-${host} ${fields} ${second}${part}00000000`;
   };
@@ -120,22 +127,22 @@ async function measureKafka(size: number, scale: number): Promise<Figures> {
     return true;
   };
   const fire = (): void => {
-    high = 95;
+    bursts++;
   };
-  const alerts = TASKS * Math.ceil(hosts / FIRING_EVERY);
-  return await cluster.measure({ periodMs: 1_000 * seconds, alerts, period, fire }, receiver);
+  const load = { periodMs: 1_000 * seconds, alerts: (TASKS * hosts) / FIRING_EVERY, period, fire };
+  return { ...idle, ...(await cluster.measure(load, receiver)) };
 }
 
 export const CAPACITY_BENCHES: readonly Measurement[] = [
   ...SIZES.map((size) => ({
     name: `cluster-rules-${size}`,
-    what: `10,000 Prometheus rules every minute, and then 10,000 alerts, on a cluster of ${size}`,
+    what: `10,000 Prometheus rules every minute, and then two bursts of 10,000 alerts, on a cluster of ${size}`,
     targets: { "alerts twice": 0 },
     run: (scale: number) => measureRules(size, scale),
   })),
   ...SIZES.map((size) => ({
     name: `cluster-kafka-${size}`,
-    what: `25,000 points/s from Kafka in ten tasks, and then 5,000 alerts, on a cluster of ${size}`,
+    what: `25,000 points/s from Kafka in ten tasks, and then two bursts of 5,000 alerts, on a cluster of ${size}`,
     targets: { "alerts twice": 0 },
     missing: kafkaMissing,
     run: (scale: number) => measureKafka(size, scale),

@@ -15,7 +15,7 @@ export interface PeriodicLoad {
   readonly alerts: number;
   /** Runs one more period. Returns false if the members did more or less than its work. */
   period(): Promise<boolean>;
-  /** Makes the alerts fire from the next period on. */
+  /** Makes further alerts fire from the next period on. */
   fire(): void;
 }
 
@@ -35,6 +35,8 @@ export class BenchCluster implements AsyncDisposable {
     const start = async (): Promise<BenchDaemon> => {
       const environment = [
         `KAPACITOR_ALERT_REDUNDANCY=${REDUNDANCY}`,
+        // A full sync would fall into a measurement by chance. `./scripts/bench traffic` counts it.
+        "KAPACITOR_ALERT_FULL_SYNC_INTERVAL=24h",
         "KAPACITOR_CLUSTER_SHARE_BY_DEFAULT=true",
       ];
       return stack.use(await BenchDaemon.start({ config, environment }));
@@ -67,45 +69,69 @@ export class BenchCluster implements AsyncDisposable {
     return this.members.map((member, i) => member.cpuSecondsSince(before[i] ?? 0));
   }
 
+  /** Call it before any task is defined. It waits for `ms` twice, because joining takes a while. */
+  async measureIdle(ms: number): Promise<Figures> {
+    await Bun.sleep(ms);
+    const used = sum(await this.cpuDuring(() => Bun.sleep(ms))) / this.members.length;
+    return { "% of a core, idle member": (100_000 * used) / ms };
+  }
+
   /**
-   * Warms up, measures one regular period, and then whole periods until the alerts have arrived. The
-   * cost of the alerts is what those periods need beyond the regular one.
+   * Measures the load, and then two bursts of alerts. The first includes compiling the code for
+   * alerts, which each member does once.
    */
   async measure(load: PeriodicLoad, receiver: Receiver): Promise<Figures> {
-    let [steady, isRegular]: [readonly number[], boolean] = [[], false];
-    const measureSteady = async (): Promise<boolean> => {
-      steady = await this.cpuDuring(async () => {
+    await until("the whole load runs", () => load.period(), SETTLE_BOUND_MS);
+    const steady = await this.#regularPeriod(load);
+    const first = await this.#burst(load, receiver, steady);
+    // Firing alerts make a period more expensive.
+    const second = await this.#burst(load, receiver, await this.#regularPeriod(load));
+    const percent = steady.map((seconds) => (100_000 * seconds) / load.periodMs);
+    return {
+      "% of a core, busiest member": Math.max(...percent),
+      "% of a core, all members": sum(percent),
+      "ms CPU per alert, busiest member": Math.max(...second),
+      "ms CPU per alert, all members": sum(second),
+      "ms CPU per alert of the first burst, all members": sum(first),
+      "MiB peak": Math.max(...this.members.map((member) => member.memoryMiB("peak"))),
+      "alerts twice": (await receiver.report()).received - 2 * load.alerts,
+    };
+  }
+
+  /** Returns the CPU seconds of each member for a period without new alerts. */
+  async #regularPeriod(load: PeriodicLoad): Promise<readonly number[]> {
+    let [seconds, isRegular]: [readonly number[], boolean] = [[], false];
+    const measure = async (): Promise<boolean> => {
+      seconds = await this.cpuDuring(async () => {
         isRegular = await load.period();
       });
       return isRegular;
     };
-    await until("the whole load runs", () => load.period(), SETTLE_BOUND_MS);
-    await until("the members keep up for a whole period", measureSteady, SETTLE_BOUND_MS);
-    load.fire();
+    await until("the members keep up for a whole period", measure, SETTLE_BOUND_MS);
+    return seconds;
+  }
+
+  /**
+   * Runs whole periods until a burst has arrived. Returns each member's CPU time per alert beyond
+   * that of regular periods, in ms.
+   */
+  async #burst(
+    load: PeriodicLoad,
+    receiver: Receiver,
+    regular: readonly number[],
+  ): Promise<readonly number[]> {
+    const expected = (await receiver.report()).received + load.alerts;
     let periods = 0;
-    const firing = await this.cpuDuring(() =>
-      until(
-        `${load.alerts} alerts arrive`,
-        async () => {
-          await load.period();
-          periods++;
-          return (await receiver.report()).received >= load.alerts;
-        },
-        SETTLE_BOUND_MS,
-      ),
-    );
-    const percent = steady.map((seconds) => (100_000 * seconds) / load.periodMs);
-    const perAlert = firing.map(
-      (seconds, i) => (1_000 * (seconds - periods * (steady[i] ?? 0))) / load.alerts,
-    );
-    return {
-      "% of a core, busiest member": Math.max(...percent),
-      "% of a core, all members": sum(percent),
-      "ms CPU per alert, busiest member": Math.max(...perAlert),
-      "ms CPU per alert, all members": sum(perAlert),
-      "MiB peak": Math.max(...this.members.map((member) => member.memoryMiB("peak"))),
-      "alerts twice": (await receiver.report()).received - load.alerts,
+    const hasArrived = async (): Promise<boolean> => {
+      await load.period();
+      periods++;
+      return (await receiver.report()).received >= expected;
     };
+    load.fire();
+    const used = await this.cpuDuring(() =>
+      until(`${load.alerts} alerts arrive`, hasArrived, SETTLE_BOUND_MS),
+    );
+    return used.map((seconds, i) => (1_000 * (seconds - periods * (regular[i] ?? 0))) / load.alerts);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
