@@ -61,6 +61,8 @@ export interface AlertEvent {
    * True if the points come from a partitioned source, so that only one member raises the event.
    */
   readonly isDivided?: boolean;
+  /** The partition of the point that raised the event. It is known only within this process. */
+  readonly part?: number | undefined;
   /** Set on a late event: the ID of the only handler that sends it. */
   readonly resendTo?: string;
   /** Set with `resendTo`, except by members of release 1.0.0 and older. */
@@ -248,6 +250,7 @@ export function encodeEvent(event: AlertEvent): EncodedEvent {
     delete encoded["resendTo"];
     encoded["owedTo"] = resendTo;
   }
+  if (event.part !== undefined) encoded["part"] = undefined;
   encoded["duration"] = big(duration);
   // Non-finite numbers are rare, so the fields are copied only if they contain one.
   if (!fitJson(fields)) {

@@ -37,6 +37,8 @@ export interface Ownership {
   closeInline(topic: string): void;
   /** A task with an alert node has stopped on this member. */
   taskStopped?(task: string): void;
+  /** This member no longer reads a partition. Its points may be read again, here or elsewhere. */
+  partitionLost?(part: number): void;
   /** An alert node has a new inline topic. Its new events wait for those pending in the old one. */
   renumberInline?(from: string, to: string): void;
   /** The number of events of a topic for which this member may still have to send notifications. */

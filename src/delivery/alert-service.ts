@@ -360,6 +360,10 @@ export class AlertService implements EventSink, TopicStates {
     this.#ownership?.taskStopped?.(task);
   }
 
+  partitionLost(part: number): void {
+    this.#ownership?.partitionLost?.(part);
+  }
+
   closeInline(topic: string): void {
     this.handlers.closeInline(topic);
   }

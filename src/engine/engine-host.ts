@@ -125,8 +125,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   readonly #retriedWrites = new RetriedWrites();
   readonly #idleGroups: IdleGroups<Task> | undefined;
   #evictions: Evictions | undefined;
-  /** True while points are being reprocessed whose alerts have already been sent. */
-  #isRepeated = false;
+  /** The write whose points the tasks are processing right now. */
+  #pushed: Job["chunk"] | undefined;
   /** Number of queued writes whose parsing has begun. */
   #begun = 0;
   /** Replacements that wait until no write is partly processed. */
@@ -302,6 +302,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
       if (!this.#master.isPartitioned(task)) continue;
       task.betweenMessages(() => void task.pipeline.forgetGroups(isOver));
     }
+    this.#services.alerts.partitionLost?.(part);
   }
 
   /** Clears a task's state for an alert that was resolved manually. */
@@ -540,9 +541,9 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     const first = job.next;
     job.next = Math.min(points.length, first + this.#run.points);
     const start = clock.monoMs();
-    this.#isRepeated = job.chunk.isRepeated === true;
+    this.#pushed = job.chunk;
     this.#master.pushRun(points, first, job.next, job.cursor);
-    this.#isRepeated = false;
+    this.#pushed = undefined;
     if (job.next > first) this.#run.took(job.next - first, clock.monoMs() - start);
   }
 
@@ -642,8 +643,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
       publish: (event, scope, behind) => {
         const task = this.#master.get(event.taskName);
         const isDivided = task !== undefined && this.#master.isPartitioned(task);
-        const raised = isDivided ? { ...event, isDivided } : event;
-        if (this.#isRepeated) {
+        const raised = isDivided ? { ...event, isDivided, part: this.#pushed?.part } : event;
+        if (this.#pushed?.isRepeated === true) {
           alerts.repeated?.(raised, scope);
           return;
         }
@@ -663,6 +664,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
       takeInline: (topic) => alerts.takeInline?.(topic) ?? (() => {}),
       closeInline: (topic) => alerts.closeInline(topic),
       taskStopped: (task) => alerts.taskStopped?.(task),
+      partitionLost: (part) => alerts.partitionLost?.(part),
       settled: () => alerts.settled(),
     };
   }

@@ -244,6 +244,8 @@ export interface AlertPort {
   closeInline(topic: string): void;
   /** Called by each alert node when its task stops. */
   taskStopped?(task: string): void;
+  /** Called by `PartitionedEngine.forget`. */
+  partitionLost?(part: number): void;
   /** Resolves when everything published so far is durable. Rejects if the disk write fails. */
   settled(): Promise<void>;
 }

@@ -131,7 +131,9 @@ export class BenchCluster implements AsyncDisposable {
     const used = await this.cpuDuring(() =>
       until(`${load.alerts} alerts arrive`, hasArrived, SETTLE_BOUND_MS),
     );
-    return used.map((seconds, i) => (1_000 * (seconds - periods * (regular[i] ?? 0))) / load.alerts);
+    return used.map(
+      (seconds, i) => (1_000 * (seconds - periods * (regular[i] ?? 0))) / load.alerts,
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -243,6 +243,11 @@ export class OwnershipService implements Ownership {
     this.#outOfOrder?.forgetTask(task);
   }
 
+  partitionLost(part: number): void {
+    this.#deps.order?.forgetPartition(part);
+    this.#outOfOrder?.forgetPartition(part);
+  }
+
   repeated(event: AlertEvent): AlertEvent {
     return this.#deps.order?.placed(event) ?? event;
   }

@@ -30,6 +30,7 @@ import { oncall } from "#handlers/kinds/oncall.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
+import type { Dbrp } from "#model/dbrp.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { marks as markKind } from "#storage/kinds/marks.ts";
 import { silences as silenceKind } from "#storage/kinds/silences.ts";
@@ -55,6 +56,8 @@ const ATTEMPT_TIMEOUT_MS = 10_000;
 export interface ServerDeps {
   readonly receivers: Pick<Receivers, "kindFor">;
   readonly settings?: Partial<ClusterSettings>;
+  /** The databases that Kafka feeds. */
+  readonly partitioned?: readonly Dbrp[];
   readonly log: Log;
   onStorageOperation(name: string): void;
 }
@@ -74,7 +77,7 @@ export class Server implements Program {
   readonly #closers = new Closers();
 
   constructor(world: World, member: SimMember, deps: ServerDeps) {
-    const { receivers, log, onStorageOperation } = deps;
+    const { receivers, log, partitioned = [], onStorageOperation } = deps;
     const clock = new MemberClock(world.clock, member, member.boot);
     const random = new SeededRandom(world.seed * 31 + member.index * 7907 + member.boot);
     const store = new KillableStore(member.platter, clock, onStorageOperation);
@@ -132,7 +135,7 @@ export class Server implements Program {
     this.engine = new InProcessEngine(
       { ...new OfflinePorts(false), ...common, alerts, server, snapshots, taskFailed },
       new SeriesTable({ seed: random.u32() }),
-      { ...options, name: "main", snapshotIntervalMs: SNAPSHOT_INTERVAL_MS },
+      { ...options, name: "main", partitioned, snapshotIntervalMs: SNAPSHOT_INTERVAL_MS },
     );
     closers.push(() => this.engine.close());
     this.tasks = openTasks(

@@ -10,9 +10,9 @@
  * The gap leaves room for late events (`resend-event.ts`), which move by up to 0.1 ms, and by 0.2
  * ms for each repeat. If the source's clock was set back, a level change gets a gap of 100 ms.
  *
- * A restart forgets the order, because sources such as Kafka redeliver points. The exception is a
- * topic state in the future, which comes from a wrong clock and would hide all later events.
- * `out-of-order-events.ts` handles clocks that are behind.
+ * A restart or the loss of a partition forgets the order, because sources such as Kafka then
+ * redeliver points. The exception is a topic state in the future, which comes from a wrong clock and
+ * would hide all later events. `out-of-order-events.ts` handles clocks that are behind.
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
@@ -42,6 +42,8 @@ export class EventSequencer {
    * first.
    */
   readonly #last = new Map<string, Raised[]>();
+  /** The partition that each alert in `#last` comes from, if any. */
+  readonly #parts = new Map<string, number>();
   readonly #deps: EventSequencerDeps;
 
   constructor(deps: EventSequencerDeps) {
@@ -59,11 +61,21 @@ export class EventSequencer {
     const before = this.#last.get(key) ?? this.#found(event);
     this.#last.delete(key);
     this.#last.set(key, before);
+    if (event.part !== undefined) this.#parts.set(key, event.part);
     if (this.#last.size > RAISED_IDS_MAX) {
       // Evict many at once, because finding a map's first key skips all that were deleted before it.
-      for (const oldest of this.#last.keys().take(RAISED_IDS_MAX / 100)) this.#last.delete(oldest);
+      for (const oldest of this.#last.keys().take(RAISED_IDS_MAX / 100)) this.#forget(oldest);
     }
     return placedAfter(before, event, () => this.#deps.leavesGap());
+  }
+
+  forgetPartition(part: number): void {
+    for (const [key, own] of this.#parts) if (own === part) this.#forget(key);
+  }
+
+  #forget(key: string): void {
+    this.#last.delete(key);
+    this.#parts.delete(key);
   }
 
   /** True if this member has raised an event of the alert. */
@@ -86,7 +98,7 @@ export class EventSequencer {
    */
   placedAlone(event: AlertEvent): AlertEvent {
     // Drop the cached predecessor, which would be outdated when other members join.
-    if (this.#last.size > 0) this.#last.delete(keyOf(event));
+    if (this.#last.size > 0) this.#forget(keyOf(event));
     const last = this.#deps.stateOf(event);
     if (last === undefined) return event;
     const { ms, ns } = event.time;

@@ -61,6 +61,11 @@ export class OutOfOrderEvents {
     }
   }
 
+  /** Drops the events of a partition whose newer points go to another member. */
+  forgetPartition(part: number): void {
+    for (const [key, { event }] of this.#events) if (event.part === part) this.#events.delete(key);
+  }
+
   #decide(key: string): void {
     const doubtful = this.#events.get(key);
     if (doubtful === undefined) return;
