@@ -50,11 +50,6 @@ type Reply<Body> = [Body] extends [undefined]
   ? Nothing | Response
   : Sent<Body> | JsonResponse<Sent<Body>>;
 
-export type RouteHandler<K extends EndpointKey, Body = ResponseBody<K>> = (
-  call: Call<K>,
-  services: HttpServices,
-) => Reply<Body> | Promise<Reply<Body>>;
-
 export interface RouteOptions<K extends EndpointKey, Also> extends BodyRules {
   /** Further endpoints with the same pattern, which the handler tells apart. */
   readonly also?: readonly Also[];
@@ -69,9 +64,42 @@ export interface Route extends RouteOptions<never, EndpointKey> {
   handler(call: RouteRequest, services: HttpServices): unknown;
 }
 
-export function route<K extends EndpointKey, Also extends EndpointKey = K>(
+type KeysOf<T> = T extends unknown ? keyof T : never;
+type ValuesAt<T, Key> = T extends unknown ? T[Key & keyof T] : never;
+
+/** The names of the properties of `Value`, at any depth, that `Body` does not declare. */
+type Undeclared<Value, Body> = unknown extends Body
+  ? never
+  : Value extends string | number | boolean | bigint | null | undefined
+    ? never
+    : Value extends Response
+      ? Undeclared<ValuesAt<Value, "~json">, Body>
+      : Value extends readonly (infer Item)[]
+        ? Undeclared<Item, ValuesAt<Body, number>>
+        : { [Key in keyof Value]-?: UndeclaredAt<Value[Key], Body, Key> }[keyof Value];
+
+type UndeclaredAt<Value, Body, Key> = string extends Key
+  ? never
+  : Key extends KeysOf<Body>
+    ? Undeclared<Value, ValuesAt<Body, Key>>
+    : Key;
+
+/**
+ * Rejects undeclared properties. The type checker finds them only in object literals, so it would
+ * not notice that a schema has renamed an optional property of a value that is passed through.
+ */
+type Exact<Value, Body> = [Undeclared<Value, Body>] extends [never]
+  ? unknown
+  : { readonly undeclared: Undeclared<Value, Body> };
+
+export function route<
+  K extends EndpointKey,
+  Result extends Reply<ResponseBody<K | Also>> | Promise<Reply<ResponseBody<K | Also>>>,
+  Also extends EndpointKey = K,
+>(
   key: K,
-  handler: NoInfer<RouteHandler<K, ResponseBody<K | Also>>>,
+  handler: ((call: Call<NoInfer<K>>, services: HttpServices) => Result) &
+    NoInfer<Exact<Awaited<Result>, ResponseBody<K | Also>>>,
   options: RouteOptions<NoInfer<K>, Also> = {},
 ): Route {
   return { key, handler, ...options };

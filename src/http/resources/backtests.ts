@@ -1,5 +1,6 @@
 /** `/backtests`: the alerts that a script would have raised on past data. An extension. */
 
+import type { EndpointKey, ResponseBody } from "#api/endpoints.ts";
 import type { BacktestOutput } from "#tasks/backtest/backtest-service.ts";
 import { unknown } from "../errors.ts";
 import { asJson, type JsonResponse, NO_COMPRESSION, textResponse } from "../response.ts";
@@ -7,20 +8,22 @@ import { type Call, route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const backtests = [
-  route("POST /backtests", (call, services) => run(call, services, "report")),
+  route("POST /backtests", (call, services) => run<"POST /backtests">(call, services, "report")),
   route("GET /backtests/:name", ({ params: { name } }, { backtests }) => {
     const read = backtests.progressOf(name);
     if (read === undefined) throw unknown(`no backtest ${JSON.stringify(name)} is running`);
     return { read };
   }),
-  route("POST /backtests/case", (call, services) => run(call, services, "case")),
+  route("POST /backtests/case", (call, services) =>
+    run<"POST /backtests/case">(call, services, "case"),
+  ),
 ];
 
-async function run<Output>(
+async function run<K extends EndpointKey>(
   call: Call<"POST /backtests">,
   { backtests }: HttpServices,
   wants: BacktestOutput,
-): Promise<JsonResponse<Output>> {
+): Promise<JsonResponse<ResponseBody<K>>> {
   const { request } = call;
   call.keepOpen();
   const gzipped = await backtests.run(call.body, wants, request.signal);
