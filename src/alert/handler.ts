@@ -206,6 +206,8 @@ export interface HandlerKind<Options = unknown> {
    * `AlertEvent.takenBy`.
    */
   readonly forwardsAcks?: true;
+  /** The service has one incident per alert ID, which two different handlers may share. */
+  readonly keepsIncidents?: true;
   /** Notifications show `AlertEvent.ackUrl` as a button, so the default message omits the link. */
   readonly hasAckButton?: true;
   /** The kind rings a phone. As a contact method, it is grouped and rate-limited by default. */

@@ -375,10 +375,6 @@ export const MIGRATION_WAIT_MAX_MS = 2_000;
 
 /** If a former receiver accepts no recovery for this long, the new receiver is notified anyway. */
 export const FORMER_RECEIVER_WAIT_MS = 3_000;
-/** The delay before a failed recovery is retried at a former receiver. */
-export const FORMER_RECEIVER_RETRY_MS = 500;
-/** The number of recoveries for a former receiver that are started before yielding. */
-export const FORMER_RECEIVER_BATCH = 20;
 
 /** Records that the reconciler or the sweep evaluates before it yields to the event loop. */
 export const RECONCILE_SLICE = 1_000;

@@ -50,11 +50,6 @@ export interface Ownership {
    * stand-in does not know of earlier notifications.
    */
   isHomeOwner(topic: string): boolean;
-  /**
-   * True if this member acts on behalf of all members that run the inline topic's task. Resolves
-   * once those members are known. Defaults to true.
-   */
-  isFirst?(topic: string): Promise<boolean>;
   /** True if another live member also owns the topic, and so has the same data. */
   isShared(topic: string): boolean;
   /** True if this member is the first in line to send for the topic. */

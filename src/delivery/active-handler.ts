@@ -175,7 +175,7 @@ export class ActiveHandler {
   get remindMs(): (() => number) | undefined {
     const { groups, opened } = this.#running ?? {};
     // Grouped notifications are not refreshed, because they do not map to single alerts.
-    return groups === undefined ? opened?.remindMs?.bind(opened) : undefined;
+    return groups === undefined && !this.log.isFormer ? opened?.remindMs?.bind(opened) : undefined;
   }
 
   /** True if acknowledgements are forwarded to the service. They are not forwarded for groups. */

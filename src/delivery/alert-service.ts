@@ -185,7 +185,7 @@ export class AlertService implements EventSink, TopicStates {
       aggregated: (topic, handler) => this.#aggregated.of(topic, handler),
       wake: (record) => this.#components.reconciler.wake(record),
       isOwner: (topic) => this.#ownership?.isOwner(topic) ?? true,
-      staticErrors: (checked) => this.#kinds.staticErrors(checked),
+      kinds: this.#kinds,
       openGroups: (...given) => this.#context.routing.openGroups(...given),
       pending: (topic) => this.#ownership?.pending(topic) ?? 0,
     });
@@ -200,6 +200,7 @@ export class AlertService implements EventSink, TopicStates {
       trace: this.#trace,
       registry: this.#registry,
       records: this.#records,
+      formers: new Map(),
       ownership: UNCONNECTED,
       inhibition: NO_INHIBITION,
       confirmation: ALL_CONFIRMED,
@@ -208,6 +209,7 @@ export class AlertService implements EventSink, TopicStates {
     this.#components = createComponents(this.#context, database);
     this.#maintenance = new LogMaintenance(this.#context, this.#components);
     this.#maintenance.afterLoad();
+    this.#components.formers.load();
     this.#responses = new Responses(this.#context, this.#components);
     this.handlers = this.#createHandlerManager();
     this.people = new PeopleHandlers({
@@ -441,6 +443,7 @@ export class AlertService implements EventSink, TopicStates {
     }
     const record = this.#records.find(log, event.id);
     if (record !== undefined) reconciler.ended(record, event, end, by);
+    record?.log.former?.ended(record);
     if (end !== "done" || by === undefined) return;
     const { entry } = this.#context.ownership.lastSent(event, handlerId) ?? {};
     const isSent = entry === undefined || (entry.sent && !isLater(event.time, entry.sent.key));

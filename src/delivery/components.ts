@@ -22,6 +22,7 @@ export interface DeliveryComponents {
   readonly updater: RecordUpdater;
   readonly ordered: OrderedRetryQueue;
   readonly reconciler: Reconciler;
+  readonly formers: FormerReceivers;
   readonly sweeper: Sweeper;
   readonly dispatcher: Dispatcher;
   readonly router: HandlerRouter;
@@ -35,7 +36,7 @@ export function createComponents(
   const updater = new RecordUpdater(context);
   const ordered = new OrderedRetryQueue(orderedQueueDeps(context, database));
   const reconciler = new Reconciler(context, { updater, ordered });
-  const formers = new FormerReceivers(context, updater);
+  const formers = new FormerReceivers(context, { updater, reconciler });
   const dispatcher = new Dispatcher(context, { updater, reconciler, ordered, formers });
   const router = new HandlerRouter(context, { updater, reconciler, dispatcher, ordered });
   const sweeper = new Sweeper(context, {
@@ -49,7 +50,7 @@ export function createComponents(
     ordered,
     formers,
   });
-  return { updater, ordered, reconciler, sweeper, dispatcher, router, lifecycle };
+  return { updater, ordered, reconciler, formers, sweeper, dispatcher, router, lifecycle };
 }
 
 function orderedQueueDeps(context: DeliveryContext, database: Store | undefined): OrderedQueueDeps {

@@ -12,6 +12,7 @@ import type { Route } from "#alertmanager/routes.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { ActiveHandler } from "./active-handler.ts";
+import type { FormerReceiver } from "./former-receiver.ts";
 import type { Groups, GroupsDeps } from "./grouping/groups.ts";
 import type { HandlerRegistry } from "./handler-registry.ts";
 import type { NotificationLog } from "./log/notification-log.ts";
@@ -28,6 +29,8 @@ export interface DeliveryContext {
   readonly trace: Trace;
   readonly registry: HandlerRegistry;
   readonly records: NotificationLog;
+  /** By topic and receiver key. */
+  readonly formers: Map<string, Map<string, FormerReceiver>>;
   /** Set after the start, before the first event is accepted. */
   ownership: Ownership;
   inhibition: Inhibition;

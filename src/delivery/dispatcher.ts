@@ -18,6 +18,7 @@ import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import { type Decision, due, isPostponed } from "./due.ts";
 import { type Explanation, explain, stopped } from "./explain.ts";
+import { formerOf } from "./former-receiver.ts";
 import type { FormerReceivers } from "./former-receivers.ts";
 import { followsOf } from "./log/crossed-requests.ts";
 import { LogRecord, positionOf } from "./log/record.ts";
@@ -135,14 +136,14 @@ export class Dispatcher {
     this.#sends.set(ticket, send);
     record.sends++;
     if (mayBeSent) record.markUnsure(trigger);
-    if (record.log.formers === undefined || this.#evaluate(send).reason !== "receiver-changed") {
+    if (!formerOf(this.#context, record) || this.#evaluate(send).reason !== "receiver-changed") {
       this.#enqueue(send);
       return;
     }
     const alert = send.event.resendTo === undefined ? send.event : originalOf(send.event);
     // The notification for the new receiver has the trigger's key, and must count as newer.
     const key = addDuration(trigger.time.ms, trigger.time.ns, -1);
-    void formers.resolve(record, handler, alert, key).then(() => {
+    void formers.move(record, handler, alert, key).then(() => {
       if (this.#sends.has(ticket)) this.#enqueue(send);
     });
   }
@@ -169,6 +170,7 @@ export class Dispatcher {
     const decision = this.#evaluate(send);
     if (decision.action !== "send" || decision.reason === "receiver-changed") return undefined;
     const { event, handler, record, trigger } = send;
+    if (handler.log.former !== undefined) return handler.log.former.recoveryOf(event);
     const previousLevel = send.isStream ? this.#levelBefore(send) : record.levelBefore(event.level);
     const isLate = !send.isStream && trigger.resendTo !== undefined;
     const delivery = {
@@ -214,7 +216,8 @@ export class Dispatcher {
     }
     const position = this.#recordSent(send);
     this.#rememberRequest(send);
-    const isPlain = send.isStream && !record.log.formers && record.sent?.follows === undefined;
+    const isEdited = this.#context.formers.has(record.topic);
+    const isPlain = send.isStream && !isEdited && record.sent?.follows === undefined;
     const entry = isPlain ? undefined : record.entry();
     this.#finish(ticket, entry ? { kind: "done", newest: position, entry } : { kind: "done" });
   }
@@ -324,7 +327,9 @@ export class Dispatcher {
    */
   #isOvertaken({ handler, isStream, record, trigger }: Send): boolean {
     if (isStream)
-      return isCovered(record, trigger) && this.#context.ownership.isShared(trigger.topic);
+      return (
+        isCovered(this.#context, record, trigger) && this.#context.ownership.isShared(trigger.topic)
+      );
     if (handler.escalation !== undefined || handler.groups || handler.keepsAll) return false;
     return record.pending === "queued" && isLater(record.latest.time, originalOf(trigger).time);
   }
@@ -410,11 +415,11 @@ export class Dispatcher {
 }
 
 /** True if the receiver has accepted a newer event, or the original of this late event. */
-function isCovered(record: LogRecord, trigger: AlertEvent): boolean {
-  const { isUnsure, log, sent } = record;
+function isCovered(context: DeliveryContext, record: LogRecord, trigger: AlertEvent): boolean {
+  const { isUnsure, sent } = record;
   if (sent === undefined) return false;
   if (isLater(sent.time, trigger.time)) return true;
-  if (trigger.resendTo === undefined || isUnsure || log.formers?.has(sent.receiver)) return false;
+  if (trigger.resendTo === undefined || isUnsure || formerOf(context, record)) return false;
   return record.hasSent(trigger.level, originalOf(trigger).time);
 }
 

@@ -31,6 +31,10 @@ export interface Situation {
   readonly isRouted: boolean;
   /** The handler's `match` accepts the event that would be sent. */
   readonly matches: boolean;
+  /** The handler is an earlier definition, whose receiver gets only recoveries. */
+  readonly isFormer: boolean;
+  /** A current handler may have opened the incident that the former receiver would close. */
+  readonly sharesIncident: boolean;
 
   /** The level that the receiver last accepted, and the worst one since the alert began. */
   readonly sent: Level;
@@ -79,6 +83,7 @@ export type SendReason =
   | "back"
   | "reassigned"
   | "receiver-changed"
+  | "former-receiver"
   | "group"
   | "not-in-group"
   | "acknowledgement"
@@ -93,6 +98,7 @@ export type WaitReason =
   | "unconfirmed"
   | "after"
   | "not-on-call"
+  | "shared-incident"
   | "match"
   | "notified";
 
@@ -110,6 +116,7 @@ export type Decision =
 
 export function due(s: Situation): Decision {
   if (s.isRouted) return routeDue(s);
+  if (s.isFormer) return formerDue(s);
   if (s.isReceiverChanged) return s.isSilenced ? wait("silenced") : send("receiver-changed");
   if (s.isReassigned && s.level !== OK) return send("reassigned");
   const news = s.escalates ? escalationDue(s) : eventDue(s);
@@ -121,6 +128,13 @@ export function due(s: Situation): Decision {
   const isGroupDue = s.isGroupStale && !(s.escalates && s.isAcknowledged) && s.matches;
   if (isGroupDue) return unlessMuted(s, "group");
   return isOpen && s.sent === s.level ? refreshDue(s, news) : news;
+}
+
+/** A former receiver gets a recovery for each alert that it may show, whatever its level. */
+function formerDue(s: Situation): Decision {
+  if (!s.isUnsure) return nothing("up-to-date");
+  if (s.isSilenced) return wait("silenced");
+  return s.level !== OK && s.sharesIncident ? wait("shared-incident") : send("former-receiver");
 }
 
 /** Handlers without escalation send events. */

@@ -27,7 +27,7 @@ export interface HandlerLifecycleDeps {
 }
 
 /** The contents of a handler's log while they are moved to another log. */
-interface Taken extends Pick<HandlerLog, "previous" | "formers"> {
+interface Taken extends Pick<HandlerLog, "previous" | "definition"> {
   readonly from: HandlerLog;
   readonly records: readonly LogRecord[];
   readonly queued: readonly DeferredEvent[];
@@ -52,7 +52,7 @@ export class HandlerLifecycle {
     }
     log.deletedAtMs = undefined;
     if (log.topic !== PEOPLE_TOPIC) log.sinceMs ??= clock.now().ms;
-    if (deletedAtMs !== undefined || sinceMs === undefined) records.store.saveHandler(log);
+    if (deletedAtMs !== undefined || sinceMs !== log.sinceMs) records.store.saveHandler(log);
     this.#activate(handler);
   }
 
@@ -67,8 +67,8 @@ export class HandlerLifecycle {
   deleted({ log, identity: { spec } }: ActiveHandler): void {
     const { clock, records, registry } = this.#context;
     log.deletedAtMs = clock.now().ms;
-    records.store.saveHandler(log);
     if (spec === undefined || log.topic === PEOPLE_TOPIC) return;
+    records.store.saveHandler(log);
     const renamed = registry.of(log.topic).find((other) => areAlike(other.identity.spec, spec));
     if (renamed !== undefined) this.#give(this.#take(log), renamed);
   }
@@ -89,11 +89,13 @@ export class HandlerLifecycle {
    * Moves records to the new handlers of an inline topic. Returns true if it had handlers before.
    */
   inlineOpened(topic: string): boolean {
-    const { records, registry } = this.#context;
+    const { formers, records, registry } = this.#context;
     const handlers = registry.of(topic);
-    const before = [...records.of(topic)].flatMap((log) =>
-      log.previous ? [{ log, previous: log.previous }] : [],
-    );
+    const logs = [...records.of(topic)].filter(({ isFormer }) => !isFormer);
+    const isEdited = ({ definition, id }: HandlerLog): boolean =>
+      definition !== undefined && definition.key !== registry.find(topic, id)?.receiverKey;
+    if (logs.some(isEdited)) for (const log of logs) this.#deps.formers.recall(log);
+    const before = logs.flatMap((log) => (log.previous ? [{ log, previous: log.previous }] : []));
     const successors = successorsOf(
       before.map(({ previous }) => previous),
       handlers,
@@ -104,8 +106,8 @@ export class HandlerLifecycle {
       handler.log.deletedAtMs = undefined;
       this.#activate(handler);
     }
-    for (const one of taken) this.#give(one, one.previous && successors.get(one.previous));
-    return before.length > 0;
+    for (const one of taken) this.#pass(one, topic, one.previous && successors.get(one.previous));
+    return before.length > 0 || formers.has(topic);
   }
 
   /**
@@ -114,7 +116,11 @@ export class HandlerLifecycle {
    */
   takeInline(from: string): (to: string) => void {
     const { records, registry } = this.#context;
-    const taken = [...records.of(from)].map((log) => this.#take(log));
+    const logs = [...records.of(from)];
+    for (const log of logs) this.#deps.formers.recall(log);
+    // Former receivers come first, because the other records refer to them.
+    logs.sort((a, b) => Number(b.isFormer) - Number(a.isFormer));
+    const taken = logs.map((log) => this.#take(log));
     return (to) => {
       const handlers = registry.of(to);
       const successors = successorsOf(
@@ -122,9 +128,9 @@ export class HandlerLifecycle {
         handlers,
       );
       for (const one of taken) {
-        // After a restart the earlier definition is unknown.
+        // The definitions of internal handlers are not stored.
         const sameId = handlers.find(({ log }) => log.id === one.from.id);
-        this.#give(one, one.previous === undefined ? sameId : successors.get(one.previous));
+        this.#pass(one, to, one.previous === undefined ? sameId : successors.get(one.previous));
       }
     };
   }
@@ -135,7 +141,7 @@ export class HandlerLifecycle {
     this.#deps.ordered.retry(log.topic, log.id);
   }
 
-  /** Removes the log of a deleted handler that was not defined again in time. */
+  /** Removes the log of a deleted handler that was not defined again, or of a former receiver. */
   expire(log: HandlerLog): void {
     this.#discard(log);
     this.#context.records.removeLog(log);
@@ -146,7 +152,7 @@ export class HandlerLifecycle {
     const { formers, ordered, sweeper } = this.#deps;
     const { groups, log } = handler;
     log.handler = handler;
-    if (log.previous !== undefined) formers.replaced(log.previous, handler);
+    formers.activated(handler);
     // Without `keep: all`, the newest event of each alert replaces the others.
     for (const { event, lastSentLevel } of handler.keepsAll
       ? []
@@ -162,33 +168,39 @@ export class HandlerLifecycle {
   }
 
   #take(from: HandlerLog): Taken {
-    const { formers, previous } = from;
+    const { records } = this.#context;
+    const { definition, previous } = from;
+    this.#deps.formers.close(from);
     from.previous = undefined;
-    from.formers = undefined;
+    records.define(from, undefined);
     const queued = this.#deps.ordered.take(from.topic, from.id);
-    return { from, previous, formers, queued, records: this.#context.records.takeRecords(from) };
+    return { from, previous, definition, queued, records: records.takeRecords(from) };
   }
 
-  #give(taken: Taken, handler: ActiveHandler | undefined): void {
-    const { formers, ordered } = this.#deps;
-    const { from, previous, queued, records } = taken;
-    if (handler === undefined) {
-      if (previous !== undefined) void formers.removed(previous, records);
-      return;
-    }
+  /** Passes the contents of an inline handler's log to its successor, or to a former receiver. */
+  #pass(taken: Taken, topic: string, successor: ActiveHandler | undefined): void {
+    const { formers, sweeper } = this.#deps;
+    const { definition, from, previous, records } = taken;
+    const log = from.isFormer && definition && formers.open(topic, definition)?.handler.log;
+    if (log) {
+      this.#context.records.addRecords(log, records, from);
+      sweeper.scan(log);
+    } else if (successor !== undefined) this.#give(taken, successor);
+    else if (previous !== undefined) formers.removed(topic, previous, records);
+  }
+
+  #give({ from, previous, queued, records }: Taken, handler: ActiveHandler): void {
     const { log } = handler;
     this.#context.records.addRecords(log, records, from);
-    ordered.put(queued, log.topic, log.id);
+    this.#deps.ordered.put(queued, log.topic, log.id);
     log.previous = previous;
-    if (taken.formers) log.formers = new Map([...taken.formers, ...(log.formers ?? [])]);
     this.#activate(handler);
   }
 
   #discard(log: HandlerLog): void {
     const { clock, trace } = this.#context;
-    const { formers, queued, records } = this.#take(log);
+    const { queued, records } = this.#take(log);
     log.sinceMs &&= clock.now().ms;
-    for (const former of formers?.values() ?? []) void former.close();
     const waiting = records.flatMap(({ deferredAtMs, event }) =>
       deferredAtMs && event ? [event] : [],
     );

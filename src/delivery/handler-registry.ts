@@ -7,9 +7,11 @@
  */
 
 import type { AggregateStore, HandlerServices, HandlerSpec } from "#alert/handler.ts";
-import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
 
 import type { DeliveryLimits } from "#alert/limits.ts";
+import type { MatchVerdict } from "#alert/match.ts";
+import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
@@ -17,7 +19,7 @@ import type { Log } from "#lib/log.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { DrainingHandlers } from "./draining-handlers.ts";
 import { inlineId } from "./inline-handler-ids.ts";
-import { HandlerLog } from "./log/handler-log.ts";
+import { FORMER_PREFIX, HandlerLog } from "./log/handler-log.ts";
 import type { NotificationLog } from "./log/notification-log.ts";
 import type { LogRecord } from "./log/record.ts";
 import { ReceiverQueues } from "./queue/receiver-queue.ts";
@@ -33,15 +35,9 @@ export interface HandlerRegistryDeps extends Pick<ActiveHandlerDeps, "openGroups
   wake(record: LogRecord): void;
   /** True if this member owns the topic. */
   isOwner(topic: string): boolean;
-  /** See `HandlerKinds`. */
-  staticErrors(checked: CheckedHandler): readonly string[];
+  readonly kinds: HandlerKinds;
   /** Returns the number of the topic's events that may still have to be sent. */
   pending(topic: string): number;
-}
-
-export interface HandlerDefinition {
-  readonly identity: HandlerIdentity;
-  readonly checked: CheckedHandler;
 }
 
 export class HandlerRegistry {
@@ -73,6 +69,7 @@ export class HandlerRegistry {
   }
 
   find(topic: string, id: string): ActiveHandler | undefined {
+    if (id.startsWith(FORMER_PREFIX)) return this.#deps.records.logOf(topic, id)?.handler;
     const all = this.of(topic);
     if (!isLong(all)) return all.find((handler) => handler.identity.id === id);
     const known = all[indexOf(id, all)];
@@ -101,14 +98,40 @@ export class HandlerRegistry {
     return handler;
   }
 
-  /** Opens a handler without attaching it to a topic. The caller must close it. */
-  openAlone({ identity, checked }: HandlerDefinition): ActiveHandler {
-    return ActiveHandler.open(
+  /**
+   * Returns a closed handler, which only tells what a definition matches and whom it notifies.
+   * `options` replaces the validated options.
+   */
+  inspect(spec: HandlerSpec, options?: CheckedHandler["options"]): ActiveHandler | undefined {
+    const checked = this.#deps.kinds.check(spec);
+    if (!checked.ok) return undefined;
+    const { topic, id, kind } = spec;
+    const identity = { topic, id, kind, spec: isInlineTopicId(topic) ? undefined : spec };
+    const handler = ActiveHandler.open(
       identity,
-      checked,
+      { ...checked.handler, ...(options && { options }) },
       { ...this.#deps.services, log: this.log(identity) },
-      this.#optionsOf(identity, new HandlerLog(identity.topic, identity.id)),
+      this.#optionsOf(identity, new HandlerLog(topic, id)),
     );
+    this.#retire(handler);
+    return handler;
+  }
+
+  /** Opens the handler of a former receiver. `find` returns it, but it gets no events. */
+  openFormer(topic: string, key: string, spec: HandlerSpec): ActiveHandler | undefined {
+    const checked = this.#deps.kinds.check(spec);
+    if (!checked.ok) return undefined;
+    const { escalation: _, group: __, ...plain } = checked.handler;
+    const identity = { topic, id: FORMER_PREFIX + key, kind: spec.kind, spec: undefined };
+    const match = (): MatchVerdict => ({ kind: "differs" });
+    const handler = this.#open(identity, { ...plain, match, keepsAll: false });
+    handler.log.handler = handler;
+    return handler;
+  }
+
+  closeFormer(handler: ActiveHandler): void {
+    handler.log.handler = undefined;
+    this.#retire(handler);
   }
 
   detach(topic: string, id: string): void {
@@ -158,6 +181,7 @@ export class HandlerRegistry {
   /** Drains and closes all handlers, each within its drain time. */
   async close(): Promise<void> {
     for (const handler of this.all()) this.#retire(handler);
+    for (const { former } of this.#deps.records.all()) if (former) this.#retire(former.handler);
     this.#handlers.clear();
     this.#draining.endAll();
     await Promise.all(this.#closing);
@@ -189,7 +213,7 @@ export class HandlerRegistry {
       committed: () => this.#deps.records.store.committed(),
       wake: (record) => this.#deps.wake(record),
       isOwner: () => this.#deps.isOwner(handler.topic),
-      staticErrors: (checked) => this.#deps.staticErrors(checked),
+      staticErrors: (checked) => this.#deps.kinds.staticErrors(checked),
       openGroups: this.#deps.openGroups,
     };
   }

@@ -287,7 +287,7 @@ export class Reconciler {
     const state = record.escalation && topics.event(topic, record.id);
     const since = state ? firingSince(state) : event.time;
     const unsureAfter = record.sent?.key ?? BEFORE_ALL;
-    // The sending owner does not know the former receiver if it has restarted since the edit.
+    // The sending owner does not know the former receiver if it has joined since the edit.
     const isUnsure = record.isUnsure || reason === "receiver-changed";
     const resend = isUnsure ? { time: event.time, unsureAfter } : { time: event.time };
     const key = isLater(progress.submitted, since) ? progress.submitted : since;
@@ -301,7 +301,7 @@ export class Reconciler {
     if (progress.retry !== undefined && !isRetry) return false;
     // Any member may pass a pending event to the owners. Other reasons depend on earlier
     // notifications, which only the regular owners know.
-    if (reason !== "event" && !ownership.isHomeOwner(topic)) {
+    if (reason !== "event" && !log.isFormer && !ownership.isHomeOwner(topic)) {
       this.retries.forget(record);
       this.#wakeUps.on(record, "owners");
       return false;
@@ -335,7 +335,7 @@ export class Reconciler {
     if (reason === "acknowledged") wakeUps.on(record, "acknowledgements");
     // If `match` accepted this event earlier, it must depend on the time, so check it every tick.
     const isTimed = reason === "match" && record.event?.level === situation.level;
-    if (isTimed) wakeUps.on(record, "tick");
+    if (isTimed || reason === "shared-incident") wakeUps.on(record, "tick");
     const mustDefer = isPostponed(decision) && (record.pending !== "no" || situation.level === OK);
     if (mustDefer ? record.pending === "queued" || !record.deferredAtMs : record.deferredAtMs > 0) {
       if (mustDefer) record.defer(this.#context.clock.now().ms);
@@ -375,9 +375,10 @@ export class Reconciler {
 
   /** Skips the evaluation when nothing can be due, as after most events of a simple handler. */
   #wakeUnlessIdle(record: LogRecord): void {
-    const { handler, formers } = record.log;
+    const { handler } = record.log;
+    const isEdited = this.#context.formers.has(record.topic);
     const isPlain = handler?.escalation === undefined && handler?.groups === undefined;
-    const isIdle = record.pending === "no" && !record.isUnsure && !record.refresh && !formers;
+    const isIdle = record.pending === "no" && !record.isUnsure && !record.refresh && !isEdited;
     const isCurrent =
       this.#context.topics.event(record.topic, record.id)?.level === record.decided.level;
     const isQuiet = isCurrent && record.ackBy === undefined && record.reassigned !== "due";

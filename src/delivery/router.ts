@@ -254,7 +254,7 @@ export class HandlerRouter {
     if (latest.level === event.level && escalation === record.escalation) return;
     // The first owner may send immediately, so its record must be written before the request.
     records.save(record, ownership.isFirstOwner(event.topic) ? "now" : "soon");
-    const mayBeDue = record.knownProgress !== undefined || record.log.formers !== undefined;
+    const mayBeDue = record.knownProgress !== undefined || this.#context.formers.has(event.topic);
     if (!isWanted && mayBeDue) this.#deps.reconciler.wake(record);
   }
 

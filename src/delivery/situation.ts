@@ -12,6 +12,7 @@ import type { DeliveryContext } from "./context.ts";
 import type { SendReason, Situation } from "./due.ts";
 import { type Plan, planOf } from "./escalation/plan.ts";
 import { isBackForAssignee } from "./escalation/timers.ts";
+import { formerOf } from "./former-receiver.ts";
 import type { RouteSchedule } from "./grouping/groups.ts";
 import { type LogRecord, otherLevel } from "./log/record.ts";
 
@@ -156,11 +157,18 @@ export class RecordSituation implements Situation {
   }
 
   get isReceiverChanged(): boolean {
-    const { log, sent } = this.record;
-    const former = sent && log.formers?.get(sent.receiver);
-    if (former === undefined || sent?.level === OK) return false;
+    const former = formerOf(this.context, this.record);
+    if (former === undefined || this.sent === OK) return false;
     const isRecoveryRejected = this.level === OK && this.pending === "no" && !this.escalates;
-    return !isRecoveryRejected && !former.isReachedBy([this.handler], this.event);
+    return !isRecoveryRejected && !former.isReachedBy([this.handler], this.event, this.handler);
+  }
+
+  get isFormer(): boolean {
+    return this.handler.log.isFormer;
+  }
+
+  get sharesIncident(): boolean {
+    return this.handler.log.former?.sharesIncident(this.event) === true;
   }
 
   get isReassigned(): boolean {

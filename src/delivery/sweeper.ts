@@ -25,7 +25,7 @@ import type { Reconciler } from "./reconciler.ts";
 export interface SweeperDeps {
   readonly updater: RecordUpdater;
   readonly reconciler: Reconciler;
-  /** Removes the log of a deleted handler that was not defined again. */
+  /** Removes the log of a deleted handler that was not defined again, or of a former receiver. */
   expire(log: HandlerLog): void;
 }
 
@@ -217,13 +217,13 @@ export class Sweeper {
   #isOutdated({ deferredAtMs, knownProgress, latest, log }: LogRecord): boolean {
     if (this.#context.clock.now().ms - deferredAtMs < DEFERRED_AGE_MAX_MS) return false;
     if (log.handler === undefined || log.topic === PEOPLE_TOPIC) return true;
-    return latest.level === OK && knownProgress?.retry !== undefined;
+    return (latest.level === OK || log.isFormer) && knownProgress?.retry !== undefined;
   }
 
   #expire(log: HandlerLog): void {
     const { clock, records, registry } = this.#context;
     if (log.handler !== undefined) {
-      this.#forgetFormers(log);
+      if (log.former?.isObsolete() === true) this.#deps.expire(log);
       return;
     }
     // Keep the records of a stopped task, because its handlers return when it starts again.
@@ -235,20 +235,6 @@ export class Sweeper {
       log.deletedAtMs = clock.now().ms;
       records.store.saveHandler(log);
     } else if (clock.now().ms - log.deletedAtMs >= DELETED_HANDLER_KEPT_MS) this.#deps.expire(log);
-  }
-
-  #forgetFormers(log: HandlerLog): void {
-    if (log.formers === undefined) return;
-    const used = new Set<string>();
-    for (const { sent } of log.records.values())
-      if (sent && sent.level !== OK) used.add(sent.receiver);
-    for (const [key, former] of log.formers) {
-      // A request to the former receiver may still be in flight.
-      if (used.has(key) || !former.isSwept()) continue;
-      log.formers.delete(key);
-      void former.close();
-    }
-    if (log.formers.size === 0) log.formers = undefined;
   }
 }
 

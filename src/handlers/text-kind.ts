@@ -35,6 +35,7 @@ export interface TextKind {
   /** See `HandlerKind`. */
   readonly groupsItself?: true;
   readonly hasAckButton?: true;
+  readonly keepsIncidents?: true;
   /** Returns a request, or several requests of which one must succeed. */
   build(ask: RenderOption, delivery: Delivery, section: SectionReader, nowMs: number): Requests;
   /** See `Handler`. */
@@ -63,6 +64,7 @@ export function textKind(what: TextKind): HandlerKind {
     kind,
     doc,
     external: true,
+    ...(what.keepsIncidents && { keepsIncidents: true }),
     globalSection: kind,
     ...(what.groupsItself === undefined ? {} : { groupsItself: true }),
     ...(what.hasAckButton === undefined ? {} : { hasAckButton: true }),

@@ -267,3 +267,13 @@ for (const { title, cases, counterexample } of results) {
     expect(cases).toBeGreaterThan(0);
   });
 }
+
+test("a former receiver gets a recovery unless it has one, is silenced or shares the incident", () => {
+  const reasonOf = (s: Partial<Situation>): string =>
+    due({ isFormer: true, isUnsure: true, level: CRITICAL, ...s } as Situation).reason;
+  expect(reasonOf({ isInhibited: true, isAcknowledged: true })).toBe("former-receiver");
+  expect(reasonOf({ isUnsure: false })).toBe("up-to-date");
+  expect(reasonOf({ isSilenced: true })).toBe("silenced");
+  expect(reasonOf({ sharesIncident: true })).toBe("shared-incident");
+  expect(reasonOf({ sharesIncident: true, level: OK })).toBe("former-receiver");
+});

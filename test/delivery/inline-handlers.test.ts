@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { stateOf } from "#alert/event.ts";
 import { CRITICAL, levelName, OK } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
+import { MemoryStore } from "#storage/memory.ts";
 import { bench, call, event, FakeKind, quiet } from "../alert/support.ts";
 
 const TOPIC = "main:disk:alert2";
@@ -24,7 +25,14 @@ async function firing(...receivers) {
       },
     }),
   };
-  const { service, clock } = bench([kind]);
+  const database = new MemoryStore();
+  let { service, clock, store } = bench([kind], { database });
+  const restart = async (names) => {
+    await service.close();
+    ({ service, clock, store } = bench([kind], { database, store }));
+    define(names);
+    service.recovered();
+  };
   const settle = async () => {
     for (let i = 0; i < 3; i++) {
       await quiet();
@@ -43,21 +51,37 @@ async function firing(...receivers) {
   service.publish(alert, "local");
   service.publish({ ...alert, topic: "disks", shownIn: undefined }, "cluster");
   expect(await settle()).toEqual(receivers.map((name) => `${name} CRITICAL`));
-  return { service, define, settle };
+  return { service, define, restart, settle };
 }
 
-test.each([
+const EDITS = [
   [["a", "b"], ["a", "b"], []],
   [["a", "b"], ["b", "a"], []],
   [["a", "b"], ["b"], ["a OK"]],
   [["a"], [], ["a OK"]],
   [["a"], ["c"], ["a OK", "c CRITICAL"]],
-])("when the receivers %j become %j, they get %j", async (before, after, expected) => {
-  const { service, define, settle } = await firing(...before);
-  service.closeInline(TOPIC);
-  define(after);
-  expect(await settle()).toEqual(expected);
-});
+];
+
+test.each(EDITS)(
+  "when %j become %j while the server is down, they get %j",
+  async (before, after, expected) => {
+    const { restart, settle } = await firing(...before);
+    await restart(after);
+    expect(await settle()).toEqual(expected);
+    await restart(after);
+    expect(await settle()).toEqual([]);
+  },
+);
+
+test.each(EDITS)(
+  "when the receivers %j become %j, they get %j",
+  async (before, after, expected) => {
+    const { service, define, settle } = await firing(...before);
+    service.closeInline(TOPIC);
+    define(after);
+    expect(await settle()).toEqual(expected);
+  },
+);
 
 test("a state that an alert node restores is not sent again", async () => {
   const { service, settle } = await firing("a");

@@ -2,10 +2,12 @@
 
 import { expect, test } from "bun:test";
 import type { HandlerKind, HandlerSpec } from "#alert/handler.ts";
-import { levelName } from "#alert/level.ts";
+import { levelName, OK } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
+import { notificationHandlers } from "#delivery/log/log-rows.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { bench, event, quiet, spec } from "../alert/support.ts";
+import { MemoryStore } from "#storage/memory.ts";
+import { bench, event, FakeKind, quiet, spec } from "../alert/support.ts";
 
 const ON = { enabled: true, url: "https://service.example" };
 const sections = {
@@ -88,4 +90,68 @@ test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
 test("a receiver that another handler notifies gets neither an end nor a second begin", async () => {
   expect(await changed(A, B, [A])).toEqual(['CRITICAL {"url":"https://b.example"}']);
   expect(await changed(A, B, [B])).toEqual(['OK {"url":"https://a.example"}']);
+});
+
+/** A handler has moved a firing alert from `a`, which is down, to `b`. */
+async function movedFromFailing(traits: Partial<HandlerKind> = {}) {
+  const sent: string[] = [];
+  const down = new Set<string>();
+  const kind: HandlerKind = {
+    ...new FakeKind().kind(),
+    ...traits,
+    open: ({ to }) => ({
+      receivers: () => [to],
+      async send({ event: { level } }) {
+        if (down.has(to)) return { kind: "retry", error: "503" };
+        sent.push(`${to} ${levelName(level)}`);
+        return SENT;
+      },
+    }),
+  };
+  const database = new MemoryStore();
+  const { clock, service } = bench([kind], { database });
+  const after = async (seconds: number) => {
+    for (let i = 0; i < seconds; i++) {
+      await quiet();
+      clock.advance(1_000);
+    }
+    return sent.splice(0);
+  };
+  const moveTo = (to: string) => service.handlers.set(spec({ options: { to } }));
+  const alert = event();
+  const resolve = () =>
+    service.publish({ ...alert, level: OK, time: { ms: alert.time.ms + 1_000, ns: 0 } }, "cluster");
+  const stored = () => [...database.table(notificationHandlers).entries()].length;
+  moveTo("a");
+  service.recovered();
+  service.publish(alert, "cluster");
+  expect(await after(1)).toEqual(["a CRITICAL"]);
+  down.add("a");
+  moveTo("b");
+  expect(await after(5)).toEqual(["b CRITICAL"]);
+  return { after, down, moveTo, resolve, stored };
+}
+
+test("a former receiver is stored until it has accepted its recoveries", async () => {
+  const { after, down, stored } = await movedFromFailing();
+  expect(await after(900)).toEqual([]);
+  expect(stored()).toBe(2);
+  down.clear();
+  expect(await after(900)).toEqual(["a OK"]);
+  expect(stored()).toBe(1);
+});
+
+test("a late recovery does not close the incident that the new receiver shares", async () => {
+  const { after, down, resolve } = await movedFromFailing({ keepsIncidents: true });
+  down.clear();
+  expect(await after(90)).toEqual([]);
+  resolve();
+  expect((await after(5)).sort()).toEqual(["a OK", "b OK"]);
+});
+
+test("a receiver that is used again gets no late recovery for a firing alert", async () => {
+  const { after, down, moveTo } = await movedFromFailing();
+  down.clear();
+  moveTo("a");
+  expect(await after(90)).toEqual(["b OK", "a CRITICAL"]);
 });

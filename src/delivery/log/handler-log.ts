@@ -1,8 +1,20 @@
 /** The records of one handler. They outlive the handler's definition, which may be replaced. */
 
 import type { ActiveHandler } from "../active-handler.ts";
-import type { FormerReceiver } from "../former-receivers.ts";
+import type { FormerReceiver } from "../former-receiver.ts";
 import type { LogRecord } from "./record.ts";
+
+/** The handler ID of a former receiver is this prefix and its receiver key. */
+export const FORMER_PREFIX = "former:";
+
+export interface StoredDefinition {
+  /** See `ActiveHandler.receiverKey`. */
+  readonly key: string;
+  /** A `HandlerSpec` as JSON. */
+  readonly spec: string;
+  /** For a former receiver: it may keep the same incidents as the one that replaced it. */
+  readonly sharesIncidents?: true;
+}
 
 export class HandlerLog {
   readonly topic: string;
@@ -13,8 +25,10 @@ export class HandlerLog {
   handler: ActiveHandler | undefined = undefined;
   /** The handler that was detached last. */
   previous: ActiveHandler | undefined = undefined;
-  /** Earlier definitions whose receivers may still show an alert, by receiver key. */
-  formers: Map<string, FormerReceiver> | undefined = undefined;
+  /** The newest definition that could run, if its receiver needs recoveries after an edit. */
+  definition: StoredDefinition | undefined = undefined;
+  /** Set in the log of a former receiver. */
+  former: FormerReceiver | undefined = undefined;
   /** After a rename, events may still be in flight under the former name. */
   movedFrom: HandlerLog | undefined = undefined;
   movedTo: HandlerLog | undefined = undefined;
@@ -29,5 +43,9 @@ export class HandlerLog {
   constructor(topic: string, id: string) {
     this.topic = topic;
     this.id = id;
+  }
+
+  get isFormer(): boolean {
+    return this.id.startsWith(FORMER_PREFIX);
   }
 }

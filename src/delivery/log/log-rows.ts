@@ -36,7 +36,11 @@ export const notificationLog = jsonCodec("notification_log", RecordRow);
 /** Key: `[topic, handler]` as JSON. */
 export const notificationHandlers = jsonCodec(
   "notification_handlers",
-  Type.Object({ since: Count, deleted: Type.Optional(Count) }),
+  Type.Object({
+    since: Type.Optional(Count),
+    deleted: Type.Optional(Count),
+    definition: Type.Optional(Type.Object({ key: Text, spec: Text, sharesIncidents: Marker })),
+  }),
 );
 
 export const LOG_KINDS = [notificationLog, notificationHandlers] as const;
@@ -70,10 +74,16 @@ export function recordWrites(record: LogRecord, what: "put" | "remove"): readonl
 }
 
 export function handlerWrite(log: HandlerLog, what: "put" | "remove"): Write {
+  const { definition, deletedAtMs, sinceMs } = log;
   const key = JSON.stringify([log.topic, log.id]);
-  if (what === "remove") return remove(notificationHandlers, key);
-  const deleted = log.deletedAtMs === undefined ? {} : { deleted: log.deletedAtMs };
-  return put(notificationHandlers, key, { since: Math.round(log.sinceMs ?? 0), ...deleted });
+  if (what === "remove" || (sinceMs ?? definition) === undefined) {
+    return remove(notificationHandlers, key);
+  }
+  return put(notificationHandlers, key, {
+    ...(sinceMs !== undefined && { since: Math.round(sinceMs) }),
+    ...(deletedAtMs !== undefined && { deleted: deletedAtMs }),
+    ...(definition && { definition }),
+  });
 }
 
 function recordRow(record: LogRecord): RecordRow {
@@ -145,9 +155,9 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     return record;
   };
   const rows = new Map<LogRecord, RecordRow>();
-  for (const [key, { since, deleted }] of store.table(notificationHandlers).entries()) {
+  for (const [key, { since, deleted, definition }] of store.table(notificationHandlers).entries()) {
     const [topic = "", handler = ""] = JSON.parse(key) as string[];
-    Object.assign(open(topic, handler), { sinceMs: since, deletedAtMs: deleted });
+    Object.assign(open(topic, handler), { sinceMs: since, deletedAtMs: deleted, definition });
   }
   for (const [key, row] of store.table(notificationLog).entries()) {
     const [topic = "", handler = "", id = ""] = JSON.parse(key) as string[];

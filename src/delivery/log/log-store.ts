@@ -73,13 +73,13 @@ export class LogStore {
   }
 
   saveHandler(log: HandlerLog): void {
-    if (log.sinceMs === undefined || this.#deps.database === undefined) return;
+    if (this.#deps.database === undefined) return;
     this.#queue(handlerWrite(log, "put"));
     this.#writeThisTurn(log.topic);
   }
 
   removeHandler(log: HandlerLog): void {
-    if (log.sinceMs !== undefined) this.#queue(handlerWrite(log, "remove"));
+    if ((log.sinceMs ?? log.definition) !== undefined) this.#queue(handlerWrite(log, "remove"));
   }
 
   /**

@@ -12,7 +12,7 @@ import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS } from "#alert/limits.ts";
 import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
 import { haveCrossed } from "./crossed-requests.ts";
-import { HandlerLog } from "./handler-log.ts";
+import { HandlerLog, type StoredDefinition } from "./handler-log.ts";
 import { LogStore, type LogStoreDeps } from "./log-store.ts";
 import { LogRecord, UNKNOWN_TAGS } from "./record.ts";
 
@@ -156,6 +156,13 @@ export class NotificationLog {
     record.resetProgress();
     this.deferred.delete(record);
     this.store.remove(record);
+  }
+
+  /** The definition is committed together with the records that are saved in the same turn. */
+  define(log: HandlerLog, definition: StoredDefinition | undefined): void {
+    if (JSON.stringify(log.definition) === JSON.stringify(definition)) return;
+    log.definition = definition;
+    this.store.saveHandler(log);
   }
 
   removeLog(log: HandlerLog): void {

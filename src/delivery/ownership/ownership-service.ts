@@ -9,7 +9,6 @@
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { Completion, EventSink, Ownership, SendResult } from "#alert/ports.ts";
-import { lacksCapabilities } from "#cluster/capabilities/peer-capabilities.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { TopicOwners } from "#cluster/placement/ranking.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
@@ -302,19 +301,6 @@ export class OwnershipService implements Ownership {
   /** See `owners/inline-topic-sharing.ts`. */
   actingFor(topic: string): "alone" | "first" | "other" {
     return this.#core.at(this.#now()).inline.actingFor(topic);
-  }
-
-  async isFirst(topic: string): Promise<boolean> {
-    if (this.#core.parts.isAlone()) return true;
-    await new Promise<void>((resolve) => void this.#deps.clock.after(INLINE_MEET_MS, resolve));
-    const { localId, members } = this.#deps.membership.view();
-    const group = this.#core.parts.inlineMembers.groupOf(topic);
-    // Members of older releases cannot perform this action.
-    const able = members.filter(
-      (member) =>
-        member.status === "alive" && group.includes(member.id) && !lacksCapabilities(member),
-    );
-    return able.every(({ id }) => id >= localId);
   }
 
   pending(topic: string): number {

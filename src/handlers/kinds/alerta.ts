@@ -93,6 +93,7 @@ export const alerta = defineHandler<AlertaOptions>({
   doc: "Sends an alert to Alerta.",
   options,
   external: true,
+  keepsIncidents: true,
   test: {
     options: (services) => {
       const [section] = sectionElements(services, "alerta");

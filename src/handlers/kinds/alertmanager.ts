@@ -19,6 +19,7 @@ export const alertmanager = textKind({
   kind: "alertmanager",
   doc: "Sends alerts to Prometheus Alertmanager and resolves them there.",
   property: "alertmanager",
+  keepsIncidents: true,
   properties: {
     alertName: ["alert-name", "Value of the alertname label."],
     generatorURL: ["generator-url", "URL of the alert's source link."],

@@ -55,6 +55,7 @@ export const bigpanda = defineHandler<BigpandaOptions>({
   doc: "Sends an alert to BigPanda.",
   options,
   external: true,
+  keepsIncidents: true,
   test: {
     options: () => ({
       app_key: "my-app-key-123456",

@@ -72,6 +72,7 @@ export function alertApiKind(what: {
     doc,
     options,
     external: true,
+    keepsIncidents: true,
     globalSection: kind,
     test: {
       options: (services) => opsgenieTestOptions(services, kind),

@@ -36,6 +36,7 @@ export const opsgenie = defineHandler<Static<typeof options>>({
   doc: "Creates OpsGenie alerts (alert API v1).",
   options,
   external: true,
+  keepsIncidents: true,
   test: {
     options: (services) => opsgenieTestOptions(services, "opsgenie"),
     run: sendsEvent((given) => ({

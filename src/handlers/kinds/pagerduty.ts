@@ -49,6 +49,7 @@ export const pagerduty = defineHandler<Static<typeof options>>({
       ? "routing keys belong to the Events API v2: use kind: pagerduty2 with the option routing-key"
       : undefined,
   external: true,
+  keepsIncidents: true,
   forwardsAcks: true,
   test: {
     options: () => ({

@@ -49,6 +49,7 @@ export const pagerduty2 = defineHandler<Static<typeof options>>({
   doc: "Triggers and resolves PagerDuty incidents through the Events API v2.",
   options,
   external: true,
+  keepsIncidents: true,
   forwardsAcks: true,
   test: {
     options: () => ({

@@ -47,6 +47,7 @@ export const sensu = defineHandler<SensuOptions>({
   doc: "Sends a check result to Sensu.",
   options,
   external: true,
+  keepsIncidents: true,
   test: {
     options: () => ({
       name: "testName",

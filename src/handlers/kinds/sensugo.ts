@@ -12,6 +12,7 @@ export const sensugo = textKind({
   kind: "sensugo",
   doc: "Sends an event to Sensu Go.",
   property: "sensuGo",
+  keepsIncidents: true,
   properties: {
     entity: ["entity", "Entity that the event is about."],
     namespace: ["namespace", "Namespace."],

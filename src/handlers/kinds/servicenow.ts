@@ -83,6 +83,7 @@ export const servicenow = defineHandler<Static<typeof options>>({
   doc: "Sends an event record to ServiceNow.",
   options,
   external: true,
+  keepsIncidents: true,
   test: {
     options: () => ({
       alert_id: "id",

@@ -50,6 +50,7 @@ export const victorops = defineHandler<Static<typeof options>>({
   doc: "Opens and closes VictorOps incidents.",
   options,
   external: true,
+  keepsIncidents: true,
   test: {
     options: (services) => ({
       routingKey: sectionElements(services, "victorops")[0]?.text("routing-key") ?? "",

@@ -80,6 +80,7 @@ export const zenoss = defineHandler<ZenossOptions>({
   doc: "Sends an event to Zenoss.",
   options,
   external: true,
+  keepsIncidents: true,
   test: {
     options: () => ({
       alert_id: "testAlertID",

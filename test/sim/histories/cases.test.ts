@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { historyOf, SCRIPT, task } from "./single-alert.ts";
+import { historyOf, levelsAt, SCRIPT, task } from "./single-alert.ts";
 
 test("the new receiver of a handler with keep: all does not get a level that match rejects", () => {
   const history = historyOf({
@@ -84,30 +84,62 @@ test.each([
       ],
       members,
     });
+    expect(levelsAt(history, "h/0")).toEqual([CRITICAL, OK]);
+    expect(levelsAt(history, "h/1")).toEqual([CRITICAL]);
+  },
+);
+
+const EVERY_MEMBER = [0, 1, 2];
+
+test.each([
+  ["h", 1],
+  ["h", 3],
+  [SCRIPT, 1],
+  [SCRIPT, 3],
+])(
+  "%s moves a silenced alert although its %i members restart during the silence",
+  (id, members) => {
+    const history = historyOf({
+      ...(id === "h" && { handler: {} }),
+      members,
+      levels: [CRITICAL],
+      disturbances: [
+        { kind: "silence", task, atMs: 1_000, forMs: 15_000 },
+        { kind: "move", handler: id, atMs: 2_000, forMs: 0 },
+        ...EVERY_MEMBER.slice(0, members).map(
+          (member) => ({ kind: "kill", member, atMs: 4_000, forMs: 300 }) as const,
+        ),
+      ],
+    });
     expect(history).toMatchObject([
-      { receiver: "h/0", level: CRITICAL },
-      // Each owner tries the former receiver for three seconds, so the third one reaches it.
-      ...(forMs > 0 && members === 1 ? [] : [{ receiver: "h/0", level: OK }]),
-      { receiver: "h/1", level: CRITICAL },
+      { receiver: `${id}/0`, level: CRITICAL },
+      { receiver: `${id}/0`, level: OK },
+      { receiver: `${id}/1`, level: CRITICAL },
     ]);
   },
 );
 
-test("a new receiver gets a silenced alert although the server restarts during the silence", () => {
-  const history = historyOf({
-    handler: {},
-    levels: [CRITICAL],
-    disturbances: [
-      { kind: "silence", task, atMs: 1_000, forMs: 10_000 },
-      { kind: "move", handler: "h", atMs: 2_000, forMs: 0 },
-      { kind: "kill", member: 0, atMs: 4_000, forMs: 300 },
-    ],
-  });
-  expect(history).toMatchObject([
-    { receiver: "h/0", level: CRITICAL },
-    { receiver: "h/1", level: CRITICAL },
-  ]);
-});
+test.each([[1, 0, 300], ...EVERY_MEMBER.map((member) => [3, member, 30_000])])(
+  "a former receiver that is down gets its recovery later: %i members, %i is killed",
+  (members, member, forMs) => {
+    const history = historyOf({
+      handler: {},
+      members,
+      levels: Array.from({ length: 12 }, () => CRITICAL),
+      disturbances: [
+        { kind: "receiver", handler: "h/0", fault: "down", atMs: 1_000, forMs: 11_000 },
+        { kind: "move", handler: "h", atMs: 2_000, forMs: 0 },
+        { kind: "kill", member, atMs: 9_000, forMs },
+      ],
+    });
+    expect(history).toMatchObject([
+      { receiver: "h/0", level: CRITICAL },
+      { receiver: "h/1", level: CRITICAL },
+      { receiver: "h/0", level: OK },
+    ]);
+    expect(history[2]?.atMs).toBeLessThan(39_000);
+  },
+);
 
 test("the new receiver of a group gets nothing about an alert that resolves before it is sent", () => {
   const history = historyOf({

@@ -48,6 +48,18 @@ test("one member keeps every promise whichever storage operation it is killed at
   expect(killAtOperations(SCENARIO, 1)).toEqual([]);
 });
 
+test("a kill during an edit leaves no alert at the former receiver, and none from the new one", () => {
+  const handlers = SCENARIO.handlers.filter(({ id }) => id === "inline" || id === "all");
+  const plan: Plan = {
+    ...SCENARIO,
+    handlers,
+    series: [{ task, host: "a", levels: [CRITICAL] }],
+    disturbances: handlers.map(({ id }) => ({ kind: "move", handler: id, atMs: 1_200, forMs: 0 })),
+    calmMs: 8_000,
+  };
+  expect(killAtOperations(plan, 1)).toEqual([]);
+});
+
 const step = sized(61, 1);
 
 test(`three members keep every promise with kills at storage operations ${step} apart`, () => {

@@ -77,9 +77,9 @@ function* lastWord(history: History): Iterable<string> {
     yield `the receiver has ${level}, the alert is ${finalLevel}`;
 }
 
-/** A former receiver gets one chance for its recovery, and groups get none. */
+/** A former receiver gets a recovery for each alert, unless the handler has a group. */
 function* formerReceivers(history: History): Iterable<string> {
-  if (history.handler.group || !history.wants(OK) || history.had([...AWAY, "receiver"])) return;
+  if (history.handler.group || !history.wants(OK)) return;
   for (const receiver of history.receivers.slice(0, -1)) {
     const level = history.accepted(receiver).at(-1)?.level ?? OK;
     if (level !== OK) yield `${receiver} is left with ${level}`;

@@ -310,7 +310,7 @@ class Simulation {
   #faultOf(receiver: string): Fault | undefined {
     for (const one of this.#current()) {
       if (one.kind !== "receiver") continue;
-      if (one.handler === "*" || receiver.startsWith(`${one.handler}/`)) return one.fault;
+      if (one.handler === "*" || `${receiver}/`.startsWith(`${one.handler}/`)) return one.fault;
     }
     return undefined;
   }

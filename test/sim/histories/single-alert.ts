@@ -40,3 +40,7 @@ export function historyOf(given: Case): readonly Notification[] {
     ({ isAccepted, receiver }) => isAccepted && receiver.startsWith(handler ? "h" : SCRIPT),
   );
 }
+
+export function levelsAt(history: readonly Notification[], receiver: string): readonly Level[] {
+  return history.filter((one) => one.receiver === receiver).map(({ level }) => level);
+}
