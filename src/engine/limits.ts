@@ -198,9 +198,11 @@ export const PAST_MOMENTS_MAX = 1_000;
 export const PAST_SAMPLES_MAX = 50_000;
 
 /**
- * How long an alert that was restored from its topic keeps inhibiting others if its group gets no
- * point.
+ * For this long after a restart, older points are inhibited by their timestamps, and an alert that
+ * was restored from its topic inhibits others even if its group gets no point.
  */
 export const RESTORED_INHIBITION_MS = 5 * 60 * 1000;
+/** The number of times that an inhibiting alert began or ended, remembered for such points. */
+export const INHIBITION_CHANGES_MAX = 100;
 /** How long a resolved alert still inhibits points from the time when it was firing. */
 export const INHIBITION_BACKLOG_MS = 1_000;

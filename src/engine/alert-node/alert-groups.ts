@@ -206,7 +206,6 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     }
     for (const names of this.#gone) this.#events.resolveAs(names, at, { group, name, series });
     const state = this.#events.stateOf(group, name, series);
-    if (state !== undefined) this.#inhibiting?.release(state.id);
     if (state !== undefined && state.level !== OK) {
       const known = this.#resume(group, state);
       this.#events.adopt(state);
@@ -222,7 +221,11 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       );
       return known;
     }
-    return this.#history === 0 ? this.#states.set(group, FRESH) : this.begin(group);
+    const isFollowed = state !== undefined && this.#inhibiting !== undefined;
+    if (this.#history === 0 && !isFollowed) return this.#states.set(group, FRESH);
+    const known = this.begin(group);
+    if (state !== undefined) this.#inhibiting?.resumed(known, state);
+    return known;
   }
 
   /**
@@ -232,7 +235,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const known = this.begin(group);
     known.resumeFrom(state);
     known.id = state.id;
-    this.#inhibiting?.follow(known);
+    this.#inhibiting?.resumed(known, state);
+    this.#inhibiting?.follow(known, known.level);
     return known;
   }
 
@@ -271,7 +275,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const known = this.#states.get(group);
     if (known === undefined) return false;
     if (!isShared(known)) {
-      this.#inhibiting?.follow(known, OK);
+      this.#inhibiting?.follow(known, OK, known.lastMs);
       this.#absent?.forget(known);
     }
     return this.#states.delete(group);
@@ -299,10 +303,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     if (known.id === "" && this.#absent !== undefined && known.delay?.isIdle === false) {
       known.id = this.#events.idIn(group, group.series.tags());
     }
-    this.#inhibiting?.release(known.id);
+    this.#inhibiting?.loaded(known);
     const state = known.id === "" ? undefined : this.#events.savedState(known.id);
+    if (state !== undefined) this.#inhibiting?.resumed(known, state);
     if (state !== undefined && isLater(state, known)) {
-      if (known.level !== OK) this.#inhibiting?.outdated(known, state.time.ms);
       known.resumeFrom(state);
       known.publishedLevel = undefined;
       known.delay = undefined;
@@ -311,7 +315,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       if (state.level !== (known.publishedLevel ?? known.level)) known.publishedLevel = state.level;
     }
     // A flapping group raises no events, so its alert keeps the level stored in the topics.
-    this.#inhibiting?.follow(known, known.isFlapping ? state?.level : known.level);
+    this.#inhibiting?.follow(known, (known.isFlapping ? state?.level : undefined) ?? known.level);
     this.#absent?.restore(known, state);
     if (known.level !== OK && known.id !== "") this.#loaded.push(known);
     return known;

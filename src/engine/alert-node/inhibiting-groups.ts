@@ -2,104 +2,160 @@
  * The groups of one alert node that inhibit other alerts. A group inhibits while its level is not
  * OK. Inhibition is derived from levels, and is never restored from a snapshot.
  *
- * Tasks process a backlog independently, so an alert can be resolved before another task has seen
- * the points from the time when it was firing. That period therefore still inhibits for a while.
+ * Tasks process points independently, so an alert can be resolved before another task has seen the
+ * points from the time when it was firing. That period therefore still inhibits for a moment.
+ *
+ * After a restart, the points from before it are a *backlog*, and current levels say nothing about
+ * them. They are judged by when each alert was firing, as far as the snapshot, the topics and the
+ * backlog itself tell.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState, startOf } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import type { Clock } from "#lib/clock.ts";
 import { NS_PER_MS } from "#lib/time.ts";
 import { INHIBITION_BACKLOG_MS, RESTORED_INHIBITION_MS } from "../limits.ts";
+import type { NodeContext } from "../node.ts";
 import type { AlertGroup } from "./alert-history.ts";
-import type { Inhibitors, InhibitRule, Period } from "./inhibitors.ts";
+import { FiringPeriods } from "./firing-periods.ts";
+import type { InhibitRule, InhibitsAt, TagReader } from "./inhibitors.ts";
+
+/** An alert's group, or its ID while it has no group yet. */
+type Alert = AlertGroup | string;
+
+const NO_BACKLOG = Number.NEGATIVE_INFINITY;
 
 export class InhibitingGroups {
   readonly #rules: readonly InhibitRule[];
-  readonly #inhibitors: Inhibitors;
-  readonly #active = new Set<AlertGroup>();
-  /** Alerts that fire in the topics but have no group yet, with their tags. */
-  readonly #restored = new Map<string, NonNullable<EventState["tags"]>>();
+  readonly #context: NodeContext;
+  /** The firing alerts, each with the function that ends its inhibition. */
+  readonly #firing = new Map<Alert, () => void>();
+  /** The functions that remove the periods of alerts that were just resolved. */
+  readonly #resolved = new Set<() => void>();
+  readonly #history = new Map<Alert, { readonly periods: FiringPeriods; remove(): void }>();
+  /** Points before this time are a backlog. */
+  #backlogEndMs = NO_BACKLOG;
+  readonly #isCurrent: InhibitsAt = (timeMs) => !(timeMs < this.#backlogEndMs);
 
-  readonly #clock: Clock;
-  /** The functions that remove the periods of resolved alerts. */
-  readonly #periods = new Set<() => void>();
-
-  constructor(rules: readonly InhibitRule[], inhibitors: Inhibitors, clock: Clock) {
-    this.#clock = clock;
+  constructor(rules: readonly InhibitRule[], context: NodeContext) {
     this.#rules = rules;
-    this.#inhibitors = inhibitors;
+    this.#context = context;
+    const cancel = context.services.clock.after(RESTORED_INHIBITION_MS, () => this.#endBacklog());
+    context.onStop(() => {
+      cancel();
+      this.#endBacklog();
+      for (const remove of [...this.#resolved, ...this.#firing.values()]) remove();
+    });
   }
 
-  /** Call whenever the level of a group may have changed. */
-  follow(known: AlertGroup, level: Level = known.level): void {
-    const active = level !== OK;
-    if (this.#active.has(known) === active) return;
-    this.#set(active, (key) => known.group.series.tag(key));
-    if (active) this.#active.add(known);
-    else this.#active.delete(known);
+  /** True while `follow` needs every point of a group, even if it leaves the level at OK. */
+  get expectsBacklog(): boolean {
+    return this.#backlogEndMs !== NO_BACKLOG;
   }
 
-  /**
-   * Restores the inhibition of an alert that began after the last snapshot, until its group gets a
-   * point.
-   */
-  restore(state: EventState): void {
-    const { duration, id, level, tags = {} } = state;
-    if (level === OK) {
-      const toMs = dataTimeOf(state).ms;
-      const period = { fromMs: toMs - Number(duration) / NS_PER_MS, toMs };
-      this.#addPeriod((key) => tags[key], period, RESTORED_INHIBITION_MS);
-      return;
+  /** Call whenever the level of a group may have changed, with the time of the point if any. */
+  follow(known: AlertGroup, level: Level, timeMs?: number): void {
+    const isFiring = level !== OK;
+    // A group that has resumed from a later state may be pending although its alert was firing.
+    const isCertain = isFiring || known.delay?.isIdle !== false;
+    if (timeMs !== undefined && isCertain && this.expectsBacklog) {
+      const wasFiring = this.#history.get(known)?.periods.isFiringAt(timeMs) === true;
+      if (wasFiring !== isFiring) this.#periodsOf(known).add(timeMs, isFiring);
     }
-    if (this.#restored.has(id)) return;
-    this.#restored.set(id, tags);
-    this.#set(true, (key) => tags[key]);
+    if (this.#firing.has(known) === isFiring) return;
+    if (isFiring) this.#firing.set(known, this.#inhibit(tagsOf(known), this.#isCurrent));
+    else this.#release(known);
+    // Other members overwrite the topic's state, so only the snapshot keeps this member's level.
+    if (timeMs !== undefined) this.#context.saveSoon();
+  }
+
+  /** Call at the start for each alert in the topics. It inhibits until its group gets a point. */
+  restore(state: EventState): void {
+    const { id, level, tags = {} } = state;
+    const nowMs = this.#context.services.clock.now().ms;
+    this.#backlogEndMs = Math.max(this.#backlogEndMs, nowMs, dataTimeOf(state).ms);
+    if (level === OK && state.time.ms < nowMs - RESTORED_INHIBITION_MS) return;
+    const tag: TagReader = (key) => tags[key];
+    addState(this.#periodsOf(id, tag), state);
+    if (level !== OK) this.#firing.set(id, this.#inhibit(tag, this.#isCurrent));
+  }
+
+  /** Call when a group is loaded from a snapshot, before it resumes from its topic. */
+  loaded(known: AlertGroup): void {
+    const { firstMs, id, lastMs, level } = known;
+    this.#backlogEndMs = Math.max(this.#backlogEndMs, this.#context.services.clock.now().ms);
+    this.#handOver(id, known);
+    if (known.isFlapping || (level === OK && firstMs >= lastMs)) return;
+    this.#periodsOf(known).add(firstMs, true);
+    if (level === OK) this.#periodsOf(known).add(lastMs, false);
+  }
+
+  /** Call when a group is matched with its alert's state, which may be newer than at the start. */
+  resumed(known: AlertGroup, state: EventState): void {
+    this.#handOver(state.id, known);
+    if (this.expectsBacklog) addState(this.#periodsOf(known), state);
   }
 
   /** Call when the group's alert is resolved by a point with this time. */
-  resolved({ firstMs, group }: AlertGroup, toMs: number): void {
-    const period = { fromMs: firstMs, toMs };
-    this.#addPeriod((key) => group.series.tag(key), period, INHIBITION_BACKLOG_MS);
-  }
-
-  /** Call when a restored group was firing, and its topic has a later state with this time. */
-  outdated({ firstMs, group }: AlertGroup, toMs: number): void {
-    const period = { fromMs: firstMs, toMs };
-    this.#addPeriod((key) => group.series.tag(key), period, RESTORED_INHIBITION_MS);
-  }
-
-  /** Drops a restored inhibition, once the alert's group tracks it. */
-  release(id: string): void {
-    const tags = this.#restored.get(id);
-    if (this.#restored.delete(id)) this.#set(false, (key) => tags?.[key]);
-  }
-
-  releaseAll(): void {
-    for (const id of this.#restored.keys()) this.release(id);
-  }
-
-  #addPeriod(tag: (key: string) => string | undefined, period: Period, keptMs: number): void {
-    const removers = this.#rules.map((rule) => this.#inhibitors.addPeriod(rule, tag, period));
+  resolved(known: AlertGroup, toMs: number): void {
+    const { firstMs } = known;
+    const end = this.#inhibit(tagsOf(known), (timeMs) => firstMs <= timeMs && timeMs < toMs);
     const remove = (): void => {
       cancel();
-      this.#periods.delete(remove);
-      for (const one of removers) one();
+      this.#resolved.delete(remove);
+      end();
     };
-    const cancel = this.#clock.after(keptMs, remove);
-    this.#periods.add(remove);
+    const cancel = this.#context.services.clock.after(INHIBITION_BACKLOG_MS, remove);
+    this.#resolved.add(remove);
   }
 
-  #set(active: boolean, tag: (key: string) => string | undefined): void {
-    for (const rule of this.#rules) {
-      if (active) this.#inhibitors.activate(rule, tag);
-      else this.#inhibitors.deactivate(rule, tag);
-    }
+  /** The alert's group tracks its inhibition from now on. */
+  #handOver(id: string, known: AlertGroup): void {
+    this.#release(id);
+    const restored = this.#history.get(id);
+    if (restored === undefined) return;
+    restored.remove();
+    this.#history.delete(id);
+    this.#periodsOf(known, tagsOf(known), restored.periods);
   }
 
-  clear(): void {
-    this.releaseAll();
-    for (const remove of this.#periods) remove();
-    for (const known of this.#active) this.follow(known, OK);
+  #periodsOf(alert: Alert, tag = tagsOf(alert), periods = new FiringPeriods()): FiringPeriods {
+    const known = this.#history.get(alert);
+    if (known !== undefined) return known.periods;
+    const remove = this.#inhibit(
+      tag,
+      (ms) => ms < Math.max(this.#backlogEndMs, periods.lastMs) && periods.isFiringAt(ms),
+    );
+    this.#history.set(alert, { periods, remove });
+    return periods;
   }
+
+  #endBacklog(): void {
+    this.#backlogEndMs = NO_BACKLOG;
+    for (const { remove } of this.#history.values()) remove();
+    this.#history.clear();
+    for (const alert of this.#firing.keys()) if (typeof alert === "string") this.#release(alert);
+  }
+
+  #release(alert: Alert): void {
+    this.#firing.get(alert)?.();
+    this.#firing.delete(alert);
+  }
+
+  #inhibit(tag: TagReader, inhibitsAt: InhibitsAt): () => void {
+    const removers = this.#rules.map((rule) => this.#context.inhibitors.add(rule, tag, inhibitsAt));
+    return () => {
+      for (const remove of removers) remove();
+    };
+  }
+}
+
+function tagsOf(alert: Alert): TagReader {
+  return (key) => (typeof alert === "string" ? undefined : alert.group.series.tag(key));
+}
+
+/** A restart of the member that raised the event shortens its duration, but not its incident. */
+function addState(periods: FiringPeriods, state: EventState): void {
+  const { ms } = dataTimeOf(state);
+  periods.add(Math.min(startOf(state).ms, ms - Number(state.duration) / NS_PER_MS), true);
+  if (state.level === OK) periods.add(ms, false);
 }

@@ -3,7 +3,7 @@
  *
  * A group with `.inhibit('category', tags…)` is active while it is firing. An event of that
  * category is inhibited if the listed tags match an active group; a missing tag counts as "".
- * Active groups are counted by their tag values, so a check costs one lookup per distinct tag list.
+ * Active groups are indexed by their tag values, so a check costs one lookup per distinct tag list.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -14,18 +14,15 @@ export interface InhibitRule {
   readonly tags: readonly string[];
 }
 
-/** A range of data time, in ms. The end is exclusive. */
-export interface Period {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
+export type TagReader = (key: string) => string | undefined;
+
+/** True if a point with this time, in ms, is inhibited. The time is `NaN` if it does not matter. */
+export type InhibitsAt = (timeMs: number) => boolean;
 
 interface TagList {
   readonly tags: readonly string[];
-  /** Joined values → number of active groups. */
-  readonly active: Map<string, number>;
-  /** Joined values → periods in which a group was active. */
-  readonly past: Map<string, Set<Period>>;
+  /** By joined values. */
+  readonly inhibitions: Map<string, Set<{ readonly inhibitsAt: InhibitsAt }>>;
 }
 
 export class Inhibitors {
@@ -33,54 +30,30 @@ export class Inhibitors {
   version = 0;
   readonly #categories = new Map<string, TagList[]>();
 
-  /** Starts an inhibition for a group. Every call must be paired with `deactivate`. */
-  activate(rule: InhibitRule, tag: (key: string) => string | undefined): void {
-    const list = this.#listOf(rule);
+  /** Starts an inhibition. Returns the function that ends it. */
+  add(rule: InhibitRule, tag: TagReader, inhibitsAt: InhibitsAt): () => void {
+    const { inhibitions } = this.#listOf(rule);
     const key = valuesOf(rule.tags, tag);
-    list.active.set(key, (list.active.get(key) ?? 0) + 1);
-  }
-
-  deactivate(rule: InhibitRule, tag: (key: string) => string | undefined): void {
-    const list = this.#listOf(rule);
-    const key = valuesOf(rule.tags, tag);
-    const count = (list.active.get(key) ?? 0) - 1;
-    if (count > 0) list.active.set(key, count);
-    else list.active.delete(key);
-    this.version++;
+    const inhibition = { inhibitsAt };
+    const alike = inhibitions.get(key) ?? new Set();
+    inhibitions.set(key, alike.add(inhibition));
+    return () => {
+      if (alike.delete(inhibition) && alike.size === 0) inhibitions.delete(key);
+      this.version++;
+    };
   }
 
   inhibits({ category, tags }: Pick<AlertEvent, "category" | "tags">): boolean {
     return category !== "" && this.isInhibited(category, (key) => tags[key]);
   }
 
-  /** Inhibits events whose time is in the period. Returns the function that undoes it. */
-  addPeriod(
-    rule: InhibitRule,
-    tag: (key: string) => string | undefined,
-    period: Period,
-  ): () => void {
-    const { past } = this.#listOf(rule);
-    const key = valuesOf(rule.tags, tag);
-    const periods = past.get(key) ?? new Set();
-    past.set(key, periods.add(period));
-    return () => {
-      if (periods.delete(period) && periods.size === 0) past.delete(key);
-    };
-  }
-
   /** Without `timeMs`, only the groups that are active now count. */
-  isInhibited(
-    category: string,
-    tag: (key: string) => string | undefined,
-    timeMs = Number.NaN,
-  ): boolean {
+  isInhibited(category: string, tag: TagReader, timeMs = Number.NaN): boolean {
     const lists = this.#categories.get(category);
     if (lists === undefined) return false;
-    return lists.some(({ active, past, tags }) => {
-      if (active.size === 0 && past.size === 0) return false;
-      const key = valuesOf(tags, tag);
-      const contains = ({ fromMs, toMs }: Period): boolean => fromMs <= timeMs && timeMs < toMs;
-      return active.has(key) || past.get(key)?.values().some(contains) === true;
+    return lists.some(({ inhibitions, tags }) => {
+      const alike = inhibitions.size === 0 ? undefined : inhibitions.get(valuesOf(tags, tag));
+      return alike?.values().some(({ inhibitsAt }) => inhibitsAt(timeMs)) === true;
     });
   }
 
@@ -93,13 +66,13 @@ export class Inhibitors {
     const name = JSON.stringify(rule.tags);
     let list = lists.find((known) => JSON.stringify(known.tags) === name);
     if (list === undefined) {
-      list = { tags: rule.tags, active: new Map(), past: new Map() };
+      list = { tags: rule.tags, inhibitions: new Map() };
       lists.push(list);
     }
     return list;
   }
 }
 
-function valuesOf(tags: readonly string[], tag: (key: string) => string | undefined): string {
+function valuesOf(tags: readonly string[], tag: TagReader): string {
   return JSON.stringify(tags.map((key) => tag(key) ?? ""));
 }

@@ -97,3 +97,78 @@ test("after a restart, a resolved alert still inhibits the points from the time 
   await site.write("service,h=x v=2 3000000000\n");
   expect(topicsOf(site)).toEqual([]);
 });
+
+/** Ten seconds after the epoch, so that the points of these tests are a backlog. */
+const RESTARTED = { start: { ms: 10_000, ns: 0 } };
+
+/** The host's alert as another member has stored it, after these values at these seconds. */
+async function statesAfter(...points: (readonly [second: number, value: number])[]) {
+  const peer = new TestEngine();
+  peer.start("hosts", HOSTS);
+  for (const [second, value] of points)
+    await peer.write(`host,h=x v=${value} ${second}000000000\n`);
+  return peer.alerts.states;
+}
+
+function restartWith(
+  states: TestEngine["alerts"]["states"],
+  snapshots?: SnapshotStore,
+): TestEngine {
+  const site = new TestEngine({
+    ...RESTARTED,
+    snapshotIntervalMs: 60_000,
+    ...(snapshots && { snapshots }),
+  });
+  for (const [key, state] of states) site.alerts.states.set(key, state);
+  site.start("hosts", HOSTS);
+  site.start("services", SERVICES.replace(".stateChangesOnly()", ""));
+  return site;
+}
+
+/** Writes one critical point of the service for each second, and returns those that raised events. */
+async function raisedOf(site: TestEngine, ...seconds: number[]): Promise<number[]> {
+  for (const second of seconds) await site.write(`service,h=x v=2 ${second}000000000\n`);
+  return site.alerts.events
+    .filter(({ topic }) => topic === "service")
+    .map(({ time }) => time.ms / 1000);
+}
+
+test("a backlog is inhibited although another member's recovery arrives before it", async () => {
+  const site = restartWith(await statesAfter([2, 2]));
+  for (const [key, state] of await statesAfter([2, 2], [8, 0])) site.alerts.states.set(key, state);
+  await site.write("host,h=x v=2 6000000000\nhost,h=x v=0 8000000000\n");
+  expect(await raisedOf(site, 4, 7, 9)).toEqual([9]);
+});
+
+test("a backlog is not inhibited by a root cause that began later", async () => {
+  const site = restartWith(await statesAfter([6, 2]));
+  expect(await raisedOf(site, 4, 7, 11)).toEqual([4]);
+  await site.write("host,h=x v=2 12000000000\n");
+  expect(await raisedOf(site, 5, 8)).toEqual([4, 5]);
+});
+
+test("after a kill, a backlog is inhibited in an earlier period, and not between two", async () => {
+  const saved = new Map<string, TaskSnapshot>();
+  const snapshots: SnapshotStore = {
+    load: (task) => saved.get(task),
+    save: async (task, snapshot) => void saved.set(task, structuredClone(snapshot)),
+  };
+  const killed = restartWith(new Map(), snapshots);
+  await killed.write("host,h=y v=2 1000000000\n");
+  killed.clock.advance(1);
+  await killed.write("host,h=x v=2 2000000000\n");
+  killed.clock.advance(1);
+  const site = restartWith(await statesAfter([2, 2], [4, 0], [6, 2], [8, 0]), snapshots);
+  await site.write("host,h=x v=0 4000000000\n");
+  expect(await raisedOf(site, 3, 5, 7, 9)).toEqual([5, 9]);
+});
+
+test("without a restart, and five minutes after one, a firing alert inhibits older points too", async () => {
+  const fresh = restartWith(new Map());
+  const restarted = restartWith(await statesAfter([6, 2]));
+  restarted.clock.advance(5 * 60_000);
+  for (const site of [fresh, restarted]) {
+    await site.write("host,h=x v=2 6000000000\n");
+    expect(await raisedOf(site, 4)).toEqual([]);
+  }
+});

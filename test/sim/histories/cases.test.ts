@@ -197,3 +197,22 @@ test("a member that gets its points late does not repeat them after the alert no
   });
   expect(history).toMatchObject([{ level: CRITICAL }, { level: OK }]);
 });
+
+test("a member's backlog is inhibited in an earlier period, after a kill of all members", () => {
+  const history = historyOf({
+    handler: {},
+    members: 3,
+    levels: [OK, OK, OK, CRITICAL, OK],
+    isCauseSparse: true,
+    disturbances: [
+      // A task saves a snapshot at its first alert, so that alert must be another one.
+      { kind: "inhibit", host: "b", atMs: 0, forMs: 1_000 },
+      { kind: "inhibit", host: "a", atMs: 2_000, forMs: 3_000 },
+      { kind: "inhibit", host: "a", atMs: 8_000, forMs: 2_000 },
+      { kind: "kill", member: 2, atMs: 2_500, forMs: 11_000 },
+      { kind: "kill", member: 0, atMs: 11_000, forMs: 300 },
+      { kind: "kill", member: 1, atMs: 11_000, forMs: 300 },
+    ],
+  });
+  expect(history).toEqual([]);
+});

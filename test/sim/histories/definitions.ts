@@ -54,9 +54,13 @@ export function isInhibitedAt({ disturbances }: Plan, host: string, tick: number
 /** The points of one tick. `epochMs` is the wall-clock time of tick 0. */
 export function linesOf(plan: Plan, tick: number, epochMs: number): string {
   const time = epochMs + tick * TICK_MS;
-  const causes = Object.keys(DC_OF).map(
-    (host) => `down,host=${host} down=${Number(isInhibitedAt(plan, host, tick))}i ${time}`,
-  );
+  const isWritten = (host: string): boolean =>
+    !plan.isCauseSparse ||
+    tick % 10 === 0 ||
+    isInhibitedAt(plan, host, tick) !== isInhibitedAt(plan, host, tick - 1);
+  const causes = Object.keys(DC_OF)
+    .filter(isWritten)
+    .map((host) => `down,host=${host} down=${Number(isInhibitedAt(plan, host, tick))}i ${time}`);
   const services = plan.series.map((series) => {
     const { task, host } = series;
     return `${task},dc=${DC_OF[host]},host=${host} level=${levelAt(series, tick)}i,tick=${tick}i ${time}`;

@@ -82,6 +82,8 @@ export interface Plan {
   readonly disturbances: readonly Disturbance[];
   /** The writer repeats a failed write, as Telegraf does. Otherwise it drops it, as InfluxDB does. */
   readonly isWriteRetried: boolean;
+  /** A root cause gets a point only when its level changes, and at every tenth tick. */
+  readonly isCauseSparse?: boolean;
   /** The time after the last tick of `series` until the histories are checked. */
   readonly calmMs: number;
   /** Kills the member that performs this storage operation, counted from the first tick. */

@@ -18,6 +18,7 @@ interface Case {
   readonly disturbances: readonly Disturbance[];
   readonly members?: number;
   readonly isWriteRetried?: boolean;
+  readonly isCauseSparse?: boolean;
 }
 
 /** The notifications that the handler's receivers accepted. */
@@ -33,6 +34,7 @@ export function historyOf(given: Case): readonly Notification[] {
     series: [{ task: handler?.task ?? task, host: "a", levels }],
     disturbances,
     isWriteRetried,
+    isCauseSparse: given.isCauseSparse ?? false,
     calmMs: 30_000,
   });
   expect(violationsOf(recording).map(headline)).toEqual([]);
