@@ -169,9 +169,13 @@ export function openObject<P extends TProperties>(properties: P) {
   return Type.Object(properties, { additionalProperties: true });
 }
 
+let nestedMaps = 0;
+
 /** An object with arbitrary keys. `Type.Record` would not check keys that contain a newline. */
 export function mapOf<T>(schema: Schema<T>): Schema<Readonly<Record<string, T>>> {
-  return Type.Object({}, { additionalProperties: schema }) as Schema<Record<string, T>>;
+  // TypeBox's inline checks of nested maps share one variable. An ID moves a check to a function.
+  const item = schema["type"] === "string" ? schema : { ...schema, $id: `item${nestedMaps++}` };
+  return Type.Object({}, { additionalProperties: item }) as Schema<Record<string, T>>;
 }
 
 /**

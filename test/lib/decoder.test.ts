@@ -90,3 +90,9 @@ test("any JSON is decoded or rejected with a DecodeError", () => {
     }),
   );
 });
+
+test("a map of maps checks each inner value", () => {
+  const decode = decoder(mapOf(mapOf(Type.Number())));
+  expect(decode({ a: { b: 1 } })).toEqual({ a: { b: 1 } });
+  expect(() => decode({ a: { a: 1, b: "x" } })).toThrow("a/b");
+});

@@ -190,7 +190,7 @@ test("a contact method is used only for its levels, and the next one does not wa
     zone: "UTC",
     ways: [push("ben", { levels: ["OK"] })],
   });
-  expect(body.error).toStartWith('ways[0].levels[0]: "OK" is not one of INFO, WARNING, CRITICAL');
+  expect(body.error).toStartWith('ways[0].levels[0]: must be "INFO" or "WARNING" or "CRITICAL"');
 });
 
 test("a person without a working contact method is skipped at once, even without next", async () => {
