@@ -277,9 +277,6 @@ export class Dispatcher {
   #close({ record, ticket }: Send): void {
     this.#sends.delete(ticket);
     record.sends--;
-    if (!record.isSending) return;
-    record.isSending = false;
-    this.#context.records.save(record, "soon");
   }
 
   #enqueue(send: Send): void {

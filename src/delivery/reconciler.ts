@@ -135,7 +135,10 @@ export class Reconciler {
   /** See `EventSink`. */
   ended(record: LogRecord, event: AlertEvent, end: SendEnd, by: string | undefined): void {
     const { clock, records } = this.#context;
-    if (record.isSending && record.sends === 0) {
+    // If a newer event is already queued, as in an alert storm, it has its own turn.
+    const isStream = end === "done" && event.resendTo === undefined && record.pending === "queued";
+    const hasNext = isStream && isLater(record.latest.time, event.time);
+    if (record.isSending && record.sends === 0 && !(hasNext && this.#marksAhead(record))) {
       record.isSending = false;
       records.save(record, "soon");
     }
@@ -144,9 +147,7 @@ export class Reconciler {
       const { progress } = record;
       if (isLater(event.time, progress.submitted)) progress.submitted = event.time;
     }
-    // If a newer event is already queued, as in an alert storm, it has its own turn.
-    const isStream = end === "done" && event.resendTo === undefined && record.pending === "queued";
-    if (isStream && isLater(record.latest.time, event.time)) return;
+    if (hasNext) return;
     if (end === "failed") record.markUnsure(event);
     // The completion may have reached this member before the event did, so apply it again.
     if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);
@@ -167,6 +168,14 @@ export class Reconciler {
       for (const other of lineOf(this.#context, record)) this.wake(other);
     }
     this.#wakeUnlessIdle(record);
+  }
+
+  /**
+   * True if a queued event counts as sending, as in the router. One commit then covers all queued
+   * level changes of an alert, instead of one commit for each request.
+   */
+  #marksAhead({ log, topic }: LogRecord): boolean {
+    return log.handler?.groups === undefined && this.#context.ownership.isFirstOwner(topic);
   }
 
   /** Brings a record up to date before `due` is evaluated for a turn. */

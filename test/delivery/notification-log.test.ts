@@ -3,7 +3,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { stateOf } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { SWEEP_INTERVAL_MS } from "#alert/limits.ts";
+import { LOG_WRITE_DELAY_MS, SWEEP_INTERVAL_MS } from "#alert/limits.ts";
 import { SENT } from "#alert/outcome.ts";
 import { notificationHandlers, notificationLog } from "#delivery/log/log-rows.ts";
 import { encodeLogEntry, readLogEntry } from "#delivery/ownership/protocol/log-entry.ts";
@@ -70,6 +70,30 @@ test("a request begins only after its record is committed, so a kill leaves it i
   expect(steps).toEqual(["commit", "request"]);
   await first.disk.store.put("t", stateOf(event({ level: OK, time: first.clock.now() })));
   expect(await start({ group: { wait: "1s" } }, first.disk).pass(3)).toEqual([OK]);
+});
+
+test("queued level changes of an alert share one commit, and stay in doubt until the last ends", async () => {
+  const { clock, disk, fake, raise } = start({});
+  const steps = [];
+  const responses = [];
+  disk.database.commitNow = () => steps.push("commit");
+  fake.answer = () => new Promise((resolve) => responses.push(resolve) && steps.push("request"));
+  const levels = [CRITICAL, OK, WARNING, OK];
+  for (const level of levels) {
+    clock.advance(1);
+    raise(level);
+  }
+  await quiet();
+  const stored = [];
+  for (const _ of levels) {
+    responses.shift()(SENT);
+    await quiet();
+    clock.advance(LOG_WRITE_DELAY_MS);
+    const [[, row]] = disk.database.table(notificationLog).entries();
+    stored.push([readLogEntry(row.entry).sent.level, row.unsure === true]);
+  }
+  expect(steps).toEqual(["commit", "request", "request", "request", "request"]);
+  expect(stored).toEqual(levels.map((level, i) => [level, i < levels.length - 1]));
 });
 
 test("an escalation continues from the tables of release 1.0.0 alone", async () => {
