@@ -6,6 +6,7 @@
  */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
+import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { FULL } from "#test/support/full.ts";
 import { LoadFeed, outcomeOf } from "../../../scripts/benches/load-feed.ts";
 import {
@@ -180,7 +181,8 @@ describe.skipIf(problem !== undefined)(
         expected("seven", "CRITICAL", 0),
         expected("seven", "WARNING", 10),
       ];
-      const told = await cluster.arrivals([critical, warning], 1_000);
+      // If the partition healed sooner, the requests might have crossed, and WARNING would be repeated.
+      const told = await cluster.arrivals([critical, warning], CROSSED_REQUEST_WINDOW_MS + 1_000);
       expect(told.filter((key) => key === critical).length).toBeLessThanOrEqual(2);
       expect(told.filter((key) => key === warning)).toEqual([warning]);
       lab.heal();
