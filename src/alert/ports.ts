@@ -215,8 +215,8 @@ export interface EventSink {
   acceptedEarlier(event: AlertEvent, levelBefore: Level): void;
   /** Reports that other owners had this event first, and may have sent it. */
   takenOver(event: AlertEvent): void;
-  /** The member that raised this event had raised `before` at a different level. */
-  changedFrom?(event: AlertEvent, before: EventPosition): void;
+  /** The member that raised this event had last raised `before` for the same alert. */
+  precededBy?(event: AlertEvent, before: EventPosition): void;
   /**
    * Sends the notification from this member, and calls `Ownership.sendFinished` exactly once.
    * `mayBeSent` is true if another owner may have made a request whose outcome is unknown.

@@ -413,8 +413,8 @@ export class AlertService implements EventSink, TopicStates {
     this.#topics.sawBegin(topic, id, seen);
   }
 
-  changedFrom(event: AlertEvent, before: EventPosition): void {
-    this.#levels.setChangedFrom(event, before);
+  precededBy(event: AlertEvent, before: EventPosition): void {
+    this.#levels.setPredecessor(event, before);
   }
 
   takenOver(event: AlertEvent): void {

@@ -44,8 +44,9 @@ export class EventProcessor {
       this.#begin(event, event.level);
       return this.#route(event, otherLevel(event.level), only);
     }
+    const known = levels.evaluated(event) ?? levels.ofProducer(event);
     const stored = topics.record(event, order, isShared);
-    const previousLevel = levels.evaluated(event) ?? stored;
+    const previousLevel = known ?? stored;
     this.#begin(event, previousLevel);
     return this.#route(event, previousLevel, only);
   }

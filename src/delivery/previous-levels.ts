@@ -6,6 +6,7 @@
  */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
@@ -23,7 +24,7 @@ export class PreviousLevels {
   readonly #earlier = new Map<string, Level>();
   readonly #hadBefore = new WeakSet<AlertEvent>();
 
-  readonly #changes = new WeakMap<AlertEvent, EventPosition>();
+  readonly #predecessors = new WeakMap<AlertEvent, EventPosition>();
 
   constructor(topics: TopicTable, trace: Trace) {
     this.#topics = topics;
@@ -41,13 +42,25 @@ export class PreviousLevels {
     this.#hadBefore.add(event);
   }
 
-  /** Records the event that another member raised before this one, at a different level. */
-  setChangedFrom(event: AlertEvent, before: EventPosition): void {
-    this.#changes.set(event, before);
+  /** Records the event that the same member raised before this one. */
+  setPredecessor(event: AlertEvent, before: EventPosition): void {
+    this.#predecessors.set(event, before);
   }
 
-  changedFrom(event: AlertEvent): EventPosition | undefined {
-    return this.#changes.get(event);
+  predecessor(event: AlertEvent): EventPosition | undefined {
+    return this.#predecessors.get(event);
+  }
+
+  /**
+   * Returns the level of the producer's previous event, unless the topic's state is a closer
+   * predecessor. This member may have missed that event, or already have a newer one.
+   */
+  ofProducer(event: AlertEvent): Level | undefined {
+    const before = this.#predecessors.get(event);
+    if (before === undefined) return undefined;
+    const time = this.#topics.event(event.topic, event.id)?.time;
+    const isCloser = time !== undefined && !isLater(before.time, time) && isLater(event.time, time);
+    return isCloser ? undefined : before.level;
   }
 
   /** Records that other owners had the event first. */

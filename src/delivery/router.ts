@@ -149,8 +149,8 @@ export class HandlerRouter {
     if (level !== event.level) return level;
     // A restart keeps the mark of a queued event, but not its level.
     if (record.pending !== "no" && record.event === undefined) return previousLevel;
-    const before = this.#context.levels.changedFrom(event);
-    if (before === undefined || !isLater(before.time, time)) return level;
+    const before = this.#context.levels.predecessor(event);
+    if (before === undefined || before.level === level || !isLater(before.time, time)) return level;
     if (record.pending === "no") record.skip(before);
     return before.level;
   }

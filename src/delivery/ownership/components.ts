@@ -15,9 +15,11 @@ import { DisputedEvents } from "./dedup/disputed-events.ts";
 import { EventRelay } from "./dedup/event-relay.ts";
 import { ForwardSuppression } from "./dedup/forward-suppression.ts";
 import { ProducerCopies } from "./dedup/producer-copies.ts";
+import { StartupEvents } from "./dedup/startup-events.ts";
 import { Dispatch } from "./dispatch/dispatch.ts";
 import { Handoff } from "./handoff.ts";
 import type { InjectedAlertBug } from "./injected-bugs.ts";
+import { STARTUP_WAIT_MS } from "./limits.ts";
 import { Outputs } from "./outputs.ts";
 import { InlineTopicMembers } from "./owners/inline-topic-members.ts";
 import { InlineTopicSharing } from "./owners/inline-topic-sharing.ts";
@@ -114,6 +116,7 @@ export class CoreComponents {
   readonly producerCopies: ProducerCopies;
   readonly relay: EventRelay;
   readonly forwardSuppression: ForwardSuppression;
+  readonly startupEvents: StartupEvents;
   readonly deduplicator: Deduplicator;
   readonly inbox: Inbox;
 
@@ -130,7 +133,14 @@ export class CoreComponents {
   constructor(
     ports: CorePorts,
     random: Random,
-    { boot, delayMs, fullSyncMs, isInline, injectedBugs }: CoreOptions,
+    {
+      boot,
+      delayMs,
+      fullSyncMs,
+      isInline,
+      injectedBugs,
+      startupWaitMs = STARTUP_WAIT_MS,
+    }: CoreOptions,
     { completions, now, view }: Omit<CoreStart, "now"> & { now(): number },
   ) {
     this.self = view.localId;
@@ -162,6 +172,7 @@ export class CoreComponents {
     this.producerCopies = new ProducerCopies(this);
     this.relay = new EventRelay(this);
     this.forwardSuppression = new ForwardSuppression(this);
+    this.startupEvents = new StartupEvents(this, view.members.length > 1 ? startupWaitMs : 0);
     this.deduplicator = new Deduplicator(this);
     this.inbox = new Inbox(this);
 

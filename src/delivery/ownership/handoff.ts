@@ -19,6 +19,7 @@ type HandoffDeps = Deps<
   | "outbox"
   | "topology"
   | "producerCopies"
+  | "startupEvents"
 >;
 
 export class Handoff {
@@ -46,6 +47,7 @@ export class Handoff {
   leave(why: "leaving" | "removed"): void {
     const { dispatch, events, timers } = this.#deps;
     if (this.#leaving) return;
+    this.#deps.startupEvents.release();
     this.#leaving = true;
     const now = this.#deps.now();
     if (why === "removed") {

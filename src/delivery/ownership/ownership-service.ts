@@ -130,7 +130,7 @@ export class OwnershipService implements Ownership {
         accept: (...event) => receiver.accept(...event),
         record: (event) => receiver.record(event),
         overruled: (...seen) => receiver.overruled(...seen),
-        changedFrom: (...change) => receiver.changedFrom?.(...change),
+        precededBy: (...events) => receiver.precededBy?.(...events),
         takenOver: (event) => receiver.takenOver(event),
         levelBefore: (event) => receiver.levelBefore(event),
         waitOf: (ticket) => receiver.waitOf(ticket),

@@ -17,7 +17,7 @@ export interface CorePorts
     EventSink,
     | "accept"
     | "cancel"
-    | "changedFrom"
+    | "precededBy"
     | "ended"
     | "adoptRate"
     | "learned"
@@ -36,6 +36,8 @@ export interface CorePorts
 export interface CoreOptions {
   /** Identifies this run of the process. */
   readonly boot: string;
+  /** See `STARTUP_WAIT_MS`, which is the default. */
+  readonly startupWaitMs?: number;
   /** `[alert] delay-per-member`, ms. */
   readonly delayMs: number;
   /** `[alert] full-sync-interval`, ms. */

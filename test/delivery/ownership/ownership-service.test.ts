@@ -67,7 +67,7 @@ class Site implements EventSink {
         membership,
         receiver: this,
       },
-      { boot, delayMs: 10_000, fullSyncMs: 300_000 },
+      { boot, delayMs: 10_000, fullSyncMs: 300_000, startupWaitMs: 0 },
     );
     this.service.open();
   }

@@ -38,3 +38,19 @@ test("a change that two producers report at the same time does not wait for the 
   report("c", WARNING, 24, false);
   expect(decisions).toEqual(["take 24"]);
 });
+
+test("the lead's change is kept although a restarted producer is two changes ahead", () => {
+  const arbiter = new ProducerArbiter({
+    delayMs: 5_000,
+    now: () => 0,
+    isActive: () => true,
+    decided() {},
+  });
+  const report = (producer, level, ms, before) => {
+    const stamp = { ms, ns: 0, level };
+    return arbiter.report({ topic: "t", id: "i", stamp, producer, before, isNew: true }, true);
+  };
+  report("a", OK, 20, undefined);
+  report("b", WARNING, 23, undefined);
+  expect(report("a", WARNING, 21, { ms: 20, ns: 0, level: OK })).toBe("take");
+});

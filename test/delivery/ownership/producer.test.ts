@@ -32,7 +32,7 @@ function takenInAt(localId = memberId(1)): number | undefined {
       waitOf: () => undefined,
     },
     new SeededRandom(1),
-    { boot: "1", delayMs: DELAY_MS, fullSyncMs: 300_000 },
+    { boot: "1", delayMs: DELAY_MS, fullSyncMs: 300_000, startupWaitMs: 0 },
     {
       now,
       completions: [],

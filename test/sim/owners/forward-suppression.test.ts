@@ -63,6 +63,16 @@ describe("a first owner that stops raising them", () => {
     expect(late.length).toBeLessThan(5);
   });
 
+  test("still gets the events of an alert in order", () => {
+    const { crew, others } = started(3);
+    stream(crew, "both", 100, 10, crew.members);
+    const times = Array.from({ length: 10 }, (_, i) => 1_100 + i * 20);
+    for (const [i, time] of times.entries())
+      crew.raise({ id: "a", level: i % 2 ? 0 : 3 }, time, others);
+    crew.run(30_000);
+    expect(crew.sends.filter(({ id }) => id === "a").map(({ time }) => time)).toEqual(times);
+  });
+
   test("is relied on again after so many in a row", () => {
     const { crew, others } = started(3);
     stream(crew, "both", 100, 10, crew.members);

@@ -31,6 +31,7 @@ type DeduplicatorDeps = Deps<
   | "recent"
   | "inlineMembers"
   | "producerCopies"
+  | "startupEvents"
 >;
 
 export class Deduplicator {
@@ -77,8 +78,16 @@ export class Deduplicator {
     }
     const pending = events.hold(key, event, { solo, local, inline, producer: true });
     journal.expect(pending);
-    this.#placePublished(pending, isArbitrated ? disputes.report(pending) : "take");
+    if (!isArbitrated) this.#placePublished(pending, "take");
+    else if (!this.#deps.startupEvents.delay(pending)) this.place(pending);
     if (pending.role === "watcher") persistence.watch(pending);
+  }
+
+  /** Arbitrates an event that this member has raised, and accepts or forwards it. */
+  place(pending: PendingEvent): void {
+    const verdict = this.#deps.disputes.report(pending);
+    this.#reportPredecessor(pending.event, pending.before);
+    this.#placePublished(pending, verdict);
   }
 
   /**
@@ -128,6 +137,7 @@ export class Deduplicator {
   receive(from: MemberId, event: AlertEvent, before: Before, passed = false): void {
     const { events, disputes, recent } = this.#deps;
     const key = eventKey(event);
+    if (event.resendTo === undefined) this.#deps.startupEvents.raisedByPeer(event);
     if (recent.isSettled(key, event, from, before)) {
       this.#answerSettled(key, from, event, before);
       return;
@@ -145,9 +155,7 @@ export class Deduplicator {
     const pending = events.hold(key, event, { solo: false, local: false, inline, producer: false });
     this.#markSource(pending, from, before);
     if (passed) this.#deps.ports.takenOver(event);
-    if (typeof before === "object" && before.level !== event.level) {
-      this.#deps.ports.changedFrom?.(event, positionAt(before));
-    }
+    this.#reportPredecessor(event, before);
     this.#countStrangeOwner(event.topic);
     this.#takeIn(pending, disputes.arbitrate(pending, from, before));
     if (pending.settled) return;
@@ -186,6 +194,11 @@ export class Deduplicator {
     if (pending.solo || acting.includes(self)) this.#takeIn(pending, verdict);
     else producerCopies.watch(pending);
     persistence.storeIfAlone(pending);
+  }
+
+  #reportPredecessor(event: AlertEvent, before: Before): void {
+    if (typeof before !== "object" || compareStamps(before, stampOf(event)) >= 0) return;
+    this.#deps.ports.precededBy?.(event, positionAt(before));
   }
 
   #becomeProducer(pending: PendingEvent): void {

@@ -10,9 +10,9 @@
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import { DELAYED_EVENTS_MAX, DIRECT_OWNERS, RELAY_WAIT_MS } from "../limits.ts";
-import type { PendingEvent } from "../pending/pending-event.ts";
+import { type PendingEvent, predecessors } from "../pending/pending-event.ts";
 import type { RaisedMessage, WantMessage } from "../protocol/peer-messages.ts";
-import { compareStamps, keyOf, positionAt } from "../stamp.ts";
+import { keyOf, positionAt } from "../stamp.ts";
 import { ExpiringMap } from "./expiring-map.ts";
 
 type EventRelayDeps = Deps<"disputes" | "events" | "outbox" | "recent">;
@@ -95,21 +95,16 @@ export class EventRelay {
    */
   wanted({ topic, id, stamp }: WantMessage): void {
     const wanted = this.#announced.get(keyOf(topic, id, stamp));
-    const ordered: PendingEvent[] = [];
-    for (let one = wanted; one !== undefined; one = this.#announcedBefore(one)) ordered.push(one);
-    for (const pending of ordered.reverse()) this.#sendCopies(pending);
+    if (wanted === undefined) return;
+    const earlier = predecessors(wanted, (key) => this.#announced.get(key));
+    for (const pending of earlier) if (!pending.settled) this.#sendCopies(pending);
+    this.#sendCopies(wanted);
   }
 
   /** Sends everything that waits, because this member is leaving. */
   release(): void {
     for (const pending of this.#relayed.takeAll()) this.#deps.outbox.sendPlanned(pending);
     for (const pending of this.#announced.takeAll()) this.#unanswered(pending);
-  }
-
-  #announcedBefore({ before, event, stamp }: PendingEvent): PendingEvent | undefined {
-    if (typeof before !== "object" || compareStamps(before, stamp) >= 0) return undefined;
-    const earlier = this.#announced.get(keyOf(event.topic, event.id, before));
-    return earlier?.settled === false ? earlier : undefined;
   }
 
   /** The first owner may be cut off from this member if it has shown no work on the event. */

@@ -10,7 +10,7 @@
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import { CACHED_MAX, DELAYED_EVENTS_MAX, FORWARD_WAIT_MS, FORWARDS_AFTER_MISS } from "../limits.ts";
-import type { PendingEvent } from "../pending/pending-event.ts";
+import { type PendingEvent, predecessors } from "../pending/pending-event.ts";
 import { ExpiringMap } from "./expiring-map.ts";
 
 type ForwardSuppressionDeps = Deps<"disputes" | "outbox" | "relay">;
@@ -18,6 +18,8 @@ type ForwardSuppressionDeps = Deps<"disputes" | "outbox" | "relay">;
 /** Tracks whether a topic's first owner reliably raises the same events as this member. */
 interface Trust {
   readonly member: MemberId;
+  /** `Rankings.epoch` when the trust began. A member that has been away must earn it again. */
+  readonly epoch: number;
   /** The number of consecutive events that it must still forward to be trusted. 0 means trusted. */
   wanted: number;
 }
@@ -50,7 +52,14 @@ export class ForwardSuppression {
     if (first !== undefined && this.#isReliable(pending, first)) {
       outbox.planForOwners(pending, owners);
       this.#waiting.set(pending.key, pending);
-    } else outbox.sendToOwners(pending, owners);
+    } else {
+      // The first owner would skip the alert's earlier events if they arrived after this one.
+      for (const earlier of this.#waitingBefore(pending)) {
+        this.#waiting.take(earlier.key);
+        outbox.sendPlanned(earlier);
+      }
+      outbox.sendToOwners(pending, owners);
+    }
   }
 
   /** Records that another member has raised an event that is pending here. */
@@ -68,6 +77,10 @@ export class ForwardSuppression {
   release(): void {
     for (const pending of this.#waiting.takeAll()) this.#deps.outbox.sendPlanned(pending);
     this.#deps.relay.release();
+  }
+
+  #waitingBefore(pending: PendingEvent): readonly PendingEvent[] {
+    return this.#waiting.size === 0 ? [] : predecessors(pending, (key) => this.#waiting.get(key));
   }
 
   #raisedByPeer(pending: PendingEvent, from: MemberId): void {
@@ -88,20 +101,24 @@ export class ForwardSuppression {
 
   #isReliable({ event }: PendingEvent, first: MemberId): boolean {
     if (this.#deps.isLeaving() || this.#waiting.size >= DELAYED_EVENTS_MAX) return false;
-    const trust = this.#trust.get(event.topic);
-    if (trust?.member !== first || trust.wanted > 0) return false;
+    if (this.#trustIn(first, event.topic)?.wanted !== 0) return false;
     return !this.#deps.disputes.isDisputed(event);
+  }
+
+  #trustIn(first: MemberId, topic: string): Trust | undefined {
+    const trust = this.#trust.get(topic);
+    return trust?.member === first && trust.epoch === this.#deps.rankings.epoch ? trust : undefined;
   }
 
   /** Records that the first owner has raised the same event as this member. */
   #recordForward(topic: string, first: MemberId): void {
-    const known = this.#trust.get(topic);
-    if (known?.member === first) {
+    const known = this.#trustIn(first, topic);
+    if (known !== undefined) {
       if (known.wanted > 0) known.wanted--;
       return;
     }
     if (this.#trust.size >= CACHED_MAX) this.#trust.clear();
-    this.#trust.set(topic, { member: first, wanted: 0 });
+    this.#trust.set(topic, { member: first, epoch: this.#deps.rankings.epoch, wanted: 0 });
   }
 
   #missed(pending: PendingEvent): void {

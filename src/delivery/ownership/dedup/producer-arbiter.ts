@@ -198,7 +198,9 @@ export class ProducerArbiter {
     const report = ahead.event;
     if (producerOf(entry, lead)?.last.level === stamp.level) return false;
     if (this.#deps.now() - ahead.at > this.#deps.delayMs) return false;
-    return isPair(report.stamp, { stamp, before }) || isPair(stamp, report);
+    if (isPair(report.stamp, { stamp, before })) return true;
+    // A producer that has just started can be several changes ahead of the lead.
+    return report.before !== undefined && isPair(stamp, report);
   }
 
   #leadReported(entry: Entry, { stamp }: ProducerReport, late: boolean): void {

@@ -11,7 +11,7 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { ProducerReport } from "../dedup/producer-arbiter.ts";
 import type { SendQueueId } from "../protocol/peer-messages.ts";
-import { compareStamps, type Stamp, stampOf } from "../stamp.ts";
+import { compareStamps, keyOf, type Stamp, stampOf } from "../stamp.ts";
 import { Copies } from "./replica-set.ts";
 
 export interface PendingEvent {
@@ -265,4 +265,19 @@ export class SendQueues {
 function mustFollow(before: PendingSend | undefined, pending: PendingEvent): boolean {
   if (before === undefined || before.state === "sending" || before.pending.solo) return false;
   return compareStamps(before.pending.stamp, pending.stamp) > 0;
+}
+
+/** Returns the events that this member raised before `pending`, oldest first, while `find` has them. */
+export function predecessors(
+  pending: PendingEvent,
+  find: (key: string) => PendingEvent | undefined,
+): readonly PendingEvent[] {
+  const found: PendingEvent[] = [];
+  for (let one: PendingEvent | undefined = pending; one !== undefined; ) {
+    const { before, event, stamp }: PendingEvent = one;
+    if (typeof before !== "object" || compareStamps(before, stamp) >= 0) break;
+    one = find(keyOf(event.topic, event.id, before));
+    if (one !== undefined) found.push(one);
+  }
+  return found.reverse();
 }

@@ -50,8 +50,11 @@ export class Rebalancer {
   #rebalance(pending: PendingEvent): void {
     if (pending.solo || pending.settled) return;
     const { acceptance, outbox, persistence, rankings, self } = this.#deps;
-    const isActing = rankings.of(pending.event.topic).acting.includes(self);
+    const { acting } = rankings.of(pending.event.topic);
+    const isActing = acting.includes(self);
     if (pending.producer || !isActing) outbox.sendToOwners(pending);
+    // The producer may be gone, or have no copy left. The first owner would then skip the event.
+    else if (pending.sends.length > 0) outbox.sendToOwners(pending, acting.slice(0, 1));
     if (isActing && pending.role === "watcher" && !this.#deps.isLeaving()) {
       acceptance.takeOver(pending);
     }

@@ -1,0 +1,67 @@
+/**
+ * Delays the first events that a member raises after a restart.
+ *
+ * The member has missed points, and the others may not have forwarded the events of those points
+ * yet. Its own event would overtake them, and `changed()` would compare it with the wrong level. An
+ * event therefore waits until another member has raised it or a newer one, or for a short time.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { Deps } from "../components.ts";
+import type { PendingEvent } from "../pending/pending-event.ts";
+import { compareStamps, stampOf } from "../stamp.ts";
+import { keyOf } from "./event-sequencer.ts";
+
+type StartupEventsDeps = Deps<"deduplicator">;
+
+export class StartupEvents {
+  readonly #deps: StartupEventsDeps;
+  readonly #waitMs: number;
+  /** By alert, oldest first. */
+  readonly #delayed = new Map<string, PendingEvent[]>();
+  #phase: "before the first event" | "delaying" | "over";
+
+  constructor(deps: StartupEventsDeps, waitMs: number) {
+    this.#deps = deps;
+    this.#waitMs = Math.min(waitMs, deps.delayMs / 2);
+    this.#phase = waitMs > 0 ? "before the first event" : "over";
+  }
+
+  /** Delays an event that this member has raised. Returns false if it need not wait. */
+  delay(pending: PendingEvent): boolean {
+    if (this.#phase === "over") return false;
+    const { isLinked, now, others, timers } = this.#deps;
+    if (this.#phase === "before the first event") {
+      if (!others().some(isLinked)) return false;
+      this.#phase = "delaying";
+      timers.set(now() + this.#waitMs, () => this.release());
+    }
+    const key = keyOf(pending.event);
+    const events = this.#delayed.get(key);
+    if (events === undefined) this.#delayed.set(key, [pending]);
+    else events.push(pending);
+    return true;
+  }
+
+  /** Releases the alert's events up to one that another member has raised. */
+  raisedByPeer(event: AlertEvent): void {
+    const events = this.#delayed.size === 0 ? undefined : this.#delayed.get(keyOf(event));
+    if (events === undefined) return;
+    const newer = events.findIndex(({ stamp }) => compareStamps(stamp, stampOf(event)) > 0);
+    this.#resume(events.splice(0, newer < 0 ? events.length : newer));
+  }
+
+  /** Releases all events, and delays no further ones. */
+  release(): void {
+    this.#phase = "over";
+    const events = [...this.#delayed.values()].flat();
+    this.#delayed.clear();
+    this.#resume(events);
+  }
+
+  #resume(events: readonly PendingEvent[]): void {
+    for (const pending of events) {
+      if (!pending.settled && pending.role === "watcher") this.#deps.deduplicator.place(pending);
+    }
+  }
+}

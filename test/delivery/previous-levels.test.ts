@@ -1,0 +1,35 @@
+/** `changed()` on an owner that has missed an event, or gets events out of order. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { bench, event, FakeKind, LocalOwnership, spec } from "../alert/support.ts";
+
+/** Returns a function that tells whether an event with this predecessor is a change. */
+function owner() {
+  const { service } = bench([new FakeKind().kind()]);
+  service.setOwnership(Object.assign(new LocalOwnership(service), { isShared: () => true }));
+  service.handlers.set(spec({ match: "changed() == TRUE" }));
+  const at = ([level, ms]) => ({ level, time: { ms, ns: 0 } });
+  return (position, before) => {
+    const one = event(at(position));
+    if (before !== undefined) service.precededBy(one, at(before));
+    return service.accept(one, "data time", true).length > 0;
+  };
+}
+
+test("a recovery is a change although the owner never saw the alert", () => {
+  expect(owner()([OK, 20], [CRITICAL, 10])).toBe(true);
+});
+
+test("an event that arrives after a newer one is compared with its own predecessor", () => {
+  const isChange = owner();
+  isChange([CRITICAL, 40]);
+  expect(isChange([CRITICAL, 10], [OK, 5])).toBe(true);
+  expect(isChange([WARNING, 30], [WARNING, 20])).toBe(false);
+});
+
+test("an event is no change if its producer has missed the one that was", () => {
+  const isChange = owner();
+  isChange([CRITICAL, 20], [OK, 10]);
+  expect(isChange([CRITICAL, 30], [OK, 10])).toBe(false);
+});

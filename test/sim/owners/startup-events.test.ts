@@ -1,0 +1,49 @@
+/** A restarted member has missed points, so its first events must not overtake the others'. */
+
+import { expect, test } from "bun:test";
+import { STARTUP_WAIT_MS } from "#delivery/ownership/limits.ts";
+import { Crew, eventOf } from "./crew.ts";
+
+const RAISED_MS = 10_000;
+
+function withRestartedFirstOwner() {
+  const crew = new Crew({ seed: 7, members: 3 });
+  const [first, ...others] = crew.ranking();
+  crew.at(100, () => crew.kill(first));
+  crew.at(1_000, () => crew.restart(first));
+  return { crew, first, others };
+}
+
+test("its event waits for the earlier ones of members that lag behind", () => {
+  const { crew, first, others } = withRestartedFirstOwner();
+  const lagging = (level, time) => {
+    crew.at(time + 300, () => {
+      for (const member of others) crew.publish(member, eventOf("t", "a", time, level));
+    });
+  };
+  lagging(3, RAISED_MS - 20);
+  lagging(0, RAISED_MS - 10);
+  lagging(3, RAISED_MS);
+  crew.raise({ id: "a" }, RAISED_MS, [first]);
+  crew.run(40_000);
+  expect(crew.sends.map(({ time }) => time - RAISED_MS)).toEqual([-20, -10, 0]);
+  expect(crew.sends.at(-1).at - RAISED_MS).toBeLessThan(500);
+});
+
+test("an event that no other member raises is delayed once", () => {
+  const { crew, first } = withRestartedFirstOwner();
+  crew.raise({ id: "a" }, RAISED_MS, [first]);
+  crew.raise({ id: "b" }, RAISED_MS + STARTUP_WAIT_MS + 100, [first]);
+  crew.run(40_000);
+  const delays = crew.sends.map(({ at, time }) => Math.round((at - time) / 100) * 100);
+  expect(delays).toEqual([STARTUP_WAIT_MS, 0]);
+});
+
+test.each(["kill", "leave"])("a delayed event survives a %s", (how) => {
+  const { crew, first } = withRestartedFirstOwner();
+  crew.raise({ id: "a" }, RAISED_MS, [first]);
+  crew.at(RAISED_MS + 500, () => crew[how](first));
+  crew.at(RAISED_MS + 15_000, () => crew.restart(first));
+  crew.run(60_000);
+  expect(crew.sends.map(({ id }) => id)).toEqual(["a"]);
+});
