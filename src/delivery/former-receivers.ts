@@ -76,8 +76,8 @@ export class FormerReceivers {
   activated(handler: ActiveHandler): void {
     const { records, topics } = this.#context;
     const { log, receiverKey } = handler;
-    if (receiverKey === "") return;
     if (log.definition?.key !== receiverKey) this.recall(log);
+    if (receiverKey === "") return;
     records.define(log, definitionOf(handler));
     const { previous } = log;
     const before = previous && previous.receiverKey !== receiverKey && definitionOf(previous);
@@ -173,9 +173,10 @@ function definitionOf(handler: ActiveHandler): StoredDefinition | undefined {
   const { id, kind, spec, topic } = identity;
   if (checked?.kind.external !== true || checked.routed) return undefined;
   if (escalation?.onCall !== undefined || topic === PEOPLE_TOPIC) return undefined;
-  const after = escalation && { after: `${Math.round(escalation.afterMs())}ms` };
-  const inline = { id, topic, kind, match: "", options: checked.options, ...after };
-  return { key, spec: encodeJson(spec ?? inline) };
+  return {
+    key,
+    spec: encodeJson(spec ?? { id, topic, kind, match: "", options: checked.options }),
+  };
 }
 
 function specOf({ spec }: StoredDefinition): HandlerSpec {

@@ -99,34 +99,21 @@ export class HandlerRegistry {
   }
 
   /**
-   * Returns a closed handler, which only tells what a definition matches and whom it notifies.
-   * `options` replaces the validated options.
+   * Returns a closed handler, which only tells whom a definition notifies. It matches nothing, so no
+   * alert counts as sent without a record. `options` replaces the validated options.
    */
   inspect(spec: HandlerSpec, options?: CheckedHandler["options"]): ActiveHandler | undefined {
-    const checked = this.#deps.kinds.check(spec);
-    if (!checked.ok) return undefined;
-    const { topic, id, kind } = spec;
-    const identity = { topic, id, kind, spec: isInlineTopicId(topic) ? undefined : spec };
-    const handler = ActiveHandler.open(
-      identity,
-      { ...checked.handler, ...(options && { options }) },
-      { ...this.#deps.services, log: this.log(identity) },
-      this.#optionsOf(identity, new HandlerLog(topic, id)),
-    );
-    this.#retire(handler);
+    const { topic, id } = spec;
+    const handler = this.#openDetached(spec, new HandlerLog(topic, id), options);
+    if (handler !== undefined) this.#retire(handler);
     return handler;
   }
 
   /** Opens the handler of a former receiver. `find` returns it, but it gets no events. */
   openFormer(topic: string, key: string, spec: HandlerSpec): ActiveHandler | undefined {
-    const checked = this.#deps.kinds.check(spec);
-    if (!checked.ok) return undefined;
-    const { escalation: _, group: __, ...plain } = checked.handler;
-    const identity = { topic, id: FORMER_PREFIX + key, kind: spec.kind, spec: undefined };
-    const match = (): MatchVerdict => ({ kind: "differs" });
-    const handler = this.#open(identity, { ...plain, match, keepsAll: false });
-    handler.log.handler = handler;
-    return handler;
+    const log = this.#deps.records.open(topic, FORMER_PREFIX + key);
+    log.handler = this.#openDetached(spec, log);
+    return log.handler;
   }
 
   closeFormer(handler: ActiveHandler): void {
@@ -187,35 +174,59 @@ export class HandlerRegistry {
     await Promise.all(this.#closing);
   }
 
-  #open(identity: HandlerIdentity, checked: CheckedHandler): ActiveHandler {
-    const services = {
-      ...this.#deps.services,
-      log: this.log(identity),
-      aggregated: this.#deps.aggregated(identity.topic, identity.id),
+  #openDetached(
+    spec: HandlerSpec,
+    log: HandlerLog,
+    options?: CheckedHandler["options"],
+  ): ActiveHandler | undefined {
+    const checked = this.#deps.kinds.check(spec);
+    if (!checked.ok) return undefined;
+    const { escalation: _, group: __, ...plain } = checked.handler;
+    const { topic, id } = log;
+    const identity = {
+      topic,
+      id,
+      kind: spec.kind,
+      spec: isInlineTopicId(topic) ? undefined : spec,
     };
-    const records = this.#deps.records.open(identity.topic, identity.id);
-    return ActiveHandler.open(identity, checked, services, this.#optionsOf(identity, records));
+    const match = (): MatchVerdict => ({ kind: "differs" });
+    return this.#open(
+      identity,
+      { ...plain, ...(options && { options }), match, keepsAll: false },
+      log,
+    );
+  }
+
+  #open(
+    identity: HandlerIdentity,
+    checked: CheckedHandler,
+    records = this.#deps.records.open(identity.topic, identity.id),
+  ): ActiveHandler {
+    const { clock, kinds, limits, openGroups, wake } = this.#deps;
+    const log = this.log(identity);
+    const aggregated = this.#deps.aggregated(identity.topic, identity.id);
+    return ActiveHandler.open(
+      identity,
+      checked,
+      { ...this.#deps.services, log, aggregated },
+      {
+        clock,
+        limits,
+        log,
+        receiverQueues: this.#receiverQueues,
+        records,
+        committed: () => this.#deps.records.store.committed(),
+        wake,
+        isOwner: () => this.#deps.isOwner(identity.topic),
+        staticErrors: (one) => kinds.staticErrors(one),
+        openGroups,
+      },
+    );
   }
 
   #logBroken(handler: ActiveHandler): void {
     const { broken } = handler.report();
     if (broken !== "") this.log(handler.identity).error("handler cannot run here", { err: broken });
-  }
-
-  #optionsOf(handler: HandlerIdentity, records: HandlerLog): ActiveHandlerDeps {
-    const { clock, limits } = this.#deps;
-    return {
-      clock,
-      limits,
-      log: this.log(handler),
-      receiverQueues: this.#receiverQueues,
-      records,
-      committed: () => this.#deps.records.store.committed(),
-      wake: (record) => this.#deps.wake(record),
-      isOwner: () => this.#deps.isOwner(handler.topic),
-      staticErrors: (checked) => this.#deps.kinds.staticErrors(checked),
-      openGroups: this.#deps.openGroups,
-    };
   }
 
   #retire(handler: ActiveHandler): void {

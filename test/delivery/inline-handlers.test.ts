@@ -99,3 +99,10 @@ test("an alert that was resolved with its task is sent again when the task comes
   service.remember(TOPIC, stateOf({ ...alert, level: CRITICAL }));
   expect(await settle()).toEqual(["a CRITICAL"]);
 });
+
+test("a handler that is removed during a restart resolves only the alerts that it has sent", async () => {
+  const { service, restart, settle } = await firing("a");
+  service.remember(TOPIC, stateOf({ ...alert, id: "other" }));
+  await restart([]);
+  expect(await settle()).toEqual(["a OK"]);
+});
