@@ -54,7 +54,6 @@ import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 import { Responses } from "./escalation/responses.ts";
 import { EventProcessor } from "./event-processor.ts";
 import { inhibited } from "./explain.ts";
-import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import { HandlerManager } from "./handler-manager.ts";
 import { HandlerRegistry } from "./handler-registry.ts";
 import { LogMaintenance } from "./log/log-maintenance.ts";
@@ -120,7 +119,7 @@ export class AlertService implements EventSink, TopicStates {
   readonly #recovered: RecoveredEvents;
   readonly #moved: TopicMigration;
   #others: OtherTopics | undefined;
-  #ownership: Ownership | undefined;
+  #ownership = UNCONNECTED;
   #early: { readonly event: AlertEvent; readonly scope: "cluster" | "local" }[] = [];
   #earlyDropped = 0;
   #isRecovered = false;
@@ -156,12 +155,12 @@ export class AlertService implements EventSink, TopicStates {
     });
     this.#moved = new TopicMigration({
       clock,
-      pending: (topic) => this.#ownership?.pending(topic) ?? 0,
+      pending: (topic) => this.#ownership.pending(topic),
       publish: (event, scope) => this.publish(event, scope),
     });
     this.#trace = new Trace({ onStep: (event, step) => options.history?.step(event, step) });
     this.#levels = new PreviousLevels(this.#topics, this.#trace);
-    const isShared = (topic: string): boolean => this.#ownership?.isShared(topic) === true;
+    const isShared = (topic: string): boolean => this.#ownership.isShared(topic);
     const aggregated = database && new StoredDeferredEvents(database, aggregatedEvents);
     this.#aggregated = new AggregateBuffer({ log, store: aggregated, isShared });
     const stateOf = (topic: string, id: string): EventState | undefined => this.event(topic, id);
@@ -172,9 +171,9 @@ export class AlertService implements EventSink, TopicStates {
       database,
       isShared,
       stateOf,
-      peersKeepLog: () => this.#ownership?.peersKeepLog() ?? true,
+      peersKeepLog: () => this.#ownership.peersKeepLog(),
       flushStates: () => options.store.flush?.(),
-      completionOf: (topic, id, handler) => this.#ownership?.lastSent({ topic, id }, handler),
+      completionOf: (topic, id, handler) => this.#ownership.lastSent({ topic, id }, handler),
     });
     this.#registry = new HandlerRegistry({
       clock,
@@ -184,10 +183,10 @@ export class AlertService implements EventSink, TopicStates {
       records: this.#records,
       aggregated: (topic, handler) => this.#aggregated.of(topic, handler),
       wake: (record) => this.#components.reconciler.wake(record),
-      isOwner: (topic) => this.#ownership?.isOwner(topic) ?? true,
+      isOwner: (topic) => this.#ownership.isOwner(topic),
       kinds: this.#kinds,
       openGroups: (...given) => this.#context.routing.openGroups(...given),
-      pending: (topic) => this.#ownership?.pending(topic) ?? 0,
+      pending: (topic) => this.#ownership.pending(topic),
     });
     this.#context = {
       clock,
@@ -211,10 +210,15 @@ export class AlertService implements EventSink, TopicStates {
     this.#maintenance.afterLoad();
     this.#components.formers.load();
     this.#responses = new Responses(this.#context, this.#components);
-    this.handlers = this.#createHandlerManager();
+    this.handlers = new HandlerManager(this.#context, {
+      ...this.#components,
+      kinds: this.#kinds,
+      services: this.#services,
+      disabledServices: this.#disabledServices,
+    });
     this.people = new PeopleHandlers({
       ...this.handlers.attaching,
-      ownership: () => this.#ownership,
+      ownership: () => (this.#ownership === UNCONNECTED ? undefined : this.#ownership),
       isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
     });
     this.#processor = new EventProcessor(this.#context, {
@@ -230,28 +234,6 @@ export class AlertService implements EventSink, TopicStates {
       disabledServices: this.#disabledServices,
       missingRota: (spec) => this.handlers.onCall.missingRota(spec),
       earlyDropped: () => this.#earlyDropped,
-    });
-  }
-
-  #createHandlerManager(): HandlerManager {
-    const { clock, log } = this.#options;
-    const { dispatcher, lifecycle, sweeper } = this.#components;
-    return new HandlerManager({
-      clock,
-      log,
-      lifecycle,
-      records: this.#records,
-      kinds: this.#kinds,
-      services: this.#services,
-      registry: this.#registry,
-      disabledServices: this.#disabledServices,
-      globalDedup: new GlobalHandlerDedup(this.#registry, clock),
-      ownership: () => this.#ownership,
-      ensureTopic: (topic) => this.#topics.ensure(topic),
-      transfer: (handler, waiting) => dispatcher.transfer(handler, waiting),
-      reconsider: (topic) => {
-        for (const one of this.#records.of(topic)) sweeper.scan(one);
-      },
     });
   }
 
@@ -290,7 +272,7 @@ export class AlertService implements EventSink, TopicStates {
   /** Publishes an event to its topic without blocking. For `behind`, see `AlertPort`. */
   publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
     if (this.#moved.takes(event, scope, behind)) return;
-    if (this.#ownership !== undefined) {
+    if (this.#ownership !== UNCONNECTED) {
       this.#ownership.publish(event, scope);
       return;
     }
@@ -306,7 +288,7 @@ export class AlertService implements EventSink, TopicStates {
    * of such a topic. Cluster topics already have the state.
    */
   repeated(event: AlertEvent, scope: "cluster" | "local"): void {
-    const known = this.#ownership?.repeated(event) ?? event;
+    const known = this.#ownership.repeated(event);
     if (scope !== "local") return;
     this.#topics.merge(event.topic, stateOf(known));
     this.#maintenance.markUpToDate(event.topic, known);
@@ -354,16 +336,16 @@ export class AlertService implements EventSink, TopicStates {
         if (state.level !== OK || !isFiring) this.#topics.restore(to, state);
       }
       putRecords(to);
-      this.#ownership?.renumberInline?.(from, to);
+      this.#ownership.renumberInline?.(from, to);
     };
   }
 
   taskStopped(task: string): void {
-    this.#ownership?.taskStopped?.(task);
+    this.#ownership.taskStopped?.(task);
   }
 
   partitionLost(part: number): void {
-    this.#ownership?.partitionLost?.(part);
+    this.#ownership.partitionLost?.(part);
   }
 
   closeInline(topic: string): void {
@@ -376,7 +358,7 @@ export class AlertService implements EventSink, TopicStates {
 
   async settled(): Promise<void> {
     await this.#moved.settled();
-    await this.#ownership?.settled();
+    await this.#ownership.settled();
     await this.#topics.settled();
     await this.#records.store.settled();
     await this.#components.ordered.settled();
@@ -425,8 +407,7 @@ export class AlertService implements EventSink, TopicStates {
     this.#processor.record(event);
     if (this.#levels.of(event) === event.level) return;
     // Only owners evaluate the events of a shared inline topic, and they skip duplicates.
-    if (this.#context.ownership.isOwner(event.topic))
-      this.#maintenance.recheck(event.topic, event.id);
+    if (this.#ownership.isOwner(event.topic)) this.#maintenance.recheck(event.topic, event.id);
     else this.#maintenance.markUpToDate(event.topic, event);
   }
 
@@ -445,7 +426,7 @@ export class AlertService implements EventSink, TopicStates {
     if (record !== undefined) reconciler.ended(record, event, end, by);
     record?.log.former?.ended(record);
     if (end !== "done" || by === undefined) return;
-    const { entry } = this.#context.ownership.lastSent(event, handlerId) ?? {};
+    const { entry } = this.#ownership.lastSent(event, handlerId) ?? {};
     const isSent = entry === undefined || (entry.sent && !isLater(event.time, entry.sent.key));
     if (!isSent) {
       dispatcher.leftOutElsewhere(event, handlerId);
@@ -557,7 +538,7 @@ export class AlertService implements EventSink, TopicStates {
     this.#options.history?.forgetTopic(topic);
     const deleted = this.#topics.delete(topic, deletion);
     this.#registry.whenGone(topic, () => {
-      this.#ownership?.forgetTopic(topic, deletion?.before);
+      this.#ownership.forgetTopic(topic, deletion?.before);
       this.#maintenance.forgetTopic(topic, deletion?.before);
     });
     await deleted;

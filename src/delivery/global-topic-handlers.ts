@@ -13,9 +13,9 @@ import type { HandlerKinds } from "#alert/handler-kinds.ts";
 import type { EventMatch, MatchVerdict } from "#alert/match.ts";
 import { HEALTH_TOPIC, RULES_TOPIC } from "#alert/topic-table.ts";
 import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
-import type { OnCallHandlersDeps } from "./oncall/oncall-handlers.ts";
+import type { Attaching } from "./handler-manager.ts";
 
-export interface GlobalTopicHandlersDeps extends Pick<OnCallHandlersDeps, "attach" | "detach"> {
+export interface GlobalTopicHandlersDeps extends Attaching {
   readonly kinds: HandlerKinds;
   readonly services: HandlerServices;
   readonly globalDedup: GlobalHandlerDedup;

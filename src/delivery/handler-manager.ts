@@ -11,63 +11,60 @@ import { globalHandlers, globalOptionsOf } from "#alert/global-handlers.ts";
 import type { HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
 import { tinyDuration } from "#alert/options.ts";
-import type { HandlerTable, Ownership } from "#alert/ports.ts";
-import type { Clock } from "#lib/clock.ts";
-import type { Log } from "#lib/log.ts";
+import type { HandlerTable } from "#alert/ports.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { ActiveHandler } from "./active-handler.ts";
-import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
+import type { DeliveryComponents } from "./components.ts";
+import type { DeliveryContext } from "./context.ts";
+import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import { GlobalTopicHandlers } from "./global-topic-handlers.ts";
-import type { HandlerLifecycle } from "./handler-lifecycle.ts";
-import type { HandlerRegistry } from "./handler-registry.ts";
 import { inlineId } from "./inline-handler-ids.ts";
-import type { NotificationLog } from "./log/notification-log.ts";
-import type { Notification } from "./notification.ts";
-import type { OnCallHandlersDeps } from "./oncall/oncall-handlers.ts";
 import { OnCallHandlers } from "./oncall/oncall-handlers.ts";
 
-export interface HandlerManagerDeps {
-  readonly clock: Clock;
-  readonly log: Log;
+/** The functions that attach handlers without a definition, such as those of people on call. */
+export interface Attaching extends Pick<DeliveryContext, "clock" | "log"> {
+  check(spec: HandlerSpec): Checked;
+  attach(spec: HandlerSpec, checked: Checked): void;
+  detach(topic: string, id: string): void;
+  find(topic: string, id: string): ActiveHandler | undefined;
+}
+
+export interface HandlerManagerDeps
+  extends Pick<DeliveryComponents, "dispatcher" | "lifecycle" | "sweeper"> {
   readonly kinds: HandlerKinds;
   readonly services: HandlerServices;
-  readonly registry: HandlerRegistry;
-  readonly records: NotificationLog;
-  readonly lifecycle: HandlerLifecycle;
   readonly disabledServices: DisabledServices;
-  readonly globalDedup: GlobalHandlerDedup;
-  ownership(): Pick<Ownership, "openInline" | "closeInline"> | undefined;
-  /** Creates the topic if necessary, because a topic with a handler must exist. */
-  ensureTopic(topic: string): void;
-  /** Gives the handler the notifications that its predecessor had not started. */
-  transfer(handler: ActiveHandler, waiting: readonly Notification[]): void;
-  /** The people on call for a topic have changed. */
-  reconsider(topic: string): void;
 }
 
 export class HandlerManager implements HandlerTable {
-  /** The functions that attach handlers without a definition, such as those of people on call. */
-  readonly attaching: Omit<OnCallHandlersDeps, "reconsider" | "records">;
+  readonly attaching: Attaching;
   readonly onCall: OnCallHandlers;
   /** `sync` must be called once at the start. */
   readonly global: GlobalTopicHandlers;
+  readonly #context: DeliveryContext;
   readonly #deps: HandlerManagerDeps;
+  readonly #globalDedup: GlobalHandlerDedup;
   #isLenient = false;
 
-  constructor(host: HandlerManagerDeps) {
-    this.#deps = host;
-    const { registry, clock, kinds, log } = host;
+  constructor(context: DeliveryContext, deps: HandlerManagerDeps) {
+    this.#context = context;
+    this.#deps = deps;
+    const { clock, log, records, registry } = context;
     this.attaching = {
       clock,
       log,
-      check: (spec) => kinds.check(spec),
+      check: (spec) => deps.kinds.check(spec),
       attach: (spec, checked) => this.#attach(spec, checked),
       detach: (topic, id) => this.#detach(topic, id),
       find: (topic, id) => registry.find(topic, id),
     };
-    this.global = new GlobalTopicHandlers({ ...host, ...this.attaching });
-    const reconsider = (topic: string): void => host.reconsider(topic);
-    this.onCall = new OnCallHandlers({ ...this.attaching, reconsider, records: host.records });
+    const globalDedup = new GlobalHandlerDedup(registry, clock);
+    this.#globalDedup = globalDedup;
+    this.global = new GlobalTopicHandlers({ ...deps, ...this.attaching, globalDedup });
+    const reconsider = (topic: string): void => {
+      for (const one of records.of(topic)) deps.sweeper.scan(one);
+    };
+    this.onCall = new OnCallHandlers({ ...this.attaching, reconsider, records });
   }
 
   check(spec: HandlerSpec, force = false): string | undefined {
@@ -82,12 +79,13 @@ export class HandlerManager implements HandlerTable {
 
   /** `routing` is given for the handlers of `alertmanager.yml`. */
   set(spec: HandlerSpec, routing?: Pick<CheckedHandler, "match" | "routed">): void {
-    const { registry, kinds, lifecycle } = this.#deps;
+    const { registry } = this.#context;
+    const { kinds, lifecycle } = this.#deps;
     const { topic, id } = spec;
     const found = kinds.check(spec);
     const checked = found.ok ? { ...found, handler: { ...found.handler, ...routing } } : found;
     const onCall = checked.ok ? checked.handler.kind.onCall?.(checked.handler.options) : undefined;
-    this.#deps.ensureTopic(topic);
+    this.#context.topics.ensure(topic);
     if (!checked.ok || onCall === undefined) {
       this.onCall.remove(topic, id);
       this.#attach(spec, checked, routing);
@@ -104,18 +102,20 @@ export class HandlerManager implements HandlerTable {
   }
 
   #attach(spec: HandlerSpec, checked: Checked, kept?: Partial<CheckedHandler>): void {
-    const { registry, lifecycle } = this.#deps;
+    const { registry } = this.#context;
+    const { lifecycle } = this.#deps;
     const previous = registry.find(spec.topic, spec.id);
     const waiting = previous?.release() ?? [];
     if (previous !== undefined) lifecycle.detached(previous);
     registry.detach(spec.topic, spec.id);
     const handler = registry.attach(spec, checked, kept);
     lifecycle.attached(handler);
-    this.#deps.transfer(handler, waiting);
+    this.#deps.dispatcher.transfer(handler, waiting);
   }
 
   #detach(topic: string, id: string): void {
-    const { registry, lifecycle } = this.#deps;
+    const { registry } = this.#context;
+    const { lifecycle } = this.#deps;
     const handler = registry.find(topic, id);
     if (handler === undefined) return;
     // The detached handler still drains its queue, using the current records.
@@ -126,7 +126,8 @@ export class HandlerManager implements HandlerTable {
 
   /** Called when these configuration sections change, which may make a service available. */
   configured(sections: readonly string[]): void {
-    const { registry, kinds } = this.#deps;
+    const { registry } = this.#context;
+    const { kinds } = this.#deps;
     const changed = kinds.kinds().filter((kind) => sections.includes(sectionOf(kind)));
     const names = new Set(changed.map(({ kind }) => kind));
     for (const handler of registry.all()) {
@@ -155,13 +156,14 @@ export class HandlerManager implements HandlerTable {
    * `Error` for invalid options.
    */
   openInline(topic: string, calls: readonly PropertyCall[], named: string): void {
-    const { registry, kinds, services, lifecycle, disabledServices, globalDedup } = this.#deps;
+    const { registry } = this.#context;
+    const { kinds, services, lifecycle, disabledServices } = this.#deps;
     const checked = calls.map((call) => kinds.inline(call));
     const globals = globalHandlers(kinds, services, calls);
     for (const kind of globals.kinds) {
       const handler = kinds.inlineOf(kind, globalOptionsOf(services, kind) ?? {});
       const id = inlineId(kind.kind, checked.length);
-      const match = globals.isOnce ? globalDedup.unless(topic, named, id) : handler.match;
+      const match = globals.isOnce ? this.#globalDedup.unless(topic, named, id) : handler.match;
       checked.push({ ...handler, match });
     }
     this.#checkHere(topic, checked);
@@ -173,12 +175,13 @@ export class HandlerManager implements HandlerTable {
     registry.openInline(topic, checked, named);
     const hadHandlers = lifecycle.inlineOpened(topic);
     if (checked.length > 0 || hadHandlers) {
-      this.#deps.ownership()?.openInline(topic, describe(checked));
+      this.#context.ownership.openInline(topic, describe(checked));
     }
   }
 
   #checkHere(topic: string, handlers: readonly CheckedHandler[]): void {
-    const { log, services } = this.#deps;
+    const { log } = this.#context;
+    const { services } = this.#deps;
     for (const { kind, options } of handlers) {
       const err = kind.checkHere?.(options, services);
       if (err === undefined) continue;
@@ -189,10 +192,11 @@ export class HandlerManager implements HandlerTable {
 
   /** Shared events are passed to other members. Local events are sent before the handlers close. */
   closeInline(topic: string): void {
-    const { registry, lifecycle, disabledServices } = this.#deps;
+    const { registry } = this.#context;
+    const { lifecycle, disabledServices } = this.#deps;
     disabledServices.closed(topic);
     lifecycle.inlineClosing(topic);
-    this.#deps.ownership()?.closeInline(topic);
+    this.#context.ownership.closeInline(topic);
     registry.closeInline(topic);
   }
 

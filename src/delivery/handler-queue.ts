@@ -21,10 +21,6 @@ import type { EndReason, Notification } from "./notification.ts";
 import type { QueueEntry } from "./queue/priority.ts";
 import type { ReceiverQueue, ReceiverQueues } from "./queue/receiver-queue.ts";
 
-/**
- * A handler's counters since it was attached. All but `waiting`, `inFlight` and `lastError` only
- * grow.
- */
 export interface HandlerQueueDeps {
   readonly handler: Handler;
   readonly clock: Clock;

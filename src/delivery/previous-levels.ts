@@ -11,7 +11,6 @@ import { type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import type { Trace } from "#alert/trace.ts";
-import { compareTime } from "#lib/time.ts";
 
 export class PreviousLevels {
   readonly #topics: TopicTable;
@@ -94,8 +93,6 @@ export class PreviousLevels {
     const known = this.evaluated(event) ?? this.#trace.previousLevel(event);
     if (known !== undefined) return known;
     const state = this.#topics.event(event.topic, event.id);
-    const { ms, ns } = event.time;
-    const isBefore = state !== undefined && compareTime(state.time.ms, state.time.ns, ms, ns) < 0;
-    return isBefore ? state.level : OK;
+    return state !== undefined && isLater(event.time, state.time) ? state.level : OK;
   }
 }

@@ -306,7 +306,7 @@ describe("delivery", () => {
     service.setOwnership(ownership);
     expect(ownership.published.length).toBe(EARLY_EVENTS_MAX);
     expect(ownership.published[0]?.event.id).toBe("e1");
-    expect(service.reports.counters().earlyEventsDropped).toBe(1);
+    expect(service.reports.earlyEventsDropped()).toBe(1);
   });
 
   test("close drains all handlers", async () => {

@@ -98,7 +98,7 @@ function localMember({ membership }: OpenCluster): { readonly id: string; readon
 function limitCheck({ alerting, cluster }: MonitoredComponents): LimitCheck {
   return new LimitCheck({
     dropped: () => ({
-      events: cluster.droppedEvents() + alerting.alerts.reports.counters().earlyEventsDropped,
+      events: cluster.droppedEvents() + alerting.alerts.reports.earlyEventsDropped(),
       "keep-all": alerting.alerts.reports.orderedOverflows(),
       history: alerting.history.overflows,
     }),

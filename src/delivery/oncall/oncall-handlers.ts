@@ -11,29 +11,21 @@ import { withRecoveries } from "#alert/escalation-properties.ts";
 import { type AlertEvent, type EventState, eventOf } from "#alert/event.ts";
 import { type GroupPolicy, readGroup } from "#alert/group-policy.ts";
 import type { Delivery, Handler, HandlerKind, HandlerSpec, OnCall } from "#alert/handler.ts";
-import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import type { CheckedHandler } from "#alert/handler-kinds.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { GROUP_EVENTS_MAX, PHONE_BUNDLE_INTERVAL_MS, PHONE_BUNDLE_WAIT_MS } from "#alert/limits.ts";
 import type { EventMatch } from "#alert/match.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Read } from "#lib/input/validation.ts";
-import type { Log } from "#lib/log.ts";
 import type { ContactMethod, Directory, Person, RotaUse } from "#oncall/directory.ts";
-import type { ActiveHandler } from "../active-handler.ts";
+import type { Attaching } from "../handler-manager.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import { notificationOf } from "../notification.ts";
 import { Chain, type Contact } from "./chain.ts";
 
-export interface OnCallHandlersDeps {
-  readonly clock: Clock;
-  readonly log: Log;
+export interface OnCallHandlersDeps extends Attaching {
   readonly records: Pick<NotificationLog, "all" | "logOf" | "of">;
-  check(spec: HandlerSpec): Checked;
-  attach(spec: HandlerSpec, checked: Checked): void;
-  detach(topic: string, id: string): void;
-  find(topic: string, id: string): ActiveHandler | undefined;
   /** Evaluates a topic's firing alerts again, because the escalation order may have changed. */
   reconsider(topic: string): void;
 }

@@ -7,14 +7,12 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import type { Handler, HandlerKind, HandlerSpec } from "#alert/handler.ts";
-import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import type { Handler, HandlerKind } from "#alert/handler.ts";
+import type { CheckedHandler } from "#alert/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
 import { oncallPageUrl } from "#alert/page-url.ts";
 import type { Ownership } from "#alert/ports.ts";
-import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import type { Log } from "#lib/log.ts";
 import { parseTime } from "#lib/time.ts";
 import type { ContactMethod, Directory } from "#oncall/directory.ts";
 import {
@@ -27,15 +25,10 @@ import {
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 import type { ActiveHandler } from "../active-handler.ts";
+import type { Attaching } from "../handler-manager.ts";
 import { sendOnce } from "../reports/handler-tests.ts";
 
-export interface PeopleHandlersDeps {
-  readonly clock: Clock;
-  readonly log: Log;
-  check(spec: HandlerSpec): Checked;
-  attach(spec: HandlerSpec, checked: Checked): void;
-  detach(topic: string, id: string): void;
-  find(topic: string, id: string): ActiveHandler | undefined;
+export interface PeopleHandlersDeps extends Attaching {
   ownership(): Pick<Ownership, "isHomeOwner" | "lastSent" | "sendDeferred"> | undefined;
   isSilenced(event: AlertEvent): boolean;
 }

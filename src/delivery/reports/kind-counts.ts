@@ -1,15 +1,13 @@
 /** Counters specific to a handler kind, with the names and tags that upstream's dashboards use. */
 
 import { KIND_COUNTS_MAX } from "#alert/limits.ts";
-
-export interface KindCount {
-  readonly name: string;
-  readonly tags: Readonly<Record<string, string>>;
-  readonly values: Readonly<Record<string, number>>;
-}
+import type { AlertStatistic } from "./reports.ts";
 
 export class KindCounts {
-  readonly #series = new Map<string, KindCount & { readonly values: Record<string, number> }>();
+  readonly #series = new Map<
+    string,
+    AlertStatistic & { readonly values: Record<string, number> }
+  >();
 
   /** Increments a counter. New series beyond `KIND_COUNTS_MAX` are ignored. */
   add(name: string, tags: Readonly<Record<string, string>>, counter: string): void {
@@ -23,7 +21,7 @@ export class KindCounts {
     series.values[counter] = (series.values[counter] ?? 0) + 1;
   }
 
-  all(): readonly KindCount[] {
+  all(): readonly AlertStatistic[] {
     return [...this.#series.values()].map((one) => ({ ...one, values: { ...one.values } }));
   }
 }

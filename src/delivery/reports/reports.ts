@@ -6,12 +6,12 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
 import type { HandlerReport } from "#alert/handler-report.ts";
 import { type AlertTimeline, type HandlerEnd, timelineOf } from "#alert/history/timeline.ts";
+import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryAudit, DeliveryReports, HandlerHealth, HandlerIssue } from "#alert/ports.ts";
 import type { TraceEvaluation } from "#alert/trace.ts";
 import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import { countWaits, type Wait } from "#alert/waits.ts";
-import { compareTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -152,8 +152,7 @@ export class Reports implements DeliveryReports {
       const last = this.#context.ownership.lastSent({ topic, id }, log.id);
       const sent = log.records.get(id)?.sent ?? (last?.entry ? last.entry.sent : last);
       if (names.has(log.id) || sent === undefined || sent.level === OK) return [];
-      if (last === undefined || compareTime(sent.time.ms, sent.time.ns, since.ms, since.ns) < 0)
-        return [];
+      if (last === undefined || isLater(since, sent.time)) return [];
       return [{ handler: log.id, outcome: "told", reason: SENT_ELSEWHERE, at: sent.time }];
     });
     if (ends.length === 0) return timeline;
@@ -169,10 +168,9 @@ export class Reports implements DeliveryReports {
 
   /** Returns one entry per handler and one with the totals, for `debug/vars`. */
   statistics(): readonly AlertStatistic[] {
-    const { earlyEventsDropped, topicStoreFailures } = this.counters();
     const values = {
-      early_events_dropped: earlyEventsDropped,
-      topic_store_failures: topicStoreFailures,
+      early_events_dropped: this.#deps.earlyDropped(),
+      topic_store_failures: this.#context.topics.storeFailures(),
       silences: this.#context.silences.size,
       owed: this.#context.records.deferred.size + this.#deps.ordered.size,
       owed_given_up: this.#deps.ordered.givenUp + this.#deps.sweeper.givenUp,
@@ -191,11 +189,8 @@ export class Reports implements DeliveryReports {
     return this.#deps.ordered.overflows;
   }
 
-  counters(): { readonly earlyEventsDropped: number; readonly topicStoreFailures: number } {
-    return {
-      earlyEventsDropped: this.#deps.earlyDropped(),
-      topicStoreFailures: this.#context.topics.storeFailures(),
-    };
+  earlyEventsDropped(): number {
+    return this.#deps.earlyDropped();
   }
 }
 
