@@ -16,6 +16,7 @@ import {
 import type { DeferredEvent, DeferredStore, SendEnd } from "#alert/ports.ts";
 import type { Waiting } from "#alert/waits.ts";
 import type { Clock } from "#lib/clock.ts";
+import { decoder, Integer, Text, tuple } from "#lib/decoder.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime } from "#lib/time.ts";
 import type { Decision } from "../due.ts";
@@ -373,7 +374,7 @@ export class OrderedRetryQueue {
 
   #send(entry: Entry): void {
     const { event, handler, row } = entry;
-    const [, , , ms, ns] = JSON.parse(row) as [string, string, string, number, number];
+    const { ms, ns } = readRowKey(JSON.parse(row));
     markInFlight(entry, this.#deps.clock);
     entry.isReleased = true;
     this.#deps.send({ ...event, resend: { time: { ms, ns } } }, handler);
@@ -478,6 +479,10 @@ function rowOf(event: AlertEvent, handler: string): string {
   const { time } = resend ?? event;
   return JSON.stringify([topic, handler, id, time.ms, time.ns, level]);
 }
+
+const readRowKey = decoder(
+  tuple({ topic: Text, handler: Text, id: Text, ms: Integer, ns: Integer, level: Integer }),
+);
 
 function queueKey(topic: string, id: string, handler: string): string {
   return JSON.stringify([topic, handler, id]);
