@@ -10,7 +10,7 @@ import { SimCluster, serverOf } from "./sim-cluster.ts";
 const SCRIPT = `stream|from().measurement('cpu').groupBy('host')
   |alert().id('{{ index .Tags "host" }}').crit(lambda: "idle" < 10).stateChangesOnly().topic('cpu')`;
 export const WRITE_EVERY_MS = 2_000;
-const SETTLE_MS = 30_000;
+const SETTLE_MS = 5_000;
 
 /** The sums over all members. */
 export class Costs {
