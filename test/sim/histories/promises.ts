@@ -5,7 +5,7 @@ import { TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { isInhibitedAt } from "./definitions.ts";
 import { type History, historiesOf } from "./history.ts";
 import { DC_OF, escalates, levelAt, TICK_MS } from "./plan.ts";
-import type { Notification } from "./receivers.ts";
+import { type Notification, SLOW_RESPONSE_MS } from "./receivers.ts";
 import type { Recording } from "./simulation.ts";
 
 export interface Violation {
@@ -77,12 +77,17 @@ function* lastWord(history: History): Iterable<string> {
     yield `the receiver has ${level}, the alert is ${finalLevel}`;
 }
 
-/** A former receiver gets a recovery for each alert, unless the handler has a group. */
+/** A former receiver gets a recovery for each alert that it has confirmed. Groups get none. */
 function* formerReceivers(history: History): Iterable<string> {
   if (history.handler.group || !history.wants(OK)) return;
   for (const receiver of history.receivers.slice(0, -1)) {
-    const level = history.accepted(receiver).at(-1)?.level ?? OK;
-    if (level !== OK) yield `${receiver} is left with ${level}`;
+    const accepted = history.accepted(receiver);
+    const open = accepted.slice(accepted.findLastIndex(({ level }) => level === OK) + 1);
+    const confirmed = open.findLast(({ atMs, fault }) => {
+      const responseMs = fault === "slow" ? SLOW_RESPONSE_MS : WRITE_MS;
+      return fault !== "mute" && !history.had(["kill"], atMs, atMs + responseMs);
+    });
+    if (confirmed !== undefined) yield `${receiver} is left with ${confirmed.level}`;
   }
 }
 

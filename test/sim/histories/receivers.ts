@@ -26,7 +26,7 @@ export interface Notification {
 }
 
 const RESPONSE_MS = 20;
-const SLOW_RESPONSE_MS = 1_700;
+export const SLOW_RESPONSE_MS = 1_700;
 const FAILED: Outcome = { kind: "retry", error: "503 Service Unavailable" };
 
 export class Receivers {
