@@ -296,8 +296,8 @@ export class Reconciler {
     const state = record.escalation && topics.event(topic, record.id);
     const since = state ? firingSince(state) : event.time;
     const unsureAfter = record.sent?.key ?? BEFORE_ALL;
-    // The sending owner does not know the former receiver if it has joined since the edit.
-    const isUnsure = record.isUnsure || reason === "receiver-changed";
+    // If a turn has changed nothing, the sender joined after the edit and knows no former receiver.
+    const isUnsure = record.isUnsure || (reason === "receiver-changed" && progress.idleRounds > 1);
     const resend = isUnsure ? { time: event.time, unsureAfter } : { time: event.time };
     const key = isLater(progress.submitted, since) ? progress.submitted : since;
     ownership.resend({ ...event, resend }, log.id, key);

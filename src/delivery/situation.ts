@@ -1,7 +1,7 @@
 /** Collects the inputs of `due`. Most decisions need few of them, so each is computed on demand. */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import { type AlertEvent, eventOf, firingSince, originalOf } from "#alert/event.ts";
+import { type AlertEvent, BEFORE_ALL, eventOf, firingSince, originalOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
@@ -57,7 +57,13 @@ export class RecordSituation implements Situation {
   }
 
   #originalFor(reason: SendReason): AlertEvent {
-    const { ackBy, refresh } = this.record;
+    const { ackBy, refresh, sent } = this.record;
+    // `keep: all` sends every late event, so owners with different newest states must agree on one.
+    const isResent =
+      reason === "receiver-changed" && this.handler.keepsAll && this.pending === "no";
+    if (isResent && sent?.level === this.level && isLater(sent.time, BEFORE_ALL)) {
+      return { ...this.event, time: sent.time };
+    }
     const isUpkeep = reason === "acknowledgement" || reason === "refresh";
     if (!isUpkeep) return this.event;
     if (this.#late?.isReminder === true) return originalOf(this.#late);

@@ -116,9 +116,9 @@ export class NotificationLog {
     const state = source === "live" ? undefined : this.#deps.stateOf(record.topic, record.id);
     const hasFired = state !== undefined && (state.level !== OK || state.incident !== undefined);
     const isEarlier = hasFired && isLater(firingSince(state), decided.time);
-    // This member sent an older event afterwards, so the receiver no longer has that level.
+    // The receiver does not have that level: it is new, or this member sent an older event afterwards.
     const isUndone =
-      !isNewSend && sent && own && own.level !== sent.level && isLater(sent.time, own.time);
+      !isNewSend && sent && own && own.level !== sent.level && !isLater(own.time, sent.time);
     const isChange = !staysDue && !isEarlier && !isUndone && record.finish(decided);
     const hasTimer = isNewSend && record.rows > 1;
     if (

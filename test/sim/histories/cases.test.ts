@@ -216,3 +216,26 @@ test("a member's backlog is inhibited in an earlier period, after a kill of all 
   });
   expect(history).toEqual([]);
 });
+
+test("an alert that is inhibited while it moves reaches the new receiver after a restart", () => {
+  const history = historyOf({
+    handler: {},
+    levels: Array.from({ length: 10 }, () => CRITICAL),
+    disturbances: [
+      { kind: "inhibit", host: "a", atMs: 1_000, forMs: 8_000 },
+      { kind: "move", handler: "h", atMs: 2_100, forMs: 0 },
+      { kind: "kill", member: 0, atMs: 4_000, forMs: 300 },
+    ],
+  });
+  expect(levelsAt(history, "h/1")).toEqual([CRITICAL]);
+});
+
+test("three members move an alert once to the new receiver of keep: all with changed()", () => {
+  const history = historyOf({
+    handler: { task: "each", keep: "all", match: "changed() == TRUE" },
+    members: 3,
+    levels: [CRITICAL],
+    disturbances: [{ kind: "move", handler: "h", atMs: 2_980, forMs: 0 }],
+  });
+  expect(levelsAt(history, "h/1")).toEqual([CRITICAL]);
+});
