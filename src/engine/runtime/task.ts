@@ -121,7 +121,11 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     try {
       const sources = pipeline.snapshotSources([this.#rootGroup]);
       if (snapshotFits(saved, sources.names)) restoreSnapshot(saved, sources);
-      else takeOverSnapshot(saved, sources);
+      else {
+        takeOverSnapshot(saved, sources);
+        // The stored snapshot names topics whose alerts have moved, so it has to be replaced.
+        pipeline.wake();
+      }
       return pipeline;
     } catch (error) {
       void pipeline.stop();

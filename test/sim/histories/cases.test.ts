@@ -239,3 +239,16 @@ test("three members move an alert once to the new receiver of keep: all with cha
   });
   expect(levelsAt(history, "h/1")).toEqual([CRITICAL]);
 });
+
+test("an edit that renumbers the alert node and is undone before the next point resolves nothing", () => {
+  const history = historyOf({
+    handler: {},
+    levels: [CRITICAL],
+    disturbances: [
+      { kind: "late", member: 0, atMs: 1_500, forMs: 4_000 },
+      { kind: "edit", handler: SCRIPT, atMs: 2_100, forMs: 0 },
+      { kind: "edit", handler: SCRIPT, atMs: 3_100, forMs: 0 },
+    ],
+  });
+  expect(history).toMatchObject([{ level: CRITICAL }]);
+});

@@ -222,7 +222,7 @@ export class Pipeline implements NodeDeps {
     this.#forget(group);
   }
 
-  /** Call before pushing a batch from outside the task. */
+  /** Call before changing the state of the nodes from outside the task, such as with a batch. */
   wake(): void {
     this.#isAwake = true;
   }
