@@ -1,7 +1,13 @@
 /** What the size of a cluster may and may not change. */
 
 import { describe, expect, test } from "bun:test";
-import { CLOCK_AFTER_MS, UNUSED_PINGS_MAX } from "#cluster/rpc/limits.ts";
+import {
+  CLOCK_AFTER_MS,
+  PING_AFTER_MS,
+  SILENCE_MAX_MS,
+  TICK_MS,
+  UNUSED_PINGS_MAX,
+} from "#cluster/rpc/limits.ts";
 import { MeteredCluster } from "./alert-costs.ts";
 import { serverOf } from "./sim-cluster.ts";
 
@@ -30,11 +36,14 @@ describe("a large cluster with a redundancy of 3", () => {
 
     const owner = sim.members.find(({ id }) => id === ranking[0]);
     owner.crash(true);
+    const crashedAt = sim.clock.now;
     const others = sim.members.filter((member) => member !== owner).map(serverOf);
     const isDoubted = ({ membership }) =>
       membership.view().members.some(({ status }) => status !== "alive");
     sim.runUntil(() => others.every(isDoubted));
-    sim.run(3_250);
+    // As in a small cluster, a connection is never closed before the full silence has passed.
+    const silenceLeftMs = crashedAt + SILENCE_MAX_MS - sim.clock.now;
+    sim.run(TICK_MS + Math.max(silenceLeftMs, SILENCE_MAX_MS - PING_AFTER_MS));
     const links = others.map(({ membership }) => membership.rpc.counters()["rpc_links_up"]);
     expect(new Set(links)).toEqual(new Set([SIZE - 2]));
 
