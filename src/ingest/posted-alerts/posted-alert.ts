@@ -30,15 +30,9 @@ export function idOf({ labels }: Pick<PostedAlert, "labels">): string {
   return groupIdOf("", { byName: false, tagNames }, values);
 }
 
-/** The last sender, which nearly always sends the next alert too. `start` ends with a slash. */
-let lastSender = { start: "null/", name: "unknown sender" };
-
 export function senderOf({ generatorUrl }: PostedAlert): string {
-  if (generatorUrl.startsWith(lastSender.start)) return lastSender.name;
   const origin = URL.parse(generatorUrl)?.origin ?? "null";
-  if (origin === "null") return "unknown sender";
-  lastSender = { start: `${origin}/`, name: origin };
-  return origin;
+  return origin === "null" ? "unknown sender" : origin;
 }
 
 /** Events from `aggregate` handlers also have no task, but they have no name either. */
@@ -65,13 +59,13 @@ export function hasAnnotationsOf({ fields }: EventState, { annotations }: Posted
   return true;
 }
 
+/** `name` is that of the sender. */
 export function firingEvent(
-  alert: PostedAlert,
+  { name, tags }: Pick<AlertEvent, "name" | "tags">,
   revision: Revision,
   times: Pick<AlertEvent, "time" | "dataTime"> & { readonly expiry: Expiry },
 ): AlertEvent {
   const { id, level, message, details, fields } = revision;
-  const [name, tags] = [senderOf(alert), alert.labels];
   const { ms, ns } = times.dataTime ?? times.time;
   const columns = ["time", ...Object.keys(fields)];
   const event: AlertEvent = {

@@ -241,7 +241,8 @@ export class ReceivedAlerts {
     if (lease !== undefined && last !== undefined) this.#leases.drop(lease);
     this.#leases.renew(id, sender, endsMs, now.ms);
     this.#resolved.delete(id);
-    this.#publish(firingEvent(alert, revision, { ...timesAfter(last, starts, now), expiry }));
+    const source = { name: sender.name, tags: alert.labels };
+    this.#publish(firingEvent(source, revision, { ...timesAfter(last, starts, now), expiry }));
   }
 
   #repeat({ id, alert, sender, endsMs, now }: Post, last: EventState): void {
