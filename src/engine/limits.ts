@@ -33,6 +33,9 @@ export const RUN_POINTS_MAX = 256;
 /** The target duration of a run. See batch-size.ts. */
 export const RUN_MS = 2;
 
+/** The number of recent points whose tags, fields and texts are shared between events. */
+export const SHARED_EVENT_POINTS = 16;
+
 /** Maximum bytes of queued writes. Further writes are rejected as `overloaded`. */
 export const BACKLOG_BYTES_MAX = 256 * 1024 * 1024;
 

@@ -20,6 +20,7 @@ import type { AlertOptions } from "./alert-options.ts";
 import type { Raised } from "./alert-output.ts";
 import { type AlertSubject, AlertTexts, groupText, serverNames } from "./alert-texts.ts";
 import type { AlertTopics } from "./alert-topics.ts";
+import { sharedFields, sharedTags } from "./shared-parts.ts";
 
 /** The data for an event, besides the group's state. */
 export interface Occurrence {
@@ -221,7 +222,7 @@ export class AlertEvents {
         id,
         name: what.name,
         group: known.group,
-        tags: what.series.tags(),
+        tags: sharedTags(what.series),
         point: what.point,
         level,
         time,
@@ -270,7 +271,7 @@ export class AlertEvents {
     if (known.idSeries !== series) {
       const cached = this.#lastRendered;
       const isCached = isStream && cached?.series === series && cached.group === known.group;
-      known.id = isCached ? cached.id : this.#texts.id(what.name, known.group, series.tags());
+      known.id = isCached ? cached.id : this.#texts.id(what.name, known.group, sharedTags(series));
       known.idSeries = series;
     }
     return known.id;
@@ -336,7 +337,7 @@ export class AlertEvents {
       category: this.#options.category,
       group: groupText(group),
       tags,
-      fields: point.fields(),
+      fields: sharedFields(point),
       fieldTypes: this.#typesOf(point.shape),
       recoverable: !this.#options.noRecoveries,
       series: what.rows(),

@@ -8,11 +8,13 @@
 
 import { levelName } from "#alert/level.ts";
 import { compareBytes, encodeJsonString } from "#lib/formats/json.ts";
+import { recentResults } from "#lib/recent-results.ts";
 import { formatTime } from "#lib/time.ts";
 import type { Point } from "#model/point.ts";
 import { sameStrings } from "#model/series.ts";
 import type { FieldValue, Shape } from "#model/shape.ts";
 import { htmlText } from "#template/html/html-escapers.ts";
+import { SHARED_EVENT_POINTS } from "../limits.ts";
 import type { AlertSubject } from "./alert-texts.ts";
 
 /** The template that this fast path replaces. */
@@ -69,8 +71,8 @@ export class JsonDetails {
     const { id, name, tags, point, level, time, duration } = subject;
     if (this.#task === "") this.#begin();
     return (
-      `${NAME}${escaped(name)}${this.#task}${escaped(group)}${TAGS}${tagsText(tags)}` +
-      `${this.#server}${escaped(id)}${FIELDS}${fieldsText(point)}${LEVEL}${levelName(level)}` +
+      `${NAME}${escaped(name)}${this.#task}${escaped(group)}${TAGS}${sharedTagsText(tags)}` +
+      `${this.#server}${escaped(id)}${FIELDS}${sharedFieldsText(point)}${LEVEL}${levelName(level)}` +
       `${TIME}${escaped(formatTime(time.ms, time.ns))}${DURATION}${String(duration)}` +
       `${MESSAGE}${escaped(message)}${END}`
     );
@@ -80,6 +82,8 @@ export class JsonDetails {
 /** Shared by all nodes, because many tasks alert on the same points. */
 const fieldHeads = new WeakMap<Shape, Heads>();
 let lastTagHeads: Heads = { names: [], properties: [] };
+const sharedFieldsText = recentResults(SHARED_EVENT_POINTS, fieldsText);
+const sharedTagsText = recentResults(SHARED_EVENT_POINTS, tagsText);
 
 function fieldsText({ shape, values }: Point): string {
   let heads = fieldHeads.get(shape);
@@ -88,25 +92,25 @@ function fieldsText({ shape, values }: Point): string {
     fieldHeads.set(shape, heads);
   }
   const { properties } = heads;
-  let text = "";
+  const parts: string[] = [];
   for (let i = 0; i < properties.length; i++) {
     const { slot, head } = properties[i] as Property;
     const value = values[slot];
-    text += head + (typeof value === "number" ? numberText(value) : valueText(value));
+    parts.push(head, typeof value === "number" ? numberText(value) : valueText(value));
   }
-  return text;
+  return parts.join("");
 }
 
 function tagsText(tags: AlertSubject["tags"]): string {
   const names = Object.keys(tags);
   if (!sameStrings(names, lastTagHeads.names)) lastTagHeads = headsOf(names);
   const { properties } = lastTagHeads;
-  let text = "";
+  const parts: string[] = [];
   for (let i = 0; i < properties.length; i++) {
     const { slot, head } = properties[i] as Property;
-    text += head + quoted(tags[names[slot] as string] ?? "");
+    parts.push(head, QUOTE, escaped(tags[names[slot] as string] ?? ""), QUOTE);
   }
-  return text;
+  return parts.join("");
 }
 
 function key(name: string): string {

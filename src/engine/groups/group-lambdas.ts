@@ -178,7 +178,7 @@ export class GroupLambda {
     if (group !== this.#lastGroup) this.#of(group);
     const shared = this.#shared?.kept?.(points, count);
     if (shared !== undefined) {
-      for (const error of shared.failures) failed(error);
+      if (shared.failures.length > 0) for (const error of shared.failures) failed(error);
       return shared;
     }
     const kept = { points: [] as Point[], count: 0, failures: NO_FAILURES };

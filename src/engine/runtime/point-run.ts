@@ -9,6 +9,8 @@ import type { Point } from "#model/point.ts";
 export class PointRun {
   #cursor: PointCursor | undefined;
   #first = 0;
+  /** The parsed points of this run, by index, because several tasks may need the same one. */
+  readonly #parsed = new Map<number, Point>();
 
   /**
    * Starts a run at index `first` of the cursor. Without a cursor, the points have all their
@@ -17,6 +19,7 @@ export class PointRun {
   begin(cursor: PointCursor | undefined, first: number): void {
     this.#cursor = cursor?.whole === undefined ? undefined : cursor;
     this.#first = first;
+    if (this.#parsed.size > 0) this.#parsed.clear();
   }
 
   /** The point with all fields of its line. */
@@ -26,6 +29,12 @@ export class PointRun {
     // A point pushed alone has no `runIndex`. Neither has a point created by a node, which is not
     // in the list.
     const index = this.#first + Math.max(0, point.runIndex);
-    return cursor.points[index] === point ? (cursor.whole?.(index) ?? point) : point;
+    if (cursor.points[index] !== point) return point;
+    let whole = this.#parsed.get(index);
+    if (whole === undefined) {
+      whole = cursor.whole?.(index) ?? point;
+      this.#parsed.set(index, whole);
+    }
+    return whole;
   }
 }
