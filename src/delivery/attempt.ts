@@ -20,7 +20,12 @@ export class Attempt {
   }
 
   begin(handler: Handler, delivery: Delivery): void {
-    void send(handler, delivery, this.#abort.signal).then((outcome) => this.#end(outcome));
+    const fail = (error: unknown): void => this.#end({ kind: "retry", error: errorMessage(error) });
+    try {
+      handler.send(delivery, this.#abort.signal).then((outcome) => this.#end(outcome), fail);
+    } catch (error) {
+      queueMicrotask(() => fail(error));
+    }
   }
 
   /** Aborts the attempt, which ends with the outcome `retry`. */
@@ -35,13 +40,5 @@ export class Attempt {
     this.#isOver = true;
     this.#cancelLimit();
     this.#ended(outcome);
-  }
-}
-
-async function send(handler: Handler, delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
-  try {
-    return await handler.send(delivery, signal);
-  } catch (error) {
-    return { kind: "retry", error: errorMessage(error) };
   }
 }

@@ -218,7 +218,7 @@ export class HandlerQueue {
       job.attempt = undefined;
       receiverQueue.end(begunAt, outcome);
       if (job.isCancelled) this.#leave(job);
-      else this.#answered(job, outcome, { ...position, event: delivery.event });
+      else this.#answered(job, outcome, { entry: position.entry, event: delivery.event });
       receiverQueue.run();
     });
     job.attempt.begin(handler, delivery);

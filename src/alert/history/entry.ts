@@ -97,7 +97,7 @@ export function encodeEntry(entry: HistoryEntry): string {
   const { topic, id, time, dataTime, atMs, level, previousLevel, duration, name, taskName } = event;
   const tags = JSON.stringify(event.tags).length > HISTORY_TAGS_MAX ? {} : event.tags;
   const dataNanos = dataTime === time ? 0 : nanosOf(dataTime);
-  return JSON.stringify([
+  const line = [
     EVENT,
     topic,
     id,
@@ -112,30 +112,26 @@ export function encodeEntry(entry: HistoryEntry): string {
     name,
     taskName,
     event.fields,
-    ...(event.shownIn === undefined ? [] : [event.shownIn]),
-  ]);
+  ];
+  if (event.shownIn !== undefined) line.push(event.shownIn);
+  return JSON.stringify(line);
 }
 
 function encodeEnd(end: EndOf): string {
   const { stage, handler, verdict, reason, by } = end;
-  const inline = end.inlineTopic === undefined ? [] : [end.inlineTopic];
-  return JSON.stringify([END, ...headOf(end), stage, handler, verdict, cut(reason), by, ...inline]);
+  const line = headOf(END, end);
+  line.push(stage, handler, verdict, cut(reason), by);
+  if (end.inlineTopic !== undefined) line.push(end.inlineTopic);
+  return JSON.stringify(line);
 }
 
 function encodeAssignee(assignee: AssigneeOf): string {
-  return JSON.stringify([ASSIGNEE, ...headOf(assignee), assignee.who, cut(assignee.comment)]);
+  return JSON.stringify([...headOf(ASSIGNEE, assignee), assignee.who, cut(assignee.comment)]);
 }
 
 /** Returns the common leading elements of outcome and acknowledgement lines. */
-function headOf({
-  topic,
-  id,
-  level,
-  time,
-  dataTime,
-  atMs,
-}: EndOf | AssigneeOf): readonly unknown[] {
-  return [topic, id, nanosOf(time), nanosOf(dataTime), atMs, level];
+function headOf(kind: string, of: EndOf | AssigneeOf): unknown[] {
+  return [kind, of.topic, of.id, nanosOf(of.time), nanosOf(of.dataTime), of.atMs, of.level];
 }
 
 /** Returns the event's fields in the form that the history stores. */

@@ -53,24 +53,36 @@ const TABLES = [
   reminders,
 ] as readonly TableCodec<unknown>[];
 
-/** The writes that bring a record's rows up to date, or remove them. */
-export function recordWrites(record: LogRecord, what: "put" | "remove"): readonly Write[] {
-  const values =
-    what === "put"
-      ? [recordRow(record), deferredRow(record), escalationRow(record), refreshRow(record)]
-      : [];
-  const key = JSON.stringify([record.topic, record.log.id, record.id]);
-  const writes: Write[] = [];
+/** Appends the writes that bring a record's rows up to date. */
+export function putRecord(record: LogRecord, writes: Write[]): void {
+  const key = keyOf(record);
+  const values = [
+    recordRow(record),
+    deferredRow(record),
+    escalationRow(record),
+    refreshRow(record),
+  ];
   let rows = 0;
-  TABLES.forEach((table, i) => {
-    const value = values[i];
-    if (value !== undefined) {
+  for (let i = 0; i < TABLES.length; i++) {
+    const table = TABLES[i] as TableCodec<unknown>;
+    if (values[i] !== undefined) {
       rows |= 1 << i;
-      writes.push(put(table, key, value));
+      writes.push(put(table, key, values[i]));
     } else if (record.rows & (1 << i)) writes.push(remove(table, key));
-  });
+  }
   record.rows = rows;
-  return writes;
+}
+
+/** Returns the writes that remove a record's rows. */
+export function removeRecord(record: LogRecord): readonly Write[] {
+  const key = keyOf(record);
+  const tables = TABLES.filter((_, i) => record.rows & (1 << i));
+  record.rows = 0;
+  return tables.map((table) => remove(table, key));
+}
+
+function keyOf({ id, log }: LogRecord): string {
+  return JSON.stringify([log.topic, log.id, id]);
 }
 
 export function handlerWrite(log: HandlerLog, what: "put" | "remove"): Write {

@@ -8,7 +8,7 @@ import { isStorableKey } from "#storage/encode.ts";
 import { SHARED_STATES_STEP_MS } from "#storage/limits.ts";
 import type { Store, Write } from "#storage/store.ts";
 import type { HandlerLog } from "./handler-log.ts";
-import { handlerWrite, loadLog, recordWrites } from "./log-rows.ts";
+import { handlerWrite, loadLog, putRecord, removeRecord } from "./log-rows.ts";
 import type { LogRecord } from "./record.ts";
 
 export interface LogStoreDeps {
@@ -23,8 +23,8 @@ export interface LogStoreDeps {
 }
 
 interface Commit {
-  /** By row. */
-  readonly writes: ReadonlyMap<string, Write>;
+  /** A later write to a row replaces an earlier one. */
+  readonly writes: readonly Write[];
   isDone: boolean;
 }
 
@@ -32,7 +32,7 @@ export class LogStore {
   readonly #deps: LogStoreDeps;
   readonly #changed = new Set<LogRecord>();
   /** Prepared writes, such as deletions, and failed writes that will be retried, by row. */
-  #writes = new Map<string, Write>();
+  readonly #writes = new Map<string, Write>();
   /**
    * Commits in progress, in order. A finished commit stays while an earlier one is pending, because
    * it may supersede that one's rows.
@@ -69,7 +69,7 @@ export class LogStore {
 
   remove(record: LogRecord): void {
     this.#changed.delete(record);
-    for (const write of recordWrites(record, "remove")) this.#queue(write);
+    for (const write of removeRecord(record)) this.#queue(write);
   }
 
   saveHandler(log: HandlerLog): void {
@@ -113,18 +113,16 @@ export class LogStore {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     const { database } = this.#deps;
-    for (const record of this.#changed) {
-      for (const write of recordWrites(record, "put")) this.#writes.set(rowOf(write), write);
-    }
+    const all = this.#writes.size === 0 ? [] : [...this.#writes.values()];
+    if (all.length > 0) this.#writes.clear();
+    for (const record of this.#changed) putRecord(record, all);
     this.#changed.clear();
     const urgent = this.#urgent;
     if (urgent.size > 0) this.#urgent = new Set();
-    if (database === undefined || this.#writes.size === 0) return;
-    const commit = { writes: this.#writes, isDone: false };
-    this.#writes = new Map();
     // A row that cannot be stored must not make the others fail.
-    const writes = [...commit.writes.values()].filter(({ key }) => isStorableKey(key));
-    if (writes.length === 0) return;
+    const writes = all.filter(({ key }) => isStorableKey(key));
+    if (database === undefined || writes.length === 0) return;
+    const commit = { writes, isDone: false };
     this.#commits.push(commit);
     // Losing an outcome in a power failure only repeats a notification.
     const mayWait = urgent.size === 0 && this.#refusal === undefined;
@@ -143,9 +141,10 @@ export class LogStore {
 
   #refused(commit: Commit, urgent: ReadonlySet<string>, error: unknown): void {
     const later = this.#commits.slice(this.#commits.indexOf(commit) + 1);
-    for (const [row, write] of commit.writes) {
-      const isReplaced = this.#writes.has(row) || later.some(({ writes }) => writes.has(row));
-      if (!isReplaced) this.#writes.set(row, write);
+    const replaced = new Set(later.flatMap(({ writes }) => writes.map(rowOf)));
+    for (const write of commit.writes.toReversed()) {
+      const row = rowOf(write);
+      if (!this.#writes.has(row) && !replaced.has(row)) this.#writes.set(row, write);
     }
     this.#end(commit);
     this.#refusal = { error, topics: urgent.union(this.#refusal?.topics ?? new Set()) };

@@ -1,7 +1,7 @@
 /** The wire and disk form of a notification log entry. */
 
 import { Type } from "@sinclair/typebox";
-import { OK } from "#alert/level.ts";
+import { type Level, OK } from "#alert/level.ts";
 import type { LogEntry } from "#alert/ports.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import {
@@ -14,8 +14,8 @@ import {
   Text,
   tuple,
 } from "#lib/decoder.ts";
+import type { Time } from "#lib/time.ts";
 import { encodeStamp, PositionSchema } from "../calls/alert-payloads.ts";
-import { stampOf } from "../stamp.ts";
 
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;
@@ -25,14 +25,18 @@ const ITEMS_MAX = 16;
  * The level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): unknown {
-  const first = encodeStamp(stampOf(decided));
+  const first = stampAt(decided.time, decided.level);
   if (sent === undefined) return [first];
-  const key = encodeStamp({ ...sent.key, level: sent.worst });
+  const { groupLevel, follows, key, level, receiver, time, worst } = sent;
   const atMs = Math.max(0, Math.round(sent.atMs));
-  const items = [first, key, encodeStamp(stampOf(sent)), atMs, sent.receiver];
-  const { groupLevel, follows } = sent;
-  if (follows === undefined) return groupLevel === undefined ? items : [...items, groupLevel];
-  return [...items, groupLevel ?? null, encodeStamp({ ...follows, level: OK })];
+  const items: unknown[] = [first, stampAt(key, worst), stampAt(time, level), atMs, receiver];
+  if (follows !== undefined) items.push(groupLevel ?? null, stampAt(follows, OK));
+  else if (groupLevel !== undefined) items.push(groupLevel);
+  return items;
+}
+
+function stampAt({ ms, ns }: Time, level: Level): unknown {
+  return encodeStamp({ ms, ns, level });
 }
 
 const Unsent = convert(tuple({ decided: PositionSchema }), (one) => ({ ...one, sent: undefined }));
