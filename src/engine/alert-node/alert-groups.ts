@@ -113,6 +113,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         const [earlier, gone] = [this.#earlier, this.#gone].map((all) =>
           all.keep((one) => this.#events.hasFiring(one)),
         );
+        const periods = this.#inhibiting?.savePeriods(out) ?? [];
+        if (periods.length > 0) return [...names, moved, earlier, gone, periods];
         if (earlier?.length || gone?.length) return [...names, moved, earlier, gone];
         return moved.length === 0 ? names : [...names, moved];
       },
@@ -121,9 +123,13 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         const parts = savedList(saved);
         if (parts.length < names.length) return;
         const before = parts.slice(0, names.length).map(savedText);
-        const [earlierNames = [], gone = []] = parts
+        const [earlierNames = [], gone = [], periods = []] = parts
           .slice(names.length + 1)
           .map((all) => savedList(all).map((one) => savedList(one).map(savedText)));
+        for (const [group = "", ...changes] of periods) {
+          const known = this.#states.get(from.group(Number(group)));
+          if (known && !isShared(known)) this.#inhibiting?.loadPeriods(known, changes);
+        }
         this.#earlier.take([...earlierNames, before], names);
         this.#gone.take(gone, names);
         const isUnchanged = names.every((name, i) => name === before[i]);

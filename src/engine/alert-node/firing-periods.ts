@@ -11,6 +11,10 @@ export class FiringPeriods {
   /** Oldest first. */
   readonly #changes: Change[] = [];
 
+  get changes(): readonly Change[] {
+    return this.#changes;
+  }
+
   /** The time of the newest change. Nothing is known about later times. */
   get lastMs(): number {
     return this.#changes.at(-1)?.ms ?? Number.NEGATIVE_INFINITY;

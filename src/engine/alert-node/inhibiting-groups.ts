@@ -15,6 +15,7 @@ import { type Level, OK } from "#alert/level.ts";
 import { NS_PER_MS } from "#lib/time.ts";
 import { INHIBITION_BACKLOG_MS, RESTORED_INHIBITION_MS } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
+import type { SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import { FiringPeriods } from "./firing-periods.ts";
 import type { InhibitRule, InhibitsAt, TagReader } from "./inhibitors.ts";
@@ -87,6 +88,23 @@ export class InhibitingGroups {
     if (known.isFlapping || (level === OK && firstMs >= lastMs)) return;
     this.#periodsOf(known).add(firstMs, true);
     if (level === OK) this.#periodsOf(known).add(lastMs, false);
+  }
+
+  /**
+   * Saves the periods, because a backlog that was not acknowledged is written again after another
+   * restart. Release 1.0.0 tolerates only lists of text here.
+   */
+  savePeriods(out: SnapshotWriter): readonly (readonly string[])[] {
+    return [...this.#history].flatMap(([alert, { periods }]) => {
+      const group = typeof alert === "string" ? -1 : out.group(alert.group);
+      if (group < 0) return [];
+      const changes = periods.changes.map(({ ms, isFiring }) => `${isFiring ? "F" : "R"}${ms}`);
+      return [[String(group), ...changes]];
+    });
+  }
+
+  loadPeriods(known: AlertGroup, changes: readonly string[]): void {
+    for (const one of changes) this.#periodsOf(known).add(Number(one.slice(1)), one[0] === "F");
   }
 
   /** Call when a group is matched with its alert's state, which may be newer than at the start. */

@@ -161,6 +161,12 @@ test("after a kill, a backlog is inhibited in an earlier period, and not between
   const site = restartWith(await statesAfter([2, 2], [4, 0], [6, 2], [8, 0]), snapshots);
   await site.write("host,h=x v=0 4000000000\n");
   expect(await raisedOf(site, 3, 5, 7, 9)).toEqual([5, 9]);
+
+  // The backlog was not acknowledged, so it is written again after another restart.
+  await site.write("host,h=x v=2 6000000000\nhost,h=x v=0 8000000000\n");
+  await site.engine.close();
+  const again = restartWith(await statesAfter([2, 2], [4, 0], [6, 2], [8, 0]), snapshots);
+  expect(await raisedOf(again, 3, 5, 7, 9)).toEqual([5, 9]);
 });
 
 test("without a restart, and five minutes after one, a firing alert inhibits older points too", async () => {
