@@ -314,7 +314,9 @@ export class Dispatcher {
     if (!send.isStream) return new RecordSituation(this.#context, record, handler, trigger);
     const waitedMs = this.#context.clock.monoMs() - send.startedAt;
     const isDeferred = trigger.resendTo !== undefined;
-    const queued = { event: trigger, previousLevel: this.#levelBefore(send), waitedMs, isDeferred };
+    const previousLevel = this.#levelBefore(send);
+    const previousTime = this.#context.levels.predecessor(trigger)?.time;
+    const queued = { event: trigger, previousLevel, previousTime, waitedMs, isDeferred };
     return new EventSituation(this.#context, record, handler, queued);
   }
 

@@ -44,7 +44,8 @@ export class EventProcessor {
       this.#begin(event, event.level);
       return this.#route(event, otherLevel(event.level), only);
     }
-    const known = levels.evaluated(event) ?? levels.ofProducer(event);
+    const known =
+      levels.evaluated(event) ?? (isShared ? levels.findPredecessor(event)?.level : undefined);
     const stored = topics.record(event, order, isShared);
     const previousLevel = known ?? stored;
     this.#begin(event, previousLevel);

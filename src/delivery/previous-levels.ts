@@ -51,15 +51,16 @@ export class PreviousLevels {
   }
 
   /**
-   * Returns the level of the producer's previous event, unless the topic's state is a closer
-   * predecessor. This member may have missed that event, or already have a newer one.
+   * Finds the newest event before this one, from its producer or from the topic's state. This member
+   * may have missed that event, or already have a newer one. Call it before the state is updated.
    */
-  ofProducer(event: AlertEvent): Level | undefined {
+  findPredecessor(event: AlertEvent): EventPosition | undefined {
     const before = this.#predecessors.get(event);
-    if (before === undefined) return undefined;
-    const time = this.#topics.event(event.topic, event.id)?.time;
-    const isCloser = time !== undefined && !isLater(before.time, time) && isLater(event.time, time);
-    return isCloser ? undefined : before.level;
+    const state = this.#topics.event(event.topic, event.id);
+    if (state === undefined || !isLater(event.time, state.time)) return before;
+    if (before !== undefined && isLater(before.time, state.time)) return before;
+    this.#predecessors.set(event, state);
+    return state;
   }
 
   /** Records that other owners had the event first. */

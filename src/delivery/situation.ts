@@ -7,6 +7,7 @@ import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { revised } from "#alert/revision.ts";
 import { messageWithLevel } from "#alert/synthetic-recovery.ts";
+import type { Time } from "#lib/time.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { SendReason, Situation } from "./due.ts";
@@ -297,6 +298,8 @@ export class FlushSituation extends RecordSituation {
 export interface QueuedEvent {
   readonly event: AlertEvent;
   readonly previousLevel: Level;
+  /** Only known in a cluster. */
+  readonly previousTime?: Time | undefined;
   readonly waitedMs: number;
   /** True if the event has waited in the `keep: all` queue. */
   readonly isDeferred?: boolean;
@@ -348,9 +351,11 @@ export class EventSituation extends RecordSituation {
   /** A new event has already matched, so recheck it only if it is acknowledged or a duplicate. */
   override get matches(): boolean {
     const { level, record } = this;
-    const { isDeferred = false, previousLevel } = this.#queued;
+    const { isDeferred = false, previousLevel, previousTime = BEFORE_ALL } = this.#queued;
     if (isDeferred) return this.passes(previousLevel) || this.passes(otherLevel(level));
-    const isDuplicate = previousLevel !== level && record.knows(level);
+    // The record may not show the previous event, if `match` has rejected it.
+    const isKnown = record.knows(level) && !isLater(previousTime, record.decided.time);
+    const isDuplicate = previousLevel !== level && isKnown;
     return (!isDuplicate && !this.isAcknowledged) || super.matches;
   }
 }

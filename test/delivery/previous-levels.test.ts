@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { bench, event, FakeKind, LocalOwnership, spec } from "../alert/support.ts";
+import { bench, event, FakeKind, LocalOwnership, quiet, spec } from "../alert/support.ts";
 
 /** Returns a function that tells whether an event with this predecessor is a change. */
 function owner() {
@@ -32,4 +32,19 @@ test("an event is no change if its producer has missed the one that was", () => 
   const isChange = owner();
   isChange([CRITICAL, 20], [OK, 10]);
   expect(isChange([CRITICAL, 30], [OK, 10])).toBe(false);
+});
+
+test("a return to the level that another owner has sent is sent, although match hid the change", async () => {
+  const fake = new FakeKind();
+  const { service } = bench([fake.kind()]);
+  const sent = { level: CRITICAL, time: { ms: 10, ns: 0 } };
+  const ownership = { isShared: () => true, lastSent: () => sent };
+  service.setOwnership(Object.assign(new LocalOwnership(service), ownership));
+  service.handlers.set(spec({ match: "changed() == TRUE AND level() == CRITICAL" }));
+  service.accept(event({ level: WARNING, time: { ms: 20, ns: 0 } }), "data time", true);
+  const back = event({ level: CRITICAL, time: { ms: 30, ns: 0 } });
+  const [handler] = service.accept(back, "data time", true);
+  service.send(1, back, handler, false);
+  await quiet();
+  expect(fake.sent.map(({ event }) => event.time.ms)).toEqual([30]);
 });
