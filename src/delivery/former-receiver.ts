@@ -99,6 +99,11 @@ export class FormerReceiver {
     return waiter.promise;
   }
 
+  /** True if a turn for the new receiver waits for the record's recovery. */
+  isAwaited(record: LogRecord): boolean {
+    return this.#waiters.has(record);
+  }
+
   /** Call when a turn for the record has ended on any member. */
   ended(record: LogRecord): void {
     if (record.isUnsure) return;

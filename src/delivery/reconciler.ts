@@ -318,9 +318,9 @@ export class Reconciler {
     // After a restart or a process pause, this member may not know yet that the alert is resolved.
     const isStarting = clock.monoMs() - (this.#openedAt ?? 0) < CATCH_UP_MS;
     const isPaused = reason !== "event" && this.#clockJumps.isBehind;
-    if (isPaused || !ownership.isReady(topic) || (isStarting && ownership.isShared(topic))) {
-      return this.#later(record, 0);
-    }
+    const isEarly =
+      isPaused || !ownership.isReady(topic) || (isStarting && ownership.isShared(topic));
+    if (isEarly && log.former?.isAwaited(record) !== true) return this.#later(record, 0);
     const leftMs = progress.notBefore - clock.monoMs();
     if (leftMs > 0) return this.#later(record, leftMs);
     if (clock.monoMs() - this.#budgetAt >= RECONCILE_TICK_MS) this.#budget = this.#newBudget();
