@@ -41,7 +41,9 @@ test("a return to the level that another owner has sent is sent, although match 
   const ownership = { isShared: () => true, lastSent: () => sent };
   service.setOwnership(Object.assign(new LocalOwnership(service), ownership));
   service.handlers.set(spec({ match: "changed() == TRUE AND level() == CRITICAL" }));
-  service.accept(event({ level: WARNING, time: { ms: 20, ns: 0 } }), "data time", true);
+  for (const ms of [5, 20]) {
+    service.accept(event({ level: WARNING, time: { ms, ns: 0 } }), "data time", true);
+  }
   const back = event({ level: CRITICAL, time: { ms: 30, ns: 0 } });
   const [handler] = service.accept(back, "data time", true);
   service.send(1, back, handler, false);
