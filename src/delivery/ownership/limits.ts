@@ -27,6 +27,8 @@ export const FORWARD_WAIT_MS = 50;
 export const DELAYED_EVENTS_MAX = 10_000;
 /** How long a restarted member delays its first events, capped at half of `delay-per-member`. */
 export const STARTUP_WAIT_MS = 2000;
+/** A first event that comes later than this after the start is not delayed. */
+export const STARTUP_WINDOW_MS = 60_000;
 /** The number of owners that get an event's copy from its producer. The others get it by relay. */
 export const DIRECT_OWNERS = 3;
 /** How long the first owner waits for distant owners to raise an event before it relays it. */

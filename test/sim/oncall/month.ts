@@ -213,6 +213,10 @@ class Month {
         alerts.publish(event({ ...alert, level, fields, time: clock.now() }), "cluster");
         return alerts.settled();
       });
+      // A restarted member delays its first event, and the next jump of the clock must not overtake it.
+      const hasLevel = (member: SimMember): boolean =>
+        serverOf(member)?.alerts.lastState(TOPIC, host)?.level === level;
+      this.#cluster.runUntil(() => this.#cluster.ready().some(hasLevel));
     } else if (action.kind === "ack" && isFiring && isThere) {
       rule.acknowledge(host, who, nowMs);
       const draft = { who, isVerified: true, comment: "" };

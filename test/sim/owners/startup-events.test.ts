@@ -1,7 +1,7 @@
 /** A restarted member has missed points, so its first events must not overtake the others'. */
 
 import { expect, test } from "bun:test";
-import { STARTUP_WAIT_MS } from "#delivery/ownership/limits.ts";
+import { STARTUP_WAIT_MS, STARTUP_WINDOW_MS } from "#delivery/ownership/limits.ts";
 import { Crew, eventOf } from "./crew.ts";
 
 const RAISED_MS = 10_000;
@@ -37,6 +37,13 @@ test("an event that no other member raises is delayed once", () => {
   crew.run(40_000);
   const delays = crew.sends.map(({ at, time }) => Math.round((at - time) / 100) * 100);
   expect(delays).toEqual([STARTUP_WAIT_MS, 0]);
+});
+
+test("a first event long after the start is not delayed", () => {
+  const { crew, first } = withRestartedFirstOwner();
+  crew.raise({ id: "a" }, RAISED_MS + STARTUP_WINDOW_MS, [first]);
+  crew.run(RAISED_MS + STARTUP_WINDOW_MS + 100);
+  expect(crew.sends.length).toBe(1);
 });
 
 test.each(["kill", "leave"])("a delayed event survives a %s", (how) => {

@@ -8,6 +8,7 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { Deps } from "../components.ts";
+import { STARTUP_WINDOW_MS } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
 import { keyOf } from "./event-sequencer.ts";
@@ -17,6 +18,7 @@ type StartupEventsDeps = Deps<"deduplicator">;
 export class StartupEvents {
   readonly #deps: StartupEventsDeps;
   readonly #waitMs: number;
+  readonly #startedAt: number;
   /** By alert, oldest first. */
   readonly #delayed = new Map<string, PendingEvent[]>();
   #phase: "before the first event" | "delaying" | "over";
@@ -25,6 +27,7 @@ export class StartupEvents {
     this.#deps = deps;
     this.#waitMs = Math.min(waitMs, deps.delayMs / 2);
     this.#phase = waitMs > 0 ? "before the first event" : "over";
+    this.#startedAt = deps.now();
   }
 
   /** Delays an event that this member has raised. Returns false if it need not wait. */
@@ -32,7 +35,8 @@ export class StartupEvents {
     if (this.#phase === "over") return false;
     const { isLinked, now, others, timers } = this.#deps;
     if (this.#phase === "before the first event") {
-      if (!others().some(isLinked)) return false;
+      if (now() - this.#startedAt > STARTUP_WINDOW_MS) this.#phase = "over";
+      if (this.#phase === "over" || !others().some(isLinked)) return false;
       this.#phase = "delaying";
       timers.set(now() + this.#waitMs, () => this.release());
     }
