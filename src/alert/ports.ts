@@ -50,6 +50,8 @@ export interface Ownership {
    * stand-in does not know of earlier notifications.
    */
   isHomeOwner(topic: string): boolean;
+  /** True if this member is not in a cluster with others. */
+  isAlone(): boolean;
   /** True if another live member also owns the topic, and so has the same data. */
   isShared(topic: string): boolean;
   /** True if this member is the first in line to send for the topic. */

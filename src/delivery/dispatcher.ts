@@ -389,7 +389,7 @@ export class Dispatcher {
   #rememberRequest(send: Send, key = send.key): void {
     const { clock, ownership, records } = this.#context;
     const { event, record, request } = send;
-    if (event.isReminder === true || !ownership.isShared(event.topic)) return;
+    if (event.isReminder === true || ownership.isAlone()) return;
     record.ownRequest = { key, level: event.level, endedAtMs: clock.now().ms };
     if (record.sent !== request?.before) records.checkCrossing(record);
   }

@@ -114,7 +114,10 @@ export class HandlerRouter {
     const isKnownNews = known !== undefined && this.#deps.updater.isNews(known, event);
     const verdict = isKnownNews
       ? matchAgainst(known, handler, event, this.#levelBefore(known, event, previousLevel))
-      : handler.match(event, previousLevel);
+      : handler.match(
+          event,
+          known ? previousLevel : this.#levelWithoutRecord(handler, event, previousLevel),
+        );
     if (verdict.kind !== "matches") {
       if (isKnownNews) this.#observe(known, handler, event, false);
       return this.#rejected(handler, event, verdict);
@@ -153,6 +156,13 @@ export class HandlerRouter {
     if (before === undefined || before.level === level || !isLater(before.time, time)) return level;
     if (record.pending === "no") record.skip(before);
     return before.level;
+  }
+
+  /** A member that has missed a whole alert knows from the completion that its recovery is a change. */
+  #levelWithoutRecord({ log }: ActiveHandler, event: AlertEvent, previousLevel: Level): Level {
+    if (event.level !== OK || previousLevel !== OK) return previousLevel;
+    const sent = this.#context.ownership.lastSent(event, log.id);
+    return sent !== undefined && isLater(event.time, sent.time) ? sent.level : OK;
   }
 
   #isOutdated(event: AlertEvent): boolean {

@@ -11,6 +11,7 @@ export const UNCONNECTED: Ownership = {
   isOwner: () => true,
   isHomeOwner: () => true,
   isFirstOwner: () => true,
+  isAlone: () => true,
   isShared: () => false,
   isReady: () => false,
   epoch: 0,

@@ -228,6 +228,10 @@ export class LocalOwnership implements Ownership {
     return true;
   }
 
+  isAlone(): boolean {
+    return !this.isShared();
+  }
+
   isShared(): boolean {
     return false;
   }

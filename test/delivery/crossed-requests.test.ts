@@ -12,14 +12,14 @@ const sent = (ms, level, more = {}) => {
 };
 
 /** A record for which this member has sent WARNING. Its request ended at 10,000 ms. */
-function afterOwnRequest({ nowMs = 10_100, peersKeepLog = true } = {}) {
+function afterOwnRequest({ nowMs = 10_100, peersKeepLog = true, inNewTopic = undefined } = {}) {
   const log = new NotificationLog({
     clock: { now: () => at(nowMs) },
     log: logTo(() => {}),
     isShared: () => true,
     peersKeepLog: () => peersKeepLog,
     stateOf: () => undefined,
-    completionOf: () => undefined,
+    completionOf: (topic) => (topic === "new" ? inNewTopic : undefined),
     flushStates() {},
   });
   const record = log.openRecord(log.open("t", "h"), "a", OK);
@@ -27,7 +27,8 @@ function afterOwnRequest({ nowMs = 10_100, peersKeepLog = true } = {}) {
   record.finish({ time: at(1_000), level: WARNING });
   record.ownRequest = { key: at(1_000), level: WARNING, endedAtMs: 10_000 };
   const learn = (ms, level, entry) => log.merge(record, { time: at(ms), level, entry }, "live");
-  return { record, learn };
+  const move = () => log.addRecords(log.open("new", "h"), log.takeRecords(record.log), record.log);
+  return { record, learn, move };
 }
 
 describe("another member reports a newer level", () => {
@@ -57,6 +58,16 @@ describe("another member reports a newer level", () => {
     learn(2_000, CRITICAL);
     expect(record.isUnsure).toBe(false);
   });
+});
+
+test.each([
+  ["before this member's request has ended is sent again", 2_000, true],
+  ["after this member's request is not", 11_000, false],
+])("a level that members with an edited script reported %s", (_, ms, isUnsure) => {
+  const inNewTopic = { time: at(ms), level: CRITICAL };
+  const { record, move } = afterOwnRequest({ nowMs: 60_000, inNewTopic });
+  move();
+  expect(record.isUnsure).toBe(isUnsure);
 });
 
 test("a level that another member skipped without knowing the last notification is unsure", () => {

@@ -371,3 +371,25 @@ test("templates see the group and its events", () => {
     "{{ .Group }} {{ .Level }} {{ .Count }} {{ .Others }}{{ range .Events }}{{ .Message }}{{ end }}";
   expect(readGroup({ message, details: message }).ok).toBe(true);
 });
+
+test("an alert that is known from a completion keeps its group firing", async () => {
+  const fake = new FakeKind();
+  const { service, clock } = bench([fake.kind()]);
+  service.handlers.set(
+    spec({ match: "changed() == TRUE", group: { by: ["dc"], wait: "1s", interval: "1s" } }),
+  );
+  const raise = async (id, level, ms) => {
+    service.publish(event({ id, level, tags: { dc: "eu" }, time: { ms, ns: 0 } }), "cluster");
+    await quiet();
+    clock.advance(2_000);
+    await quiet();
+  };
+  const { topic } = event();
+  const completion = { level: CRITICAL, time: { ms: 1_000, ns: 0 } };
+  await raise("a", CRITICAL, 1_000);
+  service.learned({ topic, id: "b", handler: "h1" }, completion, false);
+  await quiet();
+  await raise("b", CRITICAL, 2_000);
+  await raise("a", OK, 3_000);
+  expect(fake.sent.map(({ event }) => event.level)).toEqual([CRITICAL, CRITICAL]);
+});

@@ -50,3 +50,12 @@ test("a return to the level that another owner has sent is sent, although match 
   await quiet();
   expect(fake.sent.map(({ event }) => event.time.ms)).toEqual([30]);
 });
+
+test("a recovery is a change if only a completion tells of the alert", () => {
+  const { service } = bench([new FakeKind().kind()]);
+  const lastSent = () => ({ level: CRITICAL, time: { ms: 10, ns: 0 } });
+  service.setOwnership(Object.assign(new LocalOwnership(service), { lastSent }));
+  service.handlers.set(spec({ match: "changed() == TRUE" }));
+  const recovery = event({ level: OK, time: { ms: 20, ns: 0 } });
+  expect(service.accept(recovery, "data time", true)).toEqual(["h1"]);
+});

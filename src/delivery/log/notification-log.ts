@@ -83,10 +83,10 @@ export class NotificationLog {
     return record;
   }
 
-  /** Takes the tags from the alert's state, because they determine the record's group. */
-  learnTags(record: LogRecord): void {
+  /** Gives a record its missing tags, by default from the alert's state. They determine its group. */
+  learnTags(record: LogRecord, tags?: LogRecord["tags"]): void {
     if (record.tags !== UNKNOWN_TAGS) return;
-    record.tags = this.#deps.stateOf(record.topic, record.id)?.tags ?? UNKNOWN_TAGS;
+    record.tags = tags ?? this.#deps.stateOf(record.topic, record.id)?.tags ?? UNKNOWN_TAGS;
     if (record.tags !== UNKNOWN_TAGS) this.#track(record);
   }
 
@@ -194,8 +194,22 @@ export class NotificationLog {
       record.event = event && { ...event, topic };
       record.refresh = refresh && { ...refresh, event: { ...refresh.event, topic } };
       log.records.set(record.id, record);
+      this.#checkMoved(record);
       this.save(record, "now");
     }
+  }
+
+  /**
+   * While this member ran the old script, the others reported to the new log. Its last request may
+   * therefore have followed their newer one, however long ago that was.
+   */
+  #checkMoved(record: LogRecord): void {
+    const { ownRequest } = record;
+    const completion =
+      ownRequest && this.#deps.completionOf(record.topic, record.id, record.log.id);
+    if (!ownRequest || !completion || ownRequest.endedAtMs < completion.time.ms) return;
+    record.ownRequest = { ...ownRequest, endedAtMs: this.#deps.clock.now().ms };
+    this.merge(record, completion, "stored");
   }
 
   /** A route's group drops some recoveries, so the last completion may be that of an earlier alert. */

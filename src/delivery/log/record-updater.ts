@@ -43,6 +43,7 @@ export class RecordUpdater {
    * Applies the alert's newest event. `isWanted` means that it passed `match`.
    */
   observe(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
+    this.#context.records.learnTags(record, event.tags);
     record.tags = event.tags;
     if (event.level === OK && record.reassigned === "due") record.reassigned = "no";
     if (handler.external && isSilentRecovery(event)) {

@@ -319,6 +319,10 @@ export class OwnershipService implements Ownership {
     return (there.length === 0 ? acting : there).includes(localId);
   }
 
+  isAlone(): boolean {
+    return this.#core.parts.isAlone();
+  }
+
   isShared(topic: string): boolean {
     const { localId } = this.#deps.membership.view();
     return this.owners(topic).acting.some((member) => member !== localId);
