@@ -85,12 +85,6 @@ measure("small row, TypeBox's Clean and Decode", small, (text) =>
   check.Decode(Value.Clean(schema, JSON.parse(text))),
 );
 
-// The keys of the notification log and of the ordered retry queue.
-const key = JSON.stringify(["main:cpu:alert2", "slack", "cpu:host=web1", 1_500_000_000_000, 0]);
-const decodeKey = decoder(Type.Tuple([Text, Text, Text, Integer, Integer]));
-measure("row key, unchecked", key, JSON.parse);
-measure("row key, schema", key, (text) => decodeKey(JSON.parse(text)));
-
 // A window's snapshot consists almost entirely of points.
 const points = JSON.stringify(hundred([0, 0, [1.5, 7, "ok"], 1_500_000_000_000, 0]));
 const readPoint = (saved: unknown) => {

@@ -11,12 +11,15 @@ import { BEFORE_ALL } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import type { DeferredEvent, Sent } from "#alert/ports.ts";
-import { Count, Marker, oneOf, Text, Unknown } from "#lib/decoder.ts";
+import { Count, decoder, Marker, oneOf, Text, tuple, Unknown } from "#lib/decoder.ts";
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
 import { encodeLogEntry, readLogEntry } from "../ownership/protocol/log-entry.ts";
 import { alertSteps, deferredEvents, reminders } from "../ownership/tables.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { LogRecord, positionOf } from "./record.ts";
+
+const readHandlerKey = decoder(tuple({ topic: Text, handler: Text }));
+const readRecordKey = decoder(tuple({ topic: Text, handler: Text, id: Text }));
 
 const RecordRow = Type.Object({
   entry: Unknown,
@@ -168,11 +171,11 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
   };
   const rows = new Map<LogRecord, RecordRow>();
   for (const [key, { since, deleted, definition }] of store.table(notificationHandlers).entries()) {
-    const [topic = "", handler = ""] = JSON.parse(key) as string[];
+    const { topic, handler } = readHandlerKey(JSON.parse(key));
     Object.assign(open(topic, handler), { sinceMs: since, deletedAtMs: deleted, definition });
   }
   for (const [key, row] of store.table(notificationLog).entries()) {
-    const [topic = "", handler = "", id = ""] = JSON.parse(key) as string[];
+    const { topic, handler, id } = readRecordKey(JSON.parse(key));
     const record = recordOf(topic, handler, id, notificationLog);
     Object.assign(record, readLogEntry(row.entry));
     record.isUnsure = row.unsure === true;
