@@ -136,6 +136,10 @@ test("who is on call is notified, then the next person, once each", async () => 
   const { url } = cluster.at(1).process;
   mustRun("kapacitor", "-url", url, "alert", "ack", "t", "host7", "-user", first);
   const [owner] = cluster.ranking();
+  // A stand-in that still has an event cannot know who was notified, and sends everyone the recovery.
+  await until("no member has an event", async () => {
+    return (await cluster.counters("events_held")).every((count) => count === 0);
+  });
   await owner?.process.kill("SIGKILL");
   const left = cluster.members.filter((member) => member !== owner);
   await until("the second has heard", () => told(second).flat().length >= ALERTS - 1);

@@ -35,6 +35,12 @@ test("a member deletes rules with open alerts", async () => {
     for (const topic of ["down", "main:own:alert2"]) await cluster.allSent(topic);
   };
   await until("the alerts", () => received.length >= 6);
+  // A member that starts just after a full second would have no alerts yet, and so none to resolve.
+  await until("two members have evaluated each rule, and have begun the next evaluation", () => {
+    const queries = mock.questions.filter(({ params }) => params.get("query") === "up == 0");
+    const byTime = Map.groupBy(queries, ({ params }) => params.get("time"));
+    return [...byTime.values()].filter(({ length }) => length >= 4).length >= 2 || byTime;
+  });
   await allTold();
   mustRun("kapacitor", "-url", process.url, "delete", "tasks", "named", "own");
   await Promise.all(cluster.members.map((member) => member.process.kill()));
