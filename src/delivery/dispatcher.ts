@@ -356,8 +356,8 @@ export class Dispatcher {
       // newer event's completion again would overwrite this outcome.
       const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
       const accepted = { key: lastKey, time, level, worst, atMs, receiver };
-      const isShared = this.#context.ownership.isShared(event.topic);
-      const follows = isShared ? followsOf(record.ownRequest, request?.before) : undefined;
+      const isAlone = this.#context.ownership.isAlone();
+      const follows = isAlone ? undefined : followsOf(record.ownRequest, request?.before);
       const grouped = groupLevel === undefined ? accepted : { ...accepted, groupLevel };
       record.accept(follows === undefined ? grouped : { ...grouped, follows });
     }

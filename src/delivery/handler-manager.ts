@@ -195,8 +195,9 @@ export class HandlerManager implements HandlerTable {
     const { registry } = this.#context;
     const { lifecycle, disabledServices } = this.#deps;
     disabledServices.closed(topic);
-    lifecycle.inlineClosing(topic);
+    // This accepts the delayed events, so the handlers must still be attached.
     this.#context.ownership.closeInline(topic);
+    lifecycle.inlineClosing(topic);
     registry.closeInline(topic);
   }
 

@@ -144,6 +144,8 @@ export class RecordUpdater {
       const current = state?.level === latest.level ? eventOf(record.topic, state) : undefined;
       if (current !== undefined)
         this.#take(record, handler, current, this.escalates(handler, current));
+      // The event belongs to an earlier firing of the alert, and must not be repeated.
+      else if (state?.level === OK) record.event = undefined;
     }
     if (escalation !== record.escalation) this.#context.records.save(record, "soon");
   }

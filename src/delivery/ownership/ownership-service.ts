@@ -152,6 +152,7 @@ export class OwnershipService implements Ownership {
         log,
         order,
         self: () => membership.view().localId,
+        isPending: (event) => this.holds(event),
         after: (ms, run) => void this.#core.parts.timers.set(this.#now() + ms, run),
         publish: (event, scope) => this.publish(event, scope),
       });

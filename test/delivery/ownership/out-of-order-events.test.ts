@@ -12,7 +12,7 @@ import { sampleAlert } from "./sample-alert.ts";
 const NOW_MS = 100_000_000;
 
 /** A member that has just started, and whose topic knows this event of the ID. */
-function started(second: number, level: Level, raisedBy = "self") {
+function started(second: number, level: Level, raisedBy = "self", isPending = () => false) {
   const at = (seconds: number) => ({ ms: seconds * 1000, ns: 0 });
   const event = (seconds: number, of: Level, more: Partial<AlertEvent> = {}): AlertEvent => ({
     ...sampleAlert,
@@ -36,6 +36,7 @@ function started(second: number, level: Level, raisedBy = "self") {
     log: logTo((entry) => logged.push(entry)),
     order,
     self: () => "self",
+    isPending,
     after: (_, run) => void timers.push(run),
     publish: (raised) => publish(raised),
   });
@@ -153,4 +154,10 @@ test("a backlog older than this member's own state is published, because its wri
   const { published, raise } = started(100, 0);
   raise([90, 3], [100, 0]);
   expect(published.map(({ time }) => time.ms / 1000)).toEqual([90, 100]);
+});
+
+test("a lagging member publishes an old event that is pending, so that it forwards all in order", () => {
+  const member = started(30, 3, "other", ({ time }) => time.ms === 20_000);
+  member.raise([10, 2], [20, 0]);
+  expect(member.published.map(({ time }) => time.ms)).toEqual([20_000]);
 });

@@ -1,4 +1,4 @@
-/** A producer that owns no topic: its events are the owners' affair, for as long as these may take. */
+/** How a producer passes its events to the owners. */
 
 import { expect, test } from "bun:test";
 import { OwnershipCore } from "#delivery/ownership/core.ts";
@@ -10,16 +10,11 @@ const DELAY_MS = 10_000;
 const OWNERS = 3;
 const IDS = Array.from({ length: OWNERS + 2 }, (_, i) => memberId(i + 1));
 
-/** When each member takes in as an owner what it raised, if nobody ever acknowledges it; active time. */
-function takenInAt(localId = memberId(1)): number | undefined {
-  let now = 0;
-  let taken: number | undefined;
+function connectedCore(localId, accept) {
+  const now = 0;
   const core = new OwnershipCore(
     {
-      accept: () => {
-        taken ??= now;
-        return [];
-      },
+      accept,
       cancel() {},
       ended() {},
       adoptRate() {},
@@ -56,6 +51,17 @@ function takenInAt(localId = memberId(1)): number | undefined {
   );
   for (const id of IDS) if (id !== localId) core.parts.topology.link(id, "up");
   core.parts.acceptance.handlersKnown();
+  return core;
+}
+
+/** When each member takes in as an owner what it raised, if nobody ever acknowledges it; active time. */
+function takenInAt(localId = memberId(1)): number | undefined {
+  let now = 0;
+  let taken: number | undefined;
+  const core = connectedCore(localId, () => {
+    taken ??= now;
+    return [];
+  });
   core.parts.deduplicator.publish(sampleAlert, "cluster");
   while (taken === undefined && now < 10 * OWNERS * DELAY_MS) {
     now = core.parts.timers.nextAt() ?? Number.POSITIVE_INFINITY;
@@ -69,4 +75,16 @@ test("a producer leaves its event to the owners until each of them has had its d
   const times = IDS.map((id) => takenInAt(id));
   expect(times.filter((at) => at === 0).length).toBe(OWNERS);
   expect(times.filter((at) => at === OWNERS * DELAY_MS).length).toBe(IDS.length - OWNERS);
+});
+
+test("an event that is deferred before its copy has left is still forwarded", () => {
+  const { acting } = connectedCore(IDS[0], () => []).parts.rankings.of(sampleAlert.topic);
+  const [first, second, third] = acting;
+  const core = connectedCore(third, () => ["h"]);
+  core.parts.deduplicator.publish(sampleAlert, "cluster");
+  const pass = { kind: "pass", event: sampleAlert, handlers: ["h"], failed: acting, never: [] };
+  core.parts.inbox.received(second, { notices: [pass], events: [] });
+  expect(core.parts.events.size).toBe(0);
+  const batches = core.flush().filter(({ kind, to }) => kind === "batch" && to === first);
+  expect(batches.flatMap(({ batch }) => batch.events)).toEqual([sampleAlert]);
 });

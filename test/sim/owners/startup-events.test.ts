@@ -54,3 +54,15 @@ test.each(["kill", "leave"])("a delayed event survives a %s", (how) => {
   crew.run(60_000);
   expect(crew.sends.map(({ id }) => id)).toEqual(["a"]);
 });
+
+test("a delayed event is sent if its task stops", () => {
+  const topic = "main:cpu:alert2";
+  const { crew, first } = withRestartedFirstOwner();
+  for (const member of crew.members) crew.openTask(member, topic);
+  crew.raise({ topic, id: "a" }, RAISED_MS, [first]);
+  crew.at(RAISED_MS + 100, () => {
+    for (const member of crew.members) crew.closeTask(member, topic);
+  });
+  crew.run(60_000);
+  expect(crew.sends.map(({ id }) => id)).toEqual(["a"]);
+});

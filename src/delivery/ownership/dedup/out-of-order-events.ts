@@ -18,6 +18,8 @@ export interface OutOfOrderEventsDeps {
   readonly log: Log;
   readonly order: Pick<EventSequencer, "goOn" | "knows" | "stateOf">;
   self(): string;
+  /** True if another member has raised the same event, and it is not settled yet. */
+  isPending(event: AlertEvent): boolean;
   after(ms: number, run: () => void): void;
   publish(event: AlertEvent, scope: Scope): void;
 }
@@ -44,7 +46,7 @@ export class OutOfOrderEvents {
     const isKnown = this.#events.has(key);
     if (event.hops > 0 || (!isKnown && order.knows(event))) return true;
     const state = order.stateOf(event);
-    if (state === undefined || !isBefore(event, state)) {
+    if (state === undefined || !isBefore(event, state) || this.#deps.isPending(event)) {
       this.#events.delete(key);
       return true;
     }

@@ -13,7 +13,7 @@ import { GRACE_MS, INLINE_DRAIN_CHECK_MS, INLINE_QUIET_MS, LEAVE_MAX_MS } from "
 import { Announcements } from "./announcements.ts";
 
 type InlineTopicSharingDeps = Deps<
-  "dispatch" | "events" | "inbox" | "logSync" | "rebalancer" | "inlineMembers"
+  "dispatch" | "events" | "inbox" | "logSync" | "rebalancer" | "inlineMembers" | "startupEvents"
 >;
 
 export class InlineTopicSharing {
@@ -72,6 +72,7 @@ export class InlineTopicSharing {
   }
 
   close(topic: string): void {
+    this.#deps.startupEvents.release();
     if (!this.#deps.inlineMembers.close(topic)) return;
 
     const check = ++this.#checks;

@@ -114,7 +114,8 @@ export class PendingEvents {
     this.#events.delete(pendingEvent.key);
     journal.markSafe(pendingEvent);
     journal.removePending(pendingEvent);
-    // A sent event is still forwarded, or the other owners would notify again after a takeover.
+    // A sent event is still forwarded, or the other owners would notify again after a takeover. So
+    // is a deferred one, or they would send the next event before it.
     if (!isHistory(pendingEvent, reason)) pendingEvent.copies.forgetQueued();
     if (pendingEvent.solo) this.#rememberOwn(pendingEvent);
     // A handed-off event is not marked as settled, because its new owner could still lose it.
@@ -161,6 +162,8 @@ export class PendingEvents {
 /**
  * True if the event was processed normally, so that the other owners need it for the alert's state.
  */
-function isHistory({ done }: PendingEvent, reason: Reason | undefined): boolean {
-  return done.length > 0 || reason === "no_handler" || reason === "settled_by_owner";
+function isHistory({ deferred, done }: PendingEvent, reason: Reason | undefined): boolean {
+  return (
+    done.length + deferred.length > 0 || reason === "no_handler" || reason === "settled_by_owner"
+  );
 }
