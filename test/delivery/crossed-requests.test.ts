@@ -70,6 +70,16 @@ test.each([
   expect(record.isUnsure).toBe(isUnsure);
 });
 
+test("a level that this member has undone with an older event is unsure", () => {
+  const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
+  record.accept(sent(1_000, WARNING, { key: at(2_000) }));
+  learn(2_000, CRITICAL, {
+    decided: { time: at(2_000), level: CRITICAL },
+    sent: sent(2_000, CRITICAL),
+  });
+  expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
+});
+
 test("a level that another member skipped without knowing the last notification is unsure", () => {
   const { record, learn } = afterOwnRequest();
   learn(2_000, CRITICAL, {

@@ -119,6 +119,8 @@ export class NotificationLog {
     // The receiver does not have that level: it is new, or this member sent an older event afterwards.
     const isUndone =
       !isNewSend && sent && own && own.level !== sent.level && !isLater(own.time, sent.time);
+    // The other member does not know that, and would skip the correction.
+    if (isUndone) record.isUnsure = true;
     const isChange = !staysDue && !isEarlier && !isUndone && record.finish(decided);
     const hasTimer = isNewSend && record.rows > 1;
     if (
