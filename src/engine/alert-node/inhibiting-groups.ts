@@ -6,7 +6,7 @@
  * points from the time when it was firing. That period therefore still inhibits for a moment.
  *
  * After a restart, the points from before it are a *backlog*, and current levels say nothing about
- * them. They are judged by when each alert was firing, as far as the snapshot, the topics and the
+ * them. Their inhibition depends on when each alert was firing, as the snapshot, the topics and the
  * backlog itself tell.
  */
 
