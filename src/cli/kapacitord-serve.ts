@@ -102,6 +102,7 @@ async function serveWith(
       taskStarting: jitPolicy.taskStarting,
       written: jitPolicy.written,
       posted: jitPolicy.posted,
+      raised: jitPolicy.raised,
     });
   } catch {
     return 1;

@@ -31,6 +31,8 @@ export interface RunOptions {
   readonly taskStarting?: () => void;
   /** Called with the number of alerts in each request from Prometheus. */
   readonly posted?: (alerts: number) => void;
+  /** Called for each alert event. */
+  readonly raised?: () => void;
   /** Called with the size of each write, in bytes. */
   readonly written?: (bytes: number) => void;
 }

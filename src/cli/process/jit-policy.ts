@@ -4,7 +4,7 @@
  * The executable starts with the JIT almost off (`JIT_POLICY` in scripts/build.ts), because
  * compiling code that runs once took a third of the startup CPU time, and a fifth of an idle
  * member's. CLI commands call `enableDefaultJit` immediately. The daemon switches once its tasks
- * receive data or it is otherwise busy.
+ * receive data or raise alerts, or it is otherwise busy.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
@@ -47,6 +47,11 @@ export class JitPolicy {
   /** Called with the number of alerts in each request from Prometheus. */
   readonly posted = (alerts: number): void => {
     if (this.#remaining > 0) this.#addWork(alerts / UNIT_ALERTS);
+  };
+
+  /** Called for each alert event, which costs more than a small write. */
+  readonly raised = (): void => {
+    if (this.#remaining > 0) this.#addWork(1);
   };
 
   /** Call after startup. From then on, high CPU usage also counts as work. */

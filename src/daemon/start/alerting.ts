@@ -110,7 +110,10 @@ function openAlerts(
     store: config.alert["persist-topics"] ? new StoredTopics(store, clock) : NULL_TOPIC_STORE,
     database: store,
     history: history.recorder,
-    raised: (event, previousLevel) => rates.record(event, previousLevel),
+    raised: (event, previousLevel) => {
+      run.raised?.();
+      rates.record(event, previousLevel);
+    },
     clock,
     random,
     log: services.log,

@@ -1,0 +1,22 @@
+import { afterEach, expect, spyOn, test } from "bun:test";
+import { JitPolicy } from "#cli/process/jit-policy.ts";
+
+let spy;
+afterEach(() => spy.mockRestore());
+
+test.each([
+  ["small writes", 100, (policy) => policy.written(0)],
+  ["writes of 36 KiB", 10, (policy) => policy.written(36 * 1024)],
+  ["task starts", 20, (policy) => policy.taskStarting()],
+  ["alerts from Prometheus", 400, (policy) => policy.posted(1)],
+  ["alert events", 100, (policy) => policy.raised()],
+])("%s enable the default JIT once, after %d of them", (_, count, work) => {
+  spy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => {});
+  const policy = new JitPolicy();
+  for (let i = 1; i < count; i++) work(policy);
+  expect(spy.mock.calls).toEqual([]);
+  work(policy);
+  expect(spy.mock.calls).toEqual([[1]]);
+  work(policy);
+  expect(spy.mock.calls).toEqual([[1]]);
+});
