@@ -93,6 +93,7 @@ function sizeOf(item: Point | JoinBatch | undefined): number {
 export class JoinGroups implements GroupKeeper {
   readonly #options: JoinOptions;
   readonly #inputs: number;
+  readonly #noItems: Readonly<Joined["items"]>;
   /** True without `on`, where each group tracks its own timestamps. */
   readonly #isAlone: boolean;
   readonly #context: NodeContext;
@@ -109,6 +110,7 @@ export class JoinGroups implements GroupKeeper {
   constructor(options: JoinOptions, context: NodeContext) {
     this.#options = options;
     this.#inputs = context.parents.length;
+    this.#noItems = context.parents.map(() => undefined);
     this.#isAlone = options.on.length === 0;
     this.#unfinished = this.#inputs;
     this.#context = context;
@@ -293,15 +295,18 @@ export class JoinGroups implements GroupKeeper {
     while (place < sets.length && sets[place]?.items[source] !== undefined) place++;
     let set = sets[place];
     if (set === undefined) {
-      set = { items: new Array(this.#inputs).fill(undefined), count: 0 };
-      this.#count();
+      set = this.#newSet();
       sets.push(set);
-      for (const match of group.scope.matches) {
-        if (match.ms === ms && match.ns === ns) this.#place(set, match.source, match.item);
-      }
+      if (!this.#isAlone) this.#placeMatches(set, group.scope, ms, ns);
     }
     this.#place(set, source, item);
     if (!this.#isAlone) group.scope.members.add(group);
+  }
+
+  #placeMatches(set: Joined, { matches }: Scope, ms: number, ns: number): void {
+    for (const match of matches) {
+      if (match.ms === ms && match.ns === ns) this.#place(set, match.source, match.item);
+    }
   }
 
   /** Adds an `on` match to every pending set of its time, and buffers it for later sets. */
@@ -313,6 +318,12 @@ export class JoinGroups implements GroupKeeper {
       const moment = member.moments.find(({ ms, ns }) => ms === match.ms && ns === match.ns);
       for (const set of moment?.sets ?? []) this.#place(set, match.source, match.item);
     }
+  }
+
+  #newSet(): Joined {
+    this.#count();
+    // Copying an array is compiled inline, whereas `fill` calls into the runtime.
+    return { items: this.#noItems.slice(), count: 0 };
   }
 
   #count(): void {
@@ -372,7 +383,9 @@ export class JoinGroups implements GroupKeeper {
         sets.splice(0, gone);
         break;
       }
-      moments.shift();
+      // There is usually one entry, and `shift` calls into the runtime.
+      if (moments.length === 1) moments.pop();
+      else moments.shift();
     }
     if (moments.length === 0 && !this.#isAlone) scope.members.delete(group);
   }
@@ -451,8 +464,7 @@ export class JoinGroups implements GroupKeeper {
   }
 
   #loadSet(items: unknown, from: SnapshotReader): Joined {
-    const set: Joined = { items: new Array(this.#inputs).fill(undefined), count: 0 };
-    this.#count();
+    const set = this.#newSet();
     savedTuple(items, this.#inputs).forEach((held, source) => {
       const item = readItem(held, from);
       if (item !== undefined) this.#place(set, source, item);

@@ -56,8 +56,9 @@ export class JoinOutput {
     if (first instanceof Point) {
       if (set.count < items.length && this.#options.fill.kind === "none") return;
       const series = this.#seriesOf(group, first.series.name);
-      const joined = this.#join(pointsOf(items), first, series, ms, ns);
-      this.#out.point(group, joined);
+      // All inputs of a join send either points or batches.
+      const points = items as readonly (Point | undefined)[];
+      this.#out.point(group, this.#join(points, first, series, ms, ns));
       return;
     }
     const batches = items.map((item) => (item instanceof Point ? undefined : item));
@@ -110,12 +111,14 @@ export class JoinOutput {
   ): Point {
     const { fill } = this.#options;
     const filled = fill.kind === "none" ? null : fill.value;
-    const values: FieldValue[] = [];
+    const shape = this.#shapeOf(points, filler.shape);
+    const values = new Array<FieldValue>(shape.names.length);
+    let at = 0;
     for (const point of points) {
-      if (point === undefined) for (const _ of filler.shape.names) values.push(filled);
-      else for (const held of point.values) values.push(held);
+      if (point === undefined) for (const _ of filler.shape.names) values[at++] = filled;
+      else for (const held of point.values) values[at++] = held;
     }
-    return new Point(series, this.#shapeOf(points, filler.shape), values, ms, ns);
+    return new Point(series, shape, values, ms, ns);
   }
 
   #shapeOf(points: readonly (Point | undefined)[], filler: Shape): Shape {
@@ -147,13 +150,6 @@ export class JoinOutput {
     }
     return series;
   }
-}
-
-/** All inputs of a join send either points or batches. */
-function pointsOf(items: Joined["items"]): readonly (Point | undefined)[] {
-  const points: (Point | undefined)[] = [];
-  for (const item of items) points.push(item instanceof Point ? item : undefined);
-  return points;
 }
 
 function areShaped(
