@@ -243,11 +243,11 @@ export function encodeEvent(event: AlertEvent): EncodedEvent {
   encoded["time"] = nanosText(time.ms, time.ns);
   // Stored rows and older members use other names for these two properties.
   if (dataTime !== undefined) {
-    delete encoded["dataTime"];
+    encoded["dataTime"] = undefined;
     encoded["toldTime"] = nanosText(dataTime.ms, dataTime.ns);
   }
   if (resendTo !== undefined) {
-    delete encoded["resendTo"];
+    encoded["resendTo"] = undefined;
     encoded["owedTo"] = resendTo;
   }
   if (event.part !== undefined) encoded["part"] = undefined;

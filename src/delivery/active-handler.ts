@@ -352,13 +352,12 @@ function withOutgoingEvents(
       // Commit first, so that after a crash the next process knows that this request may be out.
       const commit = committed();
       if (commit !== undefined) await commit;
-      const outcome = await fit.track((onTemplateError) => {
-        const known = withLink(outgoingEvent(delivery.event, addresses), hasAckButton);
-        const event = withReason(known, addresses);
-        const outgoing = { ...delivery, event, onTemplateError };
-        return handler.send(outgoing, signal);
-      });
-      return withoutTokens(outcome);
+      const known = withLink(outgoingEvent(delivery.event, addresses), hasAckButton);
+      const event = withReason(known, addresses);
+      const errors: string[] = [];
+      const onTemplateError = (problem: string): void => void errors.push(problem);
+      const outcome = await handler.send({ ...delivery, event, onTemplateError }, signal);
+      return withoutTokens(fit.record(outcome, errors));
     },
     receiver: () => handler.receiver?.() ?? "",
     close: () => handler.close?.(),

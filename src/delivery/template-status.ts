@@ -21,21 +21,15 @@ export class TemplateStatus {
     return this.#problem;
   }
 
-  async track(
-    send: (onTemplateError: (problem: string) => void) => Promise<Outcome>,
-  ): Promise<Outcome> {
-    let misfits: Set<string> | undefined;
-    const outcome = await send((problem) => {
-      misfits ??= new Set();
-      misfits.add(problem);
-    });
+  /** Records the template errors of a request, and returns its outcome with a note about them. */
+  record(outcome: Outcome, errors: readonly string[]): Outcome {
     if (outcome.kind !== "sent") return outcome;
-    if (misfits === undefined) {
+    if (errors.length === 0) {
       // The configuration may have been fixed since.
       if (this.#problem !== "") this.#problem = undefined;
       return outcome;
     }
-    this.#problem = [...misfits].join("; ");
+    this.#problem = [...new Set(errors)].join("; ");
     const { note = "" } = outcome;
     const instead = `with another text, as a template does not fit: ${this.#problem}`;
     return { kind: "sent", note: note === "" ? instead : `${note}; ${instead}` };

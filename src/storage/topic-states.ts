@@ -39,7 +39,10 @@ export class StoredTopics implements TopicStore {
   /**
    * The pending batches. `own` holds states that are not replicated, and `shared` those that are.
    */
-  readonly #groups: { own?: Group; shared?: Group } = {};
+  readonly #groups: Record<"own" | "shared", Group | undefined> = {
+    own: undefined,
+    shared: undefined,
+  };
   /** States whose write failed, by key, and the subset that is not replicated. */
   readonly #failed = new Map<string, Write>();
   readonly #failedLocal = new Set<string>();
@@ -147,7 +150,7 @@ export class StoredTopics implements TopicStore {
   #write(scope: "own" | "shared"): void {
     const group = this.#groups[scope];
     if (group === undefined) return;
-    delete this.#groups[scope];
+    this.#groups[scope] = undefined;
     const { resolve, reject } = group.stored;
     // Large batches are split only now, so that no state is committed ahead of its notification.
     const commits = inChunks(group.writes).map((writes) =>
