@@ -64,9 +64,11 @@ export class CsrfGuard {
   }
 
   /** Adds the CORS headers if the request's origin is allowed. */
-  addCorsHeaders(visit: Visit, { headers }: Response): void {
+  addCorsHeaders(visit: Visit, response: Response): void {
     const origin = visit.request.headers.get("origin");
     if (origin === null || this.#foreignOrigin(visit) !== undefined) return;
+    // The runtime creates this object on first access, which most writes can avoid.
+    const { headers } = response;
     headers.set("Access-Control-Allow-Origin", origin);
     headers.set("Vary", "Origin");
     headers.set("Access-Control-Allow-Methods", "DELETE, GET, OPTIONS, POST, PATCH");
