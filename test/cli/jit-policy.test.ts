@@ -1,8 +1,8 @@
-import { afterEach, expect, spyOn, test } from "bun:test";
+import { afterAll, expect, spyOn, test } from "bun:test";
 import { JitPolicy } from "#cli/process/jit-policy.ts";
 
-let spy;
-afterEach(() => spy.mockRestore());
+const spy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => {});
+afterAll(() => spy.mockRestore());
 
 test.each([
   ["small writes", 100, (policy) => policy.written(0)],
@@ -11,7 +11,7 @@ test.each([
   ["alerts from Prometheus", 400, (policy) => policy.posted(1)],
   ["alert events", 100, (policy) => policy.raised()],
 ])("%s enable the default JIT once, after %d of them", (_, count, work) => {
-  spy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => {});
+  spy.mockClear();
   const policy = new JitPolicy();
   for (let i = 1; i < count; i++) work(policy);
   expect(spy.mock.calls).toEqual([]);
