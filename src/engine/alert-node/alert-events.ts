@@ -110,9 +110,9 @@ export class AlertEvents {
   }
 
   /** The ID of a group's events; "" when it cannot be rendered. */
-  idIn(group: Group, tags: Readonly<Record<string, string>>): string {
+  idIn(group: Group, tags: Readonly<Record<string, string>>, name = group.name): string {
     try {
-      return this.#texts.id(group.name, group, tags);
+      return this.#texts.id(name, group, tags);
     } catch {
       return "";
     }

@@ -309,11 +309,13 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     if (known.id === "" && this.#absent !== undefined && known.delay?.isIdle === false) {
       known.id = this.#events.idIn(group, group.series.tags());
     }
-    this.#inhibiting?.loaded(known);
-    const state = known.id === "" ? undefined : this.#events.savedState(known.id);
+    const alertId = known.id || this.#inhibitingId(group);
+    this.#inhibiting?.loaded(known, alertId);
+    const state = alertId === "" ? undefined : this.#events.savedState(alertId);
     if (state !== undefined) this.#inhibiting?.resumed(known, state);
     if (state !== undefined && isLater(state, known)) {
       known.resumeFrom(state);
+      known.id = state.id;
       known.publishedLevel = undefined;
       known.delay = undefined;
     } else if (state?.task === this.#task && this.isDisposable) {
@@ -325,6 +327,12 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.#absent?.restore(known, state);
     if (known.level !== OK && known.id !== "") this.#loaded.push(known);
     return known;
+  }
+
+  /** A group that has raised no event has no ID, but another member may have raised its alert. */
+  #inhibitingId(group: Group): string {
+    if (this.#inhibiting === undefined) return "";
+    return this.#events.idIn(group, group.series.tags(), group.name || this.#measurement);
   }
 
   #make(group: Group): AlertGroup {

@@ -81,8 +81,8 @@ export class InhibitingGroups {
   }
 
   /** Call when a group is loaded from a snapshot, before it resumes from its topic. */
-  loaded(known: AlertGroup): void {
-    const { firstMs, id, lastMs, level } = known;
+  loaded(known: AlertGroup, id: string): void {
+    const { firstMs, lastMs, level } = known;
     this.#backlogEndMs = Math.max(this.#backlogEndMs, this.#context.services.clock.now().ms);
     this.#handOver(id, known);
     if (known.isFlapping || (level === OK && firstMs >= lastMs)) return;

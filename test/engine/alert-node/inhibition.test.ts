@@ -178,3 +178,18 @@ test("without a restart, and five minutes after one, a firing alert inhibits old
     expect(await raisedOf(site, 4)).toEqual([]);
   }
 });
+
+test("a group that has never raised an event ends the inhibition of another member's alert", async () => {
+  const saved = new Map<string, TaskSnapshot>();
+  const snapshots: SnapshotStore = {
+    load: (task) => saved.get(task),
+    save: async (task, snapshot) => void saved.set(task, structuredClone(snapshot)),
+  };
+  const stopped = restartWith(await statesAfter([1, 2], [2, 0]), snapshots);
+  await stopped.write("host,h=x v=0 3000000000\n");
+  await stopped.engine.close();
+  const site = restartWith(await statesAfter([6, 2]), snapshots);
+  for (const [key, state] of await statesAfter([6, 2], [11, 0])) site.alerts.states.set(key, state);
+  await site.write("host,h=x v=0 12000000000\n");
+  expect(await raisedOf(site, 13)).toEqual([13]);
+});
