@@ -32,6 +32,11 @@ export interface ForkTarget {
   pushRun?(points: Point[], count: number): void;
   /** True if `pushRun` does not modify the list, so that it can be shared between targets. */
   readonly keepsRuns?: boolean;
+  /**
+   * True if the target affects or depends on other targets, so that they get points in line order.
+   * The tag index takes precedence, because it keeps the cost of many tasks low.
+   */
+  readonly needsLineOrder?: boolean;
   /** Points that fail this condition may be skipped. Applies only to targets with `hasOneRoute`. */
   readonly condition?: TagCondition | undefined;
   /** True if the target also needs the timestamps of skipped points, from `nextTime` on. */
@@ -60,6 +65,8 @@ interface Route {
    * routes, which must see all its points in order.
    */
   readonly buckets: readonly Bucket[];
+  /** The targets that are in no bucket, because they need the line order. */
+  readonly ordered: readonly ForkTarget[] | undefined;
   /** The index of targets that have a tag condition. */
   readonly tagged: TagIndex | undefined;
   /** The fields that tasks read: none, all or a list. */
@@ -162,7 +169,8 @@ export class Fork {
     for (let i = from; i < end; i++) {
       const point = points[i] as Point;
       point.runIndex = i - from;
-      const { buckets, tagged } = this.#routeOf(point.series);
+      const { buckets, ordered, tagged } = this.#routeOf(point.series);
+      if (ordered !== undefined) for (const target of ordered) target.push(point);
       if (tagged !== undefined) tagged.deal(point, tags);
       for (let l = 0; l < buckets.length; l++) {
         const bucket = buckets[l] as Bucket;
@@ -252,11 +260,13 @@ export class Fork {
       const targets = this.#targetsOf(db, rp, measurement);
       const tagged = this.#tagged.get(key);
       const needs = needsOf(targets, measurement, tagged?.needs);
+      const ordered = targets.filter((target) => target.needsLineOrder === true);
       route = {
         owner: this,
         version: this.#version,
         targets,
-        buckets: this.#bucketsOf(targets),
+        buckets: this.#bucketsOf(targets.filter((target) => target.needsLineOrder !== true)),
+        ordered: ordered.length === 0 ? undefined : ordered,
         tagged,
         wants: needs !== undefined && namesOf(atOnce(needs)),
         wantsFirst: needs !== undefined && namesOf(needs),

@@ -76,6 +76,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   readonly measurements: ReadonlySet<string>;
   readonly startedMs: number;
   readonly keepsRuns: boolean;
+  readonly needsLineOrder: boolean;
   readonly condition: TaskCondition | undefined;
   /** How much history the task needs to rebuild its state. See task-memory.ts. */
   readonly memory: TaskMemory;
@@ -108,6 +109,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     this.keepsRuns = this.#entry.takesRuns === true && hasOneRoute(this);
     this.memory = memoryOf(script.nodes);
     this.#needs = sourceNeeds(script.nodes, deps.specs, deps.services);
+    this.needsLineOrder = script.nodes.some(takesPartInInhibition);
     this.condition = hasOneRoute(this) ? this.#tagCondition(script.nodes) : undefined;
     this.startedMs = deps.services.clock.monoMs();
     this.#guard(() => this.pipeline.start());
@@ -417,6 +419,12 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     void this.pipeline.stop();
     this.#deps.failed(this, error);
   }
+}
+
+function takesPartInInhibition({ calls, type }: NodeDefinition): boolean {
+  return (
+    type.method === "alert" && calls.some(({ name }) => name === "inhibit" || name === "category")
+  );
 }
 
 /** Returns the measurements in the `from` nodes. "" stands for all measurements. */

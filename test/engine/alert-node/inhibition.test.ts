@@ -193,3 +193,11 @@ test("a group that has never raised an event ends the inhibition of another memb
   await site.write("host,h=x v=0 12000000000\n");
   expect(await raisedOf(site, 13)).toEqual([13]);
 });
+
+test("the points of one write are inhibited in the order of their lines", async () => {
+  const site = restartWith(new Map());
+  const tick = (second: number, host: number): string =>
+    `host,h=x v=${host} ${second}000000000\nservice,h=x v=2 ${second}000000000\n`;
+  await site.write(Array.from({ length: 40 }, (_, i) => tick(i + 1, i < 38 ? 0 : 2)).join(""));
+  expect(await raisedOf(site)).toEqual(Array.from({ length: 38 }, (_, i) => i + 1));
+});
