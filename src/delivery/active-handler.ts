@@ -235,7 +235,7 @@ export class ActiveHandler {
   rate(): ReceiverRate {
     const queue = this.#running?.queue.receiverQueue;
     if (queue?.isThrottled !== true) return { pausedMs: 0, gapMs: 0 };
-    return { pausedMs: queue.pausedMs(), gapMs: queue.gapMs };
+    return { pausedMs: queue.pausedMs(), gapMs: queue.measuredGapMs };
   }
 
   /** Adopts the rate limit that another owner has learned. */

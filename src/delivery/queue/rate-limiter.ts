@@ -74,6 +74,11 @@ export class RateLimiter {
     return this.#gapMs;
   }
 
+  /** The gap for other members to adopt. They could not tell a guess, and would keep it too long. */
+  get measuredGapMs(): number {
+    return this.#isGuess ? 0 : this.#gapMs;
+  }
+
   /** Returns the remaining pause or gap, in ms. */
   pausedMs(now: number): number {
     return Math.max(0, this.#nextAt() - now);

@@ -73,6 +73,11 @@ export class ReceiverQueue {
   }
 
   /** The time between the starts of two requests, ms; 0 = no limit. */
+  /** See `RateLimiter`. */
+  get measuredGapMs(): number {
+    return this.#limiter.measuredGapMs;
+  }
+
   get gapMs(): number {
     return this.#limiter.gapMs;
   }
