@@ -19,7 +19,7 @@ import {
 } from "#lib/shared-records.ts";
 import { nanosText, type Time } from "#lib/time.ts";
 import type { EventState } from "../event.ts";
-import { OK } from "../level.ts";
+import { type Level, OK } from "../level.ts";
 import { ACK_CALLS_MAX, ACK_KEPT_MS, ACKS_MAX, ACKS_SWEEP_MS } from "../limits.ts";
 import { LevelSchema } from "../schemas.ts";
 import {
@@ -191,7 +191,9 @@ export class AckService implements AckDefinitions {
     state: EventState,
     { call, ...draft }: AckDraft,
   ): Acknowledgement {
-    const { level, time } = state;
+    const { time } = state;
+    // A second acknowledgement must not end sooner than the first would.
+    const level = Math.max(state.level, this.of({ topic, id }, state)?.level ?? OK) as Level;
     const last = this.last({ topic, id });
     const before = last !== undefined && isOfIncident(last, state) ? (last.calls ?? []) : [];
     const calls = [...before, ...(call === undefined ? [] : [call])].slice(-ACK_CALLS_MAX);
