@@ -58,6 +58,11 @@ export interface AlertEvent {
   readonly raisedAt?: number;
   readonly raisedBy?: string;
   /**
+   * The alert's event before this one, as far as the raising member knew. An owner that has missed
+   * it still evaluates `changed()` correctly. It is set only in a cluster.
+   */
+  readonly previous?: { readonly time: Time; readonly level: Level } | undefined;
+  /**
    * True if the points come from a partitioned source, so that only one member raises the event.
    */
   readonly isDivided?: boolean;

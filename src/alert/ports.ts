@@ -215,10 +215,10 @@ export interface EventSink {
    * level at that time, which the topic's state no longer shows.
    */
   acceptedEarlier(event: AlertEvent, levelBefore: Level): void;
+  /** Returns the handler's log entry if this deferred event replaces the alert's earlier ones. */
+  entryIfReplacing?(event: AlertEvent, handlerId: string): LogEntry | undefined;
   /** Reports that other owners had this event first, and may have sent it. */
   takenOver(event: AlertEvent): void;
-  /** The member that raised this event had last raised `before` for the same alert. */
-  precededBy?(event: AlertEvent, before: EventPosition): void;
   /**
    * Sends the notification from this member, and calls `Ownership.sendFinished` exactly once.
    * `mayBeSent` is true if another owner may have made a request whose outcome is unknown.

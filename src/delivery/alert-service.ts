@@ -20,6 +20,7 @@ import type {
   EventOrder,
   EventPosition,
   EventSink,
+  LogEntry,
   OtherTopics,
   Ownership,
   ReceiverRate,
@@ -395,8 +396,10 @@ export class AlertService implements EventSink, TopicStates {
     this.#topics.sawBegin(topic, id, seen);
   }
 
-  precededBy(event: AlertEvent, before: EventPosition): void {
-    this.#levels.setPredecessor(event, before);
+  entryIfReplacing({ topic, id }: AlertEvent, handlerId: string): LogEntry | undefined {
+    const log = this.#records.logOf(topic, handlerId);
+    const isReplacing = log?.handler?.keepsAll === false && log.handler.escalation === undefined;
+    return isReplacing ? log.records.get(id)?.entry() : undefined;
   }
 
   takenOver(event: AlertEvent): void {

@@ -4,6 +4,7 @@ import { type AlertEvent, originalOf } from "#alert/event.ts";
 import { MATCH_FALSE } from "#alert/trace-reasons.ts";
 import type { Store } from "#storage/store.ts";
 import type { DeliveryContext } from "./context.ts";
+import { Deferrals } from "./deferrals.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { due } from "./due.ts";
 import { GIVEN_UP, stopped } from "./explain.ts";
@@ -37,8 +38,15 @@ export function createComponents(
   const ordered = new OrderedRetryQueue(orderedQueueDeps(context, database));
   const reconciler = new Reconciler(context, { updater, ordered });
   const formers = new FormerReceivers(context, { updater, reconciler });
-  const dispatcher = new Dispatcher(context, { updater, reconciler, ordered, formers });
-  const router = new HandlerRouter(context, { updater, reconciler, dispatcher, ordered });
+  const deferrals = new Deferrals(context, { reconciler, ordered });
+  const dispatcher = new Dispatcher(context, { updater, reconciler, deferrals, ordered, formers });
+  const router = new HandlerRouter(context, {
+    updater,
+    reconciler,
+    deferrals,
+    dispatcher,
+    ordered,
+  });
   const sweeper = new Sweeper(context, {
     updater,
     reconciler,

@@ -16,6 +16,7 @@ import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import { addDuration, type Time } from "#lib/time.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
+import type { Deferrals } from "./deferrals.ts";
 import { type Decision, due, isPostponed } from "./due.ts";
 import { type Explanation, explain, stopped } from "./explain.ts";
 import { formerOf } from "./former-receiver.ts";
@@ -25,12 +26,13 @@ import { LogRecord, positionOf } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";
 import { type EndReason, type Notification, notificationOf } from "./notification.ts";
 import type { Reconciler } from "./reconciler.ts";
-import { BEHIND, type OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
+import type { OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
 import { EventSituation, RecordSituation } from "./situation.ts";
 
 export interface DispatcherDeps {
   readonly updater: RecordUpdater;
   readonly reconciler: Reconciler;
+  readonly deferrals: Deferrals;
   readonly ordered: OrderedRetryQueue;
   readonly formers: FormerReceivers;
 }
@@ -118,21 +120,19 @@ export class Dispatcher {
 
   /** See `EventSink`. */
   send(ticket: number, trigger: AlertEvent, handlerId: string, mayBeSent: boolean): void {
-    const { levels, registry } = this.#context;
-    const { formers, ordered } = this.#deps;
+    const { registry } = this.#context;
+    const { deferrals, formers } = this.#deps;
     const handler = registry.findToSend(trigger.topic, handlerId);
     if (handler === undefined) {
       this.#finish(ticket, { kind: "refused" });
       return;
     }
-    if (handler.keepsAll && !trigger.isReminder && ordered.wouldOvertake(trigger, handlerId)) {
-      ordered.keep(trigger, handlerId, levels.of(trigger), "behind others");
-      this.#trace(trigger, handlerId, BEHIND);
+    const send = this.#open(ticket, trigger, handler);
+    const { record } = send;
+    if (deferrals.mustWait(record, handler, trigger)) {
       this.#finish(ticket, { kind: "deferred" });
       return;
     }
-    const send = this.#open(ticket, trigger, handler);
-    const { record } = send;
     this.#sends.set(ticket, send);
     record.sends++;
     if (mayBeSent) record.markUnsure(trigger);
@@ -325,10 +325,12 @@ export class Dispatcher {
    * and a newer one is queued with its own turn.
    */
   #isOvertaken({ handler, isStream, record, trigger }: Send): boolean {
-    if (isStream)
-      return (
-        isCovered(this.#context, record, trigger) && this.#context.ownership.isShared(trigger.topic)
-      );
+    if (isStream) {
+      const isShared = this.#context.ownership.isShared(trigger.topic);
+      // A sole owner orders events by when they were raised, but a retry may have sent this one.
+      if (!isShared) return record.sent?.time === trigger.time;
+      return isCovered(this.#context, record, trigger);
+    }
     if (handler.escalation !== undefined || handler.groups || handler.keepsAll) return false;
     return record.pending === "queued" && isLater(record.latest.time, originalOf(trigger).time);
   }
@@ -357,7 +359,7 @@ export class Dispatcher {
       const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
       const accepted = { key: lastKey, time, level, worst, atMs, receiver };
       const isAlone = this.#context.ownership.isAlone();
-      const follows = isAlone ? undefined : followsOf(record.ownRequest, request?.before);
+      const follows = isAlone ? undefined : followsOf(record.ownRequest, request?.before, atMs);
       const grouped = groupLevel === undefined ? accepted : { ...accepted, groupLevel };
       record.accept(follows === undefined ? grouped : { ...grouped, follows });
     }

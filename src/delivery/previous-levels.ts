@@ -41,13 +41,8 @@ export class PreviousLevels {
     this.#hadBefore.add(event);
   }
 
-  /** Records the event that the same member raised before this one. */
-  setPredecessor(event: AlertEvent, before: EventPosition): void {
-    this.#predecessors.set(event, before);
-  }
-
   predecessor(event: AlertEvent): EventPosition | undefined {
-    return this.#predecessors.get(event);
+    return this.#predecessors.get(event) ?? event.previous;
   }
 
   /**
@@ -55,7 +50,7 @@ export class PreviousLevels {
    * may have missed that event, or already have a newer one. Call it before the state is updated.
    */
   findPredecessor(event: AlertEvent): EventPosition | undefined {
-    const before = this.#predecessors.get(event);
+    const before = this.predecessor(event);
     const state = this.#topics.event(event.topic, event.id);
     if (state === undefined || !isLater(event.time, state.time)) return before;
     if (before !== undefined && isLater(before.time, state.time)) return before;

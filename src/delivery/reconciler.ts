@@ -238,7 +238,9 @@ export class Reconciler {
     }
     const { topic } = record;
     if (this.isBusy(record)) return false;
-    const isMissed = state.level !== record.latest.level && record.pending !== "deferred";
+    const isChange = state.level !== record.latest.level;
+    if (isChange && ownership.holds({ ...state, topic })) return this.#later(record, 0);
+    const isMissed = isChange && record.pending !== "deferred";
     const mayArrive = isMissed && handler.escalation === undefined;
     // A state that `match` rejects sends nothing, and `changed()` needs it for the next event.
     if (mayArrive && ownership.isShared(topic) && updater.wantsState(record, handler, state)) {
@@ -246,9 +248,7 @@ export class Reconciler {
       const { progress } = record;
       progress.behindSince ??= clock.monoMs();
       const leftMs = progress.behindSince + CATCH_UP_MS - clock.monoMs();
-      if (leftMs > 0 || ownership.holds({ ...state, topic })) {
-        return this.#later(record, Math.max(0, leftMs));
-      }
+      if (leftMs > 0) return this.#later(record, leftMs);
     }
     updater.catchUp(record, handler, state);
     return true;

@@ -14,30 +14,27 @@ import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
+import type { Deferrals } from "./deferrals.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { due } from "./due.ts";
 import { followSilence } from "./escalation/timers.ts";
-import { type Explanation, explain, NEVER_NOTIFIED, silencedBy, stopped } from "./explain.ts";
+import { type Explanation, explain, NEVER_NOTIFIED, stopped } from "./explain.ts";
 import { type LogRecord, otherLevel } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";
 import type { Reconciler } from "./reconciler.ts";
-import { BEHIND, type OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
+import type { OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
 import { RecordSituation } from "./situation.ts";
 
 export interface RouterDeps {
   readonly updater: RecordUpdater;
   readonly reconciler: Reconciler;
+  readonly deferrals: Deferrals;
   readonly dispatcher: Dispatcher;
   readonly ordered: OrderedRetryQueue;
 }
 
 const MATCHES: MatchVerdict = { kind: "matches" };
 const WANTED: Explanation = { stage: "own", verdict: "passed", reason: "wanted" };
-const UNREACHABLE: Explanation = {
-  stage: "order",
-  verdict: "passed",
-  reason: "waits until the receiver can be reached again",
-};
 
 export class HandlerRouter {
   readonly #context: DeliveryContext;
@@ -61,8 +58,7 @@ export class HandlerRouter {
       const { id } = handler.identity;
       if (handler.external && only?.includes(id) === false) continue;
       if (handler.routed && !this.#isRoutedTo(handler, handler.routed, event)) continue;
-      if (!this.#wants(handler, event, previousLevel)) continue;
-      this.#trace(event, handler, WANTED);
+      if (!this.#getsTurn(handler, event, previousLevel)) continue;
       if (handler.external) external.push(id);
       else internal = [...(internal ?? []), handler];
     }
@@ -102,7 +98,7 @@ export class HandlerRouter {
     return this.#context.routing.routeOf(routed, tags) !== undefined || log.records.has(id);
   }
 
-  #wants(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
+  #getsTurn(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
     if (handler.external && isSilentRecovery(event)) {
       const record = handler.log.records.get(event.id);
       if (record !== undefined) this.#observe(record, handler, event, false);
@@ -138,8 +134,11 @@ export class HandlerRouter {
       if (isNews) this.#deps.reconciler.defer(record);
       return false;
     }
-    if (!this.#isFree(record, handler, event, { isNews, previousLevel })) return false;
+    const admission = this.#deps.deferrals.admit(record, handler, event, { isNews, previousLevel });
+    if (admission !== "free") return admission === "undecided";
+    if (handler.keepsAll) this.#markOrdered(handler, event);
     if (handler.external && isNews) this.#queue(record, handler, event);
+    this.#trace(event, handler, WANTED);
     return true;
   }
 
@@ -168,50 +167,6 @@ export class HandlerRouter {
   #isOutdated(event: AlertEvent): boolean {
     const state = this.#context.topics.event(event.topic, event.id);
     return state !== undefined && state.level !== event.level && isLater(state.time, event.time);
-  }
-
-  /** Returns true if the event can be sent now. Otherwise defers it. */
-  #isFree(
-    record: LogRecord,
-    handler: ActiveHandler,
-    event: AlertEvent,
-    { isNews, previousLevel }: { readonly isNews: boolean; readonly previousLevel: Level },
-  ): boolean {
-    const { clock, silences } = this.#context;
-    const { ordered, reconciler } = this.#deps;
-    const { id } = handler.identity;
-    const silence = silences.covering(event, clock.now());
-    if (silence !== undefined) {
-      handler.stopped.silenced++;
-      this.#trace(event, handler, silencedBy(silence));
-      if (handler.keepsAll) ordered.keep(event, id, previousLevel, "silenced");
-      else if (isNews) reconciler.defer(record);
-      return false;
-    }
-    if (handler.keepsAll) {
-      const isBehind = ordered.isBehind(event, id);
-      if (isBehind) {
-        ordered.keep(event, id, previousLevel, "behind others");
-        this.#trace(event, handler, BEHIND);
-      } else this.#markOrdered(handler, event);
-      return !isBehind;
-    }
-    if (!isNews) return !record.replaces(event);
-    if (record.pending !== "deferred") return true;
-    // The event has replaced a deferred one. It gets its own turn unless the receiver is failing.
-    const isFailing = record.knownProgress?.retry !== undefined;
-    if (isFailing && (!reconciler.mayRetry(record) || reconciler.isBusy(record))) {
-      this.#trace(event, handler, UNREACHABLE);
-    } else if (this.#context.ownership.isFirstOwner(event.topic)) {
-      // Owners can disagree here. An event that only a later owner queued would block its queue.
-      const { action, reason } = due(new RecordSituation(this.#context, record, handler));
-      if (action === "send" || (reason === "known" && event.level !== OK)) {
-        record.pending = "queued";
-        return true;
-      }
-    }
-    reconciler.defer(record);
-    return false;
   }
 
   /**
@@ -245,6 +200,7 @@ export class HandlerRouter {
     const isChange = before !== event.level && event.level === situation.level;
     if (decision.action === "send" && isChange && reconciler.mayRetry(record)) {
       if (handler.external) this.#queue(record, handler, event);
+      this.#trace(event, handler, WANTED);
       return true;
     }
     if (decision.reason === "silenced") handler.stopped.silenced++;
@@ -303,7 +259,7 @@ export class HandlerRouter {
       ) {
         // The definition is unknown after a restart. `match` is evaluated again before sending.
         const verdict = log.previous?.match(event, previousLevel);
-        const isMatch = verdict === undefined ? isChange : verdict.kind === "matches";
+        const isMatch = verdict === undefined || verdict.kind === "matches";
         record.observe(event, isMatch);
         if (isMatch) ordered.keep(event, log.id, previousLevel, "behind others");
       }

@@ -348,14 +348,15 @@ export class EventSituation extends RecordSituation {
     return isOld && !this.handler.keepsAll && super.isInhibited;
   }
 
-  /** A new event has already matched, so recheck it only if it is acknowledged or a duplicate. */
+  /** A new event has already matched, so recheck it only if it is acknowledged or a repeat. */
   override get matches(): boolean {
-    const { level, record } = this;
+    const { event, level, record } = this;
     const { isDeferred = false, previousLevel, previousTime = BEFORE_ALL } = this.#queued;
+    const isRepeat = (event.previous?.level ?? previousLevel) === level;
+    if (isRepeat && record.knows(level)) return this.passes(level);
     if (isDeferred) return this.passes(previousLevel) || this.passes(otherLevel(level));
     // The record may not show the previous event, if `match` has rejected it.
     const isKnown = record.knows(level) && !isLater(previousTime, record.decided.time);
-    const isDuplicate = previousLevel !== level && isKnown;
-    return (!isDuplicate && !this.isAcknowledged) || super.matches;
+    return (!isKnown && !this.isAcknowledged) || super.matches;
   }
 }

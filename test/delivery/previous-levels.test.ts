@@ -11,8 +11,7 @@ function owner() {
   service.handlers.set(spec({ match: "changed() == TRUE" }));
   const at = ([level, ms]) => ({ level, time: { ms, ns: 0 } });
   return (position, before) => {
-    const one = event(at(position));
-    if (before !== undefined) service.precededBy(one, at(before));
+    const one = event({ ...at(position), previous: before && at(before) });
     return service.accept(one, "data time", true).length > 0;
   };
 }

@@ -27,8 +27,16 @@ export function haveCrossed(own: OwnRequest | undefined, other: Sent, nowMs: num
   return !isKnown && nowMs - own.endedAtMs < CROSSED_REQUEST_WINDOW_MS;
 }
 
-/** Returns the value of `Sent.follows` for a request that began when the record had `before`. */
-export function followsOf(own: OwnRequest | undefined, before: Sent | undefined): Time | undefined {
-  const isOwn = own !== undefined && before !== undefined && !isLater(before.key, own.key);
-  return isOwn || before === undefined || before.key.ms < 0 ? undefined : before.key;
+/**
+ * Returns the value of `Sent.follows` for a request that began when the record had `before`. Requests
+ * in quick succession repeat it, because a log sync reports only the last one.
+ */
+export function followsOf(
+  own: OwnRequest | undefined,
+  before: Sent | undefined,
+  nowMs: number,
+): Time | undefined {
+  if (before === undefined || before.key.ms < 0) return undefined;
+  if (own === undefined || isLater(before.key, own.key)) return before.key;
+  return nowMs - own.endedAtMs < CROSSED_REQUEST_WINDOW_MS ? before.follows : undefined;
 }

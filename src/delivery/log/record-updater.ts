@@ -97,7 +97,9 @@ export class RecordUpdater {
 
   /** Updates the record from the topic's state, in place of the event that it missed. */
   catchUp(record: LogRecord, handler: ActiveHandler, state: EventState): void {
-    const event = eventOf(record.topic, state);
+    // The state may only repeat a change that another member is about to send.
+    const previous = { time: BEFORE_ALL, level: state.level };
+    const event = { ...eventOf(record.topic, state), previous };
     const before = record.latest.level;
     if (handler.escalation !== undefined) {
       this.observe(record, handler, event, this.escalates(handler, event));

@@ -117,11 +117,11 @@ export class LogRecord {
   }
 
   /**
-   * True if an older event, such as one that a member had stored, is obsolete without a completion.
-   * A newer event is deferred in its place, or was skipped because the receiver has its level.
+   * True if an older event, such as one that a member had stored, is obsolete without a completion,
+   * because a newer event was skipped and the receiver has its level.
    */
-  replaces({ time }: EventPosition): boolean {
-    if (this.pending !== "no") return this.pending === "deferred";
+  hasSkipped({ time }: EventPosition): boolean {
+    if (this.pending !== "no") return false;
     const isSkipped =
       isLater(time, this.sent?.time ?? BEFORE_ALL) && isLater(this.decided.time, time);
     return isSkipped && this.knows(this.decided.level);

@@ -25,6 +25,7 @@ import { InlineTopicMembers } from "./owners/inline-topic-members.ts";
 import { InlineTopicSharing } from "./owners/inline-topic-sharing.ts";
 import { OwnerLiveness } from "./owners/owner-liveness.ts";
 import { Topology } from "./owners/topology.ts";
+import { TwinTopics } from "./owners/twin-topics.ts";
 import { Completions } from "./pending/completions.ts";
 import { Journal } from "./pending/journal.ts";
 import { PendingEvents } from "./pending/pending-events.ts";
@@ -122,6 +123,7 @@ export class CoreComponents {
 
   // Membership and task changes.
   readonly inline: InlineTopicSharing;
+  readonly twins: TwinTopics;
   readonly rebalancer: Rebalancer;
   readonly logSyncServer: LogSyncServer;
   readonly logSync: LogSyncClient;
@@ -177,6 +179,7 @@ export class CoreComponents {
     this.inbox = new Inbox(this);
 
     this.inline = new InlineTopicSharing(this);
+    this.twins = new TwinTopics(this);
     this.rebalancer = new Rebalancer(this);
     this.logSyncServer = new LogSyncServer(this);
     this.takeoverCheck = new TakeoverCheck(this);
@@ -199,7 +202,10 @@ export class CoreComponents {
       ask: (from, request) => outputs.push({ kind: "pull", from, request }),
       learn: (from, { entries, holds }) =>
         dispatch.runner.together(() => {
-          for (const entry of entries) dispatch.done(entry, "pull");
+          for (const entry of entries) {
+            dispatch.done(entry, "pull");
+            this.twins.pulled(entry);
+          }
           for (const queue of holds) dispatch.hold(queue, from, "queued");
         }),
       opened: () => dispatch.runner.runBlocked(),

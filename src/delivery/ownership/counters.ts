@@ -19,6 +19,7 @@ export type Reason =
   | "topic_forgotten"
   | "handed_over"
   | "settled_by_owner"
+  | "unsent_by_owner"
   // Sends that were started, in turn or by takeover.
   | "sent_by_rank_0"
   | "takeover_gone"
@@ -38,6 +39,7 @@ export type Reason =
   | "wait_held_by_other"
   | "wait_recomputed"
   | "waits_for_handlers"
+  | "waits_for_predecessor"
   | "asked_before_takeover"
   | "held_for_pull"
   | "pull_prevented_duplicate"

@@ -25,6 +25,8 @@ export const FORWARD_WAIT_MS = 50;
  * delayed.
  */
 export const DELAYED_EVENTS_MAX = 10_000;
+/** How long an owner waits for an event that it knows only as the predecessor of another. */
+export const PREDECESSOR_WAIT_MS = 250;
 /** How long a restarted member delays its first events, capped at half of `delay-per-member`. */
 export const STARTUP_WAIT_MS = 2000;
 /** A first event that comes later than this after the start is not delayed. */
@@ -127,6 +129,9 @@ export const INLINE_TOPICS_MAX = 1_000_000;
  * Maximum withdrawn topics that are remembered. A peer that is further behind gets the whole list.
  */
 export const WITHDRAWN_KEPT_MAX = 1000;
+/** An alert node is recognized on a member with another script if its number differs by this much. */
+export const RENUMBERED_BY_MAX = 4;
+
 /** The retry delay for a failed announcement. */
 export const ANNOUNCE_RETRY_MS = 500;
 /** A shared inline topic sends nothing for this long after it opens, so that members can sync. */

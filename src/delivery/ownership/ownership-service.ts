@@ -130,7 +130,7 @@ export class OwnershipService implements Ownership {
         accept: (...event) => receiver.accept(...event),
         record: (event) => receiver.record(event),
         overruled: (...seen) => receiver.overruled(...seen),
-        precededBy: (...events) => receiver.precededBy?.(...events),
+        entryIfReplacing: (...deferred) => receiver.entryIfReplacing?.(...deferred),
         takenOver: (event) => receiver.takenOver(event),
         levelBefore: (event) => receiver.levelBefore(event),
         waitOf: (ticket) => receiver.waitOf(ticket),
@@ -284,7 +284,15 @@ export class OwnershipService implements Ownership {
   }
 
   renumberInline(from: string, to: string): void {
-    this.#input(({ events, renumbered }) => renumbered.add(from, to, events.all()));
+    this.#input(({ events, journal, renumbered }) => {
+      const draining = events.snapshot().filter(({ event }) => event.topic === from);
+      renumbered.add(to, draining);
+      for (const pending of draining) {
+        pending.renumberedTo = to;
+        journal.putPending(pending);
+        journal.updatePending(pending);
+      }
+    });
   }
 
   closeInline(topic: string): void {

@@ -17,8 +17,8 @@ export interface CorePorts
     EventSink,
     | "accept"
     | "cancel"
-    | "precededBy"
     | "ended"
+    | "entryIfReplacing"
     | "adoptRate"
     | "learned"
     | "levelBefore"

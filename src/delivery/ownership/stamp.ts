@@ -32,5 +32,5 @@ export function keyOf(topic: string, id: string, stamp: Stamp): string {
   return eventKey({ topic, id, time: stamp, level: stamp.level });
 }
 
-/** The parts of an event that its key consists of. */
-export type KeyedEvent = Pick<AlertEvent, "topic" | "id" | "time" | "level">;
+/** The parts of an event that its key consists of, and its predecessor if that is known. */
+export type KeyedEvent = Pick<AlertEvent, "topic" | "id" | "time" | "level" | "previous">;

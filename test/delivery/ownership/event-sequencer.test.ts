@@ -24,11 +24,11 @@ function placed(events: readonly AlertEvent[]): readonly AlertEvent[] {
 }
 
 describe("the order of what a member raises", () => {
-  test("events in order stay the same objects", () => {
+  test("events in order keep their times, and name the event before them", () => {
     const events = [raised(1, 3), raised(2, 0), raised(2, 0), raised(3, 3)];
-    placed(events).forEach((event, i) => {
-      expect(event).toBe(events[i] as AlertEvent);
-    });
+    const before = [undefined, events[0], undefined, events[2]];
+    const previous = before.map((one) => one && { time: one.time, level: one.level });
+    expect(placed(events)).toEqual(events.map((one, i) => ({ ...one, previous: previous[i] })));
   });
 
   test("each late one is later than all before, and keeps its time for the world", () => {
@@ -155,7 +155,8 @@ describe("the order of what a member raises", () => {
       ["… also of a divided source", raised(3_600, 3), raised(50, 0, { isDivided: true })],
       ["what is later", raised(60, 3), raised(61, 0)],
     ])("%s is left as it is", (_, last, event) => {
-      expect(started(last).placed(event)).toBe(event);
+      expect(started(last).placed(event)).toMatchObject(event);
+      expect(started(last).placed(event).dataTime).toBeUndefined();
     });
   });
 });

@@ -63,7 +63,9 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
 
   test("an alert that flaps while an owner still tries is sent as it is, or with every change since all had failed", () => {
     const { raised, arrived } = flap(seed, 140, 0);
-    expect([raised.slice(-1), raised.slice(ALL_FAILED_AFTER_SECONDS)]).toContainEqual(arrived);
+    // The next event replaces one that was raised during the backoff, if it comes before the retry.
+    const starts = [-1, ALL_FAILED_AFTER_SECONDS, ALL_FAILED_AFTER_SECONDS + 1];
+    expect(starts.map((start) => raised.slice(start))).toContainEqual(arrived);
   });
 });
 

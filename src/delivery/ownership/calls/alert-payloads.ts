@@ -80,6 +80,7 @@ export const EventSchema = convert(
     hops: Integer,
     raisedAt: Type.Optional(Count),
     raisedBy: Type.Optional(Uuid),
+    previous: Type.Optional(Type.Object({ time: Type.Object(time), level: LevelSchema })),
     owedTo: Type.Optional(Text),
     expiry: Type.Optional(ExpirySchema),
     resend: Type.Optional(

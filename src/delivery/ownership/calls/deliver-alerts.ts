@@ -5,7 +5,7 @@
 
 import { Type } from "@sinclair/typebox";
 import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
-import { convert, listOf } from "#lib/decoder.ts";
+import { convert, listOf, nullable } from "#lib/decoder.ts";
 import { encodeLogEntries, LogEntries, withLogEntries } from "../protocol/log-entry.ts";
 import type { Batch } from "../protocol/peer-messages.ts";
 import {
@@ -14,6 +14,7 @@ import {
   encodeAlert,
   encodeBefore,
   encodePeerMessage,
+  HandlerIds,
   PeerMessageSchema,
 } from "./alert-payloads.ts";
 
@@ -29,18 +30,20 @@ export const deliverAlerts = defineCall<Batch, null>({
       notices: listOf(PeerMessageSchema, ITEMS_MAX),
       events: listOf(EventSchema, ITEMS_MAX),
       log: LogEntries,
+      only: Type.Optional(listOf(nullable(HandlerIds), ITEMS_MAX)),
     }),
     ({ log, ...batch }) => ({ ...batch, notices: withLogEntries(batch.notices, log) }),
   ),
   response: Nothing,
 });
 
-export function encodeBatch({ notices, events, before }: Batch): unknown {
+export function encodeBatch({ notices, events, before, only }: Batch): unknown {
   const log = encodeLogEntries(notices);
   const batch = {
     notices: notices.map(encodePeerMessage),
     events: events.map(encodeAlert),
     ...(log === undefined ? {} : { log }),
+    ...(only === undefined ? {} : { only }),
   };
   const isSaid = before?.some((one) => one !== undefined) === true;
   return isSaid ? { ...batch, before: before.map(encodeBefore) } : batch;

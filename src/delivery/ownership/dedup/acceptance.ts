@@ -5,9 +5,10 @@
  * for them, with a timeout, because an event without handlers would be settled unsent.
  */
 
+import { eventKey } from "#alert/event.ts";
 import type { EventOrder } from "#alert/ports.ts";
 import type { Deps } from "../components.ts";
-import { SETTLE_WAIT_MAX_MS } from "../limits.ts";
+import { PREDECESSOR_WAIT_MS, SETTLE_WAIT_MAX_MS } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
 
 type AcceptanceDeps = Deps<
@@ -18,6 +19,7 @@ type AcceptanceDeps = Deps<
   | "outbox"
   | "persistence"
   | "inlineMembers"
+  | "recent"
   | "relay"
 >;
 
@@ -50,6 +52,7 @@ export class Acceptance {
     if (!pending.solo) {
       pending.firstOwner = this.#deps.rankings.of(pending.event.topic).acting[0];
       this.#deps.relay.accepted(pending);
+      this.#awaitPredecessor(pending);
     }
     pending.receivedAt = this.#deps.now();
     const { event, inline, only } = pending;
@@ -85,6 +88,18 @@ export class Acceptance {
     for (const pending of waiting) {
       if (!pending.settled && pending.role === "watcher") this.becomeOwner(pending);
     }
+  }
+
+  /** Delays an event briefly if the one just before it may still be on its way from another member. */
+  #awaitPredecessor(pending: PendingEvent): void {
+    const { counts, delayMs, events, now, recent } = this.#deps;
+    const { id, previous, resendTo, time, topic } = pending.event;
+    if (previous === undefined || resendTo !== undefined) return;
+    if (time.ms - previous.time.ms > delayMs) return;
+    const key = eventKey({ topic, id, ...previous });
+    if (events.has(key) || recent.has(key)) return;
+    counts.add("waits_for_predecessor");
+    pending.notBefore = Math.max(pending.notBefore, now() + PREDECESSOR_WAIT_MS);
   }
 
   #isShared({ event, solo }: PendingEvent): boolean {

@@ -14,7 +14,7 @@ import type { Deps } from "../components.ts";
 import { addSource, type PendingEvent } from "../pending/pending-event.ts";
 import type { PendingRow } from "../ports.ts";
 import type { Before } from "../protocol/peer-messages.ts";
-import { compareStamps, positionAt, stampOf } from "../stamp.ts";
+import { compareStamps, stampOf } from "../stamp.ts";
 import type { Verdict } from "./producer-arbiter.ts";
 import { beforeLate, lateEvent, repeatedEvent } from "./resend-event.ts";
 
@@ -34,6 +34,13 @@ type DeduplicatorDeps = Deps<
   | "startupEvents"
 >;
 
+interface Arrival {
+  /** True if the event came in a `pass` message. */
+  readonly passed?: boolean;
+  /** See `Batch`. */
+  readonly only?: readonly string[] | undefined;
+}
+
 export class Deduplicator {
   readonly #deps: DeduplicatorDeps;
   /** A counter that gives each solo event a unique key. */
@@ -45,17 +52,11 @@ export class Deduplicator {
 
   /** Publishes an event that was raised on this member. */
   publish(event: AlertEvent, scope: "cluster" | "local"): void {
-    const { counts, events, journal, disputes, persistence, recent, inlineMembers, self } =
+    const { counts, events, journal, disputes, persistence, recent, self, startupEvents } =
       this.#deps;
     const { isDivided = false } = event;
     const alone = this.#deps.isAlone() && !isDivided;
-    // While sends are blocked, as after a start, the other members' topics may not be known yet.
-    const isUnknown = scope === "local" && this.#deps.dispatch.runner.mayClaim() === "held";
-    const isShared =
-      isDivided || isUnknown
-        ? inlineMembers.isOpen(event.topic)
-        : inlineMembers.isShared(event.topic);
-    const inline = scope === "local" && !alone && isShared;
+    const inline = scope === "local" && this.#mayBeShared(event);
     const local = scope === "local" && !inline;
     const solo = local || alone;
     // The original of a late event has already been recorded and reported to the arbiter.
@@ -65,13 +66,16 @@ export class Deduplicator {
     if (inline && !isLate) this.#deps.ports.record(event);
     const key = this.#key(event, solo);
     const known = events.get(key);
+    const isSettled = known === undefined && recent.isSettled(key, event, self, undefined);
+    // The arbiter must get this member's events in order.
+    if (isArbitrated && (known !== undefined || isSettled)) startupEvents.raisedByPeer(event);
     if (known !== undefined) {
       counts.add("duplicate_pending");
       if (isArbitrated) known.before = disputes.reportKnown(event);
       if (!known.producer) this.#becomeProducer(known);
       return;
     }
-    if (recent.isSettled(key, event, self, undefined)) {
+    if (isSettled) {
       counts.add("duplicate_settled");
       if (isArbitrated) disputes.reportKnown(event);
       return;
@@ -79,14 +83,13 @@ export class Deduplicator {
     const pending = events.hold(key, event, { solo, local, inline, producer: true });
     journal.expect(pending);
     if (!isArbitrated) this.#placePublished(pending, "take");
-    else if (!this.#deps.startupEvents.delay(pending)) this.place(pending);
+    else if (!startupEvents.delay(pending)) this.place(pending);
     if (pending.role === "watcher") persistence.watch(pending);
   }
 
   /** Arbitrates an event that this member has raised, and accepts or forwards it. */
   place(pending: PendingEvent): void {
     const verdict = this.#deps.disputes.report(pending);
-    this.#reportPredecessor(pending.event, pending.before);
     this.#placePublished(pending, verdict);
   }
 
@@ -130,11 +133,13 @@ export class Deduplicator {
     } else this.publish(late, this.#deps.isInline(late.topic) ? "local" : "cluster");
   }
 
-  /**
-   * Handles an event from a peer. `passed` means that it came in a `pass` message. For `before`,
-   * see `Batch`.
-   */
-  receive(from: MemberId, event: AlertEvent, before: Before, passed = false): void {
+  /** Handles an event from a peer. For `before`, see `Batch`. */
+  receive(
+    from: MemberId,
+    event: AlertEvent,
+    before: Before,
+    { only, passed = false }: Arrival = {},
+  ): void {
     const { events, disputes, recent } = this.#deps;
     const key = eventKey(event);
     if (event.resendTo === undefined) this.#deps.startupEvents.raisedByPeer(event);
@@ -153,9 +158,8 @@ export class Deduplicator {
       return;
     }
     const pending = events.hold(key, event, { solo: false, local: false, inline, producer: false });
+    pending.only = only;
     this.#markSource(pending, from, before);
-    if (passed) this.#deps.ports.takenOver(event);
-    this.#reportPredecessor(event, before);
     this.#countStrangeOwner(event.topic);
     this.#takeIn(pending, disputes.arbitrate(pending, from, before));
     if (pending.settled) return;
@@ -164,8 +168,10 @@ export class Deduplicator {
   }
 
   /** Resumes an event that was still pending when the previous process ended. */
-  recover({ row, event, local, left }: PendingRow): void {
+  recover({ row, event, local: wasLocal, left }: PendingRow): void {
     const { counts, events, journal } = this.#deps;
+    // Other members may have started the task since.
+    const local = wasLocal && !this.#mayBeShared(event);
     counts.add("pending_recovered");
     const solo = local || (this.#deps.isAlone() && event.isDivided !== true);
     const inline = !local && this.#deps.isInline(event.topic);
@@ -181,6 +187,16 @@ export class Deduplicator {
     this.#placePublished(pending, "take");
   }
 
+  /** True if other members may raise the events of this inline topic too. */
+  #mayBeShared({ topic, isDivided = false }: AlertEvent): boolean {
+    const { dispatch, inlineMembers } = this.#deps;
+    if (isDivided) return inlineMembers.isOpen(topic);
+    if (this.#deps.isAlone()) return false;
+    // While sends are blocked, as after a start, the other members' topics may not be known yet.
+    const isUnknown = dispatch.runner.mayClaim() === "held";
+    return isUnknown ? inlineMembers.isOpen(topic) : inlineMembers.isShared(topic);
+  }
+
   /** A solo event cannot be a duplicate, so a counter is enough as its key. */
   #key(event: AlertEvent, solo: boolean): string {
     return solo ? `#${++this.#solo}` : eventKey(event);
@@ -194,11 +210,6 @@ export class Deduplicator {
     if (pending.solo || acting.includes(self)) this.#takeIn(pending, verdict);
     else producerCopies.watch(pending);
     persistence.storeIfAlone(pending);
-  }
-
-  #reportPredecessor(event: AlertEvent, before: Before): void {
-    if (typeof before !== "object" || compareStamps(before, stampOf(event)) >= 0) return;
-    this.#deps.ports.precededBy?.(event, positionAt(before));
   }
 
   #becomeProducer(pending: PendingEvent): void {

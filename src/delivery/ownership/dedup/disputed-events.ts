@@ -13,7 +13,7 @@ import type { Deps } from "../components.ts";
 import { DELAYED_EVENTS_MAX, DISPUTE_DELAY_SHARE } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
 import type { Before } from "../protocol/peer-messages.ts";
-import { type KeyedEvent, stampOf } from "../stamp.ts";
+import { compareStamps, type KeyedEvent, type Stamp, stampOf } from "../stamp.ts";
 import { ProducerArbiter, type ProducerReport, type Verdict } from "./producer-arbiter.ts";
 
 type DisputedEventsDeps = Deps<
@@ -147,6 +147,16 @@ function reportOf(
   isNew: boolean,
 ): ProducerReport {
   const { topic, id } = event;
-  const before = last === "first" ? undefined : last;
+  const before = changedSince(event, last === "first" ? undefined : last);
   return { topic, id, stamp: stampOf(event), producer, before, isNew };
+}
+
+/**
+ * A producer that got the previous level from the topic has not raised it, but knows that its event
+ * is a new change.
+ */
+function changedSince({ level, previous }: KeyedEvent, last: Stamp | undefined): Stamp | undefined {
+  if (previous === undefined || previous.level === level) return last;
+  const stamp = stampOf(previous);
+  return last === undefined || compareStamps(stamp, last) > 0 ? stamp : last;
 }

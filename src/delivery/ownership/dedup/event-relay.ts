@@ -10,7 +10,7 @@
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import { DELAYED_EVENTS_MAX, DIRECT_OWNERS, RELAY_WAIT_MS } from "../limits.ts";
-import { type PendingEvent, predecessors } from "../pending/pending-event.ts";
+import type { PendingEvent } from "../pending/pending-event.ts";
 import type { RaisedMessage, WantMessage } from "../protocol/peer-messages.ts";
 import { keyOf, positionAt } from "../stamp.ts";
 import { ExpiringMap } from "./expiring-map.ts";
@@ -89,16 +89,10 @@ export class EventRelay {
     }
   }
 
-  /**
-   * Sends a requested event. The alert's earlier events go first, because their copies may have been
-   * requested from a slower member.
-   */
+  /** Sends a requested event. */
   wanted({ topic, id, stamp }: WantMessage): void {
     const wanted = this.#announced.get(keyOf(topic, id, stamp));
-    if (wanted === undefined) return;
-    const earlier = predecessors(wanted, (key) => this.#announced.get(key));
-    for (const pending of earlier) if (!pending.settled) this.#sendCopies(pending);
-    this.#sendCopies(wanted);
+    if (wanted !== undefined) this.#sendCopies(wanted);
   }
 
   /** Sends everything that waits, because this member is leaving. */

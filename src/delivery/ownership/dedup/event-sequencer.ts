@@ -16,6 +16,8 @@
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import type { EventPosition } from "#alert/ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import {
   CLOCK_BACK_MS,
@@ -51,12 +53,12 @@ export class EventSequencer {
   }
 
   /**
-   * Returns the event with a timestamp after its predecessor's, or the same object if it is in
-   * order.
+   * Returns the event with a timestamp after its predecessor's, and with that predecessor as
+   * `previous`.
    */
   placed(event: AlertEvent): AlertEvent {
     // Every owner republishes events in its own arrival order, so they must not be reordered.
-    if (event.hops > 0) return event;
+    if (event.hops > 0) return event.previous ? { ...event, previous: undefined } : event;
     const key = keyOf(event);
     const before = this.#last.get(key) ?? this.#found(event);
     this.#last.delete(key);
@@ -66,7 +68,10 @@ export class EventSequencer {
       // Evict many at once, because finding a map's first key skips all that were deleted before it.
       for (const oldest of this.#last.keys().take(RAISED_IDS_MAX / 100)) this.#forget(oldest);
     }
-    return placedAfter(before, event, () => this.#deps.leavesGap());
+    const last = before.at(-1);
+    const placed = placedAfter(before, event, () => this.#deps.leavesGap());
+    const previous = newestBefore(placed, last, this.#deps.stateOf(event));
+    return previous === undefined ? placed : { ...placed, previous };
   }
 
   forgetPartition(part: number): void {
@@ -127,6 +132,18 @@ function lastOf(event: AlertEvent, { time, level, tags = event.tags }: EventStat
   return isSame ? { time, level, tags: event.tags, dataTime: event.time } : { time, level, tags };
 }
 
+/** The topic's state is newer than this member's last event if it has missed points. */
+function newestBefore(
+  { time }: AlertEvent,
+  ...known: readonly (EventPosition | undefined)[]
+): EventPosition | undefined {
+  let newest: EventPosition | undefined;
+  for (const one of known) {
+    if (one && isLater(time, one.time) && (!newest || isLater(one.time, newest.time))) newest = one;
+  }
+  return newest && { time: newest.time, level: newest.level };
+}
+
 export function keyOf({ topic, id }: AlertEvent): string {
   return `${topic}\u0000${id}`;
 }
@@ -145,10 +162,12 @@ function placedAfter(before: Raised[], event: AlertEvent, leavesGap: () => boole
   }
   const hasRoom = leavesGap();
   // In older releases, a higher level at the same timestamp already sorts later.
-  const isLater = !hasRoom && compareStamps(stampOf(event), stampOf(last)) > 0;
+  const sortsLater = !hasRoom && compareStamps(stampOf(event), stampOf(last)) > 0;
   const next = hasRoom ? later(last.time, gapBetween(last, event)) : justAfter(last.time);
-  const placed = isLater ? event : at(event, next);
-  before.push(isLater ? { time, level, tags } : { time: placed.time, level, tags, dataTime: time });
+  const placed = sortsLater ? event : at(event, next);
+  before.push(
+    sortsLater ? { time, level, tags } : { time: placed.time, level, tags, dataTime: time },
+  );
   if (before.length > RAISED_AT_ONCE_MAX) before.shift();
   return placed;
 }

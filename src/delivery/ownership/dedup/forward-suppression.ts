@@ -10,7 +10,7 @@
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import { CACHED_MAX, DELAYED_EVENTS_MAX, FORWARD_WAIT_MS, FORWARDS_AFTER_MISS } from "../limits.ts";
-import { type PendingEvent, predecessors } from "../pending/pending-event.ts";
+import type { PendingEvent } from "../pending/pending-event.ts";
 import { ExpiringMap } from "./expiring-map.ts";
 
 type ForwardSuppressionDeps = Deps<"disputes" | "outbox" | "relay">;
@@ -52,14 +52,7 @@ export class ForwardSuppression {
     if (first !== undefined && this.#isReliable(pending, first)) {
       outbox.planForOwners(pending, owners);
       this.#waiting.set(pending.key, pending);
-    } else {
-      // The first owner would skip the alert's earlier events if they arrived after this one.
-      for (const earlier of this.#waitingBefore(pending)) {
-        this.#waiting.take(earlier.key);
-        outbox.sendPlanned(earlier);
-      }
-      outbox.sendToOwners(pending, owners);
-    }
+    } else outbox.sendToOwners(pending, owners);
   }
 
   /** Records that another member has raised an event that is pending here. */
@@ -77,10 +70,6 @@ export class ForwardSuppression {
   release(): void {
     for (const pending of this.#waiting.takeAll()) this.#deps.outbox.sendPlanned(pending);
     this.#deps.relay.release();
-  }
-
-  #waitingBefore(pending: PendingEvent): readonly PendingEvent[] {
-    return this.#waiting.size === 0 ? [] : predecessors(pending, (key) => this.#waiting.get(key));
   }
 
   #raisedByPeer(pending: PendingEvent, from: MemberId): void {

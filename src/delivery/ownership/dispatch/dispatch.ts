@@ -6,9 +6,11 @@
  * are due. `sends.ts` tracks started sends, and `failures.ts` handles failed ones.
  */
 
+import { OK } from "#alert/level.ts";
 import { RATE_LIMITS } from "#alert/limits.ts";
 import type { SendEnd, SendResult } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import { addDuration } from "#lib/time.ts";
 import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { wasSentBefore } from "../dedup/resend-event.ts";
@@ -45,6 +47,7 @@ type DispatchDeps = Deps<
   | "inlineMembers"
   | "producerCopies"
   | "renumbered"
+  | "twins"
 >;
 
 /**
@@ -71,8 +74,18 @@ export class Dispatch {
 
   /** Creates one pending send per handler, and starts those that are due. */
   take(pending: PendingEvent, handlers: readonly string[]): void {
+    if (pending.newer !== undefined) this.#withdrawNewer(pending, handlers);
     const pendingSends = handlers.map((handler) => this.queues.add(pending, handler));
     for (const send of pendingSends) this.runner.run(send.queue);
+  }
+
+  /** Lets an event that has arrived out of order go first, if the newer request has not started. */
+  #withdrawNewer({ event: { topic, id }, stamp }: PendingEvent, handlers: readonly string[]): void {
+    for (const handler of handlers) {
+      const head = this.queues.get({ topic, id, handler })?.sends[0];
+      if (head?.state !== "sending" || head.pending.solo) continue;
+      if (compareStamps(head.pending.stamp, stamp) > 0) this.#withdraw(head);
+    }
   }
 
   /** Reevaluates every send queue, after a change that may affect whose turn it is. */
@@ -323,6 +336,7 @@ export class Dispatch {
     const end = endOf(send, reason);
     this.#deps.ports.ended(pending.event, send.handler, end, by);
     if (WAITING.has(end)) pending.deferred = [...pending.deferred, send.handler];
+    if (reason === "all_failed") this.#completeReplaced(send);
     if (pending.settled) return;
     const { events, journal } = this.#deps;
     if (pending.sends.length === 0 && !this.#isDeferredOnlyHere(pending)) {
@@ -330,7 +344,31 @@ export class Dispatch {
       return;
     }
     if (pending.sends.length === 0) journal.putPending(pending);
-    journal.updatePending(pending);
+    this.#deps.persistence.progressed(pending);
+  }
+
+  /**
+   * Completes the events before a deferred one, if it replaces them. A member that returns with one
+   * of them on disk would otherwise still send it.
+   */
+  #completeReplaced({ handler, pending: { event, solo } }: PendingSend): void {
+    const { completions, persistence, ports, self } = this.#deps;
+    if (solo || event.resendTo !== undefined) return;
+    const entry = ports.entryIfReplacing?.(event, handler);
+    if (entry === undefined) return;
+    const { topic, id, time } = event;
+    const stamp = { ...addDuration(time.ms, time.ns, -1), level: entry.sent?.level ?? OK };
+    const completion = { topic, id, handler, stamp, by: self, entry };
+    if (completions.merge(completion)) persistence.learned(completion, true);
+  }
+
+  /** Defers the sends of an event that an owner with an earlier turn has settled without them. */
+  deferUnsent(pending: PendingEvent): void {
+    for (const send of pending.sends) {
+      if (send.state !== "waiting") continue;
+      this.settle(send, "unsent_by_owner");
+      this.runner.run(send.queue);
+    }
   }
 
   /**
@@ -387,6 +425,7 @@ const ENDS: { readonly [R in Reason]?: SendEnd } = {
   all_refused: "refused",
   passed_unanswered: "failed",
   held_full: "failed",
+  unsent_by_owner: "deferred",
 };
 
 function endOf({ isAttempted }: PendingSend, reason: Reason): SendEnd {

@@ -7,8 +7,9 @@
 
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
-import { NOBODY, type PendingSend } from "../pending/pending-event.ts";
+import { NOBODY, type PendingEvent, type PendingSend } from "../pending/pending-event.ts";
 import type { PassMessage } from "../protocol/peer-messages.ts";
+import { compareStamps } from "../stamp.ts";
 
 type FailuresDeps = Deps<"dispatch" | "outbox">;
 
@@ -25,22 +26,12 @@ export class Failures {
    */
   failedHere(send: PendingSend, how: "failed" | "refused" | "deferred"): void {
     const { counts, outbox, rankings } = this.#deps;
-    const { handler, pending, queue } = send;
+    const { pending, queue } = send;
     counts.add(how === "deferred" ? "kept_behind" : "send_failed");
     this.markPassed(send, how === "refused" ? "for good" : "for now");
     if (how === "deferred") send.failed = withAll(send.failed, rankings.of(queue.topic).acting);
     else send.isAttempted = true;
-    if (!pending.solo) {
-      const [failed, never] = [[...send.failed], [...send.never]];
-      const pass = {
-        kind: "pass",
-        event: pending.event,
-        handlers: [handler],
-        failed,
-        never,
-      } as const;
-      outbox.messageOwners(pending, pass);
-    }
+    if (!pending.solo) outbox.messageOwners(pending, passOf(send));
     this.#endIfAllFailed(send);
   }
 
@@ -65,6 +56,14 @@ export class Failures {
     send.passedAt = now();
     send.failed = withAll(send.failed, [self]);
     if (how === "for good") send.never = withAll(send.never, [self]);
+  }
+
+  /** Repeats the event's passes to a member that may have restarted. It would wait for this one. */
+  passAgain({ sends }: PendingEvent, member: MemberId): void {
+    for (const send of sends) {
+      const hasFailed = send.state === "passed" && send.isAttempted;
+      if (hasFailed) this.#deps.outbox.sendMessage(member, passOf(send));
+    }
   }
 
   /** Handles a passed send for which no owner has responded. */
@@ -113,7 +112,9 @@ export class Failures {
   /** Settles a failed send, and defers the alert's later events so that they do not overtake it. */
   #settleWithLater(send: PendingSend, reason: "all_failed" | "passed_unanswered"): void {
     for (const one of [...send.queue.sends]) {
-      const isBehind = one.state === "waiting" && one.pending.solo === send.pending.solo;
+      const { solo, stamp } = one.pending;
+      const isLater = solo || compareStamps(stamp, send.pending.stamp) > 0;
+      const isBehind = one.state === "waiting" && solo === send.pending.solo && isLater;
       if (one === send) this.#deps.dispatch.settle(one, reason);
       else if (isBehind) this.#deps.dispatch.settle(one, "all_failed");
     }
@@ -129,6 +130,10 @@ export class Failures {
       if (!one.pending.solo) this.#deps.dispatch.settle(one, "all_failed");
     }
   }
+}
+
+function passOf({ failed, handler, never, pending: { event } }: PendingSend): PassMessage {
+  return { kind: "pass", event, handlers: [handler], failed: [...failed], never: [...never] };
 }
 
 function withAll(set: ReadonlySet<MemberId>, members: readonly MemberId[]): ReadonlySet<MemberId> {

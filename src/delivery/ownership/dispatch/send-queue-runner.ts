@@ -24,6 +24,7 @@ type SendQueueRunnerDeps = Deps<
   | "inlineMembers"
   | "producerCopies"
   | "renumbered"
+  | "twins"
 >;
 
 /** The reasons for taking over from an owner that is connected but unresponsive. */
@@ -209,10 +210,10 @@ export class SendQueueRunner {
     send: PendingSend,
   ): { readonly reason: Reason; readonly by?: MemberId | undefined } | undefined {
     const { pending } = send;
-    const { self } = this.#deps;
+    const { inlineMembers, self, twins } = this.#deps;
     const { topic, id, handler } = send.queue;
     // Completions apply to a local event only if other members turn out to run the same task.
-    const isPrivate = pending.local && !this.#deps.inlineMembers.isShared(topic);
+    const isPrivate = pending.local && !inlineMembers.isShared(topic) && !twins.has(topic);
     const last = isPrivate ? undefined : this.#deps.completions.last(topic, id, handler);
     if (last === undefined) return undefined;
     const order = compareStamps(pending.stamp, last.stamp);

@@ -17,6 +17,7 @@ import {
   HOLDS_PER_DELAY,
 } from "../limits.ts";
 import { NOBODY, type PendingSend, type SendQueue } from "../pending/pending-event.ts";
+import { isOutstanding } from "../pending/replica-set.ts";
 import { PeerProgress } from "./peer-progress.ts";
 
 type TakeoverDelayDeps = Pick<
@@ -198,7 +199,7 @@ export class TakeoverDelay {
     const candidates = this.candidates(send);
     const own = candidates.indexOf(this.#deps.self);
     const before = state === "passed" || own < 0 ? candidates : candidates.slice(0, own);
-    return before.filter((member) => pending.copies.get(member) !== "queued");
+    return before.filter((member) => !isOutstanding(pending.copies.get(member)));
   }
 
   /**

@@ -43,6 +43,8 @@ export class InlineTopicMembers {
     const known = this.#own.get(topic);
     if (known === undefined && this.#own.size >= INLINE_TOPICS_MAX) return "full";
     if (known?.fingerprint === fingerprint) {
+      // The others may still have events that this member refused while the topic was closed.
+      if (!known.open) known.quietUntil = quietUntil;
       known.open = true;
       return "again";
     }
@@ -100,6 +102,20 @@ export class InlineTopicMembers {
       if (fingerprint === own.fingerprint) group.push(member);
     }
     return group;
+  }
+
+  /** True if any other member has announced a topic. */
+  get hasPeers(): boolean {
+    return this.#others.size > 0;
+  }
+
+  /** True if another member has the handlers of this member's topic in `foreign` instead. */
+  isRenumbered(topic: string, foreign: string): boolean {
+    const own = this.#own.get(topic);
+    if (own === undefined || this.#own.has(foreign)) return false;
+    return [...(this.#others.get(foreign) ?? [])].some(
+      ([member, fingerprint]) => fingerprint === own.fingerprint && !this.isInGroup(topic, member),
+    );
   }
 
   isInGroup(topic: string, member: MemberId): boolean {

@@ -4,7 +4,7 @@
  * Opening a topic announces it, and briefly delays sends if another member runs it too. A closed topic
  * is withdrawn only once its events are settled, because the other members may be closing it too.
  * Sends that have not started after a timeout are passed on. A topic that is reopened in between
- * continues without interruption.
+ * stays in its group.
  */
 
 import { digestOf } from "#cluster/placement/ranking.ts";

@@ -127,6 +127,11 @@ export class Completions {
     };
   }
 
+  ofTopic(topic: string): readonly CompletionEntry[] {
+    const rows = [...(this.#rows.get(topic)?.values() ?? [])];
+    return rows.flatMap(({ id, handlers }) => handlers.map((one) => ({ topic, id, ...one })));
+  }
+
   /** Drops all rows of a topic; returns their IDs. */
   forget(topic: string): readonly string[] {
     const ids = [...(this.#rows.get(topic)?.keys() ?? [])];

@@ -47,7 +47,7 @@ export class Journal {
    * True if `#writes` has a level change, which must be committed together with its topic state.
    */
   #hasChange = false;
-  /** Replicated completions, which are buffered to be written together. */
+  /** Writes that follow other members' completions, which are buffered to be written together. */
   readonly #shared = new Map<string, StoredWrite>();
   /** Events whose rows are among `#writes`, by row. */
   #unwritten = new Map<string, PendingEvent>();
@@ -121,19 +121,20 @@ export class Journal {
 
   /**
    * Updates the event's remaining handlers, so that finished ones do not send it again after a
-   * crash.
+   * crash. For `isShared`, see `putCompletions`.
    */
-  updatePending(pending: PendingEvent): void {
+  updatePending(pending: PendingEvent, isShared = false): void {
     if (pending.row === "") return;
-    const { event, local, row: key } = pending;
-    const before = this.#levelBefore(event);
+    const { local, row: key, renumberedTo: topic } = pending;
+    const event = topic === undefined ? pending.event : { ...pending.event, topic };
+    const before = this.#levelBefore(pending.event);
     const left =
       pending.sends.length > 0 ? pending.sends.map((send) => send.handler) : pending.deferred;
-    this.#write(key, { kind: "put-pending", key, event, local, before, left });
-    this.#unwritten.set(key, pending);
+    const write = { kind: "put-pending", key, event, local, before, left } as const;
+    if (this.#put(key, write, isShared && pending.isStored)) this.#unwritten.set(key, pending);
   }
 
-  removePending(pending: PendingEvent): void {
+  removePending(pending: PendingEvent, isShared = false): void {
     const { row } = pending;
     if (row === "") return;
     pending.row = "";
@@ -143,7 +144,8 @@ export class Journal {
       this.#refusedEvents.delete(row);
       this.#refused.delete(row);
     }
-    if (pending.isStored || this.#isCommitting(row)) this.removeRow(row);
+    if (!pending.isStored && !this.#isCommitting(row)) return;
+    this.#put(row, { kind: "remove-pending", key: row }, isShared);
   }
 
   #isCommitting(row: string): boolean {
@@ -161,14 +163,18 @@ export class Journal {
    * anyway.
    */
   putCompletions(row: CompletionRow, isShared: boolean): void {
-    const key = completionsKey(row.topic, row.id);
-    const write = { kind: "put-completions", row } as const;
+    this.#put(completionsKey(row.topic, row.id), { kind: "put-completions", row }, isShared);
+  }
+
+  /** Returns false if the write is only buffered. */
+  #put(key: string, write: StoredWrite, isShared: boolean): boolean {
     if (isShared && !this.#writes.has(key)) {
       this.#shared.set(key, write);
-      return;
+      return false;
     }
     this.#shared.delete(key);
     this.#write(key, write);
+    return true;
   }
 
   removeCompletions(topic: string, id: string): void {
@@ -177,12 +183,12 @@ export class Journal {
     this.#write(key, { kind: "remove-completions", topic, id });
   }
 
-  /** The number of buffered shared completions. */
+  /** The number of buffered shared writes. */
   get shared(): number {
     return this.#shared.size;
   }
 
-  /** Includes the buffered completions in the next commit. */
+  /** Includes the buffered shared writes in the next commit. */
   releaseShared(): void {
     for (const [key, write] of this.#shared) this.#write(key, write);
     this.#shared.clear();

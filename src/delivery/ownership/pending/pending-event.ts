@@ -11,7 +11,7 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { ProducerReport } from "../dedup/producer-arbiter.ts";
 import type { SendQueueId } from "../protocol/peer-messages.ts";
-import { compareStamps, keyOf, type Stamp, stampOf } from "../stamp.ts";
+import { compareStamps, type Stamp, stampOf } from "../stamp.ts";
 import { Copies } from "./replica-set.ts";
 
 export interface PendingEvent {
@@ -39,6 +39,9 @@ export interface PendingEvent {
   /** The members that sent us the event and expect a `settled` message. See `addSource`. */
   sources: readonly MemberId[];
   readonly copies: Copies;
+  /** The alert's neighboring pending events. They are not linked if the event is solo. */
+  older: PendingEvent | undefined;
+  newer: PendingEvent | undefined;
   /** One send for each unfinished handler. Only the send queues modify this. */
   sends: readonly PendingSend[];
   /** The handlers that have sent the event. */
@@ -56,6 +59,8 @@ export interface PendingEvent {
   settled: boolean;
   /** The key of the event's row on disk, or an empty string if it has none. */
   row: string;
+  /** The inline topic that resumes the event after a restart, if its alert node has a new number. */
+  renumberedTo: string | undefined;
   /** True if the row may have reached the disk. */
   isStored: boolean;
   /**
@@ -137,6 +142,8 @@ export function newPendingEvent(
     notBefore: Number.NEGATIVE_INFINITY,
     sources: NO_SOURCES,
     copies: new Copies(),
+    older: undefined,
+    newer: undefined,
     sends: NO_SENDS,
     done: NO_HANDLERS,
     deferred: NO_HANDLERS,
@@ -146,6 +153,7 @@ export function newPendingEvent(
     disputed: undefined,
     settled: false,
     row: "",
+    renumberedTo: undefined,
     isStored: false,
     unsafe: 0,
     epoch: 0,
@@ -265,19 +273,4 @@ export class SendQueues {
 function mustFollow(before: PendingSend | undefined, pending: PendingEvent): boolean {
   if (before === undefined || before.state === "sending" || before.pending.solo) return false;
   return compareStamps(before.pending.stamp, pending.stamp) > 0;
-}
-
-/** Returns the events that this member raised before `pending`, oldest first, while `find` has them. */
-export function predecessors(
-  pending: PendingEvent,
-  find: (key: string) => PendingEvent | undefined,
-): readonly PendingEvent[] {
-  const found: PendingEvent[] = [];
-  for (let one: PendingEvent | undefined = pending; one !== undefined; ) {
-    const { before, event, stamp }: PendingEvent = one;
-    if (typeof before !== "object" || compareStamps(before, stamp) >= 0) break;
-    one = find(keyOf(event.topic, event.id, before));
-    if (one !== undefined) found.push(one);
-  }
-  return found.reverse();
 }

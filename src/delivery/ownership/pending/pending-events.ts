@@ -9,6 +9,7 @@ import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { PENDING_EVENTS_MAX } from "../limits.ts";
+import { AlertChains } from "./alert-chains.ts";
 import { newPendingEvent, type PendingEvent, type PendingOrigin } from "./pending-event.ts";
 
 type PendingEventsDeps = Deps<
@@ -18,6 +19,7 @@ type PendingEventsDeps = Deps<
 export class PendingEvents {
   readonly #deps: PendingEventsDeps;
   readonly #events = new Map<string, PendingEvent>();
+  readonly #chains = new AlertChains();
 
   constructor(deps: PendingEventsDeps) {
     this.#deps = deps;
@@ -69,6 +71,7 @@ export class PendingEvents {
     if (how.inline) pendingEvent.notBefore = this.#deps.inlineMembers.quietUntil(event.topic);
     if (this.#events.size >= PENDING_EVENTS_MAX) this.#dropOldest();
     this.#events.set(key, pendingEvent);
+    if (!how.solo) this.#chains.add(pendingEvent);
     return pendingEvent;
   }
 
@@ -110,10 +113,11 @@ export class PendingEvents {
       this.#deps.ports.ended(pendingEvent.event, resendTo, "handed over");
     }
     disputes.release(pendingEvent);
+    if (!pendingEvent.solo && !pendingEvent.settled) this.#chains.remove(pendingEvent);
     pendingEvent.settled = true;
     this.#events.delete(pendingEvent.key);
     journal.markSafe(pendingEvent);
-    journal.removePending(pendingEvent);
+    this.#deps.persistence.progressed(pendingEvent);
     // A sent event is still forwarded, or the other owners would notify again after a takeover. So
     // is a deferred one, or they would send the next event before it.
     if (!isHistory(pendingEvent, reason)) pendingEvent.copies.forgetQueued();

@@ -1,10 +1,11 @@
 /**
  * Decides which events and completions are written to disk. `journal.ts` does the writing.
  *
- * An event is written immediately if it changes the level or has to wait at the sending owner, or if
- * no other live owner has it. Every owner writes it if it is still unsent after a second. Events thus
- * survive a crash of all members, and a promptly sent repeat costs no write. Completions are always written, and
- * replicated ones are batched per heartbeat.
+ * Every owner writes an event immediately if it changes the level, so that it survives a crash of all
+ * members. Other events are written if they have to wait at the sending owner, if no other live owner
+ * has them, or if they are unsent after a second. A promptly sent repeat thus costs no write.
+ * Completions are always written. Those of other members are batched per heartbeat, together with the
+ * rows that they finish.
  */
 
 import { DISK_RETRY_MS } from "#alert/limits.ts";
@@ -67,6 +68,19 @@ export class Persistence {
     if (pending.settled || pending.row !== "") return;
     this.#watched.push(pending);
     this.#arm(this.#dueAt(pending));
+  }
+
+  /** Updates or deletes the event's row after some of its sends have ended. */
+  progressed(pending: PendingEvent): void {
+    const { journal, self } = this.#deps;
+    // After a crash, the sender's completions tell which handlers have finished.
+    const isShared =
+      (pending.firstOwner ?? self) !== self &&
+      pending.deferred.length === 0 &&
+      pending.done.length > 0;
+    if (pending.settled) journal.removePending(pending, isShared);
+    else journal.updatePending(pending, isShared);
+    if (isShared) this.#releaseInStep();
   }
 
   /** Stores a new completion. `isShared` means that other members have it too. */
@@ -143,18 +157,17 @@ export class Persistence {
   }
 
   /**
-   * True if a crash of all members must not lose the event: it waits behind another one, or it is
-   * this member's turn and the event changes the level or cannot start yet.
+   * True if a crash of all members must not lose the event: it changes the level, or it is this
+   * member's turn and the event cannot start yet.
    */
   #needsRow({ event, sends }: PendingEvent): boolean {
     const { dispatch, ports } = this.#deps;
-    const isChange = ports.levelBefore(event) !== event.level;
-    return sends.some((send) => {
-      if (isChange && (send.state === "sending" || send.queue.sends[0] !== send)) return true;
-      return send.state === "sending"
+    if (ports.levelBefore(event) !== event.level) return true;
+    return sends.some((send) =>
+      send.state === "sending"
         ? dispatch.sends.isWaiting(send)
-        : dispatch.takeoverDelay.rank(send) === 0;
-    });
+        : dispatch.takeoverDelay.rank(send) === 0,
+    );
   }
 
   /** Aligns the check with the heartbeat, so that events do not need a timer each. */

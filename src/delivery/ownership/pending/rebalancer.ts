@@ -7,7 +7,9 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import type { PendingEvent } from "./pending-event.ts";
 
-type RebalancerDeps = Deps<"acceptance" | "dispatch" | "events" | "outbox" | "persistence">;
+type RebalancerDeps = Deps<
+  "acceptance" | "dispatch" | "events" | "outbox" | "persistence" | "twins"
+>;
 
 export class Rebalancer {
   readonly #deps: RebalancerDeps;
@@ -28,6 +30,7 @@ export class Rebalancer {
   groupsChanged(topics: ReadonlySet<string>): void {
     const { dispatch, events, rankings } = this.#deps;
     for (const topic of topics) rankings.forget(topic);
+    for (const topic of topics) this.#deps.twins.changed(topic);
     let any = false;
     for (const pending of events.snapshot()) {
       if (!pending.inline || !topics.has(pending.event.topic)) continue;
@@ -40,9 +43,11 @@ export class Rebalancer {
 
   /** Resends events after a reconnect, because the member may have restarted and lost them. */
   resendTo(member: MemberId): void {
-    const { events, outbox } = this.#deps;
+    const { dispatch, events, outbox } = this.#deps;
     for (const pending of events.all()) {
-      if (pending.solo || pending.copies.has(member)) continue;
+      if (pending.solo) continue;
+      dispatch.failures.passAgain(pending, member);
+      if (pending.copies.has(member)) continue;
       if (pending.producer || this.#deps.isLeaving()) outbox.sendToOwners(pending);
     }
   }

@@ -12,12 +12,11 @@ export class RenumberedTopics {
   /** The events that were pending in the old topic, by new topic and alert ID. */
   readonly #ahead = new Map<string, PendingEvent[]>();
 
-  add(from: string, to: string, events: Iterable<PendingEvent>): void {
+  add(to: string, events: readonly PendingEvent[]): void {
     for (const [key, ahead] of this.#ahead) {
       if (ahead.every(({ settled }) => settled)) this.#ahead.delete(key);
     }
     for (const pending of events) {
-      if (pending.event.topic !== from) continue;
       const key = rowKey(to, pending.event.id);
       const ahead = this.#ahead.get(key) ?? [];
       this.#ahead.set(key, ahead);

@@ -8,10 +8,15 @@
 import type { MemberId } from "#cluster/ports.ts";
 
 /**
- * `queued`: not yet acknowledged. `acked`: acknowledged. `came`: that member forwarded the event to
- * us. `said`: that member raised it too.
+ * `planned`: the event may be sent after a wait. `queued`: not yet acknowledged. `acked`:
+ * acknowledged. `came`: that member forwarded the event to us. `said`: that member raised it too.
  */
-export type CopyState = "queued" | "acked" | "came" | "said";
+export type CopyState = "planned" | "queued" | "acked" | "came" | "said";
+
+/** True if the member is yet to get its copy. */
+export function isOutstanding(state: CopyState | undefined): boolean {
+  return state === "planned" || state === "queued";
+}
 
 /** Maximum entries in the array, before switching to a map. */
 const FEW = 8;
@@ -54,7 +59,7 @@ export class Copies {
 
   /** Removes the members whose copy is still queued. */
   forgetQueued(): void {
-    for (const member of this.members()) if (this.get(member) === "queued") this.delete(member);
+    for (const member of this.members()) if (isOutstanding(this.get(member))) this.delete(member);
   }
 
   /** Returns all members that have a copy or are about to get one. */
@@ -68,20 +73,20 @@ export class Copies {
   receivers(): readonly MemberId[] {
     const out: MemberId[] = [];
     for (const [member, state] of this.#entries()) {
-      if (state === "queued" || state === "acked") out.push(member);
+      if (isOutstanding(state) || state === "acked") out.push(member);
     }
     return out;
   }
 
   /** True if another member has a copy. */
   isElsewhere(): boolean {
-    for (const [, state] of this.#entries()) if (state !== "queued") return true;
+    for (const [, state] of this.#entries()) if (!isOutstanding(state)) return true;
     return false;
   }
 
   /** True if any of these members has a copy. */
   isWith(members: readonly MemberId[]): boolean {
-    return members.some((member) => (this.get(member) ?? "queued") !== "queued");
+    return members.some((member) => !isOutstanding(this.get(member) ?? "queued"));
   }
 
   /** In insertion order. */

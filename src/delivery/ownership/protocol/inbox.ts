@@ -41,12 +41,13 @@ export class Inbox {
   }
 
   /** Applies a peer's batch, messages first and then events. */
-  received(from: MemberId, { before, events, notices }: Batch): void {
+  received(from: MemberId, { before, events, notices, only }: Batch): void {
     const { dispatch, deduplicator } = this.#deps;
     dispatch.runner.together(() => {
       for (const message of notices) this.#apply(from, message);
       events.forEach((event, i) => {
-        const apply = (): void => deduplicator.receive(from, event, before?.[i]);
+        const apply = (): void =>
+          deduplicator.receive(from, event, before?.[i], { only: only?.[i] ?? undefined });
         if (!this.#postpones(from, event, apply)) apply();
       });
     });
@@ -138,14 +139,19 @@ export class Inbox {
   #passed(from: MemberId, message: PassMessage): void {
     const { acceptance, dispatch, events, deduplicator } = this.#deps;
     const key = eventKey(message.event);
-    if (!events.has(key)) deduplicator.receive(from, message.event, undefined, true);
+    const known = events.get(key);
+    // A failure or a deferral concerns one handler, but a leaving member passes on the whole event.
+    if (known?.role !== "owner" && message.never === undefined) {
+      this.#deps.ports.takenOver(known?.event ?? message.event);
+    }
+    if (known === undefined) deduplicator.receive(from, message.event, undefined, { passed: true });
     const pending = events.get(key);
     if (pending === undefined) {
       dispatch.release(message);
       this.#declined(key, message);
       return;
     }
-    if (pending.role === "watcher") acceptance.takeOver(pending);
+    if (pending.role === "watcher") acceptance.becomeOwner(pending);
     dispatch.passed(pending, message);
   }
 
@@ -197,6 +203,7 @@ export class Inbox {
     const isFormer = !acting.includes(self) && acting.includes(from);
     // A former stand-in need not send an event that the owner has settled.
     if (pending.role === "owner" && isFormer) dispatch.drop(pending, "settled_by_owner");
+    else if (acting[0] === from) dispatch.deferUnsent(pending);
     if (pending.role === "watcher" && !this.#deps.hasBug("keeps-copies")) {
       addSent(pending, ...done);
       events.settle(pending, "settled_by_owner");

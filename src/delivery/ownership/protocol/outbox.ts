@@ -10,6 +10,7 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import type { Output } from "../outputs.ts";
 import { type PendingEvent, removeSource } from "../pending/pending-event.ts";
+import { isOutstanding } from "../pending/replica-set.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
 import type { DoneMessage, PeerMessage } from "./peer-messages.ts";
 import { PeerQueue } from "./peer-queue.ts";
@@ -54,7 +55,7 @@ export class Outbox {
   /** Sends the event to the marked owners that still need it. */
   sendPlanned(pending: PendingEvent): void {
     for (const member of this.#deps.rankings.of(pending.event.topic).acting) {
-      if (pending.copies.get(member) === "queued") this.#queue(member, pending);
+      if (pending.copies.get(member) === "planned") this.#queue(member, pending);
     }
   }
 
@@ -180,7 +181,7 @@ export class Outbox {
   disconnected(member: MemberId): void {
     this.#lostAt.set(member, this.#deps.now());
     for (const pending of this.#deps.events.all()) {
-      if (pending.copies.get(member) !== "queued") pending.copies.delete(member);
+      if (!isOutstanding(pending.copies.get(member))) pending.copies.delete(member);
     }
   }
 
@@ -212,7 +213,7 @@ export class Outbox {
     const lost = queue.clear();
     if (lost > 0) this.#deps.counts.add("notices_dropped_gone", lost);
     for (const pending of this.#deps.events.all()) {
-      if (pending.copies.get(member) === "queued") pending.copies.delete(member);
+      if (isOutstanding(pending.copies.get(member))) pending.copies.delete(member);
     }
   }
 
@@ -228,13 +229,25 @@ export class Outbox {
   ): readonly MemberId[] {
     const { self } = this.#deps;
     const without = owners.filter((member) => member !== self && !copies.has(member));
-    for (const member of without) copies.set(member, "queued");
+    for (const member of without) copies.set(member, "planned");
     return without;
   }
 
+  /**
+   * Queues the event after the alert's older ones that the member may lack. It would otherwise send
+   * this event first, and then skip them.
+   */
   #queue(member: MemberId, pending: PendingEvent): void {
-    const dropped = this.#peer(member).addEvent(pending);
-    if (dropped > 0) this.#deps.counts.add("settled_dropped_full", dropped);
+    const events = [pending];
+    for (let one = pending.older; one !== undefined; one = one.older) {
+      if ((one.copies.get(member) ?? "planned") !== "planned") break;
+      if (one.disputed === undefined) events.push(one);
+    }
+    for (const one of events.reverse()) {
+      one.copies.set(member, "queued");
+      const dropped = this.#peer(member).addEvent(one);
+      if (dropped > 0) this.#deps.counts.add("settled_dropped_full", dropped);
+    }
   }
 
   #peer(member: MemberId): PeerQueue {

@@ -94,6 +94,8 @@ export interface Batch {
    * `undefined` for an event that the sender only forwards.
    */
   readonly before?: readonly Before[];
+  /** For each event that was loaded from disk, the handlers that had not finished it. */
+  readonly only?: readonly (readonly string[] | null)[];
 }
 
 export type Before = Stamp | "first" | undefined;
@@ -106,7 +108,8 @@ export function isSameBatch(a: Batch, b: Batch): boolean {
   return (
     areSame(a.notices, b.notices) &&
     areSame(a.events, b.events) &&
-    areSame(a.before ?? [], b.before ?? [])
+    areSame(a.before ?? [], b.before ?? []) &&
+    areSame(a.only ?? [], b.only ?? [])
   );
 }
 

@@ -124,7 +124,9 @@ export class PeerQueue {
     this.#singly = Math.max(0, this.#singly - 1);
     this.#flights.set(number, { notices: kept, holds, events });
     const before = events.map((pending) => (pending.producer ? pending.before : undefined));
-    return { notices, events: events.map((pending) => pending.event), before };
+    const batch = { notices, events: events.map((pending) => pending.event), before };
+    if (events.every(({ only }) => only === undefined)) return batch;
+    return { ...batch, only: events.map(({ only }) => only ?? null) };
   }
 
   /** Handles an acknowledgement, and returns the batch's events. */
