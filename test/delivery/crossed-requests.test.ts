@@ -1,6 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { NotificationGroup } from "#delivery/grouping/notification-group.ts";
+import { followsOf } from "#delivery/log/crossed-requests.ts";
 import { NotificationLog } from "#delivery/log/notification-log.ts";
 import { LogRecord } from "#delivery/log/record.ts";
 import { encodeLogEntry, readLogEntry } from "#delivery/ownership/protocol/log-entry.ts";
@@ -68,6 +70,15 @@ test.each([
   const { record, move } = afterOwnRequest({ nowMs: 60_000, inNewTopic });
   move();
   expect(record.isUnsure).toBe(isUnsure);
+});
+
+test("requests in quick succession repeat which notification of another member they follow", () => {
+  const own = { key: at(2_000), level: OK, endedAtMs: 10_000 };
+  const before = sent(2_000, OK, { follows: at(1_000) });
+  const endMs = own.endedAtMs + CROSSED_REQUEST_WINDOW_MS;
+  expect(followsOf(own, before, endMs - 1)).toEqual(at(1_000));
+  expect(followsOf(own, before, endMs)).toBeUndefined();
+  expect(followsOf(own, { ...before, key: at(3_000) }, endMs)).toEqual(at(3_000));
 });
 
 test("a level that this member has undone with an older event is unsure", () => {

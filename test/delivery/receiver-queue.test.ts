@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Delivery } from "#alert/handler.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { DELIVERY_LIMITS } from "#alert/limits.ts";
+import { DELIVERY_LIMITS, RATE_LIMITS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { HandlerQueue } from "#delivery/handler-queue.ts";
 import { notificationOf } from "#delivery/notification.ts";
@@ -11,7 +11,7 @@ import { ReceiverQueues } from "#delivery/queue/receiver-queue.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { delivery, quiet } from "../alert/support.ts";
+import { bench, delivery, event, FakeKind, quiet, spec } from "../alert/support.ts";
 
 /** Takes a request, or says how long it wants none, ms; `undefined`: it does not say. */
 type Counting = (nowMs: number) => "takes" | { readonly afterMs: number | undefined };
@@ -248,4 +248,23 @@ test("a member that takes over keeps the rate limit that the other had learned",
   await world.until(30, 60_000);
   expect(world.told.length).toBe(30);
   expect(world.refused).toBeLessThanOrEqual(2);
+});
+
+test.each([
+  ["is shared if the receiver has accepted a request", 1, true],
+  ["is not shared if it is a guess", 0, false],
+])("the gap between requests %s", async (_, accepted, isShared) => {
+  const fake = new FakeKind();
+  const { service, clock } = bench([fake.kind()]);
+  service.handlers.set(spec());
+  const throttled = { kind: "slower", error: "429", afterMs: 1_000 } as const;
+  fake.answer = async () => (fake.sent.length <= accepted ? SENT : throttled);
+  for (const id of ["a", "b"]) {
+    service.publish(event({ id }), "cluster");
+    await quiet();
+  }
+  // The gap is computed when the first request after the pause starts.
+  clock.advance(1_000);
+  await quiet();
+  expect(service.waitOf(2)?.gapMs).toBe(isShared ? 1_000 * RATE_LIMITS.margin : 0);
 });

@@ -176,6 +176,27 @@ test("a batch and a page of completions survive the wire", () => {
   expect(pullCompletions.parseRequest(wire(request))).toEqual(request);
 });
 
+const previous = { time: { ms: 4, ns: 999_999 }, level: 2 } as const;
+
+test("an event keeps its predecessor on the wire and on disk", () => {
+  const event = { ...sampleAlert, previous };
+  const batch = { notices: [], events: [event] };
+  expect(deliverAlerts.parseRequest(wire(encodeBatch(batch)))).toEqual(batch);
+  const row = { event, local: false, before: 2 } as const;
+  expect(pendingAlerts.decode(pendingAlerts.encode(row))).toEqual(row);
+});
+
+test("a batch keeps the unfinished handlers of its events", () => {
+  const events = [sampleAlert, sampleAlert, sampleAlert];
+  const batch = { notices: [], events, only: [["h", "k"], null, []] };
+  expect(deliverAlerts.parseRequest(wire(encodeBatch(batch)))).toEqual(batch);
+});
+
+test.each([["h"], [["h"]], [[[5]]], [{}]])("a batch with only = %j is refused", (only) => {
+  const batch = { notices: [], events: [JSON.parse(EVENT)], only };
+  expect(() => deliverAlerts.parseRequest(batch)).toThrow(WireError);
+});
+
 test("rows on disk survive", () => {
   for (const before of [0, 2] as const) {
     const pending = { event: sampleAlert, local: true, before };
@@ -221,6 +242,10 @@ test.each([
   ["a bad big integer", event({ fields: { a: { $i: "x" } } })],
   ["a stamp that is none", event({ raisedAt: -1, raisedBy: memberId(1) })],
   ["a stamp of nobody", event({ raisedAt: 5, raisedBy: "m1" })],
+  ["a predecessor that is no object", event({ previous: 5 })],
+  ["a predecessor without a time", event({ previous: { level: 2 } })],
+  ["a predecessor with an invalid time", event({ previous: { ...previous, time: { ms: "4" } } })],
+  ["a predecessor with an invalid level", event({ previous: { ...previous, level: 4 } })],
 ])("an event with %s is refused", (_title, input) => {
   expect(() => readAlert(input)).toThrow(WireError);
 });

@@ -606,6 +606,18 @@ describe("two members", () => {
     expect(first.sends.length).toBe(1);
   });
 
+  test("deferring an event defers the newer ones, but an older late event keeps its turn", async () => {
+    const { first } = await linked();
+    first.outcome = undefined;
+    for (const ms of [20, 30]) first.service.publish(alert("a", ms), "cluster");
+    await promises();
+    first.service.sendDeferred(alert("a", 10), "h");
+    first.service.sendFinished(first.sends[0]?.ticket ?? 0, { kind: "deferred" });
+    await promises();
+    expect(first.sends.map(({ ms }) => ms)).toEqual([20, 10]);
+    expect(first.count("all_failed")).toBe(2);
+  });
+
   test("a batch that the peer will never take is dropped alone", async () => {
     const { first, second, clock } = await linked();
     // Something that cannot be read at the other end.

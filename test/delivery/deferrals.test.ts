@@ -1,0 +1,150 @@
+/** Every owner queues each event, and the member whose turn it is decides whether to defer it. */
+
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { SENT } from "#alert/outcome.ts";
+import { DELAY_MS, FAILED, hang, SmallCluster } from "./ownership/small-cluster.ts";
+
+const KEEP = [
+  ["latest", [{ id: "h" }]],
+  ["all", [{ id: "h", keep: "all" }]],
+];
+
+describe("an owner that takes over sends every event", () => {
+  test.each(KEEP)("although only it had a silence (keep: %s)", async (_, handlers) => {
+    const { cluster, first, second, third } = await SmallCluster.start({ handlers });
+    cluster.respond = ({ member }) => (member === first ? hang() : SENT);
+    cluster.silence(100, [second, third]);
+    for (const level of [CRITICAL, OK, WARNING]) await cluster.raise(level);
+    expect(cluster.members.map(({ pending }) => pending)).toEqual([3, 3, 3]);
+    await cluster.pass(100);
+    await first.kill();
+    await cluster.pass(2 * DELAY_MS);
+    expect([cluster.sent(first), cluster.sent(second), cluster.sent(third)]).toEqual([
+      [0],
+      [0, 1, 2],
+      [],
+    ]);
+  });
+
+  test("that was queued behind the first owner's request for a deferred one", async () => {
+    const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+    cluster.respond = ({ member }) => (member === first ? hang() : SENT);
+    cluster.silence(100);
+    await cluster.raise(CRITICAL);
+    await cluster.pass(2 * DELAY_MS);
+    expect(cluster.sent(first)).toEqual([0]);
+    for (const level of [WARNING, CRITICAL, WARNING]) await cluster.raise(level);
+    await first.kill();
+    await cluster.pass(2 * DELAY_MS);
+    expect(cluster.sent(second)).toEqual([1, 2, 3]);
+  });
+});
+
+describe.each(KEEP)(
+  "with keep: %s, the first owner defers a silenced event for all",
+  (_, handlers) => {
+    test.each([
+      ["all owners have", 3],
+      ["only it has", 1],
+    ])("if %s the silence", async (_, count) => {
+      const { cluster, first, second, third } = await SmallCluster.start({ handlers });
+      cluster.silence(2 * DELAY_MS, [first, second, third].slice(0, count));
+      await cluster.raise(CRITICAL);
+      for (const member of cluster.members) {
+        expect([member.count("all_failed") > 0, member.pending]).toEqual([true, 0]);
+      }
+      await cluster.pass(2 * DELAY_MS - 100);
+      expect(cluster.sent()).toEqual([]);
+      await cluster.pass(2 * DELAY_MS);
+      expect([cluster.sent(), cluster.sent(first)]).toEqual([[0], [0]]);
+      for (const { alerts, pending } of cluster.members) {
+        expect(pending).toBe(0);
+        expect(await alerts.reports.audit()).toMatchObject({ deferred: 0, overdue: 0 });
+      }
+    });
+  },
+);
+
+describe("a single member", () => {
+  test("sends the events of a silence that ends before their turn", async () => {
+    const { cluster } = await SmallCluster.start({ size: 1 });
+    cluster.respond = () => cluster.slowly(500);
+    await cluster.raise(CRITICAL);
+    cluster.silence(100);
+    for (const level of [OK, WARNING, CRITICAL]) await cluster.raise(level);
+    await cluster.pass(4_000);
+    expect(cluster.sent()).toEqual([0, 1, 2, 3]);
+  });
+
+  test("does not send an event in its own turn after a retry has sent it", async () => {
+    const { cluster } = await SmallCluster.start({ size: 1 });
+    const responses = [FAILED, { kind: "slower", error: "429", afterMs: 3_000 }];
+    cluster.respond = () => responses.shift() ?? SENT;
+    await cluster.raise(CRITICAL);
+    await cluster.pass(2_500);
+    expect(cluster.sent()).toEqual([0, 0]);
+    // The silence defers the event, so that the throttled retry sends it.
+    cluster.silence(100);
+    await cluster.raise(WARNING);
+    await cluster.pass(8_000);
+    expect(cluster.sent()).toEqual([0, 0, 1]);
+  });
+});
+
+test("a member that returns does not send stored events that the others have replaced", async () => {
+  const { cluster, first } = await SmallCluster.start();
+  await cluster.raise(CRITICAL);
+  cluster.respond = hang;
+  for (const level of [CRITICAL, OK]) await cluster.raise(level);
+  cluster.respond = () => SENT;
+  cluster.silence(100);
+  await first.kill();
+  await cluster.raise(CRITICAL);
+  await cluster.pass(2_000);
+  await cluster.restart(first);
+  await cluster.pass(3 * DELAY_MS);
+  // The recovery was marked as sending before the kill, so the current state is sent again.
+  expect(cluster.sent()).toEqual([0, 1, 3]);
+});
+
+test("an owner defers an event that the first owner has already settled without sending", async () => {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  await second.kill();
+  cluster.silence(2 * DELAY_MS);
+  const alert = await cluster.raise(CRITICAL);
+  await cluster.restart(second);
+  second.raise(alert);
+  await cluster.pass(50);
+  expect([second.count("unsent_by_owner"), second.pending]).toEqual([1, 0]);
+  await first.kill();
+  await cluster.pass(3 * DELAY_MS);
+  expect([cluster.sent(first), cluster.sent(second)]).toEqual([[], [0]]);
+});
+
+describe("changed() does not send a repeat that matches only in place of a deferred event", () => {
+  const handlers = [{ id: "h", match: "changed() == TRUE" }];
+
+  test("behind a backlog", async () => {
+    const { cluster, first } = await SmallCluster.start({ size: 2, handlers });
+    cluster.respond = () => cluster.slowly(500);
+    await cluster.raise(WARNING);
+    cluster.silence(100);
+    for (const level of [CRITICAL, CRITICAL]) await cluster.raise(level);
+    expect(first.pending).toBe(2);
+    await cluster.pass(3 * DELAY_MS);
+    expect(cluster.sent()).toEqual([0, 1]);
+  });
+
+  test("on a later owner, while the first one sends the deferred event", async () => {
+    const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
+    cluster.silence(100);
+    await cluster.raise(CRITICAL);
+    cluster.respond = () => cluster.slowly(2 * DELAY_MS);
+    await cluster.pass(2 * DELAY_MS);
+    expect(cluster.sent()).toEqual([0]);
+    await cluster.raise(CRITICAL, [first]);
+    await cluster.pass(4 * DELAY_MS);
+    expect([cluster.sent(), second.count("takeover_wait"), second.pending]).toEqual([[0], 1, 0]);
+  });
+});

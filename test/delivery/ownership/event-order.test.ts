@@ -1,0 +1,65 @@
+/** An alert's events are sent in order, although they reach the first owner on different paths. */
+
+import { expect, test } from "bun:test";
+import { stateOf } from "#alert/event.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { SENT } from "#alert/outcome.ts";
+import { PREDECESSOR_WAIT_MS } from "#delivery/ownership/limits.ts";
+import { DELAY_MS, SmallCluster } from "./small-cluster.ts";
+
+test("an event is forwarded after an older one that another member has raised", async () => {
+  const { cluster, first, second, third } = await SmallCluster.start();
+  third.unreachable.add(first);
+  await cluster.raise(CRITICAL, [third]);
+  await cluster.raise(OK, [second]);
+  await cluster.pass(1_000);
+  expect(cluster.sent(first)).toEqual([0, 1]);
+});
+
+/** The first owner raises a recovery, and knows the alert only from the topic's state. */
+async function recoveryWithoutAlert() {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  second.unreachable.add(first);
+  first.alerts.mergeState("t", stateOf(await cluster.raise(CRITICAL, [second])));
+  const raisedAtMs = cluster.clock.monoMs();
+  await cluster.raise(OK, [first]);
+  return { cluster, second, raisedAtMs };
+}
+
+test("an event waits for a predecessor that is still on its way", async () => {
+  const { cluster, second } = await recoveryWithoutAlert();
+  second.unreachable.clear();
+  await cluster.pass(1_000);
+  expect(cluster.sent()).toEqual([0, 1]);
+});
+
+test("an event waits only briefly for a predecessor that does not arrive", async () => {
+  const { cluster, raisedAtMs } = await recoveryWithoutAlert();
+  await cluster.pass(1_000);
+  const delays = cluster.requests.map(({ event, atMs }) => [event, atMs - raisedAtMs]);
+  expect(delays).toEqual([[1, PREDECESSOR_WAIT_MS]]);
+});
+
+test("an older event goes before a newer one that waits for a throttled receiver", async () => {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  const responses = [{ kind: "slower", error: "429", afterMs: 1_000 }];
+  cluster.respond = () => responses.shift() ?? SENT;
+  second.unreachable.add(first);
+  await cluster.raise(CRITICAL, [second]);
+  await cluster.raise(OK, [first]);
+  expect(cluster.sent()).toEqual([1]);
+  second.unreachable.clear();
+  await cluster.pass(2 * DELAY_MS);
+  expect(cluster.sent()).toEqual([1, 0, 1]);
+});
+
+test("a change is not dropped as the lead's duplicate if the topic had another level before", async () => {
+  const { cluster, first, second, third } = await SmallCluster.start();
+  await cluster.raise(CRITICAL, [first]);
+  third.unreachable.add(first).add(second);
+  second.alerts.mergeState("t", stateOf(await cluster.raise(OK, [third])));
+  await third.kill();
+  await cluster.raise(CRITICAL, [second]);
+  await cluster.pass(1_000);
+  expect([cluster.sent(), first.count("kept_for_lead")]).toEqual([[0, 2], 0]);
+});

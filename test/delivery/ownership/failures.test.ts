@@ -1,0 +1,37 @@
+/** A failed send is passed to the next owner. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { SENT } from "#alert/outcome.ts";
+import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
+
+test("an owner that restarts gets the pass again, and does not wait for the owner that failed", async () => {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  cluster.respond = ({ member }) => (member === first ? FAILED : hang());
+  await cluster.raise(CRITICAL);
+  await second.kill("lost");
+  cluster.respond = () => SENT;
+  await cluster.restart(second);
+  await cluster.pass(DELAY_MS / 3);
+  expect([cluster.sent(first), cluster.sent(second)]).toEqual([[0], [0, 0]]);
+  expect([first.pending, second.pending]).toEqual([0, 0]);
+});
+
+test("the pass of one handler causes no recovery for a handler that was never notified", async () => {
+  const handlers = [{ id: "h" }, { id: "escalation", after: "1h" }];
+  const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
+  cluster.respond = ({ member }) => (member === first ? FAILED : SENT);
+  // The repeated batch has the pass ahead of the event.
+  first.unreachable.add(second);
+  await cluster.raise(CRITICAL, [first]);
+  first.unreachable.clear();
+  await cluster.pass(1_000);
+  cluster.respond = () => SENT;
+  await cluster.raise(OK);
+  await cluster.pass(3 * DELAY_MS);
+  expect(cluster.requests.map(({ handler, event }) => `${handler} ${event}`)).toEqual([
+    "h 0",
+    "h 0",
+    "h 1",
+  ]);
+});

@@ -1,0 +1,81 @@
+/** Pending events are resumed from disk after a kill, and are neither lost nor repeated. */
+
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { SENT } from "#alert/outcome.ts";
+import { DELAY_MS, hang, SmallCluster } from "./small-cluster.ts";
+
+test("a level change that only later owners have survives a kill of all members", async () => {
+  const { cluster, first, second } = await SmallCluster.start();
+  second.unreachable.add(first);
+  await cluster.raise(CRITICAL, [second]);
+  await Promise.all(cluster.members.map((member) => member.kill()));
+  second.unreachable.clear();
+  await cluster.restart(...cluster.members);
+  await cluster.pass(1_000);
+  expect([cluster.sent(), cluster.sent(first)]).toEqual([[0], [0]]);
+});
+
+test("an owner does not route a forwarded event to a handler that had finished it", async () => {
+  const handlers = [{ id: "rejects" }, { id: "hangs" }];
+  const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
+  await first.kill();
+  cluster.respond = ({ handler }) =>
+    handler === "hangs" ? hang() : { kind: "rejected", error: "400 Bad Request" };
+  await cluster.raise(CRITICAL);
+  await second.kill();
+  cluster.respond = () => SENT;
+  cluster.requests.length = 0;
+  await cluster.restart(first, second);
+  await cluster.pass(1_000);
+  expect(cluster.requests.map(({ handler, member }) => [handler, member === first])).toEqual([
+    ["hangs", true],
+  ]);
+});
+
+describe("an inline topic", () => {
+  const inline = "main:task:alert2";
+  const renumbered = "main:task:alert3";
+
+  test("that is renumbered resumes the events that were stored under its old name", async () => {
+    const { cluster, first } = await SmallCluster.start({ size: 1, inline });
+    cluster.respond = hang;
+    for (const level of [CRITICAL, OK, WARNING]) await cluster.raise(level);
+    first.renumber(renumbered);
+    await cluster.pass(100);
+    await first.kill();
+    cluster.respond = () => SENT;
+    await cluster.restart(first);
+    await cluster.pass(2_000);
+    expect(cluster.sent()).toEqual([0, 0, 1, 2]);
+  });
+
+  test("with the old number does not send its backlog after the others' notifications", async () => {
+    const { cluster, first, second, third } = await SmallCluster.start({ inline });
+    await third.kill();
+    for (const member of [first, second]) member.renumber(renumbered);
+    await cluster.pass(2_000);
+    const backlog = [await cluster.raise(CRITICAL), await cluster.raise(OK)];
+    await cluster.restart(third);
+    await cluster.pass(1_000);
+    for (const one of backlog) third.raise(one);
+    await cluster.pass(DELAY_MS);
+    expect([cluster.sent(), third.pending]).toEqual([[0, 1], 0]);
+  });
+
+  test("that another member has opened since shares the events that were stored as local", async () => {
+    const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+    first.openTask(inline);
+    await cluster.pass(1_000);
+    cluster.respond = hang;
+    const alert = await cluster.raise(CRITICAL, [first]);
+    await first.kill();
+    cluster.respond = () => cluster.slowly(DELAY_MS);
+    second.openTask(inline);
+    second.raise(alert);
+    await cluster.pass(1_000);
+    await cluster.restart(first);
+    await cluster.pass(2 * DELAY_MS);
+    expect([cluster.sent(first), cluster.sent(second), first.pending]).toEqual([[0], [0], 0]);
+  });
+});
