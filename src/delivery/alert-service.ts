@@ -368,7 +368,12 @@ export class AlertService implements EventSink, TopicStates {
 
   /** Stores a state on this member only, without an event. */
   remember(topic: string, state: EventState): void {
+    const before = this.#topics.event(topic, state.id)?.level ?? OK;
     this.#topics.restore(topic, state);
+    // The member that raised the event may have crashed before a script's handlers got it.
+    const isFromCluster = state.raisedBy !== undefined && isInlineTopicId(topic);
+    if (isFromCluster && before !== state.level)
+      this.#maintenance.stateChanged(topic, state, before);
     this.#maintenance.remembered(topic, state, this.#left.takesUp(topic, state));
   }
 

@@ -67,7 +67,7 @@ export class Deferrals {
     }
     if (isNews) reconciler.defer(record);
     // A silence may be over when the alert's earlier events have been sent.
-    if (!isShared && !(external && reconciler.isBusy(record))) return "deferred";
+    if (!isShared && !(external && reconciler.hasBacklog(record))) return "deferred";
     // An event that matches only in place of the deferred one needs no turn of its own.
     return handler.match(event, previousLevel).kind === "matches" ? "undecided" : "deferred";
   }

@@ -325,12 +325,9 @@ export class Dispatcher {
    * and a newer one is queued with its own turn.
    */
   #isOvertaken({ handler, isStream, record, trigger }: Send): boolean {
-    if (isStream) {
-      const isShared = this.#context.ownership.isShared(trigger.topic);
-      // A sole owner orders events by when they were raised, but a retry may have sent this one.
-      if (!isShared) return record.sent?.time === trigger.time;
-      return isCovered(this.#context, record, trigger);
-    }
+    const { ownership } = this.#context;
+    if (isStream)
+      return isCovered(this.#context, record, trigger) && ownership.isShared(trigger.topic);
     if (handler.escalation !== undefined || handler.groups || handler.keepsAll) return false;
     return record.pending === "queued" && isLater(record.latest.time, originalOf(trigger).time);
   }

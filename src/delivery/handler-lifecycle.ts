@@ -89,7 +89,7 @@ export class HandlerLifecycle {
    * Moves records to the new handlers of an inline topic. Returns true if it had handlers before.
    */
   inlineOpened(topic: string): boolean {
-    const { formers, records, registry } = this.#context;
+    const { clock, formers, records, registry } = this.#context;
     const handlers = registry.of(topic);
     const logs = [...records.of(topic)].filter(({ isFormer }) => !isFormer);
     const isEdited = ({ definition, id }: HandlerLog): boolean =>
@@ -104,6 +104,7 @@ export class HandlerLifecycle {
     const taken = moved.map(({ log }) => this.#take(log));
     for (const handler of handlers) {
       handler.log.deletedAtMs = undefined;
+      handler.log.sinceMs ??= clock.now().ms;
       this.#activate(handler);
     }
     for (const one of taken) this.#pass(one, topic, one.previous && successors.get(one.previous));

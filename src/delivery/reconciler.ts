@@ -108,6 +108,11 @@ export class Reconciler {
     return sends > 0 || isSending(log) || (log.movedFrom !== undefined && isSending(log.movedFrom));
   }
 
+  /** Like `isBusy`, but not for a late event, which sends the newest event itself. */
+  hasBacklog(record: LogRecord): boolean {
+    return (record.knownProgress?.idleRounds ?? 0) === 0 && this.isBusy(record);
+  }
+
   noteAttempt(record: LogRecord): void {
     noteAttempt(this.#context, record);
   }

@@ -191,7 +191,11 @@ export class HandlerRouter {
     }
     record ??= records.openRecord(log, event.id, previousLevel);
     const before = record.event?.level;
-    const isNews = updater.isNews(record, event) || event.level === record.latest.level;
+    // The record may have its level from a completion, and lack the event.
+    const hasNewer =
+      before === event.level && isLater(record.event?.time ?? event.time, event.time);
+    const isNews =
+      updater.isNews(record, event) || (event.level === record.latest.level && !hasNewer);
     if (isNews) this.#observe(record, handler, event, isWanted);
     if (!isMatch) return this.#rejected(handler, event, verdict);
     if (escalation?.onCall !== undefined) followSilence(this.#context, record);

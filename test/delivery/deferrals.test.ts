@@ -77,6 +77,18 @@ describe("a single member", () => {
     expect(cluster.sent()).toEqual([0, 1, 2, 3]);
   });
 
+  test("sends only the newest event of a silence that falls into a retry", async () => {
+    const { cluster } = await SmallCluster.start({ size: 1 });
+    const responses = [FAILED, { kind: "slower", error: "429", afterMs: 6_000 }];
+    cluster.respond = () => responses.shift() ?? SENT;
+    await cluster.raise(CRITICAL);
+    await cluster.pass(2_500);
+    cluster.silence(100);
+    for (const level of [OK, WARNING]) await cluster.raise(level);
+    await cluster.pass(20_000);
+    expect(cluster.sent()).toEqual([0, 0, 2]);
+  });
+
   test("does not send an event in its own turn after a retry has sent it", async () => {
     const { cluster } = await SmallCluster.start({ size: 1 });
     const responses = [FAILED, { kind: "slower", error: "429", afterMs: 3_000 }];
@@ -145,6 +157,6 @@ describe("changed() does not send a repeat that matches only in place of a defer
     expect(cluster.sent()).toEqual([0]);
     await cluster.raise(CRITICAL, [first]);
     await cluster.pass(4 * DELAY_MS);
-    expect([cluster.sent(), second.count("takeover_wait"), second.pending]).toEqual([[0], 1, 0]);
+    expect([cluster.sent(), second.count("unsent_by_owner"), second.pending]).toEqual([[0], 1, 0]);
   });
 });

@@ -33,10 +33,7 @@ export class HandlerLog {
   movedFrom: HandlerLog | undefined = undefined;
   movedTo: HandlerLog | undefined = undefined;
 
-  /**
-   * The wall-clock time at which a topic handler was defined. It does not send earlier changes.
-   * `undefined` for inline handlers.
-   */
+  /** The wall-clock time at which the handler was defined. It does not send earlier changes. */
   sinceMs: number | undefined = undefined;
   deletedAtMs: number | undefined = undefined;
 

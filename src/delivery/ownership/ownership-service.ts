@@ -287,9 +287,9 @@ export class OwnershipService implements Ownership {
     this.#input(({ events, journal, renumbered }) => {
       const draining = events.snapshot().filter(({ event }) => event.topic === from);
       renumbered.add(to, draining);
-      for (const pending of draining) {
+      // Other owners finish a shared event under its old topic.
+      for (const pending of draining.filter(({ solo }) => solo)) {
         pending.renumberedTo = to;
-        journal.putPending(pending);
         journal.updatePending(pending);
       }
     });

@@ -72,12 +72,12 @@ export class ReceiverQueue {
     return this.#limiter.isThrottled;
   }
 
-  /** The time between the starts of two requests, ms; 0 = no limit. */
   /** See `RateLimiter`. */
   get measuredGapMs(): number {
     return this.#limiter.measuredGapMs;
   }
 
+  /** The time between the starts of two requests, ms; 0 = no limit. */
   get gapMs(): number {
     return this.#limiter.gapMs;
   }

@@ -63,3 +63,30 @@ test("a change is not dropped as the lead's duplicate if the topic had another l
   await cluster.pass(1_000);
   expect([cluster.sent(), first.count("kept_for_lead")]).toEqual([[0, 2], 0]);
 });
+
+test("a disputed event is dropped on all owners as soon as a newer one is accepted", async () => {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  await cluster.raise(CRITICAL, [first]);
+  await cluster.raise(CRITICAL, [second]);
+  expect([first.count("kept_for_lead"), second.pending]).toEqual([1, 1]);
+  cluster.respond = () => cluster.slowly(1_000);
+  await cluster.raise(OK, [first]);
+  await cluster.pass(100);
+  await first.kill();
+  await cluster.pass(2 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0, 2, 2]);
+});
+
+test("a stored recovery of an earlier firing does not replace the newest one", async () => {
+  const { cluster, first } = await SmallCluster.start({
+    size: 2,
+    handlers: [{ id: "h", repeat: "1h" }],
+  });
+  const old = await cluster.raise(OK, []);
+  await cluster.raise(CRITICAL);
+  cluster.silence(1_000);
+  await cluster.raise(OK);
+  first.alerts.accept(old, "data time", true);
+  await cluster.pass(3 * DELAY_MS);
+  expect(cluster.sent()).toEqual([1, 2]);
+});

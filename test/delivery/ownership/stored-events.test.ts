@@ -1,6 +1,7 @@
 /** Pending events are resumed from disk after a kill, and are neither lost nor repeated. */
 
 import { describe, expect, test } from "bun:test";
+import { stateOf } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, hang, SmallCluster } from "./small-cluster.ts";
@@ -48,6 +49,32 @@ describe("an inline topic", () => {
     await cluster.restart(first);
     await cluster.pass(2_000);
     expect(cluster.sent()).toEqual([0, 0, 1, 2]);
+  });
+
+  test("that is renumbered does not resume the events that the other owners have sent", async () => {
+    const { cluster, third } = await SmallCluster.start({ inline });
+    cluster.respond = () => cluster.slowly(1_000);
+    for (const level of [CRITICAL, OK, WARNING, OK]) await cluster.raise(level);
+    for (const member of cluster.members) member.renumber(renumbered);
+    await cluster.pass(100);
+    await third.kill();
+    await cluster.pass(8_000);
+    await cluster.restart(third);
+    await cluster.pass(30_000);
+    expect(new Set(cluster.sent().slice(3))).toEqual(new Set([3]));
+  });
+
+  test.each([
+    ["no member has sent", false],
+    ["another member has sent", true],
+  ])("sends an alert once that it knows from the named topic, and that %s", async (_, isSent) => {
+    const { cluster, first, second } = await SmallCluster.start({ size: 2, inline });
+    await first.kill();
+    const alert = await cluster.raise(CRITICAL, isSent ? [second] : []);
+    await cluster.restart(first);
+    first.alerts.remember(inline, { ...stateOf(alert), raisedBy: second.rpc.id });
+    await cluster.pass(20_000);
+    expect(cluster.sent()).toEqual([0]);
   });
 
   test("with the old number does not send its backlog after the others' notifications", async () => {

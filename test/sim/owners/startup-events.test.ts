@@ -66,3 +66,25 @@ test("a delayed event is sent if its task stops", () => {
   crew.run(60_000);
   expect(crew.sends.map(({ id }) => id)).toEqual(["a"]);
 });
+
+test("if all members have restarted, the first owner gets the others' events before its wait ends", () => {
+  const crew = new Crew({ seed: 7, members: 3 });
+  const [first, second] = crew.ranking();
+  for (const member of crew.members) {
+    crew.at(100, () => crew.kill(member));
+    crew.at(1_000, () => crew.restart(member));
+  }
+  crew.raise({ id: "a" }, RAISED_MS, [first]);
+  crew.at(RAISED_MS + 300, () => crew.publish(second, eventOf("t", "a", RAISED_MS - 10, 0)));
+  crew.run(40_000);
+  expect(crew.sends.map(({ time }) => time - RAISED_MS)).toEqual([-10, 0]);
+});
+
+test("the next event of an alert that another member has raised too is not delayed", () => {
+  const { crew, first } = withRestartedFirstOwner();
+  crew.raise({ id: "a" }, RAISED_MS, [first]);
+  crew.at(RAISED_MS + 10, () => crew.publish(crew.ranking()[1], eventOf("t", "a", RAISED_MS, 3)));
+  crew.at(RAISED_MS + 500, () => crew.publish(first, eventOf("t", "a", RAISED_MS + 500, 0)));
+  crew.run(RAISED_MS + 700);
+  expect(crew.sends.map(({ time }) => time - RAISED_MS)).toEqual([0, 500]);
+});

@@ -8,6 +8,7 @@
 
 import type { Deps } from "../components.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
+import { isOutstanding } from "../pending/replica-set.ts";
 
 type ProducerCopiesDeps = Deps<"acceptance" | "outbox">;
 
@@ -44,6 +45,20 @@ export class ProducerCopies {
     }
     outbox.sendToOwners(pending);
     return true;
+  }
+
+  /**
+   * Offers the event to the first owner before a takeover. That owner may have settled it without a
+   * send, and says so only in response to a copy.
+   */
+  offerToFirst(pending: PendingEvent): void {
+    const { isLinked, outbox, rankings, self } = this.#deps;
+    const [first = self] = rankings.of(pending.event.topic).acting;
+    if (first === self || !isLinked(first) || pending.isOfferedAgain) return;
+    if (isOutstanding(pending.copies.get(first))) return;
+    pending.isOfferedAgain = true;
+    pending.copies.delete(first);
+    outbox.sendToOwners(pending, [first]);
   }
 
   #check(pending: PendingEvent): void {

@@ -38,10 +38,13 @@ export class StartupEvents {
       if (now() - this.#startedAt > STARTUP_WINDOW_MS) this.#phase = "over";
       if (this.#phase === "over" || !others().some(isLinked)) return false;
       this.#phase = "delaying";
+      timers.set(now() + this.#waitMs / 2, () => this.#releaseForwarded());
       timers.set(now() + this.#waitMs, () => this.release());
     }
     const key = keyOf(pending.event);
     const events = this.#delayed.get(key);
+    // The alert's earlier events were released, so this member has caught up with it.
+    if (events?.length === 0) return false;
     if (events === undefined) this.#delayed.set(key, [pending]);
     else events.push(pending);
     return true;
@@ -61,6 +64,16 @@ export class StartupEvents {
     const events = [...this.#delayed.values()].flat();
     this.#delayed.clear();
     this.#resume(events);
+  }
+
+  /** The first owner may have restarted too, and must get these events before its own wait ends. */
+  #releaseForwarded(): void {
+    const { rankings, self } = this.#deps;
+    for (const events of this.#delayed.values()) {
+      const [oldest] = events;
+      if (oldest && rankings.of(oldest.event.topic).acting[0] !== self)
+        this.#resume(events.splice(0));
+    }
   }
 
   #resume(events: readonly PendingEvent[]): void {

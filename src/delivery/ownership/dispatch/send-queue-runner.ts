@@ -115,7 +115,7 @@ export class SendQueueRunner {
       }
       const due = dispatch.takeoverDelay.due(send);
       if (due.at > deps.now()) {
-        queue.timer = deps.timers.setFor(queue, this.#nextRunAt(due), this.#rerun);
+        queue.timer = deps.timers.setFor(queue, this.#nextRunAt(send, due), this.#rerun);
         return;
       }
       if (send.state === "passed") {
@@ -133,12 +133,13 @@ export class SendQueueRunner {
   }
 
   /** Returns when to run the queue next: at its due time, or earlier for the takeover check. */
-  #nextRunAt({ at, why }: Due): number {
-    const { takeoverCheck, now } = this.#deps;
-    if (!TAKEOVERS.has(why) || takeoverCheck.isAnswered(at)) return at;
+  #nextRunAt({ pending }: PendingSend, { at, why }: Due): number {
+    const { producerCopies, takeoverCheck, now } = this.#deps;
+    if (!TAKEOVERS.has(why)) return at;
     const askAt = at - takeoverCheck.aheadMs;
     if (askAt > now()) return askAt;
-    takeoverCheck.ask();
+    producerCopies.offerToFirst(pending);
+    if (!takeoverCheck.isAnswered(at)) takeoverCheck.ask();
     return at;
   }
 

@@ -32,6 +32,8 @@ export interface PendingEvent {
   role: "owner" | "watcher";
   /** True if no owner acknowledged the event in time, so this producer sends it. */
   excused: boolean;
+  /** True once the first owner was asked whether it has settled the event. */
+  isOfferedAgain: boolean;
   /** When this member received the event, in active time. */
   receivedAt: number;
   /** No send starts before this active time. */
@@ -138,6 +140,7 @@ export function newPendingEvent(
     producer,
     role: "watcher",
     excused: false,
+    isOfferedAgain: false,
     receivedAt,
     notBefore: Number.NEGATIVE_INFINITY,
     sources: NO_SOURCES,
