@@ -32,9 +32,12 @@ export function fromFloat(value: number): Int64 {
   return fromBigInt(BigInt(whole));
 }
 
-/** The nearest float64. */
+/**
+ * The nearest float64. On hot paths, use this instead of `Number()`: once the JIT has seen that
+ * return 32-bit integers, it deoptimizes on every larger result, and recompiles the same code.
+ */
 export function toFloat(value: Int64): number {
-  return Number(value);
+  return typeof value === "number" ? value : Number(value);
 }
 
 export function isInt64(value: unknown): value is Int64 {

@@ -1,6 +1,6 @@
 /** The sum of all values so far. */
 
-import { add, type Int64 } from "#lib/int64.ts";
+import { add, type Int64, toFloat } from "#lib/int64.ts";
 import { NUMBERS, type Transform } from "./function.ts";
 
 export const cumulativeSum: Transform = {
@@ -15,7 +15,8 @@ export const cumulativeSum: Transform = {
     let total: Int64 = 0;
     return {
       add(value) {
-        total = input === "int" ? add(total, value as Int64) : Number(total) + Number(value);
+        total =
+          input === "int" ? add(total, value as Int64) : toFloat(total) + toFloat(value as Int64);
         return total;
       },
       save: () => [total],

@@ -1,5 +1,6 @@
 /** The mean of the last n values, as a float. There is no result until n values have arrived. */
 
+import { type Int64, toFloat } from "#lib/int64.ts";
 import { argument } from "../calls.ts";
 import { NUMBERS, type Transform } from "./function.ts";
 
@@ -23,7 +24,7 @@ export const movingAverage: Transform = {
     let next = 0;
     return {
       add(value) {
-        values[next] = Number(value);
+        values[next] = toFloat(value as Int64);
         next = (next + 1) % size;
         if (values.length < size) return undefined;
         let sum = 0;

@@ -7,7 +7,7 @@
  * point, which remains the reference.
  */
 
-import { type DurationNs, toFloat } from "#lib/int64.ts";
+import { type DurationNs, type Int64, toFloat } from "#lib/int64.ts";
 import { timeDifference } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
@@ -122,13 +122,13 @@ class Derivative extends ImmediateNode {
       });
       return undefined;
     }
-    const current = Number(raw);
+    const current = toFloat(raw as Int64);
     const previous = this.#previous.get(group);
     if (previous === undefined) {
       this.#previous.set(group, new Previous(current, point.timeMs, point.timeNs));
       return undefined;
     }
-    const elapsedNs = Number(timeDifference(point.timeMs, point.timeNs, previous.ms, previous.ns));
+    const elapsedNs = toFloat(timeDifference(point.timeMs, point.timeNs, previous.ms, previous.ns));
     const difference = current - previous.value;
     if (elapsedNs >= 0) {
       previous.value = current;

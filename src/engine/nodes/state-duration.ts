@@ -63,7 +63,7 @@ export const stateDuration = defineNode<Options>({
             state.ms = timeMs;
             state.ns = timeNs;
           }
-          const heldNs = Number(timeDifference(timeMs, timeNs, state.ms, state.ns));
+          const heldNs = toFloat(timeDifference(timeMs, timeNs, state.ms, state.ns));
           return Math.max(0, heldNs) / unitNs;
         },
       },

@@ -75,8 +75,8 @@ function order(left: LambdaType, right: LambdaType, a: LambdaValue, b: LambdaVal
   if (left === "string") return compareBytes(a as string, b as string);
   if (left === "boolean") return a === b ? 0 : 1;
   const mixed = left !== right || left === "float";
-  const x = mixed ? Number(a) : (a as Int64);
-  const y = mixed ? Number(b) : (b as Int64);
+  const x = mixed ? toFloat(a as Int64) : (a as Int64);
+  const y = mixed ? toFloat(b as Int64) : (b as Int64);
   return x === y ? 0 : x < y ? -1 : x > y ? 1 : Number.NaN;
 }
 
