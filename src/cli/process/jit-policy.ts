@@ -9,8 +9,11 @@
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 
-/** The factor by which compiling is delayed until the daemon has work. */
-const IDLE_POLICY = 10;
+/**
+ * The factor by which compiling is delayed until the daemon has work. With less, an idle service
+ * starts the optimizing compiler within seconds, which makes 4 MB of its code resident.
+ */
+const IDLE_POLICY = 50;
 /** The work after which the default JIT is enabled. One unit is a write of 4 KiB. */
 const WORK_UNITS = 100;
 /** The work units that starting a task counts for. */
