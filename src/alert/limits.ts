@@ -42,6 +42,9 @@ export const RATE_LIMITS = {
   askedMaxMs: 300_000,
   /** Safety factor on the measured gap between requests, to allow for network jitter. */
   margin: 1.02,
+  /** A gap above this multiple of the requested pause is trusted only with enough accepted requests. */
+  plausibleGap: 1.25,
+  samplesMin: 8,
   /**
    * After this many consecutive successes, a shorter gap is tried. The count grows while trials
    * fail.

@@ -268,3 +268,18 @@ test.each([
   await quiet();
   expect(service.waitOf(2)?.gapMs).toBe(isShared ? 1_000 * RATE_LIMITS.margin : 0);
 });
+
+test("a short 429 after a few sparse requests does not slow down a backlog for long", async () => {
+  const world = new World();
+  let isThrottled = false;
+  const queue = world.handler("slack", () => (isThrottled ? { afterMs: 1_000 } : "takes"));
+  for (const id of ["a", "b"]) {
+    world.push(queue, id);
+    await world.run(900);
+  }
+  isThrottled = true;
+  for (let i = 0; i < 50; i++) world.push(queue, `id${i}`);
+  await world.run(500);
+  isThrottled = false;
+  expect(await world.until(52, 300_000)).toBeLessThan(5_000);
+});

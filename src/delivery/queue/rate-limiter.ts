@@ -189,18 +189,19 @@ export class RateLimiter {
 
   /** Computes the new gap after a pause. */
   #adjust(): void {
-    const spentMs = this.#pausedUntil - this.#stretchAt;
+    const takenMs = ((this.#pausedUntil - this.#stretchAt) / this.#taken) * limits.margin;
+    // A few requests over a long time show that there was little to send, and not a low limit.
+    const plausibleMs = Math.max(this.#pausedMs, limits.pauseMs) * limits.plausibleGap;
     if (this.#provenGapMs !== undefined) {
       this.#gapMs = this.#provenGapMs;
       this.#successesNeeded = Math.min(2 * this.#successesNeeded, limits.patienceMax);
       this.#trial = Math.sqrt(this.#trial);
-    } else if (this.#taken > 0) {
-      const takenMs = (spentMs / this.#taken) * limits.margin;
+    } else if (takenMs <= plausibleMs || this.#taken >= limits.samplesMin) {
       this.#gapMs = Math.min(Math.max(this.#gapMs, takenMs), limits.gapMaxMs);
       this.#isGuess = false;
       this.#successesNeeded = this.#minSuccesses();
     } else {
-      // The receiver accepted nothing, perhaps because other senders use up its quota.
+      // The receiver accepted nothing or little, perhaps because other senders use up its quota.
       const leastMs = Math.min(Math.max(this.#pausedMs, limits.gapAnewMs), limits.pauseMs);
       const gapMs = Math.min(Math.max(2 * this.#gapMs, leastMs), limits.gapMaxMs);
       // Add jitter, to avoid synchronizing with other periodic senders.
