@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { stateOf } from "#alert/event.ts";
-import { CRITICAL, OK } from "#alert/level.ts";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
 import { PREDECESSOR_WAIT_MS } from "#delivery/ownership/limits.ts";
 import { DELAY_MS, SmallCluster } from "./small-cluster.ts";
@@ -89,4 +89,14 @@ test("a stored recovery of an earlier firing does not replace the newest one", a
   first.alerts.accept(old, "data time", true);
   await cluster.pass(3 * DELAY_MS);
   expect(cluster.sent()).toEqual([1, 2]);
+});
+
+test("a disputed level change is sent before a newer event that is accepted", async () => {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  await cluster.raise(CRITICAL, [first]);
+  for (const level of [CRITICAL, OK]) await cluster.raise(level, [second]);
+  expect(first.count("kept_for_lead")).toBe(2);
+  await cluster.raise(WARNING, [first]);
+  await cluster.pass(2 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0, 2, 3]);
 });

@@ -52,10 +52,8 @@ export class Acceptance {
     if (!pending.solo) {
       pending.firstOwner = this.#deps.rankings.of(pending.event.topic).acting[0];
       this.#deps.relay.accepted(pending);
+      disputes.decideBefore(pending);
       this.#awaitPredecessor(pending);
-      // This event supersedes a disputed one. The others must know before they could take over.
-      if (pending.older?.disputed !== undefined)
-        events.dropDisputed(pending.older, "lead_said_same");
     }
     pending.receivedAt = this.#deps.now();
     const { event, inline, only } = pending;

@@ -85,7 +85,10 @@ export class DisputedEvents {
    * callback.
    */
   arbitrate(pending: PendingEvent, producer: MemberId, last: Before): Verdict {
-    if (last === undefined) return "take";
+    if (last === undefined) {
+      this.#arbiter.accept(pending.event.topic, pending.event.id, pending.stamp);
+      return "take";
+    }
     const { counts, delayMs, now, rankings, self, timers } = this.#deps;
     const said = reportOf(producer, pending.event, last, true);
     const isFirst = rankings.of(said.topic).acting[0] === self;
@@ -98,6 +101,19 @@ export class DisputedEvents {
       if (pending.disputed === said) this.#arbiter.expire(said);
     });
     return verdict;
+  }
+
+  /**
+   * Decides the delayed events that an accepted one would supersede. Level changes go first. The
+   * others are dropped now, so that no other owner sends them after a takeover.
+   */
+  decideBefore({ older }: PendingEvent): void {
+    const delayed: PendingEvent[] = [];
+    for (let one = older; one?.disputed !== undefined; one = one.older) delayed.push(one);
+    for (const { disputed, event } of delayed.reverse()) {
+      const isChange = this.#deps.ports.levelBefore(event) !== event.level;
+      if (disputed !== undefined) this.#decided(disputed, isChange ? "take" : "drop");
+    }
   }
 
   /** Stops tracking an event that was accepted or dropped for another reason. */

@@ -125,6 +125,12 @@ export class ProducerArbiter {
     return "take";
   }
 
+  /** Records an accepted event that a member has only forwarded. */
+  accept(topic: string, id: string, stamp: Stamp): void {
+    const entry = this.#topics.get(topic)?.get(id);
+    if (entry !== undefined) take(entry, { stamp });
+  }
+
   /**
    * True if a dropped duplicate is a real change after all, because the accepted events or this
    * producer have had a different level since.
@@ -313,7 +319,7 @@ function producerOf({ producers }: Entry, member: MemberId): Producer | undefine
   return undefined;
 }
 
-function take(entry: Entry, { stamp }: ProducerReport): void {
+function take(entry: Entry, { stamp }: Pick<ProducerReport, "stamp">): void {
   const { newest } = entry;
   if (newest === undefined || compareStamps(stamp, newest) > 0) entry.newest = stamp;
 }
