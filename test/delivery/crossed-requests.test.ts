@@ -105,15 +105,15 @@ test.each([
   ["an interval apart", 3_000, false],
 ])("two members send a group's messages %s", (_, apartMs, isResent) => {
   const group = new NotificationGroup({ by: [], waitMs: 0, intervalMs: 3_000 }, "", "t", "h");
-  const sent = (id, level, atMs) => {
+  const sent = (id, level, atMs, by) => {
     const record = new LogRecord({}, id);
     const time = { ms: 1, ns: 0 };
-    record.accept({ key: time, time, level, worst: level, atMs, groupLevel: level });
+    record.accept({ key: time, time, level, worst: level, atMs, groupLevel: level }, by);
     record.finish({ time, level });
     group.update(group.add(record), atMs, atMs);
     return record;
   };
-  sent("resolved", OK, 10_000);
-  const firing = sent("firing", CRITICAL, 10_000 + apartMs);
+  sent("resolved", OK, 10_000, "peer");
+  const firing = sent("firing", CRITICAL, 10_000 + apartMs, "self");
   expect(group.staleRecord).toBe(isResent ? firing : undefined);
 });

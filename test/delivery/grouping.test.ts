@@ -126,6 +126,25 @@ describe("a group", () => {
     expect(fake.sent[2]?.event).toMatchObject({ level: OK, message: "b says 0" });
   });
 
+  test("is not sent again after a backlog of its messages has left in quick succession", async () => {
+    const { fake, named, pass, raise } = storm({ wait: "1s", interval: "2s" });
+    raise("a", CRITICAL);
+    raise("b", CRITICAL);
+    await pass(3);
+    const response = Promise.withResolvers();
+    fake.answer = () => response.promise;
+    raise("a", OK);
+    await pass(3);
+    raise("b", OK);
+    await pass(3);
+    raise("c", WARNING);
+    await pass(3);
+    response.resolve({ kind: "sent" });
+    await pass(10);
+    expect(named()).toEqual([["a", "b"], ["a"], ["b"], ["c"]]);
+    expect(fake.sent.map(({ event }) => event.level)).toEqual([CRITICAL, CRITICAL, OK, WARNING]);
+  });
+
   test("has the end of an alert whose begin others sent while this member was removed from the cluster", async () => {
     const { named, ownership, pass, raise, service } = storm({ wait: "10s" });
     let told: Level = OK;

@@ -29,6 +29,7 @@ interface GroupMessage {
   readonly level: Level;
   readonly atMs: number;
   readonly record: LogRecord;
+  readonly isSentByPeer: boolean;
 }
 
 export class NotificationGroup {
@@ -129,13 +130,17 @@ export class NotificationGroup {
     this.sentAt = Math.max(this.sentAt, now - (nowMs - atMs));
     if (sent.level !== OK) this.firingAtMs = Math.max(this.firingAtMs, atMs);
     const { groupLevel } = sent;
-    const message = groupLevel === undefined ? undefined : { level: groupLevel, atMs, record };
+    const { isSentByPeer } = record;
+    const message =
+      groupLevel === undefined ? undefined : { level: groupLevel, atMs, record, isSentByPeer };
     const { last } = this;
     const isLast = atMs >= Math.min(last?.atMs ?? 0, nowMs);
-    // One member keeps the interval, so messages that are closer together come from two.
+    // Messages that are closer together than the interval probably come from two members. This
+    // member's own messages never cross, even if a backlog sends them in quick succession.
     const windowMs = Math.min(CROSSED_REQUEST_WINDOW_MS, this.#policy.intervalMs / 2);
     const isClose = last !== undefined && Math.abs(atMs - last.atMs) < windowMs;
-    if (isClose && last.level !== groupLevel) this.#crossed = isLast ? last : message;
+    const mayCross = isClose && (isSentByPeer || last.isSentByPeer);
+    if (mayCross && last.level !== groupLevel) this.#crossed = isLast ? last : message;
     else if (isLast && !isClose) this.#crossed = undefined;
     if (isLast) this.last = message;
   }

@@ -102,7 +102,7 @@ export class NotificationLog {
     const { isUnsure: wasUnsure, sent: own } = record;
     const isNewSend = sent !== undefined && (own === undefined || isLater(sent.key, own.key));
     if (isNewSend) {
-      record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent);
+      record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent, "peer");
       this.checkCrossing(record);
     } else if (isUninformed({ decided, sent }, own)) record.isUnsure = true;
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {

@@ -56,6 +56,8 @@ export class LogRecord {
   /** The newest event that is finished: sent, left out, or rejected by `match`. */
   decided = NOTHING_DECIDED;
   sent: Sent | undefined = undefined;
+  /** True if `sent` came from another member's completion. It is not stored. */
+  isSentByPeer = false;
   /** See `Situation`. A successful notification clears it. */
   isUnsure = false;
   /**
@@ -231,8 +233,9 @@ export class LogRecord {
   }
 
   /** The receiver has accepted a notification, from any member. */
-  accept(sent: Sent): void {
+  accept(sent: Sent, by: "self" | "peer" = "self"): void {
     this.sent = sent;
+    this.isSentByPeer = by === "peer";
     this.isUnsure = false;
     if (this.pending === "no") this.deferredAtMs = 0;
     if (this.escalation !== undefined) this.escalation.isRestarted = false;
