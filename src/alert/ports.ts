@@ -60,7 +60,8 @@ export interface Ownership {
   isReady(topic: string): boolean;
   /** Changes whenever the owners of a topic may have changed. */
   readonly epoch: number;
-
+  /** True if this process was paused or starved since this monotonic time. */
+  hasStalledSince(monoMs: number): boolean;
   /** True if all live members run a release that has the notification log. */
   peersKeepLog(): boolean;
   /**

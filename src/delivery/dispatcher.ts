@@ -10,6 +10,7 @@ import { type AlertEvent, originalOf } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition, ReceiverRate, SendResult, Sent } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
@@ -183,7 +184,7 @@ export class Dispatcher {
   }
 
   begun(send: Send, groupLevel: Level | undefined): void {
-    const { clock, records } = this.#context;
+    const { clock, ownership, records } = this.#context;
     const { event, record } = send;
     const receiver = send.handler.groups?.schedule?.receiverKeyOf(record);
     const request = { atMs: clock.now().ms, before: record.sent, receiver };
@@ -191,6 +192,10 @@ export class Dispatcher {
     if (event.isReminder === true) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
+    if (!ownership.isAlone()) {
+      record.openRequest = { key: send.key, level: event.level };
+      records.save(record, "request");
+    }
     if (record.isSending || event.level === record.sentLevel) return;
     record.isSending = true;
     records.save(record, "now");
@@ -211,6 +216,8 @@ export class Dispatcher {
     if (outcome.kind !== "sent") {
       const isRefused = outcome.kind === "rejected";
       if (send.request !== undefined && !isRefused) record.markUnsure(send.event);
+      // A timeout after a pause does not mean that the request is old: it may just have left.
+      if (send.request !== undefined && this.#hasStalled(send)) this.#rememberRequest(send);
       this.#finish(ticket, { kind: isRefused ? "refused" : "failed" });
       return;
     }
@@ -274,9 +281,24 @@ export class Dispatcher {
     return new Send(this, { ticket, trigger, record, handler, startedAt: clock.monoMs() });
   }
 
-  #close({ record, ticket }: Send): void {
-    this.#sends.delete(ticket);
+  #close(send: Send): void {
+    const { clock, records } = this.#context;
+    const { record } = send;
+    const { openRequest } = record;
+    this.#sends.delete(send.ticket);
     record.sends--;
+    if (openRequest === undefined || send.request === undefined) return;
+    if (!this.#hasStalled(send)) records.closeRequest(record);
+    else {
+      // Another member may have taken over, and its report is still on the way.
+      clock.after(CROSSED_REQUEST_WINDOW_MS, () => {
+        if (record.openRequest === openRequest) records.closeRequest(record);
+      });
+    }
+  }
+
+  #hasStalled({ startedAt }: Send): boolean {
+    return this.#context.ownership.hasStalledSince(startedAt);
   }
 
   #enqueue(send: Send): void {

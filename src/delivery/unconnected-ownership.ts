@@ -15,7 +15,7 @@ export const UNCONNECTED: Ownership = {
   isShared: () => false,
   isReady: () => false,
   epoch: 0,
-
+  hasStalledSince: () => false,
   peersKeepLog: () => true,
   sendFinished() {},
   settled: () => Promise.resolve(),

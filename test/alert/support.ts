@@ -200,6 +200,10 @@ export class LocalOwnership implements Ownership {
     return ticket;
   }
 
+  hasStalledSince(): boolean {
+    return false;
+  }
+
   isFirstOwner(): boolean {
     return true;
   }

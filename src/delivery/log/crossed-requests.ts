@@ -5,6 +5,9 @@
  * Members normally take turns. One that sends after another member names that member's notification
  * in `Sent.follows`. A newer notification that is reported soon after ours, and does not name it,
  * was sent without knowledge of ours.
+ *
+ * A request is *open* until it has ended and the other members' reports have had time to arrive.
+ * Open requests are stored, so that the next process makes this check after a crash.
  */
 
 import { isLater } from "#alert/incident.ts";
@@ -13,13 +16,20 @@ import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import type { Sent } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
 
-/** This member's last request that may have reached the receiver. */
-export interface OwnRequest {
+export interface OpenRequest {
+  /** See `Sent.key`. */
   readonly key: Time;
   readonly level: Level;
-  /** By the wall clock. */
+}
+
+/** This member's last request that may have reached the receiver. */
+export interface OwnRequest extends OpenRequest {
+  /** By the wall clock, or `END_UNKNOWN`. */
   readonly endedAtMs: number;
 }
+
+/** A process that crashed may have been paused before, so its request can have ended at any time. */
+export const END_UNKNOWN = Number.POSITIVE_INFINITY;
 
 export function haveCrossed(own: OwnRequest | undefined, other: Sent, nowMs: number): boolean {
   if (own === undefined || own.level === other.level || !isLater(other.key, own.key)) return false;

@@ -13,13 +13,16 @@ import { INFO, type Level, OK } from "#alert/level.ts";
 import type { DeferredEvent, Sent } from "#alert/ports.ts";
 import { Count, decoder, Marker, oneOf, Text, tuple, Unknown } from "#lib/decoder.ts";
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
+import { encodeStamp, PositionSchema } from "../ownership/calls/alert-payloads.ts";
 import { encodeLogEntry, readLogEntry } from "../ownership/protocol/log-entry.ts";
 import { alertSteps, deferredEvents, reminders } from "../ownership/tables.ts";
+import { END_UNKNOWN } from "./crossed-requests.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { LogRecord, positionOf } from "./record.ts";
 
 const readHandlerKey = decoder(tuple({ topic: Text, handler: Text }));
 const readRecordKey = decoder(tuple({ topic: Text, handler: Text, id: Text }));
+const readPosition = decoder(PositionSchema);
 
 const RecordRow = Type.Object({
   entry: Unknown,
@@ -30,6 +33,8 @@ const RecordRow = Type.Object({
   begun: Type.Optional(Count),
   reassigned: Type.Optional(oneOf(["due", "sent"])),
   ackBy: Type.Optional(Text),
+  /** The key and level of `LogRecord.openRequest`. */
+  open: Type.Optional(Unknown),
 });
 type RecordRow = Static<typeof RecordRow>;
 
@@ -110,6 +115,8 @@ function recordRow(record: LogRecord): RecordRow {
   if (begunMs !== undefined) row.begun = Math.max(0, Math.round(begunMs));
   if (record.reassigned !== "no") row.reassigned = record.reassigned;
   if (record.ackBy !== undefined) row.ackBy = record.ackBy;
+  const open = record.openRequest;
+  if (open !== undefined) row.open = encodeStamp({ ...open.key, level: open.level });
   return row;
 }
 
@@ -182,6 +189,7 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     record.pending = row.queued === true ? "queued" : "no";
     record.reassigned = row.reassigned ?? "no";
     record.ackBy = row.ackBy;
+    if (row.open !== undefined) readOpenRequest(record, row.open);
     if (row.restarted === true || row.begun !== undefined) rows.set(record, row);
   }
   const readers = [
@@ -203,6 +211,12 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
 /** True if the record has a row in `notification_log`, and not only in the older tables. */
 function hasRow(record: LogRecord): boolean {
   return (record.rows & 1) !== 0;
+}
+
+function readOpenRequest(record: LogRecord, stored: unknown): void {
+  const { time: key, level } = readPosition(stored);
+  record.openRequest = { key, level };
+  record.ownRequest = { key, level, endedAtMs: END_UNKNOWN };
 }
 
 function readRefresh(record: LogRecord, { event }: DeferredEvent): void {

@@ -22,6 +22,12 @@ export interface LogStoreDeps {
   flushStates(): void;
 }
 
+/**
+ * When a record is written: in the next batch (`soon`), before the next request leaves (`request`),
+ * or also before the next data write is acknowledged (`now`).
+ */
+export type Urgency = "soon" | "request" | "now";
+
 interface Commit {
   /** A later write to a row replaces an earlier one. */
   readonly writes: readonly Write[];
@@ -54,9 +60,10 @@ export class LogStore {
     if (this.#deps.database !== undefined) loadLog(this.#deps.database, open);
   }
 
-  save(record: LogRecord, when: "now" | "soon"): void {
+  save(record: LogRecord, when: Urgency): void {
     if (this.#deps.database === undefined) return;
     this.#changed.add(record);
+    if (when === "request") this.#isUncommitted = true;
     if (when === "now") this.#writeThisTurn(record.topic);
     else if (this.#cancelTimer === undefined) {
       // Other owners have the same records, so this write can wait to be batched with topic states.
@@ -83,9 +90,9 @@ export class LogStore {
   }
 
   /**
-   * Commits the changes saved with `now`, together with the topic states and all other pending
-   * writes. The commit survives a process crash, but does not wait for a disk flush. Returns
-   * `undefined` if these changes are already committed.
+   * Commits the changes that must precede a request, together with the topic states and all other
+   * pending writes. The commit survives a process crash, but does not wait for a disk flush.
+   * Returns `undefined` if these changes are already committed.
    */
   committed(): Promise<void> | undefined {
     if (!this.#isUncommitted) return undefined;

@@ -11,9 +11,9 @@ import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS } from "#alert/limits.ts";
 import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
-import { haveCrossed } from "./crossed-requests.ts";
+import { END_UNKNOWN, haveCrossed } from "./crossed-requests.ts";
 import { HandlerLog, type StoredDefinition } from "./handler-log.ts";
-import { LogStore, type LogStoreDeps } from "./log-store.ts";
+import { LogStore, type LogStoreDeps, type Urgency } from "./log-store.ts";
 import { LogRecord, UNKNOWN_TAGS } from "./record.ts";
 
 export interface NotificationLogDeps extends LogStoreDeps {
@@ -38,6 +38,8 @@ export class NotificationLog {
     for (const record of this.allRecords()) {
       record.tags =
         record.event?.tags ?? deps.stateOf(record.topic, record.id)?.tags ?? UNKNOWN_TAGS;
+      const { ownRequest, sent } = record;
+      if (sent && haveCrossed(ownRequest, sent, deps.clock.now().ms)) record.isUnsure = true;
       this.#track(record);
     }
   }
@@ -138,14 +140,23 @@ export class NotificationLog {
   checkCrossing(record: LogRecord): void {
     const { ownRequest, sent } = record;
     if (sent === undefined || ownRequest === undefined) return;
-    if (haveCrossed(ownRequest, sent, this.#deps.clock.now().ms) && this.#deps.peersKeepLog()) {
-      record.isUnsure = true;
-    }
-    if (isLater(sent.key, ownRequest.key)) record.ownRequest = undefined;
+    const nowMs = this.#deps.clock.now().ms;
+    if (haveCrossed(ownRequest, sent, nowMs) && this.#deps.peersKeepLog()) record.isUnsure = true;
+    if (isLater(ownRequest.key, sent.key)) return;
+    const isReplaced = isLater(sent.key, ownRequest.key);
+    const endedAtMs = Math.min(ownRequest.endedAtMs, nowMs);
+    record.ownRequest = isReplaced ? undefined : { ...ownRequest, endedAtMs };
+    if (isReplaced || ownRequest.endedAtMs === END_UNKNOWN) this.closeRequest(record);
   }
 
-  /** With `now`, the record is written before the next request or data write acknowledgement. */
-  save(record: LogRecord, when: "now" | "soon"): void {
+  /** Stops storing the record's open request, unless another request may be in flight. */
+  closeRequest(record: LogRecord): void {
+    if (record.openRequest === undefined || record.sends > 0) return;
+    record.openRequest = undefined;
+    this.save(record, "soon");
+  }
+
+  save(record: LogRecord, when: Urgency): void {
     if (record.isRemoved) return;
     this.#track(record);
     this.store.save(record, when);

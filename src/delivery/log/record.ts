@@ -8,7 +8,7 @@ import type { Time } from "#lib/time.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Decision, Situation } from "../due.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
-import type { OwnRequest } from "./crossed-requests.ts";
+import type { OpenRequest, OwnRequest } from "./crossed-requests.ts";
 import type { HandlerLog } from "./handler-log.ts";
 
 /** The timer of a handler with `after` or `repeat`, while the alert fires. */
@@ -78,8 +78,9 @@ export class LogRecord {
   /** For receivers that expire alerts: the event that they hold, and when to send it again. */
   refresh: { readonly event: AlertEvent; readonly atMs: number } | undefined = undefined;
 
-  /** Only kept in a cluster. */
+  /** These two are only kept in a cluster. See `crossed-requests.ts`. */
   ownRequest: OwnRequest | undefined = undefined;
+  openRequest: OpenRequest | undefined = undefined;
   /** The number of this member's turns that have not ended. */
   sends = 0;
   /** A bit mask of the tables that have a row for this record; see `log-rows.ts`. */

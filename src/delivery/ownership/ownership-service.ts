@@ -106,6 +106,8 @@ export class OwnershipService implements Ownership {
   #flushSet = false;
   #tickAt: number;
   #stalledMs = 0;
+  /** When the last stall was detected, in monotonic ms. */
+  #resumedAt = Number.NEGATIVE_INFINITY;
   /** The last batch encoded in the current flush. */
   #lastSent: { readonly batch: Batch; readonly payload: EncodedPayload } | undefined;
   /** Pending events loaded from disk, until `recover` resumes them. */
@@ -353,6 +355,11 @@ export class OwnershipService implements Ownership {
     return this.#core.parts.rankings.epoch;
   }
 
+  hasStalledSince(monoMs: number): boolean {
+    // The heartbeat may not have run yet since the process resumed.
+    return this.#resumedAt >= monoMs || this.#lateMs() > STALL_MIN_MS;
+  }
+
   peersKeepLog(): boolean {
     return this.#deps.peersKeepLog?.() ?? true;
   }
@@ -474,12 +481,17 @@ export class OwnershipService implements Ownership {
     this.#tickAt = this.#deps.clock.monoMs();
   }
 
+  /** Returns how far the heartbeat is overdue. */
+  #lateMs(): number {
+    return this.#deps.clock.monoMs() - this.#tickAt - SHARED_TICK_MS;
+  }
+
   /** Detects a stall from a late heartbeat, and reports it to the core before any other input. */
   #checkStall(): void {
-    const mono = this.#deps.clock.monoMs();
-    const late = mono - this.#tickAt - SHARED_TICK_MS;
+    const late = this.#lateMs();
     if (late <= STALL_MIN_MS || this.#options.injectedBugs?.has("no-stall") === true) return;
-    this.#tickAt = mono;
+    this.#tickAt = this.#deps.clock.monoMs();
+    this.#resumedAt = this.#tickAt;
     this.#stalledMs += late;
     this.#deps.log.warn("the process did not run for a while", { duration_ms: Math.round(late) });
     this.#core.at(this.#now()).dispatch.wokeUp(late);

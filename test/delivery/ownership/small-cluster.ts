@@ -37,6 +37,8 @@ class Member {
   readonly number: number;
   readonly #cluster: SmallCluster;
   #boot = 0n;
+  /** The timers that came due while the process is paused. */
+  #overdue: (() => void)[] | undefined;
 
   constructor(cluster: SmallCluster, number: number) {
     this.#cluster = cluster;
@@ -64,7 +66,7 @@ class Member {
     const clock = {
       monoMs: () => cluster.clock.monoMs(),
       now: () => cluster.clock.now(),
-      after: (ms, run) => cluster.after(ms, () => rpc.reachable && run()),
+      after: (ms, run) => cluster.after(ms, () => this.#whenResumed(() => rpc.reachable && run())),
     };
     const common = { clock, log: silentLog, random: new SeededRandom(this.number) };
     const server = { hostname: "box", clusterId: "c", serverId: rpc.id };
@@ -117,6 +119,25 @@ class Member {
     else this.alerts.publish({ ...one, topic: this.inline }, "local");
   }
 
+  /** Stops the member's timers, and cuts it off from the others. */
+  pause(): void {
+    this.#overdue = [];
+    for (const other of this.#cluster.members) other.unreachable.add(this);
+  }
+
+  /** Runs the overdue timers. The member stays cut off until `SmallCluster.reconnect`. */
+  resume(): void {
+    const overdue = this.#overdue;
+    this.#overdue = undefined;
+    for (const other of this.#cluster.members) this.unreachable.add(other);
+    for (const run of overdue) run();
+  }
+
+  #whenResumed(run: () => void): void {
+    if (this.#overdue === undefined) run();
+    else this.#overdue.push(run);
+  }
+
   /** With `lost`, the others see a broken connection, and do not count the member as gone. */
   async kill(seenAs: "refused" | "lost" = "refused"): Promise<void> {
     this.rpc.reachable = false;
@@ -147,7 +168,7 @@ export class SmallCluster {
   readonly members: Member[];
   readonly handlers;
   /** Every request, whether or not it was accepted. Events are numbered from 0. */
-  readonly requests: { member: Member; handler: string; event: number; atMs: number }[] = [];
+  readonly requests: { member: Member; handler: string; event: number; level; atMs: number }[] = [];
   /** Returns the receiver's response to a request. */
   respond = (_request): Outcome | Promise<Outcome> => SENT;
   #events = 0;
@@ -193,6 +214,10 @@ export class SmallCluster {
     await this.pass(STEP_MS);
   }
 
+  reconnect(): void {
+    for (const { unreachable } of this.members) unreachable.clear();
+  }
+
   /** Raises the alert's next event on these members, and returns it. */
   async raise(level, on = this.running) {
     const one = event({ level, time: this.clock.now(), message: String(this.#events++) });
@@ -233,8 +258,9 @@ export class SmallCluster {
     });
   }
 
-  async request(member: Member, handler: string, { message }): Promise<Outcome> {
-    const request = { member, handler, event: Number(message), atMs: this.clock.monoMs() };
+  async request(member: Member, handler: string, { level, message }): Promise<Outcome> {
+    const event = Number(message);
+    const request = { member, handler, event, level, atMs: this.clock.monoMs() };
     this.requests.push(request);
     return this.respond(request);
   }

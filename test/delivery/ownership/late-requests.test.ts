@@ -1,0 +1,119 @@
+/** A member's request reaches the receiver after a newer one of the member that took over. */
+
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
+import { SENT } from "#alert/outcome.ts";
+import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
+
+/** The first owner is paused during its request for event 1, and the others send events 1 and 2. */
+async function overtaken(levels, handler) {
+  const { cluster, first, second, third } = await SmallCluster.start({ handlers: [handler] });
+  await cluster.raise(levels[0]);
+  await cluster.pass(1_000);
+  const response = Promise.withResolvers();
+  cluster.respond = () => response.promise;
+  await cluster.raise(levels[1]);
+  await cluster.pass(200);
+  cluster.respond = () => SENT;
+  first.pause();
+  await cluster.pass(3 * DELAY_MS);
+  await cluster.raise(levels[2], [second, third]);
+  await cluster.pass(3 * DELAY_MS);
+  expect([cluster.sent(first), cluster.sent(second)]).toEqual([
+    [0, 1],
+    [1, 2],
+  ]);
+  return { cluster, first, respond: response.resolve };
+}
+
+/** Kills and restarts the members, and returns the levels that are sent afterwards. */
+async function levelsAfterCrash(cluster, members) {
+  const before = cluster.requests.length;
+  for (const member of members) await member.kill();
+  cluster.reconnect();
+  await cluster.restart(...members);
+  await cluster.pass(10 * DELAY_MS);
+  return cluster.requests.slice(before).map(({ level }) => level);
+}
+
+const CHANGE = [CRITICAL, WARNING, OK];
+const REPEAT = [WARNING, WARNING, OK];
+const GROUP = { id: "h", group: { wait: "100ms", interval: "100ms" } };
+
+describe.each([
+  ["a level change", CHANGE, { id: "h" }],
+  ["a repeated level", REPEAT, { id: "h" }],
+  ["an event of keep: all", CHANGE, { id: "h", keep: "all" }],
+  ["a group", CHANGE, GROUP],
+])("after a late request for %s, the current level is sent again", (_, levels, handler) => {
+  test.each([
+    ["before the response", undefined],
+    ["after the response", SENT],
+    ["after a failure", FAILED],
+  ])("if the member crashes %s", async (_, outcome) => {
+    const { cluster, first, respond } = await overtaken(levels, handler);
+    if (outcome !== undefined) respond(outcome);
+    first.resume();
+    await cluster.pass(500);
+    expect(await levelsAfterCrash(cluster, [first])).toEqual([OK]);
+  });
+
+  test("if all members crash", async () => {
+    const { cluster, first } = await overtaken(levels, handler);
+    first.resume();
+    expect(await levelsAfterCrash(cluster, cluster.members)).toEqual([OK]);
+  });
+
+  test("only once, however often the member crashes", async () => {
+    const { cluster, first } = await overtaken(levels, handler);
+    first.resume();
+    expect(await levelsAfterCrash(cluster, [first])).toEqual([OK]);
+    expect(await levelsAfterCrash(cluster, [first])).toEqual([]);
+  });
+});
+
+describe("a restarted member sends nothing again", () => {
+  /** Returns the events that are sent after `first` is killed, the others go on, and it returns. */
+  async function sentAfterKill(cluster, first, levels) {
+    const before = cluster.requests.length;
+    cluster.respond = () => SENT;
+    await first.kill();
+    for (const level of levels) {
+      await cluster.pass(2 * CROSSED_REQUEST_WINDOW_MS);
+      await cluster.raise(level);
+    }
+    await cluster.pass(DELAY_MS);
+    cluster.reconnect();
+    await cluster.restart(first);
+    await cluster.pass(10 * DELAY_MS);
+    return cluster.sent().slice(before);
+  }
+
+  test("if its last request had ended", async () => {
+    const { cluster, first } = await SmallCluster.start();
+    await cluster.raise(WARNING);
+    await cluster.pass(500);
+    expect(await sentAfterKill(cluster, first, [CRITICAL, OK])).toEqual([1, 2]);
+  });
+
+  test("if its last request had ended after a pause without a takeover", async () => {
+    const { cluster, first } = await SmallCluster.start();
+    cluster.respond = () => cluster.slowly(1_000);
+    await cluster.raise(WARNING);
+    first.pause();
+    await cluster.pass(900);
+    first.resume();
+    cluster.reconnect();
+    await cluster.pass(CROSSED_REQUEST_WINDOW_MS + 1_000);
+    expect(await sentAfterKill(cluster, first, [CRITICAL, OK])).toEqual([1, 2]);
+  });
+
+  test("if the others have only repeated its request", async () => {
+    const { cluster, first } = await SmallCluster.start();
+    cluster.respond = hang;
+    await cluster.raise(WARNING);
+    expect(await sentAfterKill(cluster, first, [])).toEqual([0]);
+    expect(await sentAfterKill(cluster, first, [CRITICAL, OK])).toEqual([1, 2]);
+  });
+});
