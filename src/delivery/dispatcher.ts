@@ -10,7 +10,6 @@ import { type AlertEvent, originalOf } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition, ReceiverRate, SendResult, Sent } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
@@ -193,7 +192,7 @@ export class Dispatcher {
     // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
     if (!ownership.isAlone()) {
-      record.openRequest = { key: send.key, level: event.level };
+      record.inFlight = { key: send.key, level: event.level, groupLevel };
       records.save(record, "request");
     }
     if (record.isSending || event.level === record.sentLevel) return;
@@ -282,19 +281,12 @@ export class Dispatcher {
   }
 
   #close(send: Send): void {
-    const { clock, records } = this.#context;
-    const { record } = send;
-    const { openRequest } = record;
-    this.#sends.delete(send.ticket);
+    const { record, request, ticket } = send;
+    this.#sends.delete(ticket);
     record.sends--;
-    if (openRequest === undefined || send.request === undefined) return;
-    if (!this.#hasStalled(send)) records.closeRequest(record);
-    else {
-      // Another member may have taken over, and its report is still on the way.
-      clock.after(CROSSED_REQUEST_WINDOW_MS, () => {
-        if (record.openRequest === openRequest) records.closeRequest(record);
-      });
-    }
+    if (request === undefined || record.inFlight === undefined) return;
+    record.inFlight = undefined;
+    this.#context.records.save(record, "soon");
   }
 
   #hasStalled({ startedAt }: Send): boolean {
@@ -378,7 +370,7 @@ export class Dispatcher {
       const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
       const accepted = { key: lastKey, time, level, worst, atMs, receiver };
       const isAlone = this.#context.ownership.isAlone();
-      const follows = isAlone ? undefined : followsOf(record.ownRequest, request?.before, atMs);
+      const follows = isAlone ? undefined : followsOf(record.ownRequest, request?.before, accepted);
       const grouped = groupLevel === undefined ? accepted : { ...accepted, groupLevel };
       record.accept(follows === undefined ? grouped : { ...grouped, follows });
     }
@@ -411,7 +403,9 @@ export class Dispatcher {
     const { clock, ownership, records } = this.#context;
     const { event, record, request } = send;
     if (event.isReminder === true || ownership.isAlone()) return;
-    record.ownRequest = { key, level: event.level, endedAtMs: clock.now().ms };
+    const groupLevel = this.#hasStalled(send) ? request?.groupLevel : undefined;
+    record.ownRequest = { key, level: event.level, groupLevel, endedAtMs: clock.now().ms };
+    records.save(record, "soon");
     if (record.sent !== request?.before) records.checkCrossing(record);
   }
 

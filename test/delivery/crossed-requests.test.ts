@@ -53,10 +53,16 @@ describe("another member reports a newer level", () => {
   });
 
   test.each([
-    ["long after this member's request", { nowMs: 13_000 }],
-    ["beside members of an older release", { peersKeepLog: false }],
-  ])("it stays sure %s", (_, options) => {
-    const { record, learn } = afterOwnRequest(options);
+    ["existed when this member's request ended makes it unsure", 9_000, true],
+    ["began after this member's request does not", 11_000, false],
+  ])("a late report of a level that %s", (_, ms, isUnsure) => {
+    const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
+    learn(ms, CRITICAL);
+    expect(record.isUnsure).toBe(isUnsure);
+  });
+
+  test("it stays sure beside members of an older release", () => {
+    const { record, learn } = afterOwnRequest({ peersKeepLog: false });
     learn(2_000, CRITICAL);
     expect(record.isUnsure).toBe(false);
   });
@@ -72,13 +78,15 @@ test.each([
   expect(record.isUnsure).toBe(isUnsure);
 });
 
-test("requests in quick succession repeat which notification of another member they follow", () => {
+test("requests in quick succession or from a backlog repeat which notification of another member they follow", () => {
   const own = { key: at(2_000), level: OK, endedAtMs: 10_000 };
   const before = sent(2_000, OK, { follows: at(1_000) });
   const endMs = own.endedAtMs + CROSSED_REQUEST_WINDOW_MS;
-  expect(followsOf(own, before, endMs - 1)).toEqual(at(1_000));
-  expect(followsOf(own, before, endMs)).toBeUndefined();
-  expect(followsOf(own, { ...before, key: at(3_000) }, endMs)).toEqual(at(3_000));
+  const request = (keyMs, atMs) => ({ key: at(keyMs), atMs });
+  expect(followsOf(own, before, request(10_500, endMs - 1))).toEqual(at(1_000));
+  expect(followsOf(own, before, request(9_500, endMs))).toEqual(at(1_000));
+  expect(followsOf(own, before, request(10_500, endMs))).toBeUndefined();
+  expect(followsOf(own, { ...before, key: at(3_000) }, request(10_500, endMs))).toEqual(at(3_000));
 });
 
 test("a level that this member has undone with an older event is unsure", () => {

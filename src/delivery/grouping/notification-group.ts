@@ -125,7 +125,15 @@ export class NotificationGroup {
     // Another member's clock may be ahead, or this one's was set back.
     this.firingAtMs = Math.min(this.firingAtMs, nowMs);
     this.reminderAtMs = Math.min(this.reminderAtMs, nowMs);
-    if (sent === undefined || sent === before) return;
+    if (sent !== undefined && sent !== before) this.#countMessage(record, sent, now, nowMs);
+    // After a stall or a crash, this member's message may have overtaken those that began later.
+    const { endedAtMs = 0, groupLevel } = record.ownRequest ?? {};
+    if (groupLevel !== undefined && endedAtMs > (this.last?.atMs ?? 0)) {
+      this.last = { level: groupLevel, atMs: endedAtMs, record, isSentByPeer: false };
+    }
+  }
+
+  #countMessage(record: LogRecord, sent: Sent, now: number, nowMs: number): void {
     const atMs = Math.min(sent.atMs, nowMs);
     this.sentAt = Math.max(this.sentAt, now - (nowMs - atMs));
     if (sent.level !== OK) this.firingAtMs = Math.max(this.firingAtMs, atMs);

@@ -3,11 +3,11 @@
  * The older one may then have reached the receiver last, so the record becomes unsure.
  *
  * Members normally take turns. One that sends after another member names that member's notification
- * in `Sent.follows`. A newer notification that is reported soon after ours, and does not name it,
- * was sent without knowledge of ours.
+ * in `Sent.follows`. A newer notification that does not name ours was sent without knowledge of it,
+ * or else much later.
  *
- * A request is *open* until it has ended and the other members' reports have had time to arrive.
- * Open requests are stored, so that the next process makes this check after a crash.
+ * A paused member can finish a request long after it began, and crash before it hears from the
+ * others. Requests are therefore stored before they leave, and the next process makes the check.
  */
 
 import { isLater } from "#alert/incident.ts";
@@ -16,37 +16,46 @@ import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import type { Sent } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
 
-export interface OpenRequest {
-  /** See `Sent.key`. */
+export interface RequestInFlight {
+  /** These three are as in `Sent`. */
   readonly key: Time;
   readonly level: Level;
+  readonly groupLevel?: Level | undefined;
 }
 
-/** This member's last request that may have reached the receiver. */
-export interface OwnRequest extends OpenRequest {
-  /** By the wall clock, or `END_UNKNOWN`. */
+/**
+ * This member's last request that may have reached the receiver. It has `groupLevel` only after a
+ * stall or a crash, because other group messages are ordered by when they began.
+ */
+export interface OwnRequest extends RequestInFlight {
+  /** By the wall clock. After a crash, this is when the next process started. */
   readonly endedAtMs: number;
 }
 
-/** A process that crashed may have been paused before, so its request can have ended at any time. */
-export const END_UNKNOWN = Number.POSITIVE_INFINITY;
-
 export function haveCrossed(own: OwnRequest | undefined, other: Sent, nowMs: number): boolean {
   if (own === undefined || own.level === other.level || !isLater(other.key, own.key)) return false;
-  const isKnown = other.follows !== undefined && !isLater(own.key, other.follows);
-  return !isKnown && nowMs - own.endedAtMs < CROSSED_REQUEST_WINDOW_MS;
+  if (other.follows !== undefined && !isLater(own.key, other.follows)) return false;
+  return isNear(own, other.key, nowMs);
+}
+
+/**
+ * True if a request with this key can have left at about the time when `own` ended. Its report can
+ * be late, for example after a partition, so it is enough that its event existed by then.
+ */
+function isNear({ endedAtMs }: OwnRequest, key: Time, nowMs: number): boolean {
+  return key.ms <= endedAtMs || nowMs - endedAtMs < CROSSED_REQUEST_WINDOW_MS;
 }
 
 /**
  * Returns the value of `Sent.follows` for a request that began when the record had `before`. Requests
- * in quick succession repeat it, because a log sync reports only the last one.
+ * in quick succession or from a backlog repeat it, because a log sync reports only the last one.
  */
 export function followsOf(
   own: OwnRequest | undefined,
   before: Sent | undefined,
-  nowMs: number,
+  { key, atMs }: Pick<Sent, "key" | "atMs">,
 ): Time | undefined {
   if (before === undefined || before.key.ms < 0) return undefined;
   if (own === undefined || isLater(before.key, own.key)) return before.key;
-  return nowMs - own.endedAtMs < CROSSED_REQUEST_WINDOW_MS ? before.follows : undefined;
+  return isNear(own, key, atMs) ? before.follows : undefined;
 }

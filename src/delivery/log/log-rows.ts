@@ -11,18 +11,26 @@ import { BEFORE_ALL } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import type { DeferredEvent, Sent } from "#alert/ports.ts";
-import { Count, decoder, Marker, oneOf, Text, tuple, Unknown } from "#lib/decoder.ts";
+import { LevelSchema } from "#alert/schemas.ts";
+import { Count, decoder, Marker, nullable, oneOf, Text, tuple, Unknown } from "#lib/decoder.ts";
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
 import { encodeStamp, PositionSchema } from "../ownership/calls/alert-payloads.ts";
 import { encodeLogEntry, readLogEntry } from "../ownership/protocol/log-entry.ts";
 import { alertSteps, deferredEvents, reminders } from "../ownership/tables.ts";
-import { END_UNKNOWN } from "./crossed-requests.ts";
+import type { RequestInFlight } from "./crossed-requests.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { LogRecord, positionOf } from "./record.ts";
 
 const readHandlerKey = decoder(tuple({ topic: Text, handler: Text }));
 const readRecordKey = decoder(tuple({ topic: Text, handler: Text, id: Text }));
-const readPosition = decoder(PositionSchema);
+
+/** A request in flight has no end. */
+const RequestRow = tuple({
+  key: PositionSchema,
+  endedAtMs: nullable(Count),
+  groupLevel: Type.Optional(LevelSchema),
+});
+const readRequest = decoder(RequestRow);
 
 const RecordRow = Type.Object({
   entry: Unknown,
@@ -33,8 +41,8 @@ const RecordRow = Type.Object({
   begun: Type.Optional(Count),
   reassigned: Type.Optional(oneOf(["due", "sent"])),
   ackBy: Type.Optional(Text),
-  /** The key and level of `LogRecord.openRequest`. */
-  open: Type.Optional(Unknown),
+  /** This member's last request; see `RequestRow`. */
+  request: Type.Optional(Unknown),
 });
 type RecordRow = Static<typeof RecordRow>;
 
@@ -115,9 +123,15 @@ function recordRow(record: LogRecord): RecordRow {
   if (begunMs !== undefined) row.begun = Math.max(0, Math.round(begunMs));
   if (record.reassigned !== "no") row.reassigned = record.reassigned;
   if (record.ackBy !== undefined) row.ackBy = record.ackBy;
-  const open = record.openRequest;
-  if (open !== undefined) row.open = encodeStamp({ ...open.key, level: open.level });
+  const request = record.inFlight ?? record.ownRequest;
+  if (request !== undefined) row.request = encodeRequest(request);
   return row;
+}
+
+function encodeRequest(request: RequestInFlight & { readonly endedAtMs?: number }): unknown {
+  const { endedAtMs, groupLevel, key, level } = request;
+  const items = [encodeStamp({ ...key, level }), endedAtMs ?? null];
+  return groupLevel === undefined ? items : [...items, groupLevel];
 }
 
 function deferredRow(record: LogRecord): DeferredEvent | undefined {
@@ -189,7 +203,7 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     record.pending = row.queued === true ? "queued" : "no";
     record.reassigned = row.reassigned ?? "no";
     record.ackBy = row.ackBy;
-    if (row.open !== undefined) readOpenRequest(record, row.open);
+    if (row.request !== undefined) loadRequest(record, row.request);
     if (row.restarted === true || row.begun !== undefined) rows.set(record, row);
   }
   const readers = [
@@ -213,10 +227,11 @@ function hasRow(record: LogRecord): boolean {
   return (record.rows & 1) !== 0;
 }
 
-function readOpenRequest(record: LogRecord, stored: unknown): void {
-  const { time: key, level } = readPosition(stored);
-  record.openRequest = { key, level };
-  record.ownRequest = { key, level, endedAtMs: END_UNKNOWN };
+function loadRequest(record: LogRecord, stored: unknown): void {
+  const { key, endedAtMs, groupLevel } = readRequest(stored);
+  const request = { key: key.time, level: key.level, groupLevel };
+  if (endedAtMs === null) record.inFlight = request;
+  else record.ownRequest = { ...request, endedAtMs };
 }
 
 function readRefresh(record: LogRecord, { event }: DeferredEvent): void {

@@ -11,7 +11,7 @@ import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS } from "#alert/limits.ts";
 import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
-import { END_UNKNOWN, haveCrossed } from "./crossed-requests.ts";
+import { haveCrossed } from "./crossed-requests.ts";
 import { HandlerLog, type StoredDefinition } from "./handler-log.ts";
 import { LogStore, type LogStoreDeps, type Urgency } from "./log-store.ts";
 import { LogRecord, UNKNOWN_TAGS } from "./record.ts";
@@ -38,8 +38,7 @@ export class NotificationLog {
     for (const record of this.allRecords()) {
       record.tags =
         record.event?.tags ?? deps.stateOf(record.topic, record.id)?.tags ?? UNKNOWN_TAGS;
-      const { ownRequest, sent } = record;
-      if (sent && haveCrossed(ownRequest, sent, deps.clock.now().ms)) record.isUnsure = true;
+      this.#recoverRequest(record);
       this.#track(record);
     }
   }
@@ -140,20 +139,10 @@ export class NotificationLog {
   checkCrossing(record: LogRecord): void {
     const { ownRequest, sent } = record;
     if (sent === undefined || ownRequest === undefined) return;
-    const nowMs = this.#deps.clock.now().ms;
-    if (haveCrossed(ownRequest, sent, nowMs) && this.#deps.peersKeepLog()) record.isUnsure = true;
-    if (isLater(ownRequest.key, sent.key)) return;
-    const isReplaced = isLater(sent.key, ownRequest.key);
-    const endedAtMs = Math.min(ownRequest.endedAtMs, nowMs);
-    record.ownRequest = isReplaced ? undefined : { ...ownRequest, endedAtMs };
-    if (isReplaced || ownRequest.endedAtMs === END_UNKNOWN) this.closeRequest(record);
-  }
-
-  /** Stops storing the record's open request, unless another request may be in flight. */
-  closeRequest(record: LogRecord): void {
-    if (record.openRequest === undefined || record.sends > 0) return;
-    record.openRequest = undefined;
-    this.save(record, "soon");
+    if (haveCrossed(ownRequest, sent, this.#deps.clock.now().ms) && this.#deps.peersKeepLog()) {
+      record.isUnsure = true;
+    }
+    if (isLater(sent.key, ownRequest.key)) record.ownRequest = undefined;
   }
 
   save(record: LogRecord, when: Urgency): void {
@@ -207,22 +196,21 @@ export class NotificationLog {
       record.event = event && { ...event, topic };
       record.refresh = refresh && { ...refresh, event: { ...refresh.event, topic } };
       log.records.set(record.id, record);
-      this.#checkMoved(record);
+      // While this member ran the old script, the others reported to the new log.
+      if (record.ownRequest !== undefined) this.sync(record);
       this.save(record, "now");
     }
   }
 
-  /**
-   * While this member ran the old script, the others reported to the new log. Its last request may
-   * therefore have followed their newer one, however long ago that was.
-   */
-  #checkMoved(record: LogRecord): void {
-    const { ownRequest } = record;
-    const completion =
-      ownRequest && this.#deps.completionOf(record.topic, record.id, record.log.id);
-    if (!ownRequest || !completion || ownRequest.endedAtMs < completion.time.ms) return;
-    record.ownRequest = { ...ownRequest, endedAtMs: this.#deps.clock.now().ms };
-    this.merge(record, completion, "stored");
+  /** A request that was in flight at a crash may have arrived at any time until now. */
+  #recoverRequest(record: LogRecord): void {
+    const { inFlight, sent } = record;
+    if (inFlight === undefined) return;
+    const nowMs = this.#deps.clock.now().ms;
+    record.inFlight = undefined;
+    record.ownRequest = { ...inFlight, endedAtMs: nowMs };
+    if (sent !== undefined && haveCrossed(record.ownRequest, sent, nowMs)) record.isUnsure = true;
+    this.save(record, "soon");
   }
 
   /** A route's group drops some recoveries, so the last completion may be that of an earlier alert. */

@@ -8,7 +8,7 @@ import type { Time } from "#lib/time.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Decision, Situation } from "../due.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
-import type { OpenRequest, OwnRequest } from "./crossed-requests.ts";
+import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";
 import type { HandlerLog } from "./handler-log.ts";
 
 /** The timer of a handler with `after` or `repeat`, while the alert fires. */
@@ -79,8 +79,8 @@ export class LogRecord {
   refresh: { readonly event: AlertEvent; readonly atMs: number } | undefined = undefined;
 
   /** These two are only kept in a cluster. See `crossed-requests.ts`. */
+  inFlight: RequestInFlight | undefined = undefined;
   ownRequest: OwnRequest | undefined = undefined;
-  openRequest: OpenRequest | undefined = undefined;
   /** The number of this member's turns that have not ended. */
   sends = 0;
   /** A bit mask of the tables that have a row for this record; see `log-rows.ts`. */

@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
 
@@ -73,6 +72,60 @@ describe.each([
   });
 });
 
+describe.each([
+  ["resolves a group that fires again", [], CRITICAL],
+  ["reopens a group that is resolved", [CRITICAL], OK],
+])("a late message that %s is corrected", (_, levelsOfOther, current) => {
+  test.each([
+    ["if its response comes before the other members' reports", ["response", "reports"]],
+    ["if its response comes after those reports", ["reports", "response"]],
+    ["if it fails", ["failure", "reports"]],
+    ["if the member crashes before the response", ["crash"]],
+    ["if the member crashes after the response", ["response", "crash"]],
+  ])("%s", async (_, steps) => {
+    const { cluster, first, second, third } = await SmallCluster.start({ handlers: [GROUP] });
+    await cluster.raise(CRITICAL);
+    for (const level of levelsOfOther) await cluster.raise(level, undefined, { id: "other" });
+    await cluster.pass(1_000);
+    const response = Promise.withResolvers();
+    cluster.respond = () => response.promise;
+    await cluster.raise(OK);
+    await cluster.pass(200);
+    cluster.respond = () => SENT;
+    first.pause();
+    await cluster.pass(3 * DELAY_MS);
+    await cluster.raise(current, [second, third], { id: "other" });
+    await cluster.pass(3 * DELAY_MS);
+    const before = cluster.requests.length;
+    first.resume();
+    for (const step of steps) {
+      if (step === "reports") cluster.reconnect();
+      else if (step === "crash") await levelsAfterCrash(cluster, [first]);
+      else response.resolve(step === "failure" ? FAILED : SENT);
+      await cluster.pass(DELAY_MS / 2);
+    }
+    await cluster.pass(10 * DELAY_MS);
+    expect(cluster.requests.slice(before).map(({ level }) => level)).toEqual([current]);
+  });
+});
+
+test("an old level that one side of a partition has sent last is corrected afterwards", async () => {
+  const { cluster, first, second, third } = await SmallCluster.start();
+  for (const other of [second, third]) {
+    other.unreachable.add(first);
+    first.unreachable.add(other);
+  }
+  cluster.respond = ({ member }) => (member === first ? cluster.slowly(4 * DELAY_MS) : SENT);
+  await cluster.raise(WARNING, [first]);
+  await cluster.raise(CRITICAL, [second, third]);
+  await cluster.pass(8 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0, 1]);
+  cluster.respond = () => SENT;
+  cluster.reconnect();
+  await cluster.pass(10 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0, 1, 1]);
+});
+
 describe("a restarted member sends nothing again", () => {
   /** Returns the events that are sent after `first` is killed, the others go on, and it returns. */
   async function sentAfterKill(cluster, first, levels) {
@@ -80,7 +133,7 @@ describe("a restarted member sends nothing again", () => {
     cluster.respond = () => SENT;
     await first.kill();
     for (const level of levels) {
-      await cluster.pass(2 * CROSSED_REQUEST_WINDOW_MS);
+      await cluster.pass(2 * DELAY_MS);
       await cluster.raise(level);
     }
     await cluster.pass(DELAY_MS);
@@ -105,7 +158,7 @@ describe("a restarted member sends nothing again", () => {
     await cluster.pass(900);
     first.resume();
     cluster.reconnect();
-    await cluster.pass(CROSSED_REQUEST_WINDOW_MS + 1_000);
+    await cluster.pass(500);
     expect(await sentAfterKill(cluster, first, [CRITICAL, OK])).toEqual([1, 2]);
   });
 

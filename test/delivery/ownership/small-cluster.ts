@@ -219,8 +219,8 @@ export class SmallCluster {
   }
 
   /** Raises the alert's next event on these members, and returns it. */
-  async raise(level, on = this.running) {
-    const one = event({ level, time: this.clock.now(), message: String(this.#events++) });
+  async raise(level, on = this.running, more = {}) {
+    const one = event({ level, time: this.clock.now(), message: String(this.#events++), ...more });
     for (const member of on) member.raise(one);
     await this.pass(STEP_MS);
     return one;
