@@ -155,8 +155,16 @@ export type SendResult =
  * - `refused`: the receiver rejected it from every owner.
  * - `deferred`: it was not attempted and has to wait.
  * - `handed over`: other members are responsible for it now.
+ * - `duplicate`: the first owner has dropped it, because another member has raised the same change.
  */
-export type SendEnd = "done" | "superseded" | "failed" | "refused" | "deferred" | "handed over";
+export type SendEnd =
+  | "done"
+  | "superseded"
+  | "failed"
+  | "refused"
+  | "deferred"
+  | "handed over"
+  | "duplicate";
 
 /**
  * How a topic determines the latest event of an alert.

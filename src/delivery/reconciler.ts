@@ -159,7 +159,8 @@ export class Reconciler {
     // Finishing an event with an unchanged level writes nothing, so clear its deferred row here.
     if (record.deferredAtMs === 0 && records.deferred.has(record)) records.save(record, "soon");
     const isOrdered = record.log.handler?.keepsAll === true && event.isReminder !== true;
-    if (end === "handed over" || (end === "done" && by !== undefined))
+    if (end === "duplicate") this.#dropDuplicate(record, event);
+    else if (end === "handed over" || (end === "done" && by !== undefined))
       this.#leftToOthers(record, event, end);
     else if (isOrdered) {
       if (end === "failed") records.save(record, "soon");
@@ -384,6 +385,19 @@ export class Reconciler {
       record.finish(event.resendTo === undefined ? event : originalOf(event));
       if (record.pending === "no") record.isUnsure = false;
     } else return;
+    this.#context.records.save(record, "soon");
+  }
+
+  /**
+   * A duplicate may have replaced an earlier event that is not sent yet. It then stays in the record
+   * as a deferred event, which is sent only if the receiver lacks its level.
+   */
+  #dropDuplicate(record: LogRecord, event: AlertEvent): void {
+    const isNewest = !isLater(record.latest.time, event.time);
+    const hasEarlier = record.deferredAtMs > 0 || this.isBusy(record);
+    const isReplacing = record.pending !== "no" && record.log.handler?.keepsAll !== true;
+    if (isNewest && hasEarlier && isReplacing) record.defer(this.#context.clock.now().ms);
+    else record.finish(event);
     this.#context.records.save(record, "soon");
   }
 

@@ -271,7 +271,7 @@ export class OrderedRetryQueue {
       }
       if (known?.isReleased) this.#release(queue, this.#budget());
       if (this.size === 0) this.#backoff.clear();
-    } else if (end === "superseded" || end === "handed over") {
+    } else if (end === "superseded" || end === "handed over" || end === "duplicate") {
       if (known === undefined) return;
       if (end === "superseded") this.#giveUp(known);
       else this.#remove(known);

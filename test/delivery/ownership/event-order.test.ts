@@ -5,7 +5,7 @@ import { stateOf } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
 import { PREDECESSOR_WAIT_MS } from "#delivery/ownership/limits.ts";
-import { DELAY_MS, SmallCluster } from "./small-cluster.ts";
+import { DELAY_MS, hang, SmallCluster } from "./small-cluster.ts";
 
 test("an event is forwarded after an older one that another member has raised", async () => {
   const { cluster, first, second, third } = await SmallCluster.start();
@@ -76,6 +76,30 @@ test("a disputed event is dropped on all owners as soon as a newer one is accept
   await cluster.pass(2 * DELAY_MS);
   expect(cluster.sent()).toEqual([0, 2, 2]);
 });
+
+test.each([
+  ["for its group", { group: { wait: "5s", interval: "5s" } }, 0],
+  ["for a silence to end", {}, 5_000],
+  ["for the receiver", {}, 0],
+])(
+  "a dropped duplicate leaves an event that waits %s to the next owner",
+  async (_, options, silenceMs) => {
+    const handlers = [{ id: "h", ...options }];
+    const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
+    await cluster.raise(CRITICAL);
+    await cluster.pass(6_000);
+    if (silenceMs > 0) cluster.silence(silenceMs);
+    cluster.respond = ({ member }) => (member === first ? hang() : SENT);
+    await cluster.raise(OK, [first]);
+    await cluster.raise(OK, [second]);
+    await cluster.pass(DELAY_MS);
+    expect(second.count("lead_said_same")).toBeGreaterThan(0);
+    await first.kill();
+    await cluster.pass(10 * DELAY_MS);
+    const bySecond = cluster.requests.filter(({ member }) => member === second);
+    expect(bySecond.map(({ level }) => level)).toEqual([OK]);
+  },
+);
 
 test("a stored recovery of an earlier firing does not replace the newest one", async () => {
   const { cluster, first } = await SmallCluster.start({

@@ -426,6 +426,7 @@ const ENDS: { readonly [R in Reason]?: SendEnd } = {
   passed_unanswered: "failed",
   held_full: "failed",
   unsent_by_owner: "deferred",
+  lead_said_same: "duplicate",
 };
 
 function endOf({ isAttempted }: PendingSend, reason: Reason): SendEnd {
