@@ -6,7 +6,6 @@
  */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
-import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { FULL } from "#test/support/full.ts";
 import { LoadFeed, outcomeOf } from "../../../scripts/benches/load-feed.ts";
 import {
@@ -181,10 +180,7 @@ describe.skipIf(problem !== undefined)(
         expected("seven", "CRITICAL", 0),
         expected("seven", "WARNING", 10),
       ];
-      // If the partition healed sooner, the requests might have crossed, and WARNING would be repeated.
-      const told = await cluster.arrivals([critical, warning], CROSSED_REQUEST_WINDOW_MS + 1_000);
-      expect(told.filter((key) => key === critical).length).toBeLessThanOrEqual(2);
-      expect(told.filter((key) => key === warning)).toEqual([warning]);
+      expect(await cluster.arrivals([critical, warning])).toEqual([critical, critical, warning]);
       lab.heal();
       await cluster.settled();
       await until("the same states everywhere", async () => {
@@ -193,8 +189,11 @@ describe.skipIf(problem !== undefined)(
         );
         return states.every((state) => JSON.stringify(state).includes('"WARNING"')) || states;
       });
-      await cluster.allSent();
-      expect(await cluster.arrivals([critical, warning], 1_000)).toEqual(told);
+      // The first member's CRITICAL may have arrived last, so its side sends WARNING too.
+      await until("the correction", () => cluster.webhook.received.length > 3);
+      const all = [critical, critical, warning, warning];
+      expect(await cluster.arrivals([critical, warning], 1_000)).toEqual(all);
+      expect(cluster.webhook.received.at(-1)?.level).toBe("WARNING");
     });
   },
 );
