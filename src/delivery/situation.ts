@@ -139,8 +139,9 @@ export class RecordSituation implements Situation {
     if (this.#schedule !== undefined) return this.#schedule.receiverKeyOf(record) !== undefined;
     if (level === OK && (this.escalates || record.reassigned === "sent")) return true;
     if (this.escalates) return record.event?.level === level && this.passes(OK);
-    // `changed()` is false only when the receiver certainly has this level.
-    return this.passes(level) || (!record.knows(level) && this.passes(otherLevel(level)));
+    if (this.passes(level)) return true;
+    // `changed()` is false only when the receiver certainly has this level, also for the group.
+    return (!record.knows(level) || this.isGroupStale) && this.passes(otherLevel(level));
   }
 
   get sent(): Level {

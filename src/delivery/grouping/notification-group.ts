@@ -57,6 +57,11 @@ export class NotificationGroup {
   last: GroupMessage | undefined;
   /** A message with another level that left at about the same time, and so may have arrived last. */
   #crossed: GroupMessage | undefined;
+  /**
+   * This member's last message that ended after a stall or a crash, with the time of that end. It may
+   * have arrived after any message that began until then.
+   */
+  #late: GroupMessage | undefined;
   /** When a firing alert was last sent, and when the last reminder began. Wall clock, ms. */
   firingAtMs = 0;
   reminderAtMs = 0;
@@ -126,10 +131,9 @@ export class NotificationGroup {
     this.firingAtMs = Math.min(this.firingAtMs, nowMs);
     this.reminderAtMs = Math.min(this.reminderAtMs, nowMs);
     if (sent !== undefined && sent !== before) this.#countMessage(record, sent, now, nowMs);
-    // After a stall or a crash, this member's message may have overtaken those that began later.
     const { endedAtMs = 0, groupLevel } = record.ownRequest ?? {};
-    if (groupLevel !== undefined && endedAtMs > (this.last?.atMs ?? 0)) {
-      this.last = { level: groupLevel, atMs: endedAtMs, record, isSentByPeer: false };
+    if (groupLevel !== undefined && endedAtMs > (this.#late?.atMs ?? 0)) {
+      this.#late = { level: groupLevel, atMs: endedAtMs, record, isSentByPeer: false };
     }
   }
 
@@ -179,7 +183,12 @@ export class NotificationGroup {
    * before its recovery is sent.
    */
   get staleRecord(): LogRecord | undefined {
-    return this.#recordToCorrect(this.last) ?? this.#recordToCorrect(this.#crossed);
+    const late = (this.#late?.atMs ?? 0) > (this.last?.atMs ?? 0) ? this.#late : undefined;
+    return (
+      this.#recordToCorrect(this.last) ??
+      this.#recordToCorrect(this.#crossed) ??
+      this.#recordToCorrect(late)
+    );
   }
 
   #recordToCorrect(last: GroupMessage | undefined): LogRecord | undefined {

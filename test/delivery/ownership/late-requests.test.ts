@@ -73,9 +73,10 @@ describe.each([
 });
 
 describe.each([
-  ["resolves a group that fires again", [], CRITICAL],
-  ["reopens a group that is resolved", [CRITICAL], OK],
-])("a late message that %s is corrected", (_, levelsOfOther, current) => {
+  ["resolves a group that fires again", [], CRITICAL, GROUP],
+  ["reopens a group that is resolved", [CRITICAL], OK, GROUP],
+  ["resolves a group of level changes", [], CRITICAL, { ...GROUP, match: "changed() == TRUE" }],
+])("a late message that %s is corrected", (_, levelsOfOther, current, handler) => {
   test.each([
     ["if its response comes before the other members' reports", ["response", "reports"]],
     ["if its response comes after those reports", ["reports", "response"]],
@@ -83,7 +84,7 @@ describe.each([
     ["if the member crashes before the response", ["crash"]],
     ["if the member crashes after the response", ["response", "crash"]],
   ])("%s", async (_, steps) => {
-    const { cluster, first, second, third } = await SmallCluster.start({ handlers: [GROUP] });
+    const { cluster, first, second, third } = await SmallCluster.start({ handlers: [handler] });
     await cluster.raise(CRITICAL);
     for (const level of levelsOfOther) await cluster.raise(level, undefined, { id: "other" });
     await cluster.pass(1_000);
