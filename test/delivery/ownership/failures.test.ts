@@ -35,3 +35,30 @@ test("the pass of one handler causes no recovery for a handler that was never no
     "h 1",
   ]);
 });
+
+test("the next owner waits for a leaving one, whose hold is late", async () => {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  cluster.respond = () => cluster.slowly(1_000);
+  await cluster.raise(CRITICAL);
+  first.unreachable.add(second);
+  first.leave();
+  await cluster.pass(500);
+  cluster.reconnect();
+  await cluster.pass(2 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0]);
+});
+
+test("a leaving owner keeps its request in flight when it passes on a later event", async () => {
+  const { cluster, first, second, third } = await SmallCluster.start();
+  cluster.respond = ({ member, event }) =>
+    member === first ? FAILED : cluster.slowly(event === 0 ? 1_000 : 0);
+  await cluster.raise(CRITICAL);
+  await first.kill();
+  // The third member forwards an event before it learns that the second one is leaving.
+  void second.ownership.handOver("leaving");
+  await cluster.pass(50);
+  await cluster.raise(OK, [third]);
+  second.leave();
+  await cluster.pass(2 * DELAY_MS);
+  expect(cluster.sent(third)).toEqual([1]);
+});

@@ -133,6 +133,14 @@ class Member {
     for (const run of overdue) run();
   }
 
+  /** Begins a graceful shutdown, which the others learn of at once. */
+  leave(): void {
+    const numbers = this.#cluster.members.map(({ number }) => number);
+    for (const { rpc } of this.#cluster.running)
+      rpc.join("c", numbers, { [this.number]: "leaving" });
+    void this.ownership.handOver("leaving");
+  }
+
   #whenResumed(run: () => void): void {
     if (this.#overdue === undefined) run();
     else this.#overdue.push(run);

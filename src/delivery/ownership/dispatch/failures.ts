@@ -45,7 +45,10 @@ export class Failures {
     send.never = withAll(send.never, never);
     send.failed = withAll(send.failed, failed);
     const { queue } = send;
-    if (queue.holder !== undefined && failed.includes(queue.holder)) queue.holder = undefined;
+    // A leaving member passes on later events while it finishes the first one.
+    const isReleased =
+      queue.sends[0] === send && queue.holder !== undefined && failed.includes(queue.holder);
+    if (isReleased) queue.holder = undefined;
     this.#endIfAllFailed(send);
   }
 

@@ -148,11 +148,17 @@ export class TakeoverDelay {
     queue.holdSince = undefined;
   }
 
-  /** A leaving owner may have started the send. Its `hold` can arrive after the news that it leaves. */
-  #handoffUntil({ failed }: PendingSend, home: readonly MemberId[]): number {
-    const { liveness, rankings } = this.#deps;
-    const mayBeSending = home.some((member) => liveness.isFinishing(member) && !failed.has(member));
-    return mayBeSending ? rankings.changedAt + HANDOFF_GRACE_MS : NEVER;
+  /**
+   * A leaving owner may have started the send, and its `hold` can arrive after the news that it
+   * leaves. If the event was its to send, it will report a `pass` or a completion.
+   */
+  #handoffUntil({ failed, pending }: PendingSend, home: readonly MemberId[]): number {
+    const { delayMs, liveness, rankings } = this.#deps;
+    const maySend = (member: MemberId): boolean =>
+      liveness.isFinishing(member) && !failed.has(member);
+    if (!home.some(maySend)) return NEVER;
+    const willReport = pending.firstOwner !== undefined && maySend(pending.firstOwner);
+    return rankings.changedAt + (willReport ? delayMs : HANDOFF_GRACE_MS);
   }
 
   #isThere(member: MemberId): boolean {
