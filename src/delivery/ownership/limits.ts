@@ -58,6 +58,8 @@ export const RESEND_MAX_MS = 2000;
 
 /** Maximum pages in one log sync. The rest follows in the next sync. */
 export const LOG_SYNC_PAGES_MAX = 100;
+/** How long a log sync response waits for the caller to acknowledge the events queued for it. */
+export const CATCH_UP_WAIT_MS = 750;
 /** The retry delay for a failed log sync that is blocking sends. */
 export const LOG_SYNC_RETRY_MS = 100;
 /**

@@ -25,6 +25,7 @@ import { announceInline } from "./calls/announce-inline.ts";
 import { deliverAlerts, encodeBatch } from "./calls/deliver-alerts.ts";
 import { encodeLogSyncResponse, pullCompletions } from "./calls/pull-completions.ts";
 import type { CoreComponents } from "./components.ts";
+import { Conditions } from "./conditions.ts";
 import { OwnershipCore } from "./core.ts";
 import type { EventSequencer } from "./dedup/event-sequencer.ts";
 import { OutOfOrderEvents } from "./dedup/out-of-order-events.ts";
@@ -32,6 +33,7 @@ import type { EventStamps } from "./event-stamps.ts";
 import {
   batchTimeoutMs,
   CALL_TIMEOUT_MS,
+  CATCH_UP_WAIT_MS,
   INLINE_MEET_MS,
   INLINE_QUIET_MS,
   LEAVE_MAX_MS,
@@ -100,6 +102,7 @@ export class OwnershipService implements Ownership {
   /** Callbacks that wait for the handoff to complete. */
   #leavers: (() => void)[] = [];
   #waiters: SettledWaiter[] = [];
+  readonly #conditions: Conditions;
   /** Inputs that arrived while the core was running. */
   #later: ((parts: CoreComponents) => void)[] = [];
   #running = false;
@@ -127,6 +130,7 @@ export class OwnershipService implements Ownership {
     this.#options = options;
     const { clock, membership, random, receiver, store, settledByOwners } = deps;
     this.#tickAt = clock.monoMs();
+    this.#conditions = new Conditions(clock);
     this.#core = new OwnershipCore(
       {
         accept: (...event) => receiver.accept(...event),
@@ -174,8 +178,10 @@ export class OwnershipService implements Ownership {
       return this.#core.parts.inbox.isAwaited(from, taken) ? null : DELAYED_ACK;
     });
     serve(rpc, pullCompletions, async (from, request) => {
-      // The caller sends nothing until it has the response, so it gets the stored events in time.
+      // The caller sends nothing until it has the response, so it gets older events in time.
       if (this.#unsettled.length > 0) await this.#recovered.promise;
+      const hasCaughtUp = this.#respond(({ outbox }) => outbox.catchUp(from));
+      if (hasCaughtUp !== undefined) await this.#conditions.until(hasCaughtUp, CATCH_UP_WAIT_MS);
       const response = this.#respond(({ logSyncServer }) => logSyncServer.respond(from, request));
       return encodeLogSyncResponse(response);
     });
@@ -507,6 +513,7 @@ export class OwnershipService implements Ownership {
       this.#deps.receiver.ownersChanged();
     }
     this.#wakeWaiters();
+    this.#conditions.check();
     this.#armTimer();
   }
 

@@ -110,8 +110,9 @@ export class LogSyncClient {
     this.ask(member);
   }
 
+  /** Connected members get more time, because a backlog delays their responses. */
   stalled(): void {
-    const until = this.#deps.now() + this.#waitMs();
+    const until = this.#deps.now() + Math.max(this.#waitMs(), this.#deps.delayMs / 2);
     this.#shut({ until, expect: this.#present(), extend: true });
     this.#requestAll();
   }

@@ -177,6 +177,17 @@ export class Outbox {
     this.#peers.get(member)?.hurry();
   }
 
+  /**
+   * Retries immediately. Returns a function that tells whether the member has acknowledged the events
+   * that are waiting for it now, or `undefined` if there are none.
+   */
+  catchUp(member: MemberId): (() => boolean) | undefined {
+    const queue = this.#peers.get(member);
+    queue?.hurry();
+    const last = queue?.lastEvent;
+    return last && (() => queue?.has(last) !== true);
+  }
+
   /** Records a disconnect. The member may restart and lose what it has acknowledged. */
   disconnected(member: MemberId): void {
     this.#lostAt.set(member, this.#deps.now());

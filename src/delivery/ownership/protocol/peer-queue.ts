@@ -54,6 +54,18 @@ export class PeerQueue {
     return this.#messages.length + this.#events.length;
   }
 
+  /** The newest event that the peer has not acknowledged. */
+  get lastEvent(): PendingEvent | undefined {
+    const inFlight = [...this.#flights.values()].findLast(({ events }) => events.length > 0);
+    return this.#events.at(-1) ?? inFlight?.events.at(-1);
+  }
+
+  /** True if the event is queued or unacknowledged. */
+  has(pending: PendingEvent): boolean {
+    for (const { events } of this.#flights.values()) if (events.includes(pending)) return true;
+    return this.#events.includes(pending);
+  }
+
   /** Returns false if the queue was full and its oldest message was dropped. */
   addMessage(message: PeerMessage): boolean {
     if (message.kind === "hold") {
