@@ -84,11 +84,13 @@ export class PreviousLevels {
     return this.#earlier.get(eventKey(event));
   }
 
-  /** Returns the level from the event's evaluation, or else from an older stored state. */
+  /** Returns the level from the event's evaluation, or else from an older state or event. */
   of(event: AlertEvent): Level {
     const known = this.evaluated(event) ?? this.#trace.previousLevel(event);
     if (known !== undefined) return known;
     const state = this.#topics.event(event.topic, event.id);
-    return state !== undefined && isLater(event.time, state.time) ? state.level : OK;
+    if (state !== undefined && isLater(event.time, state.time)) return state.level;
+    // A topic sync may already have brought the state of this event, or of a newer one.
+    return event.previous?.level ?? OK;
   }
 }

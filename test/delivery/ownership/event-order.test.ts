@@ -53,6 +53,29 @@ test("an older event goes before a newer one that waits for a throttled receiver
   expect(cluster.sent()).toEqual([1, 0, 1]);
 });
 
+test("a member that resumes from a pause gets the waiting events before it sends its own", async () => {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  first.pause();
+  await cluster.raise(CRITICAL, [second]);
+  await cluster.pass(2_200);
+  first.resume();
+  cluster.reconnect();
+  await cluster.raise(OK, [first]);
+  await cluster.pass(2 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0, 1]);
+});
+
+test("a disputed recovery is not dropped because a topic sync has brought its state", async () => {
+  const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  await cluster.raise(CRITICAL, [first]);
+  await cluster.raise(CRITICAL, [second]);
+  await cluster.pass(DELAY_MS);
+  first.alerts.mergeState("t", stateOf(await cluster.raise(OK, [second])));
+  await cluster.raise(WARNING, [first]);
+  await cluster.pass(2 * DELAY_MS);
+  expect([cluster.sent(), first.count("kept_for_lead")]).toEqual([[0, 2, 3], 2]);
+});
+
 test("a change is not dropped as the lead's duplicate if the topic had another level before", async () => {
   const { cluster, first, second, third } = await SmallCluster.start();
   await cluster.raise(CRITICAL, [first]);
