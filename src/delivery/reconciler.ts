@@ -383,7 +383,8 @@ export class Reconciler {
       this.#deps.updater.planRefresh(record, originalOf(event), "peer");
     } else if (end === "handed over") {
       record.finish(event.resendTo === undefined ? event : originalOf(event));
-      if (record.pending === "no") record.isUnsure = false;
+      // Only a late event tells the other members that the receiver's level is in doubt.
+      if (record.pending === "no" && event.resendTo !== undefined) record.isUnsure = false;
     } else return;
     this.#context.records.save(record, "soon");
   }

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { BEFORE_ALL } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { NotificationGroup } from "#delivery/grouping/notification-group.ts";
@@ -105,6 +106,12 @@ test("a level that another member skipped without knowing the last notification 
     decided: { time: at(2_000), level: CRITICAL },
     sent: sent(500, CRITICAL),
   });
+  expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
+});
+
+test("a record is unsure if another member has deferred newer events, and knows of no notification", () => {
+  const { record, learn } = afterOwnRequest();
+  learn(2_000, OK, { decided: { time: BEFORE_ALL, level: OK }, sent: undefined });
   expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
 });
 

@@ -11,6 +11,7 @@ import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS } from "#alert/limits.ts";
 import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
+import type { Time } from "#lib/time.ts";
 import { haveCrossed } from "./crossed-requests.ts";
 import { HandlerLog, type StoredDefinition } from "./handler-log.ts";
 import { LogStore, type LogStoreDeps, type Urgency } from "./log-store.ts";
@@ -105,7 +106,7 @@ export class NotificationLog {
     if (isNewSend) {
       record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent, "peer");
       this.checkCrossing(record);
-    } else if (isUninformed({ decided, sent }, own)) record.isUnsure = true;
+    } else if (isUninformed(completion.time, { decided, sent }, own)) record.isUnsure = true;
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
       // This is the same notification, so prefer the details that its sender recorded.
       record.sent = { ...sent, atMs: own.atMs || sent.atMs };
@@ -250,11 +251,11 @@ export class NotificationLog {
 }
 
 /**
- * True if a member skipped an event because it believed that the receiver had its level, although
- * the receiver has accepted another level since.
+ * True if a member finished the events up to `until` in the belief that the receiver had their level,
+ * although the receiver has accepted another level since.
  */
-function isUninformed({ decided, sent }: LogEntry, known: Sent | undefined): boolean {
+function isUninformed(until: Time, { decided, sent }: LogEntry, known: Sent | undefined): boolean {
   if (known === undefined || known.level === decided.level) return false;
   const isOutdated = isLater(known.key, sent?.key ?? BEFORE_ALL);
-  return isOutdated && (sent?.level ?? OK) === decided.level && isLater(decided.time, known.time);
+  return isOutdated && (sent?.level ?? OK) === decided.level && isLater(until, known.time);
 }
