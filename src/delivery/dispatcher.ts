@@ -10,6 +10,7 @@ import { type AlertEvent, originalOf } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition, ReceiverRate, SendResult, Sent } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
@@ -38,6 +39,7 @@ export interface DispatcherDeps {
 }
 
 interface Request extends Pick<Sent, "atMs" | "groupLevel"> {
+  readonly follows?: Time | undefined;
   /** Set if `Sent.receiver` is not the handler's own key. */
   readonly receiver?: string | undefined;
   /** The value of `LogRecord.sent` when the request began. */
@@ -186,7 +188,9 @@ export class Dispatcher {
     const { clock, ownership, records } = this.#context;
     const { event, record } = send;
     const receiver = send.handler.groups?.schedule?.receiverKeyOf(record);
-    const request = { atMs: clock.now().ms, before: record.sent, receiver };
+    const atMs = clock.now().ms;
+    const follows = ownership.isAlone() ? undefined : followsOf(record, send.key, atMs);
+    const request = { atMs, before: record.sent, receiver, follows };
     send.request = groupLevel === undefined ? request : { ...request, groupLevel };
     if (event.isReminder === true) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
@@ -215,8 +219,8 @@ export class Dispatcher {
     if (outcome.kind !== "sent") {
       const isRefused = outcome.kind === "rejected";
       if (send.request !== undefined && !isRefused) record.markUnsure(send.event);
-      // A timeout after a pause does not mean that the request is old: it may just have left.
-      if (send.request !== undefined && this.#hasStalled(send)) this.#rememberRequest(send);
+      // A request that has timed out during a pause may only just have left.
+      if (this.#hasTimedOut(send) && this.#hasStalled(send)) this.#rememberRequest(send);
       this.#finish(ticket, { kind: isRefused ? "refused" : "failed" });
       return;
     }
@@ -287,6 +291,11 @@ export class Dispatcher {
     if (request === undefined || record.inFlight === undefined) return;
     record.inFlight = undefined;
     this.#context.records.save(record, "soon");
+  }
+
+  #hasTimedOut({ request }: Send): boolean {
+    const nowMs = this.#context.clock.now().ms;
+    return nowMs - (request?.atMs ?? nowMs) >= DELIVERY_LIMITS.attemptTimeoutMs;
   }
 
   #hasStalled({ startedAt }: Send): boolean {
@@ -362,15 +371,13 @@ export class Dispatcher {
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
     if (event.isReminder !== true && isNewest) {
-      const { atMs = 0, groupLevel, receiver = handler.receiverKey } = request ?? {};
+      const { atMs = 0, follows, groupLevel, receiver = handler.receiverKey } = request ?? {};
       const worst = record.worstWith(event.level);
       const { level, time } = position;
       // If an older event reached the receiver last, keep the newer key. Otherwise merging the
       // newer event's completion again would overwrite this outcome.
       const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
       const accepted = { key: lastKey, time, level, worst, atMs, receiver };
-      const isAlone = this.#context.ownership.isAlone();
-      const follows = isAlone ? undefined : followsOf(record.ownRequest, request?.before, accepted);
       const grouped = groupLevel === undefined ? accepted : { ...accepted, groupLevel };
       record.accept(follows === undefined ? grouped : { ...grouped, follows });
     }

@@ -5,12 +5,14 @@
  * burst of events evicts old evaluations.
  */
 
-import { type AlertEvent, eventKey } from "#alert/event.ts";
+import { type AlertEvent, BEFORE_ALL, eventKey, firingSince } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import type { Trace } from "#alert/trace.ts";
+
+const NOT_FIRING: EventPosition = { time: BEFORE_ALL, level: OK };
 
 export class PreviousLevels {
   readonly #topics: TopicTable;
@@ -52,7 +54,12 @@ export class PreviousLevels {
   findPredecessor(event: AlertEvent): EventPosition | undefined {
     const before = this.predecessor(event);
     const state = this.#topics.event(event.topic, event.id);
-    if (state === undefined || !isLater(event.time, state.time)) return before;
+    if (state === undefined) return before;
+    if (!isLater(event.time, state.time)) {
+      // The level of a later firing says nothing about the time before this event.
+      const isEarlierFiring = event.level !== OK && isLater(firingSince(state), event.time);
+      return before ?? (isEarlierFiring ? NOT_FIRING : undefined);
+    }
     if (before !== undefined && isLater(before.time, state.time)) return before;
     this.#predecessors.set(event, state);
     return state;

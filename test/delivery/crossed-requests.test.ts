@@ -83,11 +83,13 @@ test("requests in quick succession or from a backlog repeat which notification o
   const own = { key: at(2_000), level: OK, endedAtMs: 10_000 };
   const before = sent(2_000, OK, { follows: at(1_000) });
   const endMs = own.endedAtMs + CROSSED_REQUEST_WINDOW_MS;
-  const request = (keyMs, atMs) => ({ key: at(keyMs), atMs });
-  expect(followsOf(own, before, request(10_500, endMs - 1))).toEqual(at(1_000));
-  expect(followsOf(own, before, request(9_500, endMs))).toEqual(at(1_000));
-  expect(followsOf(own, before, request(10_500, endMs))).toBeUndefined();
-  expect(followsOf(own, { ...before, key: at(3_000) }, request(10_500, endMs))).toEqual(at(3_000));
+  const record = { ownRequest: own, sent: before, isSentByPeer: false };
+  expect(followsOf(record, at(10_500), endMs - 1)).toEqual(at(1_000));
+  expect(followsOf(record, at(9_500), endMs)).toEqual(at(1_000));
+  expect(followsOf(record, at(10_500), endMs)).toBeUndefined();
+  expect(followsOf({ ...record, isSentByPeer: true }, at(10_500), endMs)).toEqual(at(2_000));
+  const newer = { ...before, key: at(3_000) };
+  expect(followsOf({ ...record, sent: newer }, at(10_500), endMs)).toEqual(at(3_000));
 });
 
 test("a level that this member has undone with an older event is unsure", () => {

@@ -15,6 +15,7 @@ import type { Level } from "#alert/level.ts";
 import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import type { Sent } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
+import type { LogRecord } from "./record.ts";
 
 export interface RequestInFlight {
   /** These three are as in `Sent`. */
@@ -47,15 +48,19 @@ function isNear({ endedAtMs }: OwnRequest, key: Time, nowMs: number): boolean {
 }
 
 /**
- * Returns the value of `Sent.follows` for a request that began when the record had `before`. Requests
- * in quick succession or from a backlog repeat it, because a log sync reports only the last one.
+ * Returns the value of `Sent.follows` for a request that begins now. Requests in quick succession or
+ * from a backlog repeat it, because a log sync reports only the last one.
  */
 export function followsOf(
-  own: OwnRequest | undefined,
-  before: Sent | undefined,
-  { key, atMs }: Pick<Sent, "key" | "atMs">,
+  {
+    isSentByPeer,
+    ownRequest: own,
+    sent: before,
+  }: Pick<LogRecord, "isSentByPeer" | "ownRequest" | "sent">,
+  key: Time,
+  nowMs: number,
 ): Time | undefined {
   if (before === undefined || before.key.ms < 0) return undefined;
-  if (own === undefined || isLater(before.key, own.key)) return before.key;
-  return isNear(own, key, atMs) ? before.follows : undefined;
+  if (own === undefined || isSentByPeer || isLater(before.key, own.key)) return before.key;
+  return isNear(own, key, nowMs) ? before.follows : undefined;
 }

@@ -65,6 +65,20 @@ test("a member that resumes from a pause gets the waiting events before it sends
   expect(cluster.sent()).toEqual([0, 1]);
 });
 
+test("changed() is true for an earlier firing that arrives after a later one", async () => {
+  const handlers = [{ id: "h", match: "changed() == TRUE" }];
+  const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
+  first.pause();
+  await cluster.raise(CRITICAL, [second]);
+  await cluster.raise(OK, [second]);
+  await cluster.pass(2_200);
+  first.resume();
+  cluster.reconnect();
+  await cluster.raise(CRITICAL, [first]);
+  await cluster.pass(2 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0, 1, 2]);
+});
+
 test("a disputed recovery is not dropped because a topic sync has brought its state", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.raise(CRITICAL, [first]);

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
 
@@ -36,6 +37,7 @@ async function levelsAfterCrash(cluster, members) {
   return cluster.requests.slice(before).map(({ level }) => level);
 }
 
+const TIMEOUT_MS = DELIVERY_LIMITS.attemptTimeoutMs;
 const CHANGE = [CRITICAL, WARNING, OK];
 const REPEAT = [WARNING, WARNING, OK];
 const GROUP = { id: "h", group: { wait: "100ms", interval: "100ms" } };
@@ -47,11 +49,12 @@ describe.each([
   ["a group", CHANGE, GROUP],
 ])("after a late request for %s, the current level is sent again", (_, levels, handler) => {
   test.each([
-    ["before the response", undefined],
-    ["after the response", SENT],
-    ["after a failure", FAILED],
-  ])("if the member crashes %s", async (_, outcome) => {
+    ["before the response", undefined, 0],
+    ["after the response", SENT, 0],
+    ["after a timeout", undefined, TIMEOUT_MS],
+  ])("if the member crashes %s", async (_, outcome, longerMs) => {
     const { cluster, first, respond } = await overtaken(levels, handler);
+    await cluster.pass(longerMs);
     if (outcome !== undefined) respond(outcome);
     first.resume();
     await cluster.pass(500);
@@ -80,7 +83,7 @@ describe.each([
   test.each([
     ["if its response comes before the other members' reports", ["response", "reports"]],
     ["if its response comes after those reports", ["reports", "response"]],
-    ["if it fails", ["failure", "reports"]],
+    ["if it times out", ["timeout", "reports"]],
     ["if the member crashes before the response", ["crash"]],
     ["if the member crashes after the response", ["response", "crash"]],
   ])("%s", async (_, steps) => {
@@ -97,12 +100,13 @@ describe.each([
     await cluster.pass(3 * DELAY_MS);
     await cluster.raise(current, [second, third], { id: "other" });
     await cluster.pass(3 * DELAY_MS);
+    if (steps.includes("timeout")) await cluster.pass(TIMEOUT_MS);
     const before = cluster.requests.length;
     first.resume();
     for (const step of steps) {
       if (step === "reports") cluster.reconnect();
       else if (step === "crash") await levelsAfterCrash(cluster, [first]);
-      else response.resolve(step === "failure" ? FAILED : SENT);
+      else if (step === "response") response.resolve(SENT);
       await cluster.pass(DELAY_MS / 2);
     }
     await cluster.pass(10 * DELAY_MS);
@@ -125,6 +129,16 @@ test("an old level that one side of a partition has sent last is corrected after
   cluster.reconnect();
   await cluster.pass(10 * DELAY_MS);
   expect(cluster.sent()).toEqual([0, 1, 1]);
+});
+
+test("a request that the receiver has refused during a pause causes no correction", async () => {
+  const { cluster, first, respond } = await overtaken(CHANGE, { id: "h" });
+  respond(FAILED);
+  first.resume();
+  await cluster.pass(100);
+  cluster.reconnect();
+  await cluster.pass(10 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0, 1, 1, 2]);
 });
 
 describe("a restarted member sends nothing again", () => {
