@@ -354,7 +354,10 @@ export class EventSituation extends RecordSituation {
     const { event, level, record } = this;
     const { isDeferred = false, previousLevel, previousTime = BEFORE_ALL } = this.#queued;
     const isRepeat = (event.previous?.level ?? previousLevel) === level;
-    if (isRepeat && record.knows(level)) return this.passes(level);
+    // An event of `keep: all` can be evaluated after the alert has moved on to another level.
+    const isChangeSent =
+      !record.isUnsure && record.hasSent(level, event.previous?.time ?? event.time);
+    if (isRepeat && (record.knows(level) || isChangeSent)) return this.passes(level);
     if (isDeferred) return this.passes(previousLevel) || this.passes(otherLevel(level));
     // The record may not show the previous event, if `match` has rejected it.
     const isKnown = record.knows(level) && !isLater(previousTime, record.decided.time);

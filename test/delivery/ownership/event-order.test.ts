@@ -79,6 +79,23 @@ test("changed() is true for an earlier firing that arrives after a later one", a
   expect(cluster.sent()).toEqual([0, 1, 2]);
 });
 
+test("an owner that sees a repeat before its change does not make keep: all send both", async () => {
+  const handlers = [{ id: "h", match: "changed() == TRUE AND level() >= WARNING", keep: "all" }];
+  const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
+  await cluster.raise(WARNING);
+  await cluster.raise(OK);
+  first.unreachable.add(second);
+  const change = await cluster.raise(WARNING, [first]);
+  const repeat = await cluster.raise(WARNING, [first]);
+  second.alerts.mergeState("t", stateOf(change));
+  second.raise(repeat);
+  await cluster.pass(100);
+  await cluster.raise(OK);
+  cluster.reconnect();
+  await cluster.pass(5 * DELAY_MS);
+  expect(cluster.sent()).toEqual([0, 2]);
+});
+
 test("a disputed recovery is not dropped because a topic sync has brought its state", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.raise(CRITICAL, [first]);
