@@ -8,6 +8,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
+import { wasSentBefore } from "../dedup/resend-event.ts";
 import type { Output } from "../outputs.ts";
 import { type PendingEvent, removeSource } from "../pending/pending-event.ts";
 import { isOutstanding } from "../pending/replica-set.ts";
@@ -100,7 +101,11 @@ export class Outbox {
   ): DoneMessage {
     const { topic, id } = event;
     const last = this.#deps.completions.last(topic, id, handler);
-    const hasEntry = last?.entry !== undefined && compareStamps(last.stamp, stamp) >= 0;
+    // A late event may be done because an earlier one was sent. It must not count as sent itself.
+    const isCovered =
+      last !== undefined &&
+      (compareStamps(last.stamp, stamp) >= 0 || wasSentBefore({ event, stamp }, last.stamp));
+    const hasEntry = isCovered && last.entry !== undefined;
     return { kind: "done", topic, id, handler, ...(hasEntry ? last : { stamp, by }) };
   }
 
