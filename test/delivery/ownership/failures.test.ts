@@ -62,3 +62,18 @@ test("a leaving owner keeps its request in flight when it passes on a later even
   await cluster.pass(2 * DELAY_MS);
   expect(cluster.sent(third)).toEqual([1]);
 });
+
+test("a recovery is sent if a later owner crashed during its request for the alert", async () => {
+  const handlers = [{ id: "h", repeat: "1h" }];
+  const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
+  await first.kill();
+  cluster.respond = ({ member }) => (member === second ? hang() : SENT);
+  await cluster.raise(CRITICAL);
+  await cluster.restart(first);
+  await cluster.pass(3 * DELAY_MS);
+  cluster.silence(DELAY_MS);
+  await second.kill();
+  await cluster.raise(OK);
+  await cluster.pass(5 * DELAY_MS);
+  expect([cluster.sent(second), cluster.sent(first)]).toEqual([[0], [1]]);
+});

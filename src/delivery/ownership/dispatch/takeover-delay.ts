@@ -144,6 +144,9 @@ export class TakeoverDelay {
    */
   forgetGone(queue: SendQueue): void {
     if (queue.holder === undefined || this.#isThere(queue.holder)) return;
+    // Its request may have reached the receiver, like one that has failed.
+    const [head] = queue.sends;
+    if (head !== undefined) head.failed = new Set([...head.failed, queue.holder]);
     queue.holder = undefined;
     queue.holdSince = undefined;
   }
