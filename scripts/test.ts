@@ -15,6 +15,7 @@ import { scriptArguments } from "./arguments.ts";
 import { build } from "./build.ts";
 import { checkStructure } from "./check-structure.ts";
 import { logsOf } from "./lab/daemon-log.ts";
+import { TEST_TIMEOUT_MS } from "./lab/time-limits.ts";
 import { installServers } from "./lib/servers.ts";
 import { SLOW_TESTS } from "./lib/slow-tests.ts";
 import { readReport, slowest, type TestReport } from "./lib/test-report.ts";
@@ -35,6 +36,11 @@ const CACHE = ".cache/test";
 const TIMES = "test/times.json";
 /** Tests of daemons mostly wait, so it takes more workers than cores to keep the cores busy. */
 const WORKERS = availableParallelism() + 3;
+/**
+ * The simulator's files share one process in a default run. They have no global state, and would
+ * otherwise spend a third of their time on compiling the same code.
+ */
+const SIMULATOR = "test/sim";
 
 let passed = 0;
 let failed = 0;
@@ -105,12 +111,17 @@ await Promise.all(checks);
 
 rmSync(CACHE, { recursive: true, force: true });
 mkdirSync(CACHE, { recursive: true });
-const success = await runTests(`${CACHE}/junit.xml`);
-try {
-  conclude(readReport(`${CACHE}/junit.xml`), success);
-} catch (error) {
-  failed++;
-  console.log(error instanceof Error ? error.message : String(error));
+const runs = plannedRuns().map(async (options, i) => {
+  const report = `${CACHE}/junit-${i}.xml`;
+  return { report, isSuccess: await runTests(report, options) };
+});
+for (const { report, isSuccess } of await Promise.all(runs)) {
+  try {
+    conclude(readReport(report), isSuccess);
+  } catch (error) {
+    failed++;
+    console.log(error instanceof Error ? error.message : String(error));
+  }
 }
 if (process.env["KAPACITOR_TEST_REQUIRE"] === "1" && skipped > 0) {
   console.log(`KAPACITOR_TEST_REQUIRE=1: ${skipped} skipped tests count as failed`);
@@ -125,22 +136,25 @@ function wantsProgram(paths: readonly string[]): boolean {
   return [...files].some((file) => paths.some((path) => file.includes(path)));
 }
 
-async function runTests(report: string): Promise<boolean> {
-  const renews = flags.has("--times") && !flags.has("--full") && rest.length === 0;
-  const ignored = flags.has("--full") || rest.length > 0 ? [] : SLOW_TESTS;
+/** Returns the options of each test runner. The runners work at the same time. */
+function plannedRuns(): readonly (readonly string[])[] {
+  const parallel = (workers: number): readonly string[] => [
+    `--parallel=${workers}`,
+    "--parallel-delay=0",
+    `--timings=${TIMES}`,
+  ];
+  if (flags.has("--full") || rest.length > 0) return [[...parallel(WORKERS), ...rest]];
+  const quick = SLOW_TESTS.map((file) => `--path-ignore-patterns=${file}`);
+  if (flags.has("--times")) return [[...parallel(WORKERS), "--update-timings", ...quick]];
+  return [
+    [...parallel(WORKERS - 1), ...quick, `--path-ignore-patterns=${SIMULATOR}/**`],
+    [`--timeout=${TEST_TIMEOUT_MS}`, ...quick, `./${SIMULATOR}`],
+  ];
+}
+
+async function runTests(report: string, options: readonly string[]): Promise<boolean> {
   const run = Bun.spawn(
-    [
-      process.execPath,
-      "test",
-      `--parallel=${WORKERS}`,
-      "--parallel-delay=0",
-      "--reporter=junit",
-      `--reporter-outfile=${report}`,
-      `--timings=${TIMES}`,
-      ...(renews ? ["--update-timings"] : []),
-      ...ignored.map((file) => `--path-ignore-patterns=${file}`),
-      ...rest,
-    ],
+    [process.execPath, "test", "--reporter=junit", `--reporter-outfile=${report}`, ...options],
     {
       stdout: "inherit",
       stderr: "inherit",
