@@ -92,6 +92,13 @@ test("requests in quick succession or from a backlog repeat which notification o
   expect(followsOf({ ...record, sent: newer }, at(10_500), endMs)).toEqual(at(3_000));
 });
 
+test("an older notification of another member leaves a request without an outcome in doubt", () => {
+  const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
+  record.ownRequest = { key: at(3_000), level: CRITICAL, endedAtMs: 10_000 };
+  learn(2_000, OK);
+  expect([record.sentLevel, record.isUnsure]).toEqual([OK, true]);
+});
+
 test("a level that this member has undone with an older event is unsure", () => {
   const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
   record.accept(sent(1_000, WARNING, { key: at(2_000) }));

@@ -34,7 +34,9 @@ export interface OwnRequest extends RequestInFlight {
 }
 
 export function haveCrossed(own: OwnRequest | undefined, other: Sent, nowMs: number): boolean {
-  if (own === undefined || own.level === other.level || !isLater(other.key, own.key)) return false;
+  if (own === undefined || own.level === other.level) return false;
+  // An older notification does not settle a request whose outcome was lost in a crash.
+  if (!isLater(other.key, own.key)) return isLater(own.key, other.key);
   if (other.follows !== undefined && !isLater(own.key, other.follows)) return false;
   return isNear(own, other.key, nowMs);
 }
