@@ -194,9 +194,9 @@ export class ActiveHandler {
   }
 
   /** Announces that some owner is about to send this record, so that its group waits for it. */
-  expect(record: LogRecord): void {
+  expect(record: LogRecord, waitedMs?: number): void {
     const { groups, queue } = this.#running ?? {};
-    if (groups !== undefined) groups.expect(record);
+    if (groups !== undefined) groups.expect(record, waitedMs);
     else queue?.worsened(record.id, record.latest.level);
   }
 

@@ -12,6 +12,7 @@ import { type Level, OK } from "#alert/level.ts";
 import type { MatchVerdict } from "#alert/match.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
+import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { Deferrals } from "./deferrals.ts";
@@ -229,7 +230,7 @@ export class HandlerRouter {
   }
 
   #queue(record: LogRecord, handler: ActiveHandler, event: AlertEvent): void {
-    handler.expect(record);
+    handler.expect(record, handler.groups && this.#waitedMs(event));
     if (handler.escalation !== undefined) this.#deps.reconciler.noteAttempt(record);
     if (handler.groups !== undefined || event.level === record.sentLevel) return;
     // Mark the record as sending now, which saves a second write before the request.
@@ -237,6 +238,15 @@ export class HandlerRouter {
       record.isSending = true;
       this.#context.records.save(record, "now");
     }
+  }
+
+  /** Returns how long the event has waited before a restart, or on its former owners. */
+  #waitedMs(event: AlertEvent): number {
+    const { clock, levels } = this.#context;
+    if (!levels.mayBeSent(event)) return 0;
+    // Only a cluster records when an event was raised.
+    const raisedMs = event.raisedAt === undefined ? event.time.ms : event.raisedAt / STAMPS_PER_MS;
+    return Math.max(0, clock.now().ms - raisedMs);
   }
 
   #markOrdered({ external, identity: { id } }: ActiveHandler, event: AlertEvent): void {

@@ -93,10 +93,14 @@ export class Grouper implements Groups {
     if (group.isEmpty) this.#groups.delete(group.key);
   }
 
-  /** Notes that some owner will get a turn for the record. This starts the group's `wait`. */
-  expect(record: LogRecord): NotificationGroup {
+  /**
+   * Notes that some owner will get a turn for the record. This starts the group's `wait`, of which
+   * `waitedMs` are already over.
+   */
+  expect(record: LogRecord, waitedMs = 0): NotificationGroup {
     const group = this.track(record);
-    if (!group.expected.has(record)) group.expected.set(record, this.#deps.clock.monoMs());
+    const startedAt = this.#deps.clock.monoMs() - waitedMs;
+    if (!group.expected.has(record)) group.expected.set(record, startedAt);
     return group;
   }
 

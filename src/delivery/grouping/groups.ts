@@ -15,7 +15,7 @@ export interface Groups {
   readonly waiting: number;
   track(record: LogRecord): void;
   untrack(record: LogRecord): void;
-  expect(record: LogRecord): void;
+  expect(record: LogRecord, waitedMs?: number): void;
   unexpect(record: LogRecord): void;
   isStale(record: LogRecord): boolean;
   repeatAtMs(record: LogRecord, repeatMs: number): number;

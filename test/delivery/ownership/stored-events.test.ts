@@ -106,3 +106,20 @@ describe("an inline topic", () => {
     expect([cluster.sent(first), cluster.sent(second), first.pending]).toEqual([[0], [0], 0]);
   });
 });
+
+test.each([
+  ["continues its wait", 5_000, 30_000],
+  ["is sent at once if its wait is over", 60_000, 70_000],
+])("after a crash, a group %s", async (_, downMs, dueMs) => {
+  const handlers = [{ id: "h", group: { wait: "30s" } }];
+  const { cluster, first } = await SmallCluster.start({ size: 1, handlers });
+  const raisedAtMs = cluster.clock.monoMs();
+  await cluster.raise(CRITICAL);
+  await cluster.pass(10_000);
+  await first.kill();
+  await cluster.pass(downMs);
+  await cluster.restart(first);
+  await cluster.pass(60_000);
+  const seconds = cluster.requests.map(({ atMs }) => Math.floor((atMs - raisedAtMs) / 1_000));
+  expect(seconds).toEqual([dueMs / 1_000]);
+});
