@@ -10,6 +10,7 @@
 import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import type { Time } from "#lib/time.ts";
 import { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
 import { rowOfPoint } from "#model/result.ts";
@@ -24,13 +25,13 @@ import type { AlertEvents, Occurrence } from "./alert-events.ts";
 import { AlertGroup } from "./alert-history.ts";
 
 /** The alert's previous notification. */
-type PreviousNotification = Pick<EventState, "message" | "level">;
+type PreviousNotification = Pick<EventState, "message" | "level" | "fields">;
 
 interface TrackedSeries {
   readonly name: string;
   readonly series: Series;
   readonly point: Point;
-  /** Set when the field values of the last point are no longer known. */
+  /** Set when the last point was rebuilt from the alert's state, and may lack fields. */
   readonly before?: PreviousNotification | undefined;
   /** True if the current query result contains the series. */
   isPresent: boolean;
@@ -47,7 +48,6 @@ interface PromQuery {
 
 /** The measurement name for series without a metric name. */
 const NAMELESS = "prometheus";
-const NO_FIELDS = internShape([], []);
 
 export class AbsentSeries {
   readonly #query: PromQuery;
@@ -93,7 +93,7 @@ export class AbsentSeries {
   /** Tracks a group restored from a snapshot, which does not contain the group's last point. */
   restore(known: AlertGroup, before: PreviousNotification | undefined): void {
     const { name, series } = known.group;
-    const point = new Point(series, NO_FIELDS, [], known.lastMs, known.lastNs);
+    const point = storedPoint(series, before, { ms: known.lastMs, ns: known.lastNs });
     this.#known.set(known, { name, series, point, before, isPresent: false });
   }
 
@@ -178,9 +178,17 @@ export class AbsentSeries {
     known.resumeFrom(state);
     known.id = state.id;
     known.idSeries = series;
-    const point = new Point(series, NO_FIELDS, [], ms, ns);
+    const point = storedPoint(series, state, { ms, ns });
     this.#known.set(known, { name: group.name, series, point, before: state, isPresent: false });
   }
+}
+
+/** Rebuilds an alert's last point from its state, which has the annotations of a rule's alert. */
+function storedPoint(series: Series, state: PreviousNotification | undefined, time: Time): Point {
+  const fields = state?.fields ?? {};
+  const values = Object.values(fields);
+  const types = values.map((value) => (typeof value === "string" ? "string" : "float"));
+  return new Point(series, internShape(Object.keys(fields), types), values, time.ms, time.ns);
 }
 
 function promQueryAbove(definition: NodeDefinition): PromQuery | undefined {

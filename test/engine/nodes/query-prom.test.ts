@@ -109,6 +109,16 @@ describe("after a restart without a snapshot, the first complete result resolves
     expect(await after.answers(giving(of("b")))).toEqual([]);
   });
 
+  test("with the annotations and the value that the state of a rule's alert has", async () => {
+    const script = NAMED.replace("'x'", "'prometheus'");
+    const before = new World(script);
+    const series = { ...of("a"), columns: ["time", "summary", "value"] };
+    await before.answers(giving({ ...series, values: [[new Date(0).toISOString(), "down", 2]] }));
+    const after = new World(script, {}, before.t.alerts);
+    const fields = { summary: "down", value: 2 };
+    expect(await after.answers(giving())).toEqual([["errors:job=a", 0, fields]]);
+  });
+
   test("but not what another task has raised in the same topic", async () => {
     const other = new World(NAMED.replace(".topic('x')", ".topic('x').id('other {{ .Group }}')"));
     await other.answers(giving(of("a")));
