@@ -178,8 +178,9 @@ export class TestCluster {
     return member;
   }
 
+  /** Adds a member through the first one that is running. */
   join(member: ClusterMember): void {
-    const { url } = this.at(0).process;
+    const { url } = (this.members.find(({ process }) => process.pid > 0) ?? this.at(0)).process;
     mustRun("kapacitorctl", "member", "add", "-url", url, member.process.rpcAddress);
   }
 
