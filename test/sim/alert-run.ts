@@ -10,7 +10,7 @@ import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { formatHostPort } from "#cluster/messages/ip.ts";
 import type { InjectedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { SeededRandom } from "#lib/random.ts";
-import type { AlertPlan, RaisedEvent } from "./faults/alert-plan.ts";
+import { type AlertPlan, DATA_TIME, type RaisedEvent } from "./faults/alert-plan.ts";
 import { AlertProgram } from "./faults/alert-program.ts";
 import type { Stage } from "./faults/faults.ts";
 import type { Operator } from "./faults/operator.ts";
@@ -23,9 +23,6 @@ import { rpcPort } from "./world/rpc-wires.ts";
 import type { SimMember, World } from "./world/sim-member.ts";
 
 export type { InjectedAlertBug };
-
-/** Data time of the beginning, ms. */
-const DATA_TIME = 1_700_000_000_000;
 
 interface Frame {
   readonly plan: Plan;
@@ -224,6 +221,10 @@ export class AlertRun {
 
   quiet(): void {
     this.#checker.quiet();
+  }
+
+  get hasCorrectedLate(): boolean {
+    return this.#checker.hasCorrectedLate;
   }
 
   /** E4 within a core that is well. */

@@ -340,6 +340,9 @@ class Simulation {
     this.checker.quiet = true;
     this.#alerts?.quiet();
     this.#runTo(clock.now + QUIET_MS);
+    const alerts = this.#alerts;
+    if (alerts?.hasCorrectedLate === true)
+      this.#until(alerts.settleBoundMs, () => alerts.unsettled(this.#stage));
     for (const member of this.#members) {
       const { queue = 0, relays = 0, links = 0 } = member.swim?.sizes ?? {};
       // A member that sees no other alive cannot pass its facts on. The sync replaces them when another member comes back.

@@ -102,7 +102,7 @@ export class NotificationLog {
   merge(record: LogRecord, completion: Completion, source: "live" | "pulled" | "stored"): void {
     const { decided, sent } = completion.entry ?? this.#entryOf(record, completion, source);
     const { isUnsure: wasUnsure, sent: own } = record;
-    const isNewSend = sent !== undefined && (own === undefined || isLater(sent.key, own.key));
+    const isNewSend = sent !== undefined && replacesSent(sent, record);
     if (isNewSend) {
       record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent, "peer");
       this.checkCrossing(record);
@@ -248,6 +248,13 @@ export class NotificationLog {
     const isJustSent = !isLater(completion.time, sent.key);
     return isJustSent && Math.abs(atMs - sent.atMs) > CLOCK_SKEW_MS ? { ...sent, atMs } : sent;
   }
+}
+
+/** True if another member's notification is newer than the one in the record. */
+function replacesSent({ key, level }: Sent, { isSentByPeer, sent }: LogRecord): boolean {
+  if (sent === undefined || isLater(key, sent.key)) return true;
+  // In a cluster with older releases, events with the same timestamp are ordered by level.
+  return isSentByPeer && !isLater(sent.key, key) && level > sent.level;
 }
 
 /**

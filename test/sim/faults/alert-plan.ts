@@ -7,6 +7,9 @@
 
 import { type Random, shuffle } from "#lib/random.ts";
 
+/** The data time of the beginning, in ms. */
+export const DATA_TIME = 1_700_000_000_000;
+
 export interface RaisedEvent {
   /** Milliseconds since the safety phase began; also its data time. */
   readonly at: number;
@@ -52,17 +55,18 @@ export function drawAlertPlan(random: Random, frame: Frame): AlertPlan {
   const ids = 1 + random.below(random.below(2) === 0 ? 8 : 60);
   const skewMs = [0, 5, 500, 1.5 * delayMs][random.below(4)] ?? 0;
   const misses = random.below(3) === 0 ? 0.2 : 0;
-  const levels = new Map<string, number>();
   const events: RaisedEvent[] = [];
   const names = Object.keys(topics);
   const times = Array.from({ length: 20 + random.below(100) }, () =>
     random.below(safetyMs - 4_000),
   );
-  for (const at of times.sort((a, b) => a - b)) {
+  for (const time of times.sort((a, b) => a - b)) {
     const topic = names[random.below(names.length)] ?? "t1";
     const id = `id${random.below(ids)}`;
-    const level = nextLevel(random, levels.get(`${topic} ${id}`) ?? 0);
-    levels.set(`${topic} ${id}`, level);
+    const last = events.findLast((event) => event.topic === topic && event.id === id);
+    const level = nextLevel(random, last?.level ?? 0);
+    // Simulated members have no event sequencer, which moves an event that would sort too early.
+    const at = last !== undefined && time <= last.at && level < last.level ? last.at + 1 : time;
     const all = producers.get(topic) ?? [0];
     const by = all.filter(() => random.float() >= misses);
     events.push({

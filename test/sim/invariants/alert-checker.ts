@@ -74,6 +74,8 @@ export class AlertChecker implements AlertWitness {
   readonly #knowledge = new Map<number, Knowledge>();
   readonly #explanations: Explanations;
   readonly counts = new Map<string, number>();
+  /** The lanes in which a correction has started during the quiet phase. */
+  readonly #lateCorrections = new Set<string>();
   #quietAt = Number.POSITIVE_INFINITY;
   #outageAt = Number.POSITIVE_INFINITY;
 
@@ -137,13 +139,17 @@ export class AlertChecker implements AlertWitness {
     const { now } = this.#world.clock;
     const at = `${(now / 1000).toFixed(3)} s, member ${member.index}, ${short(truthOf(event))} to ${handler}`;
     this.#frame.trace(`${member.index}: sends ${short(truthOf(event))} to ${handler}`);
-    if (now > this.#quietAt) this.#frame.fail(`quiet at ${at}: a send starts`);
     // A member that is alone sends everything that it raises, in the order of raising.
     const isAlone = (member.swim?.sizes.members ?? 1) === 1;
     const lane = `${event.topic}/${event.id}/${handler}`;
     const known = isAlone ? undefined : this.#of(member).done.get(lane);
     // An owner may doubt the completion. Invariant A11 then requires a fault that explains it.
     const isDoubted = event.resend?.unsureAfter !== undefined;
+    if (now > this.#quietAt) {
+      // Members learn of crossed requests at a full sync, so one correction may come this late.
+      if (isDoubted && !this.#lateCorrections.has(lane)) this.#lateCorrections.add(lane);
+      else this.#frame.fail(`quiet at ${at}: a send starts`);
+    }
     const order = known === undefined || isDoubted ? 1 : compare(stampOf(event), known);
     if (order === 0) this.#frame.fail(`A8 at ${at}: this member knew that it was done`);
     if (order < 0) this.#frame.fail(`A12 at ${at}: this member knew of a newer one that was done`);
@@ -196,6 +202,10 @@ export class AlertChecker implements AlertWitness {
 
   quiet(): void {
     this.#quietAt = this.#world.clock.now;
+  }
+
+  get hasCorrectedLate(): boolean {
+    return this.#lateCorrections.size > 0;
   }
 
   // —— eventually ——

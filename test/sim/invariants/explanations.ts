@@ -7,6 +7,7 @@
  */
 
 import { HOLDS_PER_DELAY } from "#delivery/ownership/limits.ts";
+import { DATA_TIME } from "../faults/alert-plan.ts";
 import type { Fault, FaultKind } from "../faults/plan.ts";
 import type { Send } from "../world/endpoints.ts";
 import type { SimMember } from "../world/sim-member.ts";
@@ -86,7 +87,7 @@ export class Explanations {
 
   /** May `send` have happened although the event was sent by `earlier` before? */
   explains(earlier: readonly Send[], send: Send, published: Published): boolean {
-    if (this.#wasDrownedOut(earlier, send)) return true;
+    if (this.#wasDrownedOut(earlier, send) || this.#corrects(earlier, send)) return true;
     return this.#happened.some((fault) => this.#explainsBy(fault, earlier, send, published));
   }
 
@@ -123,6 +124,32 @@ export class Explanations {
           LOST_DISKS.has(kind) && target === member && from > (left?.from ?? Number.NaN),
       );
     return [...producers].every(isLost);
+  }
+
+  /**
+   * An event is repeated once if another level of an older event has reached the endpoint after it.
+   * The same applies if a fault hid the older request from the newer one's sender. Its own sender
+   * then knows only that it ended after the newer event's data time.
+   */
+  #corrects(earlier: readonly Send[], send: Send): boolean {
+    const older = this.#frame.endpoints.sends.filter(
+      ({ handler, id, level, time, topic }) =>
+        handler === send.handler &&
+        topic === send.topic &&
+        id === send.id &&
+        time < send.time &&
+        level !== send.level,
+    );
+    const lastAt = Math.max(...earlier.map(({ acceptedAt = 0 }) => acceptedAt));
+    if (older.some(({ acceptedAt = 0 }) => acceptedAt > lastAt)) return true;
+    const [first, ...others] = earlier;
+    if (first === undefined || others.length > 0) return false;
+    return older.some(
+      ({ answeredAt = Number.POSITIVE_INFINITY, member, startedAt }) =>
+        member !== first.member &&
+        DATA_TIME + answeredAt >= send.time &&
+        this.#happened.some(({ from, to }) => from <= first.startedAt && to >= startedAt),
+    );
   }
 
   /**
