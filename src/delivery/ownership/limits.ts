@@ -67,6 +67,11 @@ export const LOG_SYNC_RETRY_MS = 100;
  * to log syncs, takeovers and closed inline topics.
  */
 export const GRACE_MS = 1000;
+/**
+ * A takeover that is due waits this long for the sockets to be read. After a stall, timers can run
+ * before the message that the event was sent.
+ */
+export const POLL_MS = 1;
 /** How long the next owner waits for the `hold` messages of an owner that has begun to leave. */
 export const HANDOFF_GRACE_MS = 200;
 /**

@@ -1,7 +1,7 @@
 /** Random plans. `run.ts` replays a seed, and prints the story of each wrong history. */
 
 import { expect, test } from "bun:test";
-import { sized } from "#test/support/full.ts";
+import { FULL, sized } from "#test/support/full.ts";
 import { overloadedPlan, randomPlan } from "./plan.ts";
 import { violationsOf } from "./promises.ts";
 import { simulate } from "./simulation.ts";
@@ -45,7 +45,10 @@ test.each([
 // A member that was away may repeat a level here, which the manual allows.
 const LOSSES = ["last word", "gap", "order", "group level", "at rest"];
 
-test.each(seeds(sized(1, 100)))("overloaded members lose nothing with seed %i", (seed) => {
+// In seed 92, a member that had stalled took over before it read that the event was sent.
+const OVERLOADED_SEEDS = FULL ? seeds(100) : [1, 92];
+
+test.each(OVERLOADED_SEEDS)("overloaded members lose nothing with seed %i", (seed) => {
   const violations = violationsOf(simulate(overloadedPlan(seed)));
   expect(violations.filter(({ promise }) => LOSSES.includes(promise)).map(headline)).toEqual([]);
 });

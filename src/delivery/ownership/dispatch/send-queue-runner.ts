@@ -10,7 +10,7 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { wasSentBefore } from "../dedup/resend-event.ts";
-import { INLINE_DRAIN_CHECK_MS } from "../limits.ts";
+import { INLINE_DRAIN_CHECK_MS, POLL_MS } from "../limits.ts";
 import type { PendingSend, SendQueue } from "../pending/pending-event.ts";
 import { compareStamps } from "../stamp.ts";
 import type { Due } from "./takeover-delay.ts";
@@ -39,6 +39,7 @@ export class SendQueueRunner {
   /** Queues to run when `together` returns. */
   #later: Set<SendQueue> | undefined;
   readonly #rerun = (queue: SendQueue): void => this.run(queue);
+  readonly #rerunPolled = (queue: SendQueue): void => this.run(queue, true);
 
   /** True until the stored events of the previous process are queued. They have to go first. */
   awaitsStoredEvents = false;
@@ -90,8 +91,11 @@ export class SendQueueRunner {
     for (const queue of queues) this.run(queue);
   }
 
-  /** Starts, schedules or settles the first send of a queue. */
-  run(queue: SendQueue): void {
+  /**
+   * Starts, schedules or settles the first send of a queue. `hasPolled` means that the sockets were
+   * read after its takeover became due.
+   */
+  run(queue: SendQueue, hasPolled = false): void {
     if (this.#later !== undefined) {
       this.#later.add(queue);
       return;
@@ -125,6 +129,10 @@ export class SendQueueRunner {
       if (TAKEOVERS.has(due.why) && !deps.takeoverCheck.isAnswered(due.at)) {
         this.#awaitingCheck.add(queue);
         deps.takeoverCheck.ask();
+        return;
+      }
+      if (TAKEOVERS.has(due.why) && !hasPolled) {
+        queue.timer = deps.timers.setFor(queue, deps.now() + POLL_MS, this.#rerunPolled);
         return;
       }
       this.#claimIfAllowed(send, due.why);
