@@ -274,7 +274,8 @@ export class AlertProgram implements Program {
     }
   }
 
-  killed(): void {
+  killed(withHost: boolean): void {
+    if (!withHost) this.store.keepWritten();
     this.#wires.kill();
   }
 

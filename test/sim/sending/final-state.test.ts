@@ -34,6 +34,12 @@ test("a deferred event that returns after a restart does not block later ones", 
   expect(course.settle()).toEqual([]);
 });
 
+test("a request that leaves just before a kill is followed by the alert's recovery", () => {
+  const course = new Course(275, { members: 1 });
+  course.play();
+  expect(course.settle()).toEqual([]);
+});
+
 const MOMENT = { downMs: 200, thenMs: 300 };
 const LONG = { downMs: 6_000 };
 

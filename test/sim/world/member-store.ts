@@ -32,6 +32,8 @@ export class MemberStore implements Store {
   readonly #live = new MemoryStore();
   #durableAt = 0;
   readonly #unsynced: (readonly EncodedWrite[])[] = [];
+  /** How many of those the operating system has, so that they survive a kill of the process. */
+  #written = 0;
 
   constructor(world: World, member: SimMember, boot: number, platter: Platter) {
     this.#world = world;
@@ -64,6 +66,7 @@ export class MemberStore implements Store {
     clock.at(this.#durableAt, () => {
       if (!this.#member.runs(this.#boot)) return;
       this.#unsynced.shift();
+      this.#written = Math.max(0, this.#written - 1);
       const failed = this.#member.diskFails;
       if (!failed) for (const { table, key, text } of encoded) this.#put(table, key, text);
       this.#member.run(() => {
@@ -72,6 +75,17 @@ export class MemberStore implements Store {
       });
     });
     return promise;
+  }
+
+  commitNow(): void {
+    this.#written = this.#unsynced.length;
+  }
+
+  /** Call when the process ends while its host keeps running. */
+  keepWritten(): void {
+    if (this.#member.diskFails) return;
+    for (const { table, key, text } of this.#unsynced.slice(0, this.#written).flat())
+      this.#put(table, key, text);
   }
 
   backup(): Promise<Blob> {

@@ -55,7 +55,7 @@ export interface Program {
   /** After every step of the membership, with what it asked for. */
   stepped(actions: readonly Action[]): void;
   /** The process is gone; nothing may be called any more. */
-  killed(): void;
+  killed(withHost: boolean): void;
   /** Commits not yet durable, oldest first. */
   unsynced(): readonly (readonly EncodedWrite[])[];
 }
@@ -206,7 +206,7 @@ export class SimMember implements Host {
     if (this.state !== "up") return;
     this.state = silent ? "silent" : "stopped";
     this.swim = undefined;
-    this.program?.killed();
+    this.program?.killed(silent);
     this.program = undefined;
     this.#nested.length = 0;
     this.#wakeGeneration++;
