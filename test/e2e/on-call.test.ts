@@ -129,7 +129,7 @@ if (FULL)
       await until("anna's notice of the swap", () => received.length > 1);
       expect(received).toEqual([
         expect.stringContaining("You are on call for storage from "),
-        expect.stringContaining("ben is on call for storage from "),
+        expect.stringContaining("ben covers your shift in storage from "),
       ]);
     } finally {
       await daemon.close();

@@ -140,9 +140,10 @@ test("after an export there is no diff, and applying it restores an empty server
         await services.silences.create({ matchers: [matcher], ...times, author: "a", comment });
       }
       expect(await world.run("export DIR")).toMatchObject({ code: 0, err: "" });
+      const isEmpty = [templates, tasks, handlers, silences].every(({ length }) => length === 0);
       expect(await world.run("diff DIR -prune")).toEqual({
         out: "no differences\n",
-        err: "",
+        err: isEmpty ? expect.stringContaining("contains none of the expected folders") : "",
         code: 0,
       });
       expect(
@@ -151,7 +152,10 @@ test("after an export there is no diff, and applying it restores an empty server
         ),
       ).toBe(true);
     }),
-    { numRuns: sized(30, 1000) },
+    {
+      numRuns: sized(30, 1000),
+      examples: [[{ templates: [], tasks: [], handlers: [], silences: [] }]],
+    },
   );
 });
 
