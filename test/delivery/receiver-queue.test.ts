@@ -283,3 +283,17 @@ test("a short 429 after a few sparse requests does not slow down a backlog for l
   isThrottled = false;
   expect(await world.until(52, 300_000)).toBeLessThan(5_000);
 });
+
+test("the rate is learned although the receiver has throttled the first request", async () => {
+  const world = new World();
+  // Another member has just sent to this receiver.
+  let freeAt = 500;
+  const queue = world.handler("slack", (now) => {
+    if (now < freeAt) return { afterMs: 1_000 };
+    freeAt = now + 950;
+    return "takes";
+  });
+  for (let i = 0; i < 300; i++) world.push(queue, `id${i}`);
+  await world.until(300, 900_000);
+  expect(world.refused).toBeLessThan(0.05 * world.asked);
+});

@@ -190,8 +190,10 @@ export class RateLimiter {
   /** Computes the new gap after a pause. */
   #adjust(): void {
     const takenMs = ((this.#pausedUntil - this.#stretchAt) / this.#taken) * limits.margin;
-    // A few requests over a long time show that there was little to send, and not a low limit.
-    const plausibleMs = Math.max(this.#pausedMs, limits.pauseMs) * limits.plausibleGap;
+    // A few requests over a long time show that there was little to send, and not a low limit,
+    // unless a guessed gap has kept them apart.
+    const waitedMs = Math.max(this.#pausedMs, limits.pauseMs) + (this.#isGuess ? this.#gapMs : 0);
+    const plausibleMs = waitedMs * limits.plausibleGap;
     if (this.#provenGapMs !== undefined) {
       this.#gapMs = this.#provenGapMs;
       this.#successesNeeded = Math.min(2 * this.#successesNeeded, limits.patienceMax);
