@@ -251,10 +251,13 @@ export class NotificationLog {
 }
 
 /** True if another member's notification is newer than the one in the record. */
-function replacesSent({ key, level }: Sent, { isSentByPeer, sent }: LogRecord): boolean {
+function replacesSent({ key, level }: Sent, { isSentByPeer, log, sent }: LogRecord): boolean {
   if (sent === undefined || isLater(key, sent.key)) return true;
+  if (isLater(sent.key, key)) return false;
+  // A route's group keeps the key of an alert that it has left out of a later message.
+  if (log.handler?.routed !== undefined) return level === OK && sent.level !== OK;
   // In a cluster with older releases, events with the same timestamp are ordered by level.
-  return isSentByPeer && !isLater(sent.key, key) && level > sent.level;
+  return isSentByPeer && level > sent.level;
 }
 
 /**

@@ -55,7 +55,8 @@ test("one member sends the webhooks that Alertmanager sent", () => {
 });
 
 test("three members send what one member sends", () => {
-  for (let seed = 0; seed < sized(1, 150); seed++)
+  // In seed 59, a recovery is not sent, and the other owners have to learn that.
+  for (let seed = sized(59, 0); seed < sized(60, 150); seed++)
     expect({ seed, sent: sentFor(seed, 3) }).toEqual({ seed, sent: sentFor(seed, 1) });
 });
 
