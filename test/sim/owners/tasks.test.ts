@@ -1,10 +1,13 @@
 /** Alerts of tasks with handlers of their own, run by several members: one of the members sends each. */
 
 import { describe, expect, test } from "bun:test";
+import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import { sized } from "#test/support/full.ts";
 import { Crew, type CrewOptions, told, twice } from "./crew.ts";
 
 const TOPIC = "main:task:alert2";
+/** The time from a member's start until the others have its completions. */
+const SYNC_MS = 100;
 const SEEDS = Array.from({ length: sized(1, 20) }, (_, i) => i + 1);
 
 /** Members that all run the task, some seconds ago. */
@@ -85,10 +88,16 @@ describe.each(SEEDS)("seed %i", (seed) => {
       for (const { ended = 2600, id } of crew.sends) if (ended > 2580) begun.add(id);
       for (const index of crew.members) crew.kill(index);
     });
-    for (const index of crew.members) {
-      crew.at(3000 + crew.random.float() * 3000, () => crew.restart(index));
-    }
+    const backAt = crew.members.map(() => 3000 + crew.random.float() * 3000);
+    for (const [index, at] of backAt.entries()) crew.at(at, () => crew.restart(index));
     crew.run(60_000);
+    // The other owners store a completion with their next heartbeat. Until the sender is back,
+    // nobody knows of the ones since.
+    for (const { ended = 0, id, member } of crew.sends) {
+      const isUnstored = ended > 2580 - SHARED_TICK_MS && ended <= 2600;
+      const isAway = (at: number): boolean => at > 2600 && at < (backAt[member] ?? 0) + SYNC_MS;
+      if (isUnstored && crew.sends.some((one) => one.id === id && isAway(one.at))) begun.add(id);
+    }
     expect(told(crew).size).toBe(30);
     expect(twice(crew).filter((name) => !begun.has(name.split(" ")[1] ?? ""))).toEqual([]);
     expect(crew.busy).toEqual([]);
