@@ -51,6 +51,8 @@ export class Course {
   readonly #silences: SilenceChange[] = [];
   /** The level that the task of a process has judged last. */
   readonly #judged = new Map<string, number>();
+  /** Requests that a single server forgot in a power failure. docs/decisions.md lists this limit. */
+  readonly #forgotten = new Set<string>();
   readonly #haste: number;
   readonly #topic: string;
   readonly #down: number;
@@ -105,6 +107,7 @@ export class Course {
         const { after, repeat } = HANDLERS[handler] ?? {};
         const hasSteps = after !== undefined || repeat !== undefined;
         const isRight = sent === level || (hasSteps && sent > level && level > 0);
+        if (this.#forgotten.has(`${handler} ${id}`)) return [];
         return isRight ? [] : [`${handler} sent that ${id} is ${sent}, not ${level}`];
       }),
     );
@@ -204,7 +207,7 @@ export class Course {
 
   /** Kills a member, and goes on when it has been started again for a moment. */
   kill(member: SimMember, { silent = false, downMs, thenMs = 0 }: Kill): void {
-    member.crash(silent);
+    this.#crash(member, silent);
     this.town.run(downMs);
     member.start();
     this.town.run(thenMs);
@@ -212,8 +215,19 @@ export class Course {
 
   /** Kills a member, which starts again while all goes on. */
   killMeanwhile(member: SimMember, { silent = false, downMs }: Kill): void {
-    member.crash(silent);
+    this.#crash(member, silent);
     this.town.clock.after(downMs, () => member.start());
+  }
+
+  #crash(member: SimMember, withHost: boolean): void {
+    const { clock, endpoints, members } = this.town;
+    const unflushed = endpoints.sends.filter(
+      ({ startedAt }) => withHost && clock.now - startedAt < member.diskDelayMs,
+    );
+    for (const send of members.length === 1 ? unflushed : []) {
+      for (const { id } of [send, ...send.named]) this.#forgotten.add(`${send.handler} ${id}`);
+    }
+    member.crash(withHost);
   }
 }
 

@@ -25,14 +25,17 @@ function storm(town: Town, level: 0 | 3 = 3): void {
 /** The time after which every acknowledged event has reached an owner. */
 const ACKNOWLEDGED_MS = 30;
 
-function powerCut(town: Town): void {
+/** Returns the alerts whose request had begun. */
+function powerCut(town: Town): ReadonlySet<string> {
   town.run(ACKNOWLEDGED_MS);
+  const begun = new Set(town.endpoints.sends.map(({ id }) => id));
   for (const member of town.members) member.crash(true);
   town.run(town.random.float() * 20_000);
   for (const member of town.members) {
     member.start();
     town.run(town.random.float() * 500);
   }
+  return begun;
 }
 
 const ids = Array.from({ length: IDS }, (_, i) => `e${i}`).sort();
@@ -65,8 +68,7 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     const town = formed(seed, { match: "changed() == TRUE" });
     town.endpoints.setMood("h", undefined, { kind: "slow", ms: 4_000 });
     storm(town);
-    const begun = new Set(town.endpoints.sends.map(({ id }) => id));
-    powerCut(town);
+    const begun = powerCut(town);
     town.endpoints.heal();
     town.run(120_000);
     const told = town.arrivals().map(({ id }) => id);
