@@ -250,7 +250,8 @@ export class Reconciler {
     const mayArrive = isMissed && handler.escalation === undefined;
     // A state that `match` rejects sends nothing, and `changed()` needs it for the next event.
     if (mayArrive && ownership.isShared(topic) && updater.wantsState(record, handler, state)) {
-      if (!ownership.isHomeOwner(topic)) return false;
+      // The regular owners send it, unless only this member knows of a request in doubt.
+      if (!ownership.isHomeOwner(topic) && !record.isUnsure) return false;
       const { progress } = record;
       progress.behindSince ??= clock.monoMs();
       const leftMs = progress.behindSince + CATCH_UP_MS - clock.monoMs();

@@ -28,14 +28,14 @@ test.each(
   expect(course.settle()).toEqual([]);
 });
 
-test("a deferred event that returns after a restart does not block later ones", () => {
-  const course = new Course(183, { members: 3, haste: 8, down: 2 });
-  course.play();
-  expect(course.settle()).toEqual([]);
-});
+const TWO_DOWN = { members: 3, haste: 8, down: 2 };
 
-test("a request that leaves just before a kill is followed by the alert's recovery", () => {
-  const course = new Course(275, { members: 1 });
+test.each([
+  ["a deferred event that returns after a restart does not block later ones", 183, TWO_DOWN],
+  ["a stand-in's request that times out is followed by the alert's recovery", 169, TWO_DOWN],
+  ["a request that leaves just before a kill is followed by the recovery", 275, { members: 1 }],
+])("%s", (_, seed, how) => {
+  const course = new Course(seed, how);
   course.play();
   expect(course.settle()).toEqual([]);
 });
