@@ -3,7 +3,6 @@
 import type { Theme } from "./faults/plan.ts";
 
 export const FIXED_SEEDS: readonly (readonly [Theme, number, string])[] = [
-  ["zones", 86, "a higher level at the same time was taken for a crossed request, and repeated"],
   ["alerts", 16, "a pull's old completion made an owner forget that another one was sending"],
   ["alerts", 65, "a connection that came up before its member was in the view was forgotten"],
   ["alerts", 66, "notices of one batch were applied one by one, and sends started in between"],
@@ -94,4 +93,5 @@ export const FIXED_SEEDS: readonly (readonly [Theme, number, string])[] = [
   ],
   ["membership", 47400, "a life that was over kept its member from starting from an older disk"],
   ["membership", 5149, "a cut that healed in part stayed, because the same three dialled for ever"],
+  ["zones", 86, "a higher level at the same time was taken for a crossed request, and repeated"],
 ];

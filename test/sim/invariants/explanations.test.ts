@@ -1,6 +1,7 @@
 /** Faults that explain a second send, and others that do not, at both sides of each limit. */
 
 import { expect, test } from "bun:test";
+import { DATA_TIME } from "../faults/alert-plan.ts";
 import type { Fault, FaultKind } from "../faults/plan.ts";
 import type { Send } from "../world/endpoints.ts";
 import type { AlertFrame, Published } from "./alert-checker.ts";
@@ -8,10 +9,10 @@ import { Explanations } from "./explanations.ts";
 
 const DELAY_MS = 2_000;
 
-function frameOf(redundancy: number, owners: readonly number[]): AlertFrame {
+function frameOf(redundancy: number, owners: readonly number[], sends: Send[] = []): AlertFrame {
   const plan = { weather: { delayMin: 0, delayMean: 0 } };
   const some = { plan, alerts: { delayMs: DELAY_MS, redundancy }, members: [0, 1, 2] };
-  return { ...some, ownersOf: () => owners } as unknown as AlertFrame;
+  return { ...some, endpoints: { sends }, ownersOf: () => owners } as unknown as AlertFrame;
 }
 
 function faultOf(kind: FaultKind, target: number, lengthMs: number): Fault {
@@ -59,4 +60,19 @@ test.each([
   const event = raisedBy(producers, at);
   const sends = [sendBy(first, at + 2_000), sendBy(2, at + 2_010)] as const;
   expect(explanations.explains([sends[0]], sends[1], event)).toBe(is);
+});
+
+test.each([
+  ["it arrived after the newer one", 1, 12_500, false, true],
+  ["it ended after the newer one's data time, during a fault", 1, 10_500, true, true],
+  ["the same without a fault", 1, 10_500, false, false],
+  ["it ended before that data time", 1, 9_500, true, false],
+  ["the newer one's sender had sent it", 0, 10_500, true, false],
+] as const)("an older event and a repeat at 60 s: %s", (_what, member, at, hasFault, is) => {
+  const older = { ...sendBy(member, at), time: DATA_TIME, level: 2 };
+  const newer = { ...sendBy(0, 12_000), time: DATA_TIME + 10_000 };
+  const explanations = new Explanations(frameOf(3, [0, 1, 2], [older, newer]));
+  if (hasFault) explanations.add(faultOf("clog", 2, 2_000), 9_000);
+  const repeat = { ...newer, startedAt: 60_000 };
+  expect(explanations.explains([newer], repeat, raisedBy([0], 12_000))).toBe(is);
 });
