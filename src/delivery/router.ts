@@ -262,7 +262,7 @@ export class HandlerRouter {
     const { records } = this.#context;
     const { ordered } = this.#deps;
     for (const log of records.of(event.topic)) {
-      if (log.deletedAtMs === undefined) continue;
+      if (!log.isDeleted) continue;
       const record = log.records.get(event.id);
       const isChange = event.level !== previousLevel;
       if (record === undefined) {

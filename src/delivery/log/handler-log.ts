@@ -1,5 +1,6 @@
 /** The records of one handler. They outlive the handler's definition, which may be replaced. */
 
+import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { FormerReceiver } from "../former-receiver.ts";
 import type { LogRecord } from "./record.ts";
@@ -40,6 +41,12 @@ export class HandlerLog {
   constructor(topic: string, id: string) {
     this.topic = topic;
     this.id = id;
+  }
+
+  /** A crash can fall between the deletion of a topic handler and the write of `deletedAtMs`. */
+  get isDeleted(): boolean {
+    if (this.handler !== undefined) return false;
+    return this.deletedAtMs !== undefined || !isInlineTopicId(this.topic);
   }
 
   get isFormer(): boolean {

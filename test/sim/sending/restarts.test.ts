@@ -111,3 +111,20 @@ test("the end of an alert is sent after a restart, also when the alert came back
   // The recovery may have arrived, so the alert is sent again.
   expect(alone.heard()).toEqual([CRITICAL, CRITICAL, OK]);
 });
+
+test("a handler that was deleted at the moment of a kill catches up when it is defined again", () => {
+  const alone = new Alone({});
+  const { town } = alone;
+  town.run(1_000);
+  const member = town.at(0);
+  const rows = new Map(member.platter.get("notification_handlers"));
+  member.run(() => void town.program(member).replication.delete("t", "steps", true));
+  town.run(1_000);
+  // The definition is gone, but the log has not recorded that.
+  member.platter.set("notification_handlers", rows);
+  alone.killed();
+  alone.raise(CRITICAL);
+  expect(town.define(town.handler("t", "steps"))).toBeUndefined();
+  town.run(10_000);
+  expect(alone.heard()).toEqual([CRITICAL]);
+});
