@@ -65,6 +65,10 @@ export class RecordSituation implements Situation {
     if (isResent && sent?.level === this.level && isLater(sent.time, BEFORE_ALL)) {
       return { ...this.event, time: sent.time };
     }
+    // A member that has missed points may have this level only from an earlier firing.
+    if (reason === "repeat" && sent?.level === this.level && sent.time.ms > this.event.time.ms) {
+      return { ...this.event, time: sent.time, dataTime: sent.time };
+    }
     const isUpkeep = reason === "acknowledgement" || reason === "refresh";
     if (!isUpkeep) return this.event;
     if (this.#late?.isReminder === true) return originalOf(this.#late);

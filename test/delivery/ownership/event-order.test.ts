@@ -178,3 +178,22 @@ test("a disputed level change is sent before a newer event that is accepted", as
   await cluster.pass(2 * DELAY_MS);
   expect(cluster.sent()).toEqual([0, 2, 3]);
 });
+
+test("a member that has missed a recovery does not repeat the earlier firing", async () => {
+  const { cluster, first, second } = await SmallCluster.start({
+    size: 2,
+    handlers: [{ id: "h", repeat: "1m" }],
+  });
+  await cluster.raise(WARNING);
+  await first.kill();
+  await cluster.raise(OK);
+  await cluster.pass(2 * DELAY_MS);
+  const { time } = await cluster.raise(WARNING);
+  await cluster.pass(2 * DELAY_MS);
+  // As with a script's handlers, the member gets the completions, but not the alert's state.
+  second.alerts.statesOf = () => [];
+  await cluster.restart(first);
+  await cluster.pass(61_000);
+  expect(cluster.requests.map(({ level }) => level)).toEqual([WARNING, OK, WARNING, WARNING]);
+  expect(cluster.lastTime).toEqual(time);
+});

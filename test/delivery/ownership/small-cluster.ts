@@ -177,6 +177,8 @@ export class SmallCluster {
   readonly handlers;
   /** Every request, whether or not it was accepted. Events are numbered from 0. */
   readonly requests: { member: Member; handler: string; event: number; level; atMs: number }[] = [];
+  /** The timestamp of the event in the last request. */
+  lastTime;
   /** Returns the receiver's response to a request. */
   respond = (_request): Outcome | Promise<Outcome> => SENT;
   #events = 0;
@@ -266,10 +268,11 @@ export class SmallCluster {
     });
   }
 
-  async request(member: Member, handler: string, { level, message }): Promise<Outcome> {
+  async request(member: Member, handler: string, { level, message, time }): Promise<Outcome> {
     const event = Number(message);
     const request = { member, handler, event, level, atMs: this.clock.monoMs() };
     this.requests.push(request);
+    this.lastTime = time;
     return this.respond(request);
   }
 
