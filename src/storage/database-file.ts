@@ -35,7 +35,7 @@ import {
   SCHEMA_VERSION,
   tableOf,
 } from "./migrations.ts";
-import { packTables } from "./packed-rows.ts";
+import { LAYOUTS } from "./layouts/registry.ts";
 import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
 
 /** Identifies our databases: the bytes "KAPA" at offset 68. */
@@ -365,8 +365,8 @@ function openOwn(path: string, kinds: readonly AnyTableCodec[], nowText: string)
 }
 
 function createTables(database: Database, kinds: readonly AnyTableCodec[]): void {
-  for (const { name, packed } of kinds) {
+  for (const { name, layout } of kinds) {
     database.run(tableOf(name));
-    for (const sql of packed === true ? packTables(name) : []) database.run(sql);
+    if (layout !== undefined) for (const sql of LAYOUTS[layout].tables(name)) database.run(sql);
   }
 }

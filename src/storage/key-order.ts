@@ -18,6 +18,14 @@ export function compareKeys(a: string, b: string): number {
   return a.length - b.length;
 }
 
+const SURROGATE = /[\ud800-\udfff]/;
+
+/** Sorts in place. Without surrogates, the much faster native comparison gives the same order. */
+export function sortByKey<T extends readonly [key: string, value: unknown]>(rows: T[]): T[] {
+  if (rows.some(([key]) => SURROGATE.test(key))) return rows.sort((a, b) => compareKeys(a[0], b[0]));
+  return rows.sort((a, b) => (a[0] < b[0] ? -1 : 1));
+}
+
 /** Surrogates stand for code points above U+FFFF, so they sort after every other unit. */
 function rank(unit: number): number {
   return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit;

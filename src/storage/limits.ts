@@ -56,7 +56,7 @@ export const COPY_OPENED_WITHIN_MS = 10_000;
 /** How long opening waits for another process to release the database. */
 export const LOCK_WAIT_MS = 1000;
 
-/** Maximum number and total length of the rows in one pack. See `packed-rows.ts`. */
+/** Maximum number and total length of the rows in one pack. See `layouts/`. */
 export const PACK_ROWS_MAX = 256;
 export const PACK_LENGTH_MAX = 1024 * 1024;
 
@@ -66,6 +66,18 @@ export const PACK_LENGTH_MAX = 1024 * 1024;
  */
 export const DEAD_LENGTH_MAX = 8 * 1024 * 1024;
 export const REPACK_LENGTH_MAX = 1024 * 1024;
+
+/**
+ * An appended table is compacted when it has this length, and has grown by this factor since the
+ * last compaction.
+ */
+export const COMPACTION_LENGTH_MIN = 4 * 1024 * 1024;
+export const COMPACTION_GROWTH = 4;
+/**
+ * Compaction reads this many times the length that a transaction appends. It reads the table twice,
+ * so the table grows by at most half until it ends.
+ */
+export const COMPACTION_SPEED = 4;
 
 /** Maximum topic states per commit. */
 export const TOPIC_STATES_PER_COMMIT = 1_000;

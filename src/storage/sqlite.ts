@@ -29,7 +29,8 @@ import {
   GROUP_LENGTH_MAX,
   LATE_FLUSH_MS,
 } from "./limits.ts";
-import { PackedRows, type Row } from "./packed-rows.ts";
+import { type Layout, layoutTable, type Row } from "./layouts/layout.ts";
+import { LAYOUTS } from "./layouts/registry.ts";
 import {
   type AnyTableCodec,
   type RangeOptions,
@@ -71,7 +72,7 @@ export class SqliteStore implements Store {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #kinds: ReadonlyMap<string, WriteSql>;
-  readonly #packed: ReadonlyMap<string, PackedRows>;
+  readonly #layouts = new Map<string, Layout>();
   readonly #statements = new Map<string, Statement<Row, string[]>>();
   readonly #counters = { commits: 0, flushes: 0, writes: 0, rejected: 0, flushFailures: 0 };
 
@@ -114,8 +115,9 @@ export class SqliteStore implements Store {
       run: (text: string, parameters: string[]) => this.#run(text, parameters),
       read: (text: string, parameters: string[]) => this.#read(text, parameters),
     };
-    const packed = kinds.filter((kind) => kind.packed === true);
-    this.#packed = new Map(packed.map(({ name }) => [name, new PackedRows(name, sql)]));
+    for (const { name, layout } of kinds) {
+      if (layout !== undefined) this.#layouts.set(name, LAYOUTS[layout].open(name, sql));
+    }
   }
 
   /**
@@ -138,8 +140,8 @@ export class SqliteStore implements Store {
   table<T>(kind: TableCodec<T>): Table<T> {
     const { name } = kind;
     if (!this.#kinds.has(name)) throw new StorageError(`unknown kind ${name}`);
-    const packed = this.#packed.get(name);
-    if (packed !== undefined) return this.#packedTable(kind, packed);
+    const layout = this.#layouts.get(name);
+    if (layout !== undefined) return layoutTable(kind, layout);
     const find = `SELECT key, value FROM "${name}" WHERE key = ?`;
     return {
       get: (key) => {
@@ -166,20 +168,6 @@ export class SqliteStore implements Store {
     };
   }
 
-  #packedTable<T>(kind: TableCodec<T>, rows: PackedRows): Table<T> {
-    return {
-      get: (key) => {
-        const text = rows.get(key);
-        return text === undefined ? undefined : decodeValue(kind, key, text);
-      },
-      has: (key) => rows.has(key),
-      entries: (range = {}) =>
-        rows.range(range).map(([key, text]) => [key, decodeValue(kind, key, text)] as const),
-      keys: (range = {}) => rows.range(range).map(([key]) => key),
-      count: (prefix = "") => rows.count(prefix),
-    };
-  }
-
   commit(writes: readonly Write[], options?: { readonly mayWait: boolean }): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw new StorageError("the store is closed");
@@ -201,6 +189,7 @@ export class SqliteStore implements Store {
     });
   }
 
+  /** A scheduled flush keeps its time. Otherwise a series of these calls would postpone it forever. */
   commitNow(): void {
     if (this.#closed || !this.#inTransaction) return;
     this.#unflushed = this.#commitGroup() ?? this.#unflushed;
@@ -257,7 +246,7 @@ export class SqliteStore implements Store {
   }
 
   #apply(writes: readonly EncodedWrite[]): void {
-    for (const packed of this.#packed.values()) packed.begin();
+    for (const layout of this.#layouts.values()) layout.begin();
     // No savepoint is needed for a single statement, which is atomic, or for the first commit,
     // which can roll back the transaction.
     const needsSavepoint = writes.length > 1 && this.#waiting.length > 0;
@@ -268,7 +257,7 @@ export class SqliteStore implements Store {
       }
       if (needsSavepoint) this.#run("SAVEPOINT one_commit");
       for (const write of writes) this.#write(write);
-      for (const packed of this.#packed.values()) packed.apply();
+      for (const layout of this.#layouts.values()) layout.apply?.();
       if (needsSavepoint) this.#run("RELEASE one_commit");
     } catch (cause) {
       const error = this.#failure("write failed", cause);
@@ -282,7 +271,7 @@ export class SqliteStore implements Store {
    * the entire group is rejected.
    */
   #undo(savepoint: boolean, error: StorageError): void {
-    for (const packed of this.#packed.values()) packed.undo();
+    for (const layout of this.#layouts.values()) layout.undo();
     if (!this.#database.inTransaction) {
       this.#rejectGroup(error);
       return;
@@ -290,7 +279,7 @@ export class SqliteStore implements Store {
     if (this.#waiting.length === 0) {
       this.#rollBack();
       this.#inTransaction = false;
-      this.#forgetPacked();
+      this.#resetLayouts();
       return;
     }
     if (!savepoint) return;
@@ -304,8 +293,8 @@ export class SqliteStore implements Store {
   }
 
   #write({ table, key, text }: EncodedWrite): void {
-    const packed = this.#packed.get(table);
-    if (packed !== undefined) packed.write(key, text);
+    const layout = this.#layouts.get(table);
+    if (layout !== undefined) layout.write(key, text);
     else {
       const { put, remove } = this.#kinds.get(table) as WriteSql;
       if (text === undefined) this.#run(remove, [key]);
@@ -375,6 +364,8 @@ export class SqliteStore implements Store {
 
   /** Commits the open transaction and flushes it synchronously. */
   #flushNow(): void {
+    this.#cancelFlush?.();
+    this.#cancelFlush = undefined;
     const group = this.#commitGroup();
     if (group === undefined) return;
     try {
@@ -395,7 +386,7 @@ export class SqliteStore implements Store {
       return this.#unflushed.length === 0 ? undefined : this.#takeCommitted();
     let isCommitted = false;
     try {
-      for (const packed of this.#packed.values()) packed.flush();
+      for (const layout of this.#layouts.values()) layout.flush();
       this.#run("COMMIT");
       isCommitted = true;
       if (this.#isWalSuspect) this.#checkpoint();
@@ -458,13 +449,13 @@ export class SqliteStore implements Store {
     }
   }
 
-  /** Discards the in-memory state of packed tables after a failed transaction. */
-  #forgetPacked(): void {
-    for (const packed of this.#packed.values()) packed.reset();
+  /** Discards the in-memory state of the layouts after a failed transaction. */
+  #resetLayouts(): void {
+    for (const layout of this.#layouts.values()) layout.reset();
   }
 
   #rejectGroup(error: StorageError): void {
-    this.#forgetPacked();
+    this.#resetLayouts();
     this.#reject(this.#takeGroup(), error);
     this.#flushUnflushed();
   }
@@ -486,8 +477,6 @@ export class SqliteStore implements Store {
     this.#waitingLength = 0;
     this.#isAwaited = false;
     this.#inTransaction = false;
-    this.#cancelFlush?.();
-    this.#cancelFlush = undefined;
     return group;
   }
 

@@ -19,11 +19,15 @@ export interface TableCodec<T> {
    * deletions do not wait for a disk flush.
    */
   readonly removalsMayWait?: boolean;
-  /**
-   * Set for short-lived values that are written in bursts and rarely read. See `packed-rows.ts`.
-   */
-  readonly packed?: boolean;
+  /** By default, each key has its own database row. */
+  readonly layout?: LayoutName;
 }
+
+/**
+ * Layouts for values that are written in bursts and rarely read: `packed` for short-lived values,
+ * and `appended` for long-lived ones. See `layouts/`.
+ */
+export type LayoutName = "packed" | "appended";
 
 /**
  * A put, or a deletion if `value` is `undefined`. All writes of a commit are applied atomically.

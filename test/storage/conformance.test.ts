@@ -30,7 +30,6 @@ const refusing: AnyTableCodec = {
   decode: (text) => text,
 };
 const KINDS: readonly AnyTableCodec[] = [fruits, stones, refusing];
-const PACKED = KINDS.map((kind) => ({ ...kind, packed: true }));
 
 let directory: string | undefined;
 let opened: Store[] = [];
@@ -62,24 +61,18 @@ const STORES = [
       return store;
     },
   },
-  {
-    name: "sqlite",
-    create: () => track(SqliteStore.open(newPath(), KINDS, systemClock, silentLog)),
-    restore: (bytes: Uint8Array) => {
-      const path = newPath();
-      writeFileSync(path, bytes);
-      return track(SqliteStore.open(path, KINDS, systemClock, silentLog));
-    },
-  },
-  {
-    name: "sqlite, packed",
-    create: () => track(SqliteStore.open(newPath(), PACKED, systemClock, silentLog)),
-    restore: (bytes: Uint8Array) => {
-      const path = newPath();
-      writeFileSync(path, bytes);
-      return track(SqliteStore.open(path, PACKED, systemClock, silentLog));
-    },
-  },
+  ...[undefined, "packed", "appended"].map((layout) => {
+    const kinds = KINDS.map((kind) => ({ ...kind, layout }));
+    return {
+      name: `sqlite, ${layout ?? "plain"}`,
+      create: () => track(SqliteStore.open(newPath(), kinds, systemClock, silentLog)),
+      restore: (bytes: Uint8Array) => {
+        const path = newPath();
+        writeFileSync(path, bytes);
+        return track(SqliteStore.open(path, kinds, systemClock, silentLog));
+      },
+    };
+  }),
 ];
 
 describe.each(STORES)("$name store", ({ create, restore }) => {

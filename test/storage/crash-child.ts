@@ -1,6 +1,6 @@
 /**
  * Commits keys without end and prints each one after its promise resolved; the parent kills it at random.
- * Arguments: the database's path, writers at once, `packed` for a kind of that sort.
+ * Arguments: the database's path, writers at once, the table's layout.
  */
 
 import { writeSync } from "node:fs";
@@ -10,10 +10,10 @@ import { silentLog } from "#lib/log.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put } from "#storage/store.ts";
 
-const [path = "", writers = "1", sort] = process.argv.slice(2);
+const [path = "", writers = "1", layout] = process.argv.slice(2);
 const kind = {
   ...jsonCodec("acknowledged", Unknown),
-  packed: sort === "packed",
+  layout: layout || undefined,
 };
 const store = SqliteStore.open(path, [kind], systemClock, silentLog);
 const prefix = `${store.table(kind).count()}`;

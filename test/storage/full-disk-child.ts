@@ -1,5 +1,5 @@
 /**
- * Fills a file system that has a limit, then shows that the store lives on. Arguments: the database's path, `packed`.
+ * Fills a file system that has a limit, then shows that the store lives on. Arguments: the database's path, the layout.
  * Prints one JSON line: what failed, how, and what can be read afterwards.
  */
 
@@ -9,10 +9,10 @@ import { silentLog } from "#lib/log.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put, StorageError } from "#storage/store.ts";
 
-const [path = "", sort] = process.argv.slice(2);
+const [path = "", layout] = process.argv.slice(2);
 const kind = {
   ...jsonCodec("acknowledged", Unknown),
-  packed: sort === "packed",
+  layout: layout || undefined,
 };
 const store = SqliteStore.open(path, [kind], systemClock, silentLog);
 const commit = (i: number): Promise<string> =>

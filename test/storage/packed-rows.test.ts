@@ -14,7 +14,7 @@ import { jsonCodec, put, remove, type Write } from "#storage/store.ts";
 import fc from "#test/support/fc.ts";
 
 const single = jsonCodec("things", Unknown);
-const things = { ...single, packed: true, removalsMayWait: true };
+const things = { ...single, layout: "packed", removalsMayWait: true };
 let directory = "";
 let path = "";
 
@@ -87,7 +87,7 @@ describe("packs", () => {
   });
 
   test("rows of an earlier release are read, changed and removed", async () => {
-    const earlier = open({ ...single, packed: false, removalsMayWait: true });
+    const earlier = open({ ...single, removalsMayWait: true });
     await earlier.commit([put(single, "a", 1), put(single, "b", 2), put(single, "c", 3)]);
     await earlier.close();
     const store = open();

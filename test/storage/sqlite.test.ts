@@ -34,10 +34,10 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** The records that child processes write; those of the sort `packed` share rows. */
-const acknowledgedKind = (sort: string) => ({
+/** The records that child processes write. */
+const acknowledgedKind = (layout: string) => ({
   ...jsonCodec("acknowledged", Unknown),
-  packed: sort === "packed",
+  layout: layout || undefined,
 });
 
 const open = (clock = systemClock): SqliteStore =>
@@ -50,6 +50,27 @@ describe("group commit", () => {
       Array.from({ length: 100 }, (_, i) => store.commit([put(things, `${i}`, i)])),
     );
     expect(store.counters()).toMatchObject({ commits: 100, flushes: 1, writes: 100, rejected: 0 });
+    await store.close();
+  });
+
+  test("a commit before each request does not postpone the flush", async () => {
+    const clock = new VirtualClock();
+    const scheduled = [];
+    clock.after = (_ms, run) => {
+      const timer = { run, isCancelled: false };
+      scheduled.push(timer);
+      return () => Object.assign(timer, { isCancelled: true });
+    };
+    const store = open(clock);
+    const commits = [1, 2, 3].map((i) => {
+      const durable = store.commit([put(things, "a", i)]);
+      store.commitNow();
+      return durable;
+    });
+    expect(scheduled).toMatchObject([{ isCancelled: false }]);
+    scheduled[0].run();
+    await Promise.all(commits);
+    expect(store.counters()).toMatchObject({ commits: 3, flushes: 1 });
     await store.close();
   });
 
@@ -434,13 +455,14 @@ describe("crashes", () => {
     ["one writer", 1, 25, ""],
     ["64 writers", 64, 700, ""],
     ["64 writers of packed rows", 64, 700, "packed"],
-  ])("whatever was acknowledged is there after kill -9: %s", async (_, writers, atMost, sort) => {
+["64 writers of appended rows", 64, 200, "appended"],
+  ])("whatever was acknowledged is there after kill -9: %s", async (_, writers, atMost, layout) => {
     const acknowledged: string[] = [];
     for (let round = 0; round < 3; round++) {
       const killAfter = 1 + Math.floor(Math.random() * atMost);
-      acknowledged.push(...(await runUntilKilled(writers, killAfter, sort)));
+      acknowledged.push(...(await runUntilKilled(writers, killAfter, layout)));
     }
-    const kind = acknowledgedKind(sort);
+    const kind = acknowledgedKind(layout);
     const store = SqliteStore.open(path, [kind], systemClock, silentLog);
     const table = store.table(kind);
     expect(acknowledged.length).toBeGreaterThan(0);
@@ -452,10 +474,10 @@ describe("crashes", () => {
   async function runUntilKilled(
     writers: number,
     killAfter: number,
-    sort: string,
+    layout: string,
   ): Promise<string[]> {
     const child = Bun.spawn(
-      [process.execPath, join(import.meta.dir, "crash-child.ts"), path, String(writers), sort],
+      [process.execPath, join(import.meta.dir, "crash-child.ts"), path, String(writers), layout],
       { stdout: "pipe", stderr: "inherit" },
     );
     let text = "";
@@ -474,13 +496,14 @@ describe("crashes", () => {
   test.each([
     ["", ""],
     [", of packed rows too", "packed"],
-  ])("a full disk refuses commits whole and keeps what was acknowledged%s", async (_, sort) => {
+[", of appended rows too", "appended"],
+  ])("a full disk refuses commits whole and keeps what was acknowledged%s", async (_, layout) => {
     const script = `trap '' XFSZ; ulimit -f 2048; exec "$0" "$1" "$2" "$3"`;
-    const args = [process.execPath, join(import.meta.dir, "full-disk-child.ts"), path, sort];
+    const args = [process.execPath, join(import.meta.dir, "full-disk-child.ts"), path, layout];
     const child = Bun.spawnSync(["sh", "-c", script, ...args]);
     const report = JSON.parse(child.stdout.toString());
     expect(report).toMatchObject({ kinds: ["kept", "refused"], consistent: true });
-    const kind = acknowledgedKind(sort);
+    const kind = acknowledgedKind(layout);
     const store = SqliteStore.open(path, [kind], systemClock, silentLog);
     expect(store.table(kind).count()).toBe(2 * report.kept);
     await store.close();

@@ -47,7 +47,8 @@ const RecordRow = Type.Object({
 type RecordRow = Static<typeof RecordRow>;
 
 /** Key: `[topic, handler, alert ID]` as JSON. */
-export const notificationLog = jsonCodec("notification_log", RecordRow);
+export const notificationLog: TableCodec<RecordRow> = {
+...jsonCodec("notification_log", RecordRow), layout: "appended" };
 
 /** Key: `[topic, handler]` as JSON. */
 export const notificationHandlers = jsonCodec(

@@ -43,7 +43,7 @@ export const pendingAlerts: TableCodec<PendingAlert> = {
   // Delaying deletions is safe: after a crash, the event is found in the completions or sent once
   // more.
   removalsMayWait: true,
-  packed: true,
+  layout: "packed",
 };
 
 const CompletionsRow = Type.Object({

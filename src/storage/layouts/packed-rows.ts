@@ -8,21 +8,11 @@
  * releases stay in the main table until they are deleted.
  */
 
-import { Count, decoder, listOf, Text, tuple } from "#lib/decoder.ts";
-import { boundsOf, compareKeys } from "./key-order.ts";
-import { DEAD_LENGTH_MAX, PACK_LENGTH_MAX, PACK_ROWS_MAX, REPACK_LENGTH_MAX } from "./limits.ts";
-import type { RangeOptions } from "./store.ts";
-
-export type Row = { readonly key: string; readonly value: string };
+import { Count, decoder, listOf } from "#lib/decoder.ts";
+import { DEAD_LENGTH_MAX, PACK_LENGTH_MAX, PACK_ROWS_MAX, REPACK_LENGTH_MAX } from "../limits.ts";
+import { decodePackHead, encodePack, type Layout, packValues, type Sql } from "./layout.ts";
 
 const decodeIndexes = decoder(listOf(Count));
-const decodeHead = decoder(tuple({ keys: listOf(Text), lengths: listOf(Count) }));
-
-/** Access to the open database. SQLite errors propagate. */
-export interface Sql {
-  run(sql: string, parameters: string[]): void;
-  read(sql: string, parameters: string[]): readonly Row[];
-}
 
 interface Pack {
   readonly id: number;
@@ -57,9 +47,10 @@ export function packTables(kind: string): readonly string[] {
   ];
 }
 
-export class PackedRows {
+export class PackedRows implements Layout {
   readonly #kind: string;
   readonly #sql: Sql;
+  readonly #putDeletions: string;
   #loaded = false;
   readonly #packs = new Map<number, Pack>();
   readonly #locations = new Map<string, RowLocation>();
@@ -76,9 +67,9 @@ export class PackedRows {
   constructor(kind: string, sql: Sql) {
     this.#kind = kind;
     this.#sql = sql;
+    this.#putDeletions = `INSERT OR REPLACE INTO "${kind}_gone" (id, places) VALUES (?, ?)`;
   }
 
-  /** Stages a write of the current commit. `text` is `undefined` for a deletion. */
   write(key: string, text: string | undefined): void {
     this.#load();
     if (text !== undefined) {
@@ -89,27 +80,22 @@ export class PackedRows {
     this.#remove(key);
   }
 
-  /** Packs the staged writes at the end of a commit. If it throws, call `undo`. */
   apply(): void {
-    if (this.#puts.size > 0) this.#pack(this.#puts);
+    if (this.#puts.size === 0) return;
+    this.#pack(this.#puts);
     this.#puts = new Map();
   }
 
-  /** Starts a commit and clears the undo log. */
   begin(): void {
     this.#steps = [];
   }
 
-  /** Reverts the in-memory changes since `begin`. The caller rolls back the database. */
   undo(): void {
     this.#puts = new Map();
     for (const step of this.#steps.reverse()) this.#undo(step);
     this.#steps = [];
   }
 
-  /**
-   * Discards the in-memory state after the transaction was rolled back. It is reloaded on demand.
-   */
   reset(): void {
     this.#loaded = false;
     this.#dirty.clear();
@@ -117,18 +103,12 @@ export class PackedRows {
     this.#steps = [];
   }
 
-  /** Writes the pending deletions. Call it before the transaction commits. */
   flush(): void {
     if (this.#dirty.size === 0) return;
     this.#repack();
     for (const pack of this.#dirty) this.#note(pack);
     this.#dirty.clear();
     this.#steps = [];
-  }
-
-  has(key: string): boolean {
-    this.#load();
-    return this.#locations.has(key) || this.#singles.has(key);
   }
 
   get(key: string): string | undefined {
@@ -141,32 +121,11 @@ export class PackedRows {
     return location === undefined ? undefined : this.#rowsOf(location.pack).get(key);
   }
 
-  count(prefix: string): number {
+  *rows(): Iterable<readonly [key: string, text: string]> {
     this.#load();
-    let count = 0;
-    for (const keys of [this.#locations.keys(), this.#singles.keys()]) {
-      for (const key of keys) if (key.startsWith(prefix)) count++;
-    }
-    return count;
-  }
-
-  /** Reads all rows regardless of the range, and filters them in memory. */
-  range(range: RangeOptions): readonly (readonly [key: string, text: string])[] {
-    this.#load();
-    const { from, fromInclusive, to } = boundsOf(range);
-    const all = this.#sql.read(`SELECT key, value FROM "${this.#kind}"`, []);
-    const rows = all.map(({ key, value }) => [key, value] as const);
-    for (const pack of this.#packs.values()) rows.push(...this.#rowsOf(pack));
-    const isIn = ([key]: readonly [string, string]): boolean => {
-      const low = from === undefined ? 1 : compareKeys(key, from);
-      return (
-        (low > 0 || (low === 0 && fromInclusive)) && (to === undefined || compareKeys(key, to) < 0)
-      );
-    };
-    const found = rows.filter(isIn).sort(([a], [b]) => compareKeys(a, b));
-    if (range.reverse === true) found.reverse();
-    const { offset = 0, limit = found.length } = range;
-    return found.slice(offset, offset + limit);
+    const singles = this.#sql.read(`SELECT key, value FROM "${this.#kind}"`, []);
+    for (const { key, value } of singles) yield [key, value];
+    for (const pack of this.#packs.values()) yield* this.#rowsOf(pack);
   }
 
   #remove(key: string): void {
@@ -203,29 +162,28 @@ export class PackedRows {
   }
 
   #pack(rows: ReadonlyMap<string, string>): void {
-    let part = new Map<string, string>();
+    let keys: string[] = [];
+    let texts: string[] = [];
     let length = 0;
-    for (const [key, text] of rows) {
-      const isFull = part.size >= PACK_ROWS_MAX || length + text.length > PACK_LENGTH_MAX;
-      if (isFull && part.size > 0) {
-        this.#store(part);
-        part = new Map();
-        length = 0;
+    rows.forEach((text, key) => {
+      const isFull = keys.length >= PACK_ROWS_MAX || length + text.length > PACK_LENGTH_MAX;
+      if (isFull && keys.length > 0) {
+        this.#store(keys, texts);
+        [keys, texts, length] = [[], [], 0];
       }
-      part.set(key, text);
+      keys.push(key);
+      texts.push(text);
       length += text.length;
-    }
-    this.#store(part);
+    });
+    this.#store(keys, texts);
   }
 
-  #store(rows: ReadonlyMap<string, string>): void {
-    const keys = [...rows.keys()];
-    const texts = [...rows.values()];
+  #store(keys: readonly string[], texts: readonly string[]): void {
     const lengths = texts.map((text) => text.length);
     const id = this.#nextId++;
     this.#sql.run(`INSERT INTO "${this.#kind}_packs" (id, rows) VALUES (?, ?)`, [
       String(id),
-      [JSON.stringify([keys, lengths]), "\n", ...texts].join(""),
+      encodePack(keys, texts),
     ]);
     for (const key of keys) this.#remove(key);
     this.#steps.push({ kind: "packed", pack: this.#add(id, keys, lengths, []) });
@@ -271,8 +229,7 @@ export class PackedRows {
       return;
     }
     const locations = JSON.stringify([...pack.gone]);
-    const sql = `INSERT OR REPLACE INTO "${this.#kind}_gone" (id, places) VALUES (?, ?)`;
-    this.#sql.run(sql, [id, locations]);
+    this.#sql.run(this.#putDeletions, [id, locations]);
     pack.noted = true;
   }
 
@@ -293,11 +250,8 @@ export class PackedRows {
     const find = `SELECT '' AS key, rows AS value FROM "${this.#kind}_packs" WHERE id = ?`;
     const text = this.#sql.read(find, [String(pack.id)])[0]?.value ?? "";
     const rows = new Map<string, string>();
-    let start = text.indexOf("\n") + 1;
-    pack.keys.forEach((key, at) => {
-      const end = start + (pack.lengths[at] ?? 0);
-      if (!pack.gone.has(at)) rows.set(key, text.slice(start, end));
-      start = end;
+    packValues(text, pack).forEach((value = "", at) => {
+      if (!pack.gone.has(at)) rows.set(pack.keys[at] as string, value);
     });
     return rows;
   }
@@ -318,11 +272,11 @@ export class PackedRows {
         .read(`SELECT CAST(id AS TEXT) AS key, places AS value FROM "${name}_gone"`, [])
         .map(({ key, value }) => [key, decodeIndexes(JSON.parse(value))]),
     );
-    const heads = `SELECT CAST(id AS TEXT) AS key, substr(rows, 1, instr(rows, char(10)) - 1) AS value
+    const heads = `SELECT CAST(id AS TEXT) AS key, substr(rows, 1, instr(rows, char(10))) AS value
        FROM "${name}_packs" ORDER BY id`;
     for (const { key, value } of this.#sql.read(heads, [])) {
-      const { keys, lengths } = decodeHead(JSON.parse(value));
-      this.#add(Number(key), keys, lengths, gone.get(key) ?? []);
+      const { keys, lengths } = decodePackHead(`${name}_packs`, { key, value });
+      this.#add(Number(key), keys, lengths.map(Number), gone.get(key) ?? []);
       this.#nextId = Number(key) + 1;
     }
     this.#loaded = true;
