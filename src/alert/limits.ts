@@ -404,3 +404,9 @@ export const REFRESH_MIN_MS = 1_000;
  * With `persist-topics = false`, how long after startup timers wait for their alerts to fire again.
  */
 export const STATELESS_RECORD_KEPT_MS = HOUR_MS;
+
+/**
+ * A receiver's queue yields to the event loop after starting group messages with this many alerts.
+ * Building all messages of a storm at once takes seconds, and other owners would take over.
+ */
+export const GROUPED_ALERTS_PER_SLICE = 500;

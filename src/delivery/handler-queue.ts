@@ -213,7 +213,8 @@ export class HandlerQueue {
     }
     const { clock, handler, limits } = this.#deps;
     notification.begun?.(delivery);
-    const begunAt = receiverQueue.begin();
+    const { groupNotification, parts } = delivery.event;
+    const begunAt = receiverQueue.begin((groupNotification?.alerts ?? parts)?.length);
     job.attempt = new Attempt(clock, limits.attemptTimeoutMs, (outcome) => {
       job.attempt = undefined;
       receiverQueue.end(begunAt, outcome);

@@ -78,7 +78,7 @@ async function costOf(open: (setup: Setup) => Promise<Servers>, alerts: number, 
     for (let i = 0; i < REPEATS; i++) await sender.postAll();
   });
   const peakMiB = Math.max(...pids.map((pid) => memoryMiB(pid, "peak")));
-  return { fresh, repeat: repeats / REPEATS, peakMiB };
+  return { fresh, repeat: repeats / REPEATS, peakMiB, duplicates: webhook.duplicates };
 }
 
 async function compare(alerts: number, members: number): Promise<Figures> {
@@ -94,6 +94,7 @@ async function compare(alerts: number, members: number): Promise<Figures> {
     "MiB peak": ours.peakMiB,
     "MiB peak, Alertmanager": theirs.peakMiB,
     "times Alertmanager's memory": ours.peakMiB / theirs.peakMiB,
+    "alerts twice": ours.duplicates,
   };
 }
 
@@ -104,6 +105,7 @@ function bench(alerts: number, targets: Figures = {}): Measurement {
     targets: {
       "times Alertmanager's CPU for new alerts": 2,
       "times Alertmanager's CPU for a repeat": 1,
+      "alerts twice": 0,
       ...targets,
     },
     missing: () => (Alertmanagers.isInstalled() ? undefined : "Alertmanager is not installed"),

@@ -59,12 +59,16 @@ function alertOf(index: number): object {
 /** A webhook that counts the distinct alerts in the bodies of Kapacitor and of Alertmanager. */
 export class AlertCounter implements AsyncDisposable {
   readonly #seen = new Set<string>();
+  #arrivals = 0;
   readonly #server = Bun.serve({
     hostname: "127.0.0.1",
     port: 0,
     fetch: async (request) => {
       const text = await request.text();
-      for (const [, index = ""] of text.matchAll(/"instance":"host-(\d+)/g)) this.#seen.add(index);
+      for (const [, index = ""] of text.matchAll(/"instance":"host-(\d+)/g)) {
+this.#seen.add(index);
+this.#arrivals++;
+}
       return new Response();
     },
   });
@@ -76,6 +80,10 @@ export class AlertCounter implements AsyncDisposable {
   get count(): number {
     return this.#seen.size;
   }
+
+  get duplicates(): number {
+ return this.#arrivals - this.count;
+}
 
   async arrived(count: number): Promise<void> {
     await until(`${count} alerts arrive`, () => this.count >= count, ARRIVAL_BOUND_MS);

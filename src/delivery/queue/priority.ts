@@ -18,19 +18,21 @@ export interface QueueEntry {
   isOver: boolean;
 }
 
-/** Consumed entries are removed in batches of this size, because removing each one is O(n). */
+/** The minimum number of consumed slots that are removed at once, because removing is O(n). */
 const COMPACT_AT = 1024;
 
 class LevelQueue {
-  #entries: QueueEntry[] = [];
+  #entries: (QueueEntry | undefined)[] = [];
   #head = 0;
 
   first(): QueueEntry | undefined {
     while (this.#head < this.#entries.length) {
       const entry = this.#entries[this.#head] as QueueEntry;
       if (!entry.isOver) return entry;
-      this.#head++;
-      if (this.#head < COMPACT_AT && this.#head < this.#entries.length) continue;
+      // An entry keeps its notification in memory, which can be a group with thousands of events.
+      this.#entries[this.#head++] = undefined;
+      const left = this.#entries.length - this.#head;
+      if (left > 0 && this.#head < Math.max(COMPACT_AT, left)) continue;
       this.#entries = this.#entries.slice(this.#head);
       this.#head = 0;
     }

@@ -6,7 +6,7 @@
  */
 
 import type { Level } from "#alert/level.ts";
-import { QUEUES_SWEEP_AT } from "#alert/limits.ts";
+import { GROUPED_ALERTS_PER_SLICE, QUEUES_SWEEP_AT } from "#alert/limits.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -20,6 +20,8 @@ export class ReceiverQueue {
   readonly #order = new PriorityQueue();
   #wakeAt = Number.POSITIVE_INFINITY;
   #cancelWake: Cancel = () => {};
+  /** The alerts in the group messages that were started since the queue last yielded. */
+  #sliceAlerts = 0;
 
   constructor(clock: Clock, newLimiter: () => RateLimiter) {
     this.#clock = clock;
@@ -33,8 +35,13 @@ export class ReceiverQueue {
     return this.#order.enter(level, start, number);
   }
 
-  /** Records the start of an attempt and returns its time. Call it from an entry's `start`. */
-  begin(): number {
+  /**
+   * Records the start of an attempt and returns its time. Call it from an entry's `start`, with the
+   * number of alerts if the attempt is a group's message.
+   */
+  begin(groupedAlerts = 0): number {
+    this.#sliceAlerts += groupedAlerts;
+    if (this.#isSliceFull) this.#clock.after(0, () => this.#nextSlice());
     const now = this.#clock.monoMs();
     this.#limiter.begin(now);
     return now;
@@ -52,7 +59,7 @@ export class ReceiverQueue {
   /** Starts as many entries as the rate limit allows. */
   run(): void {
     for (;;) {
-      if (this.#order.isEmpty) return;
+      if (this.#order.isEmpty || this.#isSliceFull) return;
       const waitMs = this.#limiter.waitMs(this.#clock.monoMs());
       if (waitMs > 0) {
         this.#wakeIn(waitMs);
@@ -95,6 +102,15 @@ export class ReceiverQueue {
   /** The time since the receiver last accepted a request, ms; infinite when it never has. */
   refusingMs(): number {
     return this.#clock.monoMs() - this.#limiter.acceptedAt;
+  }
+
+  get #isSliceFull(): boolean {
+    return this.#sliceAlerts >= GROUPED_ALERTS_PER_SLICE;
+  }
+
+  #nextSlice(): void {
+    this.#sliceAlerts = 0;
+    this.run();
   }
 
   #wakeIn(waitMs: number): void {

@@ -23,11 +23,9 @@ export class RetryBudget {
   take(topic: string, handler: string): boolean {
     const key = handlerKey(topic, handler);
     const left = this.#left.get(key) ?? Math.ceil(this.#freeOf(topic, handler) / 2);
-    if (left <= 0) {
-      this.full.add(key);
-      return false;
-    }
+    // An exhausted budget is stored too, because `freeOf` counts the whole queue.
     this.#left.set(key, left - 1);
-    return true;
+    if (left <= 0) this.full.add(key);
+    return left > 0;
   }
 }
