@@ -7,6 +7,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
+import { htmlText } from "#template/html/html-escapers.ts";
 import { parseHtmlTemplate, parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError } from "#template/template-error.ts";
 import { GoStruct, stringMap } from "#template/values.ts";
@@ -34,9 +35,6 @@ interface Sources {
   readonly message: string;
   readonly details: string;
 }
-
-const DEFAULT_DETAILS = `{{ range .Events }}{{ .Level }} {{ .Message }}<br>
-{{ end }}`;
 
 /** The default message of a group. A group of one event uses that event's message. */
 function defaultMessage({ group, level, others, parts, url }: DigestSubject): string {
@@ -85,7 +83,7 @@ export class DigestTexts {
     if (this.#details === undefined && only !== undefined && more.length === 0) {
       return only.event.details;
     }
-    return rendered(this.#details, subject, problem) ?? defaultDetails().render(dataOf(subject));
+    return rendered(this.#details, subject, problem) ?? defaultDetails(subject);
   }
 }
 
@@ -104,12 +102,9 @@ function rendered(
   }
 }
 
-let parsedDetails: Template | undefined;
-
-/** Parses the default template on first use. */
-function defaultDetails(): Template {
-  parsedDetails ??= parseHtmlTemplate(DEFAULT_DETAILS, { name: NAMES.details });
-  return parsedDetails;
+function defaultDetails({ parts }: DigestSubject): string {
+  const lines = parts.map(({ event }) => `${levelName(event.level)} ${htmlText(event.message)}<br>\n`);
+  return lines.join("");
 }
 
 function dataOf({ group, level, tags, others, parts, url, ackUrl }: DigestSubject): GoStruct {

@@ -305,22 +305,31 @@ function bigCells(row: Row): unknown {
 
 /** The inverse of `encodeEvent`. Throws if a time or an integer is malformed. */
 export function decodeEvent(input: EncodedEvent): AlertEvent {
-  const { toldTime, owedTo, ...raw } = input as Record<string, never> & EncodedEvent;
+  const raw = input as Record<string, never>;
+  const isRenamed = "toldTime" in raw || "owedTo" in raw;
+  const event: Record<string, unknown> = isRenamed ? withCurrentNames(raw) : { ...input };
+  event["time"] = timeFromNanos(BigInt(String(raw["time"])));
+  event["duration"] = unbig(raw["duration"]);
+  event["fields"] = decodeFields(raw["fields"] ?? {}, raw["wordless"]);
+  event["series"] = decodeRows(raw["series"]);
+  return event as unknown as AlertEvent;
+}
+
+function withCurrentNames({ toldTime, owedTo, ...rest }: EncodedEvent): Record<string, unknown> {
   return {
-    ...(raw as unknown as AlertEvent),
-    time: timeFromNanos(BigInt(String(raw["time"]))),
+    ...rest,
     ...(toldTime === undefined ? {} : { dataTime: timeFromNanos(BigInt(String(toldTime))) }),
     ...(owedTo === undefined ? {} : { resendTo: String(owedTo) }),
-    duration: unbig(raw["duration"]) as Int64,
-    fields: decodeFields(raw["fields"] ?? {}, raw["wordless"]),
-    series: decodeRows(raw["series"]),
   };
 }
+
+const isScalar = (value: unknown): boolean => typeof value !== "object" || value === null;
 
 function decodeFields(
   fields: object,
   nonFinite: NonFiniteFields | undefined,
 ): AlertEvent["fields"] {
+  if (nonFinite === undefined && Object.values(fields).every(isScalar)) return fields as AlertEvent["fields"];
   const decoded = Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, unbig(value) as FieldValue]),
   );
@@ -333,7 +342,7 @@ function decodeFields(
 function decodeRows(input: unknown): readonly Row[] | null {
   if (!Array.isArray(input)) return null;
   return input.map((row: Row) =>
-    row.values === undefined
+    row.values === undefined || row.values.every((cells) => cells.every(isScalar))
       ? row
       : { ...row, values: row.values.map((cells) => cells.map((c) => unbig(c) as never)) },
   );

@@ -38,13 +38,17 @@ export interface DispatcherDeps {
   readonly formers: FormerReceivers;
 }
 
-interface Request extends Pick<Sent, "atMs" | "groupLevel"> {
+interface Request {
+  readonly atMs: number;
+  readonly groupLevel?: Level | undefined;
   readonly follows?: Time | undefined;
   /** Set if `Sent.receiver` is not the handler's own key. */
   readonly receiver?: string | undefined;
   /** The value of `LogRecord.sent` when the request began. */
   readonly before: Sent | undefined;
 }
+
+const UP_TO_DATE: Decision = { action: "nothing", reason: "up-to-date" };
 
 /** The notification for one turn of this member. */
 class Send implements Notification {
@@ -58,10 +62,11 @@ class Send implements Notification {
   readonly startedAt: number;
   handler: ActiveHandler;
   /** The result of the last evaluation, and the event that it was about. */
-  decision: Decision = { action: "nothing", reason: "up-to-date" };
+  decision = UP_TO_DATE;
   event: AlertEvent;
 
   request: Request | undefined;
+  place: Notification["place"];
   readonly #dispatcher: Dispatcher;
 
   constructor(
@@ -190,8 +195,7 @@ export class Dispatcher {
     const receiver = send.handler.groups?.schedule?.receiverKeyOf(record);
     const atMs = clock.now().ms;
     const follows = ownership.isAlone() ? undefined : followsOf(record, send.key, atMs);
-    const request = { atMs, before: record.sent, receiver, follows };
-    send.request = groupLevel === undefined ? request : { ...request, groupLevel };
+    send.request = { atMs, before: record.sent, receiver, follows, groupLevel };
     if (event.isReminder === true) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
@@ -324,7 +328,7 @@ export class Dispatcher {
     if (!send.isStream && record.log.handler === handler) this.#deps.reconciler.prepare(record);
     const situation = this.#situationOf(send);
     const decision: Decision = this.#isOvertaken(send)
-      ? { action: "nothing", reason: "up-to-date" }
+      ? UP_TO_DATE
       : due(situation);
     send.decision = decision;
     send.event = decision.action === "send" ? situation.eventFor(decision.reason) : situation.event;
@@ -377,9 +381,11 @@ export class Dispatcher {
       // If an older event reached the receiver last, keep the newer key. Otherwise merging the
       // newer event's completion again would overwrite this outcome.
       const lastKey = sent !== undefined && isLater(sent.key, key) ? sent.key : key;
-      const accepted = { key: lastKey, time, level, worst, atMs, receiver };
-      const grouped = groupLevel === undefined ? accepted : { ...accepted, groupLevel };
-      record.accept(follows === undefined ? grouped : { ...grouped, follows });
+      const accepted =
+        groupLevel === undefined
+          ? { key: lastKey, time, level, worst, atMs, receiver }
+          : { key: lastKey, time, level, worst, atMs, receiver, groupLevel };
+      record.accept(follows === undefined ? accepted : { ...accepted, follows });
     }
     if (event.isReminder !== true) {
       record.finish(position);

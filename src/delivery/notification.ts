@@ -3,6 +3,8 @@
 import type { Delivery } from "#alert/handler.ts";
 import type { Level } from "#alert/level.ts";
 import type { Outcome } from "#alert/outcome.ts";
+import type { Digest } from "./grouping/grouper.ts";
+import type { NotificationGroup } from "./grouping/notification-group.ts";
 import type { LogRecord } from "./log/record.ts";
 
 export interface Notification {
@@ -11,6 +13,8 @@ export interface Notification {
   readonly level: Level;
   /** Absent for messages that do not belong to an alert in a topic, such as tests. */
   readonly record?: LogRecord;
+  /** The group that it waits in, or the group message that it is part of. `Grouper` sets it. */
+  place?: NotificationGroup | Digest | undefined;
   /** Builds the message from the current state. Returns `undefined` if nothing is due any more. */
   delivery(): Delivery | undefined;
   /** Called immediately before each request, with the message that it carries. */

@@ -131,3 +131,6 @@ export const POSTED_SENDERS_MAX = 1_000;
  * flight.
  */
 export const RECEIVED_WAITING_MAX = 64;
+
+/** Maximum total length of the cached `generatorURL` values. The cache is cleared when full. */
+export const POSTED_URLS_LENGTH_MAX = 1024 * 1024;

@@ -112,7 +112,10 @@ export function formatTime(ms: number, ns: number): string {
   const fraction = (ms - second * 1000) * NS_PER_MS + ns;
   const head = dateHead(second);
   if (fraction === 0) return `${head}Z`;
-  return `${head}.${String(fraction).padStart(9, "0").replace(/0+$/, "")}Z`;
+  // The leading 1 keeps the zeros after the decimal point.
+  let digits = (1_000_000_000 + fraction) | 0;
+  while (digits > 0 && digits % 10 === 0) digits = (digits / 10) | 0;
+  return `${head}.${String(digits).slice(1)}Z`;
 }
 
 /** Formats a UTC time as Go does by default: `2020-09-13 12:26:40.5 +0000 UTC`. */

@@ -134,7 +134,7 @@ test.each([
     const time = { ms: 1, ns: 0 };
     record.accept({ key: time, time, level, worst: level, atMs, groupLevel: level }, by);
     record.finish({ time, level });
-    group.update(group.add(record), atMs, atMs);
+    group.update(group.add(record), { monoMs: () => atMs, now: () => ({ ms: atMs, ns: 0 }) });
     return record;
   };
   sent("resolved", OK, 10_000, "peer");

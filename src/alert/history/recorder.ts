@@ -28,34 +28,38 @@ export interface RecorderDeps {
   add(entry: HistoryEntry): void;
 }
 
-interface Change {
+const NO_OUTCOMES: readonly string[] = [];
+
+/** An alert's last change of level, and each handler's last outcome for it. */
+class Change {
   readonly level: Level;
   readonly time: Time;
   readonly dataTime: Time;
   /** When the event was accepted, in wall-clock ms. */
   readonly atMs: number;
-  /** Each handler's last outcome, as a string for comparison. */
-  readonly ends: Ends;
-}
+  /** Alternating handler IDs and outcomes. A `Map` for every alert would use twice the memory. */
+  #outcomes = NO_OUTCOMES;
 
-/** A small map from handler to outcome. A `Map` for every alert would use twice the memory. */
-class Ends {
-  /** Alternating handler IDs and outcomes. */
-  readonly #texts: string[] = [];
-
-  get(handler: string): string | undefined {
-    const at = this.#indexOf(handler);
-    return at < 0 ? undefined : this.#texts[at + 1];
+  constructor(level: Level, { time, dataTime = time }: TracedEvent, atMs: number) {
+    this.level = level;
+    this.time = time;
+    this.dataTime = dataTime;
+    this.atMs = atMs;
   }
 
-  set(handler: string, outcomeKey: string): void {
+  outcomeOf(handler: string): string | undefined {
     const at = this.#indexOf(handler);
-    if (at < 0) this.#texts.push(handler, outcomeKey);
-    else this.#texts[at + 1] = outcomeKey;
+    return at < 0 ? undefined : this.#outcomes[at + 1];
+  }
+
+  setOutcome(handler: string, outcomeKey: string): void {
+    const at = this.#indexOf(handler);
+    const known = this.#outcomes;
+    this.#outcomes = at < 0 ? [...known, handler, outcomeKey] : known.with(at + 1, outcomeKey);
   }
 
   #indexOf(handler: string): number {
-    for (let i = 0; i < this.#texts.length; i += 2) if (this.#texts[i] === handler) return i;
+    for (let i = 0; i < this.#outcomes.length; i += 2) if (this.#outcomes[i] === handler) return i;
     return -1;
   }
 }
@@ -83,7 +87,7 @@ export class HistoryRecorder {
       if (level === OK || this.#find(topic, id)?.level === level) return;
     }
     const atMs = this.#deps.clock.now().ms;
-    this.#remember(topic, id, { level, time, dataTime, atMs, ends: new Ends() });
+    this.#remember(topic, id, new Change(level, event, atMs));
     const { message, tags, name, taskName, duration } = event;
     this.#deps.add({
       kind: "event",
@@ -129,11 +133,11 @@ export class HistoryRecorder {
     const atMs = this.#deps.clock.now().ms;
     const change = this.#find(topic, id);
     const outcomeKey = `inhibited ${level}`;
-    if (change?.ends.get("") === outcomeKey) return;
+    if (change?.outcomeOf("") === outcomeKey) return;
     const { time, dataTime = time } = event;
-    const known = change ?? { level: OK, time, dataTime, atMs, ends: new Ends() };
+    const known = change ?? new Change(OK, event, atMs);
     if (change === undefined) this.#remember(topic, id, known);
-    known.ends.set("", outcomeKey);
+    known.setOutcome("", outcomeKey);
     const of = { topic, id, level, time, dataTime, atMs };
     this.#deps.add({
       kind: "event",
@@ -176,37 +180,23 @@ export class HistoryRecorder {
 
   #end(event: TracedEvent, step: TraceStep, by: string): void {
     const { stage, handler, verdict, reason, at } = step;
-    const { topic, id, level, time, dataTime = time, shownIn = topic } = event;
+    const { topic, id, level, shownIn = topic } = event;
     const known = this.#find(topic, id);
     // Handler tests and refreshes are not recorded.
     const isNews = event.resendTo !== undefined && event.isReminder !== true;
     if (known === undefined && !isNews) return;
     const atMs = at.ms;
     const change =
-      known?.level === level ? known : { level, time, dataTime, atMs, ends: new Ends() };
+      known?.level === level ? known : new Change(level, event, atMs);
     const outcomeKey = verdict === "sent" ? "sent" : `${verdict} ${reason}`;
-    const before = change.ends.get(handler);
+    const before = change.outcomeOf(handler);
     // A repeat that the handler skips does not replace the outcome "sent".
     if (before === outcomeKey || (before === "sent" && outcomeOf(step) === "unwanted")) return;
-    change.ends.set(handler, outcomeKey);
+    change.setOutcome(handler, outcomeKey);
     if (known === undefined) this.#remember(topic, id, change);
-    this.#deps.add({
-      kind: "end",
-      end: {
-        topic: shownIn,
-        ...(shownIn === topic ? {} : { inlineTopic: topic }),
-        id,
-        level,
-        time: change.time,
-        dataTime: change.dataTime,
-        stage,
-        handler,
-        verdict,
-        reason,
-        atMs,
-        by,
-      },
-    });
+    const { time, dataTime } = change;
+    const end = { topic: shownIn, id, level, time, dataTime, stage, handler, verdict, reason, atMs, by };
+    this.#deps.add({ kind: "end", end: shownIn === topic ? end : { ...end, inlineTopic: topic } });
   }
 
   #find(topic: string, id: string): Change | undefined {

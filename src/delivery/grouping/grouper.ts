@@ -34,7 +34,7 @@ export interface GrouperDeps {
 }
 
 /** One message of a group. */
-interface Digest extends Notification {
+export interface Digest extends Notification {
   readonly group: NotificationGroup;
   readonly parts: Set<Notification>;
   /** `sentAt` of the group before this message. */
@@ -46,7 +46,10 @@ export class Grouper implements Groups {
   readonly #queue: HandlerQueue;
   readonly #groups = new Map<string, NotificationGroup>();
   readonly #entries = new Map<LogRecord, GroupEntry>();
-  readonly #sources = new Map<Notification, NotificationGroup | Digest>();
+  /** The groups that have got a notification since their last flush. */
+  readonly #collecting = new Set<NotificationGroup>();
+  /** The messages that are queued or in flight, oldest first. */
+  readonly #digests = new Set<Digest>();
 
   constructor(deps: GrouperDeps, queue: HandlerQueue) {
     this.#deps = deps;
@@ -60,7 +63,7 @@ export class Grouper implements Groups {
     // The key is built only for new tags, because a record changes several times per notification.
     if (entry === undefined || entry.tags !== record.tags) entry = this.#place(record, entry);
     const { group } = entry;
-    group.update(entry, clock.monoMs(), clock.now().ms);
+    group.update(entry, clock);
     // While turns are expected, skip this check. It runs again when each turn ends.
     const stale = group.expected.size === 0 ? group.staleRecord : undefined;
     if (stale !== undefined) wake(stale);
@@ -99,8 +102,7 @@ export class Grouper implements Groups {
    */
   expect(record: LogRecord, waitedMs = 0): NotificationGroup {
     const group = this.track(record);
-    const startedAt = this.#deps.clock.monoMs() - waitedMs;
-    if (!group.expected.has(record)) group.expected.set(record, startedAt);
+    if (!group.expected.has(record)) group.expected.set(record, this.#deps.clock.monoMs() - waitedMs);
     return group;
   }
 
@@ -136,27 +138,36 @@ export class Grouper implements Groups {
   enqueue(notification: Notification, record: LogRecord): void {
     const group = this.expect(record);
     group.waiting.add(notification);
-    this.#sources.set(notification, group);
+    this.#collecting.add(group);
+    notification.place = group;
     this.#arm(group);
   }
 
   /** Cancels a notification, and also its group message if that becomes empty. */
   cancel(notification: Notification): void {
-    const place = this.#sources.get(notification);
-    this.#sources.delete(notification);
+    const { place } = notification;
+    notification.place = undefined;
     if (place instanceof NotificationGroup) place.waiting.delete(notification);
-    else if (place?.parts.delete(notification) && place.parts.size === 0) this.#queue.cancel(place);
+    else if (place?.parts.delete(notification) && place.parts.size === 0) {
+this.#digests.delete(place);
+this.#queue.cancel(place);
+}
   }
 
   /** The number of notifications whose request has not begun. */
   get waiting(): number {
     let waiting = 0;
-    for (const notification of this.#sources.keys()) if (this.isWaiting(notification)) waiting++;
+    for (const { size } of this.#waitingSets()) waiting += size;
     return waiting;
   }
 
+  *#waitingSets(): Iterable<ReadonlySet<Notification>> {
+    for (const digest of this.#digests) if (this.#queue.isWaiting(digest)) yield digest.parts;
+    for (const group of this.#collecting) yield group.waiting;
+  }
+
   isWaiting(notification: Notification): boolean {
-    const place = this.#sources.get(notification);
+    const { place } = notification;
     return (
       place !== undefined && (place instanceof NotificationGroup || this.#queue.isWaiting(place))
     );
@@ -164,13 +175,14 @@ export class Grouper implements Groups {
 
   /** The time until its message is due, ms; `undefined` once the message is queued. */
   dueMs(notification: Notification): number | undefined {
-    const place = this.#sources.get(notification);
+    const { place } = notification;
     return place instanceof NotificationGroup ? this.#dueMs(place) : undefined;
   }
 
   *dues(): Iterable<number> {
-    for (const place of this.#sources.values()) {
-      if (place instanceof NotificationGroup) yield this.#dueMs(place);
+    for (const group of this.#collecting) {
+ const dueMs = this.#dueMs(group);
+ for (const _ of group.waiting) yield dueMs;
     }
   }
 
@@ -184,9 +196,9 @@ export class Grouper implements Groups {
       }));
   }
 
-  /** Removes and returns the notifications whose request has not started, oldest first. */
+  /** Removes and returns the notifications whose request has not started. */
   release(): readonly Notification[] {
-    const waiting = [...this.#sources.keys()].filter((one) => this.isWaiting(one));
+    const waiting = [...this.#waitingSets()].flatMap((notifications) => [...notifications]);
     for (const notification of waiting.toReversed()) this.cancel(notification);
     return [...this.#queue.release(), ...waiting];
   }
@@ -216,26 +228,31 @@ export class Grouper implements Groups {
     for (const { record } of group.waiting) if (record) group.expected.delete(record);
     const parts = this.#stillDue(group.waiting);
     group.waiting.clear();
+    this.#collecting.delete(group);
     parts.sort(([, a], [, b]) => b.event.level - a.event.level);
     const sentBefore = group.sentAt;
     if (parts.length > 0) group.sentAt = this.#deps.clock.monoMs();
     const { max } = this.#deps.policy;
     for (let i = 0; i < parts.length; i += max) {
-      const digest: Digest = {
-        id: group.id,
-        level: parts[i]?.[1].event.level ?? OK,
-        group,
-        parts: new Set(parts.slice(i, i + max).map(([notification]) => notification)),
-        sentBefore,
-        delivery: () => this.#compose(digest),
-        begun(delivery) {
-          for (const part of digest.parts) part.begun?.(delivery);
-        },
-        ended: (outcome, why) => this.#ended(digest, outcome, why),
-      };
-      for (const part of digest.parts) this.#sources.set(part, digest);
-      this.#queue.enqueue(digest);
+      const notifications = new Set(parts.slice(i, i + max).map(([notification]) => notification));
+      const level = parts[i]?.[1].event.level ?? OK;
+      this.#enqueueDigest({ group, level, parts: notifications, sentBefore });
     }
+  }
+
+  #enqueueDigest(message: Pick<Digest, "group" | "level" | "parts" | "sentBefore">): void {
+    const digest: Digest = {
+      ...message,
+      id: message.group.id,
+      delivery: () => this.#compose(digest),
+      begun(delivery) {
+        for (const part of digest.parts) part.begun?.(delivery);
+      },
+      ended: (outcome, why) => this.#ended(digest, outcome, why),
+    };
+    for (const part of digest.parts) part.place = digest;
+    this.#digests.add(digest);
+    this.#queue.enqueue(digest);
   }
 
   /** Ends the notifications that are not due any more, and removes them from the set. */
@@ -248,7 +265,7 @@ export class Grouper implements Groups {
         continue;
       }
       notifications.delete(notification);
-      this.#sources.delete(notification);
+      notification.place = undefined;
       notification.ended(SENT, "left out");
     }
     return due;
@@ -280,7 +297,9 @@ export class Grouper implements Groups {
     return { event, previousLevel: group.last?.level ?? OK };
   }
 
-  #ended({ group, parts, sentBefore }: Digest, outcome: Outcome, why: EndReason): void {
+  #ended(digest: Digest, outcome: Outcome, why: EndReason): void {
+const { group, parts, sentBefore } = digest;
+this.#digests.delete(digest);
     // Nobody was notified, so the next message need not wait for the interval.
     if (outcome.kind !== "sent" || why === "left out") group.sentAt = sentBefore;
     const isShared = outcome.kind === "sent" && why === "sent" && parts.size > 1;
@@ -288,7 +307,7 @@ export class Grouper implements Groups {
       ? { ...outcome, note: `in a message with ${parts.size - 1} others` }
       : outcome;
     for (const part of parts) {
-      this.#sources.delete(part);
+      part.place = undefined;
       part.ended(end, why);
     }
   }

@@ -8,7 +8,7 @@ import type { GroupPolicy } from "#alert/group-policy.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import type { Sent } from "#alert/ports.ts";
-import type { Cancel } from "#lib/clock.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { Notification } from "../notification.ts";
 
@@ -16,6 +16,8 @@ import type { Notification } from "../notification.ts";
 export interface GroupEntry {
   readonly group: NotificationGroup;
   readonly record: LogRecord;
+  /** The position in the group's list of entries. */
+  index: number;
   /** The tags that the group's key was built from. */
   tags: AlertEvent["tags"];
   /** The alert's level if the receiver knows of the alert, otherwise OK. */
@@ -38,7 +40,7 @@ export class NotificationGroup {
   /** The alert ID of its messages. */
   readonly id: string;
   readonly name: string;
-  readonly #entries = new Set<GroupEntry>();
+  readonly #entries: GroupEntry[] = [];
   readonly #counts: [number, number, number, number] = [0, 0, 0, 0];
   #open = 0;
 
@@ -91,7 +93,7 @@ export class NotificationGroup {
   }
 
   get isEmpty(): boolean {
-    return this.#entries.size + this.waiting.size === 0;
+    return this.#entries.length + this.waiting.size === 0;
   }
 
   /**
@@ -107,14 +109,15 @@ export class NotificationGroup {
 
   add(record: LogRecord): GroupEntry {
     const { tags } = record;
-    const entry = { group: this, record, tags, level: OK, isOpen: false, sent: undefined };
-    this.#entries.add(entry);
+    const index = this.#entries.length;
+const entry = { group: this, record, index, tags, level: OK, isOpen: false, sent: undefined };
+    this.#entries.push(entry);
     this.#counts[OK]++;
     return entry;
   }
 
-  /** Recounts a record. `now` is monotonic time, and `nowMs` is wall-clock time. */
-  update(entry: GroupEntry, now: number, nowMs: number): void {
+  /** Recounts a record. */
+  update(entry: GroupEntry, clock: Clock): void {
     const { record, sent: before } = entry;
     const { sent } = record;
     this.#uncount(entry);
@@ -127,19 +130,23 @@ export class NotificationGroup {
     entry.sent = sent;
     this.#counts[level]++;
     if (isOpen) this.#open++;
-    // Another member's clock may be ahead, or this one's was set back.
-    this.firingAtMs = Math.min(this.firingAtMs, nowMs);
-    this.reminderAtMs = Math.min(this.reminderAtMs, nowMs);
-    if (sent !== undefined && sent !== before) this.#countMessage(record, sent, now, nowMs);
+    if (this.firingAtMs + this.reminderAtMs > 0) {
+      // Another member's clock may be ahead, or this one's was set back.
+      const nowMs = clock.now().ms;
+      this.firingAtMs = Math.min(this.firingAtMs, nowMs);
+      this.reminderAtMs = Math.min(this.reminderAtMs, nowMs);
+    }
+    if (sent !== undefined && sent !== before) this.#countMessage(record, sent, clock);
     const { endedAtMs = 0, groupLevel } = record.ownRequest ?? {};
     if (groupLevel !== undefined && endedAtMs > (this.#late?.atMs ?? 0)) {
       this.#late = { level: groupLevel, atMs: endedAtMs, record, isSentByPeer: false };
     }
   }
 
-  #countMessage(record: LogRecord, sent: Sent, now: number, nowMs: number): void {
+  #countMessage(record: LogRecord, sent: Sent, clock: Clock): void {
+const nowMs = clock.now().ms;
     const atMs = Math.min(sent.atMs, nowMs);
-    this.sentAt = Math.max(this.sentAt, now - (nowMs - atMs));
+    this.sentAt = Math.max(this.sentAt, clock.monoMs() - (nowMs - atMs));
     if (sent.level !== OK) this.firingAtMs = Math.max(this.firingAtMs, atMs);
     const { groupLevel } = sent;
     const { isSentByPeer } = record;
@@ -159,7 +166,9 @@ export class NotificationGroup {
 
   remove(entry: GroupEntry): void {
     this.#uncount(entry);
-    this.#entries.delete(entry);
+    const last = this.#entries.pop() as GroupEntry;
+    last.index = entry.index;
+    if (last !== entry) this.#entries[entry.index] = last;
     this.expected.delete(entry.record);
   }
 
@@ -196,7 +205,7 @@ export class NotificationGroup {
     if (last.level !== OK) {
       return this.#open === 0 && last.record.sentLevel === OK ? last.record : undefined;
     }
-    if (this.#counts[OK] === this.#entries.size) return undefined;
+    if (this.#counts[OK] === this.#entries.length) return undefined;
     for (const { record, level } of this.#entries) if (level !== OK) return record;
     return undefined;
   }

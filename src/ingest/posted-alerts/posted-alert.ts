@@ -5,9 +5,11 @@ import { type Level, levelName } from "#alert/level.ts";
 import type { Revision } from "#alert/revision.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { recentResults } from "#lib/recent-results.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { groupIdOf } from "#model/group.ts";
 import { DESCRIPTIVE_ANNOTATIONS } from "#tasks/prometheus-rules/severity.ts";
+import { POSTED_URLS_LENGTH_MAX } from "../limits.ts";
 
 /** An alert as posted by its sender. */
 export interface PostedAlert {
@@ -30,9 +32,33 @@ export function idOf({ labels }: Pick<PostedAlert, "labels">): string {
   return groupIdOf("", { byName: false, tagNames }, values);
 }
 
+/** What the alerts of one rule have in common. They share these strings, which can be long. */
+interface RuleLink {
+  readonly url: string;
+  readonly sender: string;
+  readonly html: string;
+}
+
+const generators = new Map<string, RuleLink>();
+let generatorsLength = 0;
+
+function generatorOf(url: string): RuleLink {
+  const known = generators.get(url);
+  if (known !== undefined) return known;
+  const origin = URL.parse(url)?.origin ?? "null";
+  const sender = origin === "null" ? "unknown sender" : origin;
+  const generator = { url, sender, html: paragraphOf(url) };
+  generatorsLength += url.length;
+  if (generatorsLength > POSTED_URLS_LENGTH_MAX) {
+    generators.clear();
+    generatorsLength = url.length;
+  }
+  generators.set(url, generator);
+  return generator;
+}
+
 export function senderOf({ generatorUrl }: PostedAlert): string {
-  const origin = URL.parse(generatorUrl)?.origin ?? "null";
-  return origin === "null" ? "unknown sender" : origin;
+  return generatorOf(generatorUrl).sender;
 }
 
 /** Events from `aggregate` handlers also have no task, but they have no name either. */
@@ -41,10 +67,12 @@ export function isPosted({ task, name = "" }: EventState): boolean {
 }
 
 export function revisionOf(id: string, level: Level, alert: PostedAlert): Revision {
-  const { labels, annotations, generatorUrl } = alert;
-  const fields = generatorUrl === "" ? annotations : { ...annotations, generatorURL: generatorUrl };
+  const { labels, annotations } = alert;
+  const { html, url } = generatorOf(alert.generatorUrl);
+  const fields = url === "" ? annotations : { ...annotations, generatorURL: url };
+  const paragraphs = Object.values(fields).map((text) => (text === url ? html : paragraphOf(text)));
   const message = `${levelName(level)}: ${textOf(labels, annotations) || id}`;
-  return { id, level, message, details: detailsOf(fields), fields };
+  return { id, level, message, details: paragraphs.join("\n"), fields };
 }
 
 /** Ignores `generatorURL`, which alternates if two servers evaluate the same rules. */
@@ -66,8 +94,8 @@ export function firingEvent(
   times: Pick<AlertEvent, "time" | "dataTime"> & { readonly expiry: Expiry },
 ): AlertEvent {
   const { id, level, message, details, fields } = revision;
-  const { ms, ns } = times.dataTime ?? times.time;
-  const columns = ["time", ...Object.keys(fields)];
+  const columns = columnsOf(Object.keys(fields));
+  const values = [[timeText(times.dataTime ?? times.time), ...Object.values(fields)]];
   const event: AlertEvent = {
     id,
     level,
@@ -84,19 +112,28 @@ export function firingEvent(
     group: id,
     tags,
     recoverable: true,
-    series: [{ name, tags, columns, values: [[formatTime(ms, ns), ...Object.values(fields)]] }],
+    series: [{ name, tags, columns, values }],
     hops: 0,
   };
   return times.dataTime === undefined ? event : { ...event, dataTime: times.dataTime };
 }
 
-/** Builds the HTML details, which are used as the email body. */
-function detailsOf(fields: Readonly<Record<string, string>>): string {
-  const lines = Object.values(fields).map((text) => {
-    const escaped = Bun.escapeHTML(text);
-    return /^https?:\/\/\S+$/i.test(text) ? `<a href="${escaped}">${escaped}</a>` : escaped;
-  });
-  return lines.map((line) => `<p>${line}</p>`).join("\n");
+/** The alerts of a request usually have the same time and annotation names, and share both. */
+const timeText = recentResults(1, ({ ms, ns }: Time) => formatTime(ms, ns));
+let lastColumns: readonly string[] = [];
+
+function columnsOf(names: readonly string[]): readonly string[] {
+  const isSame =
+    lastColumns.length === names.length + 1 && names.every((name, i) => name === lastColumns[i + 1]);
+  if (!isSame) lastColumns = ["time", ...names];
+  return lastColumns;
+}
+
+/** One annotation in the HTML details, which are used as the email body. */
+function paragraphOf(text: string): string {
+  const escaped = Bun.escapeHTML(text);
+  const isLink = /^https?:\/\/\S+$/i.test(text);
+  return isLink ? `<p><a href="${escaped}">${escaped}</a></p>` : `<p>${escaped}</p>`;
 }
 
 /**

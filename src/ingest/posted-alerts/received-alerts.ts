@@ -181,10 +181,9 @@ export class ReceivedAlerts {
     // If a request has an alert twice, the last one counts.
     const posts = new Map<string, Post>();
     for (const alert of alerts) {
-      // The alerts of one rule have the same URL, so it is parsed once.
-      const sender =
-        senders.get(alert.generatorUrl) ?? this.#senders.recordPost(senderOf(alert), monoMs);
-      senders.set(alert.generatorUrl, sender);
+      const name = senderOf(alert);
+      const sender = senders.get(name) ?? this.#senders.recordPost(name, monoMs);
+      senders.set(name, sender);
       const [id, endsMs] = [idOf(alert), alert.ends?.ms ?? now.ms + lifetimeMs];
       posts.set(id, { id, alert, sender, now, endsMs });
       this.lastPostMs = monoMs;

@@ -59,6 +59,7 @@ export class Copies {
 
   /** Removes the members whose copy is still queued. */
   forgetQueued(): void {
+    if (this.#few === undefined && this.#many === undefined) return;
     for (const member of this.members()) if (isOutstanding(this.get(member))) this.delete(member);
   }
 
