@@ -113,12 +113,7 @@ export class HistoryLog {
       return;
     }
     this.#waiting.push(entry);
-    const { clock } = this.#deps;
-    if (this.#waiting.length === HISTORY_STEP_ENTRIES) {
-      // Entries that wait in a storm survive into the old generation, which is rarely collected.
-      this.#cancel?.();
-      this.#cancel = clock.after(0, () => this.#step());
-    } else this.#cancel ??= clock.after(HISTORY_DELAY_MS, () => this.#step());
+    this.#cancel ??= this.#deps.clock.after(HISTORY_DELAY_MS, () => this.#step());
   }
 
   /** Returns all parts, including buffered entries. `pause` yields to the event loop. */
