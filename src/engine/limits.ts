@@ -29,7 +29,7 @@ export const SLICE_CHECK_POINTS = 64;
  * CPU caches better, and short runs keep within the slice. A point costs 0.02 to 1 µs per task.
  */
 export const RUN_POINTS_MIN = 16;
-export const RUN_POINTS_MAX = 256;
+export const RUN_POINTS_MAX = 512;
 /** The target duration of a run. See batch-size.ts. */
 export const RUN_MS = 2;
 

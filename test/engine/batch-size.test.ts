@@ -31,12 +31,14 @@ describe("the length of runs", () => {
     expect(after(20, ms)).toBe(points);
   });
 
-  test("falls immediately and recovers", () => {
+  test("ignores one slow run, falls after the second, and recovers", () => {
     const run = new RunLength();
     after(20, 0, run);
     run.took(RUN_POINTS_MAX, RUN_MS * 10);
+    expect(run.points).toBe(RUN_POINTS_MAX);
+    run.took(RUN_POINTS_MAX, RUN_MS * 10);
     expect(run.points).toBe(Math.floor(RUN_POINTS_MAX / 10));
-    run.took(1, RUN_MS);
+    after(2, RUN_MS, run);
     expect(run.points).toBe(RUN_POINTS_MIN);
     expect(after(20, 0, run)).toBe(RUN_POINTS_MAX);
   });

@@ -2,8 +2,8 @@
  * Environment variables that tune the runtime, which reads them only at startup.
  *
  * They are built in, because the runtime refuses to start with a `BUN_JSC_` variable that it does
- * not know. A daemon running as a service re-executes itself with them. That takes about 15 ms, so
- * interactive starts skip it.
+ * not know. A daemon running as a service re-executes itself with them. Other starts skip that,
+ * because it takes a few milliseconds and closes inherited files, as in `-config <(…)`.
  */
 
 import { programFile } from "./program-file.ts";

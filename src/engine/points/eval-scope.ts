@@ -25,10 +25,10 @@ export class EvalScope {
   readonly #lambdas: GroupLambdas;
   /** For each expression, the index of its result. */
   readonly #targets: readonly number[];
-  /** The indexes of entries that are copied from the point instead of being computed. */
+  /** The indexes of entries that come from the point instead of being computed. */
   readonly #own: readonly number[];
-  /** The slots of the `#own` entries in the last shape, or −1 for a missing field. */
-  #slots: readonly number[] = [];
+  /** The `#own` entries that are not fields in the last shape. The node copies fields itself. */
+  #tagEntries: readonly number[] = [];
   #shape: Shape | undefined;
 
   /** `kept` are names that the output keeps, whether results or not. */
@@ -82,30 +82,26 @@ export class EvalScope {
       extraTypes[target] = state.resultType;
       values[target] = value as FieldValue;
     }
-    if (this.#own.length > 0) this.#takeOwn(point);
+    if (this.#own.length > 0) this.#takeTags(point);
   }
 
-  #takeOwn(point: Point): void {
+  #takeTags(point: Point): void {
     if (point.shape !== this.#shape) {
       this.#shape = point.shape;
-      this.#slots = this.#own.map((index) => point.shape.slot(this.names[index] as string));
+      this.#findTagEntries(point.shape);
     }
-    for (let i = 0; i < this.#own.length; i++) {
-      this.#takeOne(point, this.#own[i] as number, this.#slots[i] as number);
+    for (let i = 0; i < this.#tagEntries.length; i++) {
+      const index = this.#tagEntries[i] as number;
+      const tag = point.series.tag(this.names[index] as string);
+      if (tag === undefined) continue;
+      this.types[index] = "string";
+      this.values[index] = tag;
     }
   }
 
-  #takeOne(point: Point, index: number, slot: number): void {
-    const name = this.names[index] as string;
-    if (slot >= 0) {
-      this.types[index] = point.shape.types[slot];
-      this.values[index] = point.values[slot] as FieldValue;
-      return;
-    }
-    const tag = point.series.tag(name);
-    if (tag === undefined) return;
-    this.types[index] = "string";
-    this.values[index] = tag;
+  /** A closure in `#takeTags` would make it allocate a scope for every point. */
+  #findTagEntries(shape: Shape): void {
+    this.#tagEntries = this.#own.filter((index) => shape.slot(this.names[index] as string) < 0);
   }
 }
 

@@ -24,7 +24,10 @@ export class FieldWriter {
   write(point: Point, value: FieldValue): Point {
     const { shape } = point;
     if (shape !== this.#from) this.#learn(shape);
-    const values = point.values.slice();
+    // Appending to a `slice` would allocate and copy a second time.
+    const given = point.values;
+    const values = new Array<FieldValue>(Math.max(given.length, this.#slot + 1));
+    for (let i = 0; i < given.length; i++) values[i] = given[i] as FieldValue;
     values[this.#slot] = value;
     return new Point(point.series, this.#to ?? shape, values, point.timeMs, point.timeNs);
   }

@@ -20,6 +20,7 @@ import {
   STRING,
 } from "./layout.ts";
 import { toUnsigned } from "./line.ts";
+import { digitsBefore, nonDigits } from "./words.ts";
 
 const NEWLINE = 10;
 const RETURN = 13;
@@ -84,7 +85,7 @@ export function readFields(
         i = slot < 0 ? checkFloat(body, view, i, end) : readFloat(body, i, values, slot);
         break;
       case INT:
-        i = slot < 0 ? checkInt(body, i) : readInt(body, i, values, slot);
+        i = slot < 0 ? checkInt(body, view, i, end) : readInt(body, i, values, slot);
         break;
       case STRING:
         i = readString(body, i, end, values, slot);
@@ -106,9 +107,15 @@ export function readFields(
 }
 
 /** Validates an integer without converting it. */
-function checkInt(body: Uint8Array, at: number): number {
+function checkInt(body: Uint8Array, view: DataView, at: number, end: number): number {
   let i = at;
-  while (isDigit(body[i])) i += 1;
+  for (; ; i += 4) {
+    if (i + 4 > end) return readInt(body, at, NO_VALUES, -1);
+    const found = nonDigits(view.getInt32(i, true));
+    if (found === 0) continue;
+    i += digitsBefore(found);
+    break;
+  }
   const isInRange = i > at && i - at <= INT_DIGITS_SAFE;
   return isInRange && body[i] === LOWER_I ? i + 1 : readInt(body, at, NO_VALUES, -1);
 }
