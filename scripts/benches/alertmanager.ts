@@ -22,7 +22,7 @@ export interface AlertmanagerOptions {
   readonly route: Readonly<Record<string, unknown>>;
 }
 
-function configuration({ webhookUrl: url, route }: AlertmanagerOptions): string {
+export function configuration({ webhookUrl: url, route }: AlertmanagerOptions): string {
   const receivers = [{ name: "hook", webhook_configs: [{ url, send_resolved: false }] }];
   return JSON.stringify({ route: { receiver: "hook", ...route }, receivers });
 }

@@ -3,7 +3,8 @@
  * webhook, and then their repeats. In a cluster, each figure is that of the busiest member.
  */
 
-import { Alertmanagers } from "../alertmanager.ts";
+import { join } from "node:path";
+import { type AlertmanagerOptions, Alertmanagers, configuration } from "../alertmanager.ts";
 import { BenchDaemon } from "../bench-daemon.ts";
 import type { Figures, Measurement } from "../bench-figures.ts";
 import { CPU_TICK_SECONDS, cpuSeconds, memoryMiB } from "../bench-process.ts";
@@ -25,22 +26,34 @@ interface Setup {
   readonly wait: string;
 }
 
-async function kapacitors({ members, webhookUrl, wait }: Setup): Promise<Servers> {
+/** Makes a daemon send the alerts in groups to the webhook. */
+type Configure = (daemon: BenchDaemon, setup: Setup) => Promise<unknown>;
+
+const withHandler: Configure = (daemon, { webhookUrl, wait }) =>
+  daemon.request("/alerts/topics/prometheus/handlers", {
+    id: "hook",
+    kind: "post",
+    options: { url: webhookUrl },
+    group: { by: ["alertname"], wait, interval: wait, max: 1_000 },
+  });
+
+const withRoute: Configure = async (daemon, setup) => {
+  const file = join(daemon.directory, "alertmanager.yml");
+  await Bun.write(file, configuration(alertmanagerOptions(setup)));
+  await daemon.command("apply", file);
+};
+
+async function kapacitors(setup: Setup, configure: Configure): Promise<Servers> {
   const stack = new AsyncDisposableStack();
   try {
     const first = stack.use(await BenchDaemon.start());
     const all = [first];
-    while (all.length < members) {
+    while (all.length < setup.members) {
       const next = stack.use(await BenchDaemon.start());
       await first.addMember(next);
       all.push(next);
     }
-    await first.request("/alerts/topics/prometheus/handlers", {
-      id: "hook",
-      kind: "post",
-      options: { url: webhookUrl },
-      group: { by: ["alertname"], wait, interval: wait, max: 1_000 },
-    });
+    await configure(first, setup);
     return {
       urls: all.map(({ url }) => url),
       pids: all.map(({ pid }) => pid),
@@ -52,9 +65,9 @@ async function kapacitors({ members, webhookUrl, wait }: Setup): Promise<Servers
   }
 }
 
-function alertmanagers({ members, webhookUrl, wait }: Setup): Promise<Servers> {
+function alertmanagerOptions({ members, webhookUrl, wait }: Setup): AlertmanagerOptions {
   const route = { group_by: ["alertname"], group_wait: wait, group_interval: wait };
-  return Alertmanagers.open({ members, webhookUrl, route });
+  return { members, webhookUrl, route };
 }
 
 /** CPU seconds for the new alerts and for one repeat of all, and the peak memory. */
@@ -81,9 +94,9 @@ async function costOf(open: (setup: Setup) => Promise<Servers>, alerts: number, 
   return { fresh, repeat: repeats / REPEATS, peakMiB, duplicates: webhook.duplicates };
 }
 
-async function compare(alerts: number, members: number): Promise<Figures> {
-  const ours = await costOf(kapacitors, alerts, members);
-  const theirs = await costOf(alertmanagers, alerts, members);
+async function compare(alerts: number, members: number, configure: Configure): Promise<Figures> {
+  const ours = await costOf((setup) => kapacitors(setup, configure), alerts, members);
+  const theirs = await costOf((setup) => Alertmanagers.open(alertmanagerOptions(setup)), alerts, members);
   return {
     "CPU-s for new alerts": ours.fresh,
     "CPU-s for new alerts, Alertmanager": theirs.fresh,
@@ -109,11 +122,17 @@ function bench(alerts: number, targets: Figures = {}): Measurement {
       ...targets,
     },
     missing: () => (Alertmanagers.isInstalled() ? undefined : "Alertmanager is not installed"),
-    run: (scale, members = 1) => compare(Math.ceil(alerts * scale), members),
+    run: (scale, members = 1) => compare(Math.ceil(alerts * scale), members, withHandler),
   };
 }
 
 export const POST_BENCHES: readonly Measurement[] = [
   bench(10_000),
   bench(100_000, { "times Alertmanager's memory": 1.3 }),
+  {
+    ...bench(100_000),
+    name: "routes-100000",
+    what: "100,000 posted alerts, with the same alertmanager.yml for both servers",
+    run: (scale, members = 1) => compare(Math.ceil(100_000 * scale), members, withRoute),
+  },
 ];
