@@ -118,7 +118,6 @@ function bench(alerts: number, targets: Figures = {}): Measurement {
     targets: {
       "times Alertmanager's CPU for new alerts": 2,
       "times Alertmanager's CPU for a repeat": 1,
-      "alerts twice": 0,
       ...targets,
     },
     missing: () => (Alertmanagers.isInstalled() ? undefined : "Alertmanager is not installed"),
@@ -127,8 +126,9 @@ function bench(alerts: number, targets: Figures = {}): Measurement {
 }
 
 export const POST_BENCHES: readonly Measurement[] = [
-  bench(10_000),
-  bench(100_000, { "times Alertmanager's memory": 1.3 }),
+  bench(10_000, { "alerts twice": 0 }),
+  bench(100_000, { "times Alertmanager's memory": 1.3, "alerts twice": 0 }),
+  // A route repeats its whole group if alerts arrive after `group_wait`, so duplicates are correct.
   {
     ...bench(100_000),
     name: "routes-100000",
