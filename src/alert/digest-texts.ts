@@ -103,7 +103,9 @@ function rendered(
 }
 
 function defaultDetails({ parts }: DigestSubject): string {
-  const lines = parts.map(({ event }) => `${levelName(event.level)} ${htmlText(event.message)}<br>\n`);
+  const lines = parts.map(
+    ({ event }) => `${levelName(event.level)} ${htmlText(event.message)}<br>\n`,
+  );
   return lines.join("");
 }
 

@@ -329,7 +329,8 @@ function decodeFields(
   fields: object,
   nonFinite: NonFiniteFields | undefined,
 ): AlertEvent["fields"] {
-  if (nonFinite === undefined && Object.values(fields).every(isScalar)) return fields as AlertEvent["fields"];
+  if (nonFinite === undefined && Object.values(fields).every(isScalar))
+    return fields as AlertEvent["fields"];
   const decoded = Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, unbig(value) as FieldValue]),
   );

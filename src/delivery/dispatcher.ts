@@ -327,9 +327,7 @@ export class Dispatcher {
     const { handler, record } = send;
     if (!send.isStream && record.log.handler === handler) this.#deps.reconciler.prepare(record);
     const situation = this.#situationOf(send);
-    const decision: Decision = this.#isOvertaken(send)
-      ? UP_TO_DATE
-      : due(situation);
+    const decision: Decision = this.#isOvertaken(send) ? UP_TO_DATE : due(situation);
     send.decision = decision;
     send.event = decision.action === "send" ? situation.eventFor(decision.reason) : situation.event;
     if (decision.reason === "repeat") handler.groups?.beginReminders(record);

@@ -27,6 +27,7 @@ import { linkAs, lockHolder } from "./bolt-lock.ts";
 import { HOW_TO_RESTORE, restoreHintFor } from "./damage.ts";
 import { syncDirectory } from "./durable-file.ts";
 import { encodeWrites } from "./encode.ts";
+import { LAYOUTS } from "./layouts/registry.ts";
 import { CHECKPOINT_PAGES, LOCK_WAIT_MS, WAL_BYTES_KEPT } from "./limits.ts";
 import {
   MIGRATIONS_TABLE,
@@ -35,7 +36,6 @@ import {
   SCHEMA_VERSION,
   tableOf,
 } from "./migrations.ts";
-import { LAYOUTS } from "./layouts/registry.ts";
 import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
 
 /** Identifies our databases: the bytes "KAPA" at offset 68. */

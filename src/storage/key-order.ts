@@ -22,7 +22,8 @@ const SURROGATE = /[\ud800-\udfff]/;
 
 /** Sorts in place. Without surrogates, the much faster native comparison gives the same order. */
 export function sortByKey<T extends readonly [key: string, value: unknown]>(rows: T[]): T[] {
-  if (rows.some(([key]) => SURROGATE.test(key))) return rows.sort((a, b) => compareKeys(a[0], b[0]));
+  if (rows.some(([key]) => SURROGATE.test(key)))
+    return rows.sort((a, b) => compareKeys(a[0], b[0]));
   return rows.sort((a, b) => (a[0] < b[0] ? -1 : 1));
 }
 

@@ -21,6 +21,8 @@ import { type BoltImport, openDatabaseFile } from "./database-file.ts";
 import { decodeValue, type EncodedWrite, encodeWrites } from "./encode.ts";
 import { WalFile } from "./flush/log-file.ts";
 import { boundsOf } from "./key-order.ts";
+import { type Layout, layoutTable, type Row } from "./layouts/layout.ts";
+import { LAYOUTS } from "./layouts/registry.ts";
 import {
   COPIED_AT_ONCE_BYTES,
   FLUSH_PAUSE_MAX_MS,
@@ -29,8 +31,6 @@ import {
   GROUP_LENGTH_MAX,
   LATE_FLUSH_MS,
 } from "./limits.ts";
-import { type Layout, layoutTable, type Row } from "./layouts/layout.ts";
-import { LAYOUTS } from "./layouts/registry.ts";
 import {
   type AnyTableCodec,
   type RangeOptions,

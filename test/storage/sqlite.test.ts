@@ -455,7 +455,7 @@ describe("crashes", () => {
     ["one writer", 1, 25, ""],
     ["64 writers", 64, 700, ""],
     ["64 writers of packed rows", 64, 700, "packed"],
-["64 writers of appended rows", 64, 200, "appended"],
+    ["64 writers of appended rows", 64, 200, "appended"],
   ])("whatever was acknowledged is there after kill -9: %s", async (_, writers, atMost, layout) => {
     const acknowledged: string[] = [];
     for (let round = 0; round < 3; round++) {
@@ -496,7 +496,7 @@ describe("crashes", () => {
   test.each([
     ["", ""],
     [", of packed rows too", "packed"],
-[", of appended rows too", "appended"],
+    [", of appended rows too", "appended"],
   ])("a full disk refuses commits whole and keeps what was acknowledged%s", async (_, layout) => {
     const script = `trap '' XFSZ; ulimit -f 2048; exec "$0" "$1" "$2" "$3"`;
     const args = [process.execPath, join(import.meta.dir, "full-disk-child.ts"), path, layout];

@@ -96,7 +96,11 @@ async function costOf(open: (setup: Setup) => Promise<Servers>, alerts: number, 
 
 async function compare(alerts: number, members: number, configure: Configure): Promise<Figures> {
   const ours = await costOf((setup) => kapacitors(setup, configure), alerts, members);
-  const theirs = await costOf((setup) => Alertmanagers.open(alertmanagerOptions(setup)), alerts, members);
+  const theirs = await costOf(
+    (setup) => Alertmanagers.open(alertmanagerOptions(setup)),
+    alerts,
+    members,
+  );
   return {
     "CPU-s for new alerts": ours.fresh,
     "CPU-s for new alerts, Alertmanager": theirs.fresh,

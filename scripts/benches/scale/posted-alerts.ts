@@ -66,9 +66,9 @@ export class AlertCounter implements AsyncDisposable {
     fetch: async (request) => {
       const text = await request.text();
       for (const [, index = ""] of text.matchAll(/"instance":"host-(\d+)/g)) {
-this.#seen.add(index);
-this.#arrivals++;
-}
+        this.#seen.add(index);
+        this.#arrivals++;
+      }
       return new Response();
     },
   });
@@ -82,8 +82,8 @@ this.#arrivals++;
   }
 
   get duplicates(): number {
- return this.#arrivals - this.count;
-}
+    return this.#arrivals - this.count;
+  }
 
   async arrived(count: number): Promise<void> {
     await until(`${count} alerts arrive`, () => this.count >= count, ARRIVAL_BOUND_MS);

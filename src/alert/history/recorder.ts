@@ -186,8 +186,7 @@ export class HistoryRecorder {
     const isNews = event.resendTo !== undefined && event.isReminder !== true;
     if (known === undefined && !isNews) return;
     const atMs = at.ms;
-    const change =
-      known?.level === level ? known : new Change(level, event, atMs);
+    const change = known?.level === level ? known : new Change(level, event, atMs);
     const outcomeKey = verdict === "sent" ? "sent" : `${verdict} ${reason}`;
     const before = change.outcomeOf(handler);
     // A repeat that the handler skips does not replace the outcome "sent".
@@ -195,7 +194,19 @@ export class HistoryRecorder {
     change.setOutcome(handler, outcomeKey);
     if (known === undefined) this.#remember(topic, id, change);
     const { time, dataTime } = change;
-    const end = { topic: shownIn, id, level, time, dataTime, stage, handler, verdict, reason, atMs, by };
+    const end = {
+      topic: shownIn,
+      id,
+      level,
+      time,
+      dataTime,
+      stage,
+      handler,
+      verdict,
+      reason,
+      atMs,
+      by,
+    };
     this.#deps.add({ kind: "end", end: shownIn === topic ? end : { ...end, inlineTopic: topic } });
   }
 

@@ -102,7 +102,8 @@ export class Grouper implements Groups {
    */
   expect(record: LogRecord, waitedMs = 0): NotificationGroup {
     const group = this.track(record);
-    if (!group.expected.has(record)) group.expected.set(record, this.#deps.clock.monoMs() - waitedMs);
+    if (!group.expected.has(record))
+      group.expected.set(record, this.#deps.clock.monoMs() - waitedMs);
     return group;
   }
 
@@ -149,9 +150,9 @@ export class Grouper implements Groups {
     notification.place = undefined;
     if (place instanceof NotificationGroup) place.waiting.delete(notification);
     else if (place?.parts.delete(notification) && place.parts.size === 0) {
-this.#digests.delete(place);
-this.#queue.cancel(place);
-}
+      this.#digests.delete(place);
+      this.#queue.cancel(place);
+    }
   }
 
   /** The number of notifications whose request has not begun. */
@@ -181,8 +182,8 @@ this.#queue.cancel(place);
 
   *dues(): Iterable<number> {
     for (const group of this.#collecting) {
- const dueMs = this.#dueMs(group);
- for (const _ of group.waiting) yield dueMs;
+      const dueMs = this.#dueMs(group);
+      for (const _ of group.waiting) yield dueMs;
     }
   }
 
@@ -298,8 +299,8 @@ this.#queue.cancel(place);
   }
 
   #ended(digest: Digest, outcome: Outcome, why: EndReason): void {
-const { group, parts, sentBefore } = digest;
-this.#digests.delete(digest);
+    const { group, parts, sentBefore } = digest;
+    this.#digests.delete(digest);
     // Nobody was notified, so the next message need not wait for the interval.
     if (outcome.kind !== "sent" || why === "left out") group.sentAt = sentBefore;
     const isShared = outcome.kind === "sent" && why === "sent" && parts.size > 1;

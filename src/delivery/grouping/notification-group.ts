@@ -110,7 +110,7 @@ export class NotificationGroup {
   add(record: LogRecord): GroupEntry {
     const { tags } = record;
     const index = this.#entries.length;
-const entry = { group: this, record, index, tags, level: OK, isOpen: false, sent: undefined };
+    const entry = { group: this, record, index, tags, level: OK, isOpen: false, sent: undefined };
     this.#entries.push(entry);
     this.#counts[OK]++;
     return entry;
@@ -144,7 +144,7 @@ const entry = { group: this, record, index, tags, level: OK, isOpen: false, sent
   }
 
   #countMessage(record: LogRecord, sent: Sent, clock: Clock): void {
-const nowMs = clock.now().ms;
+    const nowMs = clock.now().ms;
     const atMs = Math.min(sent.atMs, nowMs);
     this.sentAt = Math.max(this.sentAt, clock.monoMs() - (nowMs - atMs));
     if (sent.level !== OK) this.firingAtMs = Math.max(this.firingAtMs, atMs);

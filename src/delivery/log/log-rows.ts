@@ -48,7 +48,9 @@ type RecordRow = Static<typeof RecordRow>;
 
 /** Key: `[topic, handler, alert ID]` as JSON. */
 export const notificationLog: TableCodec<RecordRow> = {
-...jsonCodec("notification_log", RecordRow), layout: "appended" };
+  ...jsonCodec("notification_log", RecordRow),
+  layout: "appended",
+};
 
 /** Key: `[topic, handler]` as JSON. */
 export const notificationHandlers = jsonCodec(

@@ -124,7 +124,8 @@ let lastColumns: readonly string[] = [];
 
 function columnsOf(names: readonly string[]): readonly string[] {
   const isSame =
-    lastColumns.length === names.length + 1 && names.every((name, i) => name === lastColumns[i + 1]);
+    lastColumns.length === names.length + 1 &&
+    names.every((name, i) => name === lastColumns[i + 1]);
   if (!isSame) lastColumns = ["time", ...names];
   return lastColumns;
 }

@@ -67,8 +67,16 @@ export class PendingEvents {
 
   /** Adds an event. If the table is full, the oldest event is dropped. */
   hold(key: string, event: AlertEvent, how: PendingOrigin): PendingEvent {
-const { solo, local, inline, producer } = how;
-    const pendingEvent = newPendingEvent({ key, event, receivedAt: this.#deps.now(), solo, local, inline, producer });
+    const { solo, local, inline, producer } = how;
+    const pendingEvent = newPendingEvent({
+      key,
+      event,
+      receivedAt: this.#deps.now(),
+      solo,
+      local,
+      inline,
+      producer,
+    });
     if (inline) pendingEvent.notBefore = this.#deps.inlineMembers.quietUntil(event.topic);
     if (this.#events.size >= PENDING_EVENTS_MAX) this.#dropOldest();
     this.#events.set(key, pendingEvent);

@@ -21,7 +21,13 @@ import {
   RESEND_MIN_MS,
 } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
-import { type Batch, type HoldMessage, type PeerMessage, type SendQueueId, sendQueueKey } from "./peer-messages.ts";
+import {
+  type Batch,
+  type HoldMessage,
+  type PeerMessage,
+  type SendQueueId,
+  sendQueueKey,
+} from "./peer-messages.ts";
 
 interface Flight {
   /** All messages except `hold`. */
@@ -75,8 +81,7 @@ export class PeerQueue {
     if (message.kind === "done") this.#endHold(message);
     if (message.kind === "pass") {
       const { topic, id } = message.event;
-      for (const handler of message.handlers ?? [])
-        this.#endHold({ topic, id, handler });
+      for (const handler of message.handlers ?? []) this.#endHold({ topic, id, handler });
     }
     this.#messages.push(message);
     if (this.#messages.length <= PENDING_EVENTS_MAX) return true;
