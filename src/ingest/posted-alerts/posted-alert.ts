@@ -8,6 +8,7 @@ import { compareBytes } from "#lib/formats/json.ts";
 import { recentResults } from "#lib/recent-results.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { groupIdOf } from "#model/group.ts";
+import { sameStrings } from "#model/series.ts";
 import { DESCRIPTIVE_ANNOTATIONS } from "#tasks/prometheus-rules/severity.ts";
 import { POSTED_URLS_LENGTH_MAX } from "../limits.ts";
 
@@ -123,10 +124,8 @@ const timeText = recentResults(1, ({ ms, ns }: Time) => formatTime(ms, ns));
 let lastColumns: readonly string[] = [];
 
 function columnsOf(names: readonly string[]): readonly string[] {
-  const isSame =
-    lastColumns.length === names.length + 1 &&
-    names.every((name, i) => name === lastColumns[i + 1]);
-  if (!isSame) lastColumns = ["time", ...names];
+  const columns = ["time", ...names];
+  if (!sameStrings(columns, lastColumns)) lastColumns = columns;
   return lastColumns;
 }
 

@@ -21,13 +21,7 @@ import {
   RESEND_MIN_MS,
 } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
-import {
-  type Batch,
-  type HoldMessage,
-  type PeerMessage,
-  type SendQueueId,
-  sendQueueKey,
-} from "./peer-messages.ts";
+import { type Batch, type HoldMessage, type PeerMessage, sendQueueKey } from "./peer-messages.ts";
 
 interface Flight {
   /** All messages except `hold`. */
@@ -78,10 +72,11 @@ export class PeerQueue {
       this.#holds.set(sendQueueKey(message), message);
       return true;
     }
-    if (message.kind === "done") this.#endHold(message);
+    if (message.kind === "done") this.#endHold(sendQueueKey(message));
     if (message.kind === "pass") {
       const { topic, id } = message.event;
-      for (const handler of message.handlers ?? []) this.#endHold({ topic, id, handler });
+      for (const handler of message.handlers ?? [])
+        this.#endHold(sendQueueKey({ topic, id, handler }));
     }
     this.#messages.push(message);
     if (this.#messages.length <= PENDING_EVENTS_MAX) return true;
@@ -210,9 +205,9 @@ export class PeerQueue {
   }
 
   /** Removes the `hold` of a finished send, so that it is not retried. */
-  #endHold(queue: SendQueueId): void {
-    if (this.#holds.size > 0) this.#holds.delete(sendQueueKey(queue));
-    for (const { holds } of this.#flights.values()) holds?.delete(sendQueueKey(queue));
+  #endHold(queue: string): void {
+    this.#holds.delete(queue);
+    for (const { holds } of this.#flights.values()) holds?.delete(queue);
   }
 
   /** Skips events that were dropped in the meantime, or that came from this peer. */
