@@ -91,6 +91,13 @@ export interface Ownership {
   lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Completion | undefined;
   /** True if an event of this alert is queued for the handler, or being sent. */
   isSending(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): boolean;
+  /** True if an event of the topic is pending here and shared with other members. */
+  hasSharedEvents?(topic: string): boolean;
+  /**
+   * The alert's newest event, if this member has raised it and its topic may not show it yet. A
+   * member that is not an owner stores the state only when the owners have finished the event.
+   */
+  unaccepted?(topic: string, id: string): AlertEvent | undefined;
   /** True if this exact event is still pending on this member. */
   holds(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): boolean;
 }

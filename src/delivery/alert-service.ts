@@ -308,15 +308,18 @@ export class AlertService implements EventSink, TopicStates {
   }
 
   isBlank(topic: string): boolean {
-    return this.#topics.isBlank(topic);
+    return this.#topics.isBlank(topic) && this.#ownership.hasSharedEvents?.(topic) !== true;
   }
 
   statesOf(topic: string, minLevel: Level): readonly EventState[] {
     return this.#topics.events(topic, minLevel) ?? [];
   }
 
+  /** Includes this member's own pending event, so that a task that starts now continues from it. */
   lastState(topic: string, id: string): EventState | undefined {
-    return this.#topics.event(topic, id);
+    const state = this.#topics.event(topic, id);
+    const own = this.#ownership.unaccepted?.(topic, id);
+    return own && (state === undefined || isLater(own.time, state.time)) ? stateOf(own) : state;
   }
 
   openInline(topic: string, calls: readonly PropertyCall[], named = ""): void {
@@ -425,10 +428,10 @@ export class AlertService implements EventSink, TopicStates {
 
   ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void {
     const { dispatcher, ordered, reconciler } = this.#components;
-    const log = this.#records.logOf(event.topic, handlerId);
+    const log = this.#records.logOf(event.topic, handlerId)?.current;
     const handler = log?.handler ?? log?.previous;
     if (handler?.keepsAll === true && event.isReminder !== true) {
-      ordered.ended(event, handlerId, end, this.#levels.of(event));
+      ordered.ended(event, handler.log.id, end, this.#levels.of(event));
     }
     const record = this.#records.find(log, event.id);
     if (record !== undefined) reconciler.ended(record, event, end, by);

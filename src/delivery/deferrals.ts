@@ -85,6 +85,17 @@ export class Deferrals {
     return this.#isSilenced(handler, event) || this.#joinsDeferred(record, handler, event);
   }
 
+  /** True if events of the alert are still queued under an earlier ID of the handler. */
+  isBehindRename(handler: ActiveHandler, event: AlertEvent): boolean {
+    const { ownership } = this.#context;
+    for (const { id, isDeleted } of handler.log.movedFrom) {
+      if (!isDeleted || !ownership.isSending(event, id)) continue;
+      this.#trace(event, handler, BEHIND);
+      return true;
+    }
+    return false;
+  }
+
   /** In a cluster, a completion tells which events a deferred one has replaced. */
   #isReplaced(record: LogRecord, event: AlertEvent): boolean {
     if (record.pending !== "deferred") return record.hasSkipped(event);

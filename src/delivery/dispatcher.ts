@@ -136,7 +136,8 @@ export class Dispatcher {
     }
     const send = this.#open(ticket, trigger, handler);
     const { record } = send;
-    if (deferrals.mustWait(record, handler, trigger)) {
+    const isBehind = handlerId === handler.log.id && deferrals.isBehindRename(handler, trigger);
+    if (isBehind || deferrals.mustWait(record, handler, trigger)) {
       this.#finish(ticket, { kind: "deferred" });
       return;
     }

@@ -51,6 +51,7 @@ export class HandlerLifecycle {
       this.#discard(log);
     }
     log.deletedAtMs = undefined;
+    log.unlink();
     if (log.topic !== PEOPLE_TOPIC) log.sinceMs ??= clock.now().ms;
     if (deletedAtMs !== undefined || sinceMs !== log.sinceMs) records.store.saveHandler(log);
     this.#activate(handler);

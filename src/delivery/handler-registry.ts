@@ -76,9 +76,13 @@ export class HandlerRegistry {
     return known?.identity.id === id ? known : undefined;
   }
 
-  /** Like `find`, but includes the handlers of a closed inline topic that are still draining. */
+  /** Like `find`, but includes draining inline handlers, and the earlier IDs of a renamed handler. */
   findToSend(topic: string, id: string): ActiveHandler | undefined {
-    return this.find(topic, id) ?? this.#draining.find(topic, id);
+    return (
+      this.find(topic, id) ??
+      this.#draining.find(topic, id) ??
+      this.#deps.records.logOf(topic, id)?.current.handler
+    );
   }
 
   /** Attaches a topic handler. One that cannot run here is attached as broken. */

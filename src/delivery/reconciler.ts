@@ -105,7 +105,7 @@ export class Reconciler {
   isBusy({ id, log, sends }: LogRecord): boolean {
     const isSending = (one: HandlerLog): boolean =>
       this.#context.ownership.isSending({ topic: one.topic, id }, one.id);
-    return sends > 0 || isSending(log) || (log.movedFrom !== undefined && isSending(log.movedFrom));
+    return sends > 0 || isSending(log) || log.movedFrom.some(isSending);
   }
 
   /** Like `isBusy`, but not for a late event, which sends the newest event itself. */

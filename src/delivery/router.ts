@@ -127,7 +127,7 @@ export class HandlerRouter {
     // The previous process sent this event, but crashed before it removed it from the pending ones.
     if (!isNews && levels.mayBeSent(event) && record.hasSent(event.level, event.time)) return false;
     // Completions are kept under a renamed handler's old ID, so they cannot stop an older event.
-    const sentAt = handler.log.movedFrom && record.sent?.time;
+    const sentAt = handler.log.movedFrom.length > 0 ? record.sent?.time : undefined;
     if (!isNews && sentAt !== undefined && !isLater(event.time, sentAt)) return false;
     if (isNews) this.#observe(record, handler, event, true);
     if (handler.groups?.schedule !== undefined) {

@@ -30,8 +30,8 @@ export class HandlerLog {
   definition: StoredDefinition | undefined = undefined;
   /** Set in the log of a former receiver. */
   former: FormerReceiver | undefined = undefined;
-  /** After a rename, events may still be in flight under the former name. */
-  movedFrom: HandlerLog | undefined = undefined;
+  /** After a rename, events may still be in flight under the former names. */
+  movedFrom: readonly HandlerLog[] = [];
   movedTo: HandlerLog | undefined = undefined;
 
   /** The wall-clock time at which the handler was defined. It does not send earlier changes. */
@@ -47,6 +47,29 @@ export class HandlerLog {
   get isDeleted(): boolean {
     if (this.handler !== undefined) return false;
     return this.deletedAtMs !== undefined || !isInlineTopicId(this.topic);
+  }
+
+  /** This log, or the one that a renamed topic handler has now. */
+  get current(): HandlerLog {
+    return this.movedTo !== undefined && this.isDeleted ? this.movedTo : this;
+  }
+
+  /** Records that the contents of another log have moved here. */
+  succeed(from: HandlerLog): void {
+    const earlier = from.movedFrom.filter(({ current }) => current === from);
+    for (const log of [from, ...earlier]) {
+      log.unlink();
+      if (log === this) continue;
+      log.movedTo = this;
+      this.movedFrom = [...this.movedFrom, log];
+    }
+  }
+
+  /** Forgets where the contents have moved. */
+  unlink(): void {
+    const { movedTo } = this;
+    if (movedTo !== undefined) movedTo.movedFrom = movedTo.movedFrom.filter((log) => log !== this);
+    this.movedTo = undefined;
   }
 
   get isFormer(): boolean {

@@ -69,7 +69,8 @@ export class NotificationLog {
 
   /** Also finds a record that has moved since its event was queued. */
   find(log: HandlerLog | undefined, id: string): LogRecord | undefined {
-    return log?.records.get(id) ?? (log?.handler ? undefined : log?.movedTo?.records.get(id));
+    const moved = log?.handler === undefined ? log?.movedTo : undefined;
+    return log?.current.records.get(id) ?? moved?.records.get(id);
   }
 
   /** Finds or creates a record. A new one starts from `levelBefore` and the known completion. */
@@ -173,7 +174,7 @@ export class NotificationLog {
     const logs = this.#topics.get(log.topic);
     logs?.delete(log.id);
     if (logs?.size === 0) this.#topics.delete(log.topic);
-    if (log.movedTo?.movedFrom === log) log.movedTo.movedFrom = undefined;
+    log.unlink();
     this.store.removeHandler(log);
   }
 
@@ -186,8 +187,7 @@ export class NotificationLog {
   /** Adds records that were taken from another log, unless this one has newer ones. */
   addRecords(log: HandlerLog, records: readonly LogRecord[], from: HandlerLog): void {
     const { topic } = log;
-    from.movedTo = log;
-    log.movedFrom = from;
+    log.succeed(from);
     for (const record of records) {
       const known = log.records.get(record.id);
       if (known?.sent !== undefined) continue;

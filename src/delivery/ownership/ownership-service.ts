@@ -277,6 +277,16 @@ export class OwnershipService implements Ownership {
     return this.#core.parts.events.has(eventKey(event));
   }
 
+  hasSharedEvents(topic: string): boolean {
+    return this.#core.parts.events.chains.hasTopic(topic);
+  }
+
+  unaccepted(topic: string, id: string): AlertEvent | undefined {
+    const pending = this.#core.parts.events.chains.unaccepted(topic, id);
+    // The state of an inline topic is stored when its event is raised.
+    return pending?.inline === false ? pending.event : undefined;
+  }
+
   isSending({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
     const { sends = [] } = this.#core.parts.dispatch.queues.get({ topic, id, handler }) ?? {};
     return sends.length > 0;

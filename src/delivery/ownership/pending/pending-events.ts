@@ -19,7 +19,7 @@ type PendingEventsDeps = Deps<
 export class PendingEvents {
   readonly #deps: PendingEventsDeps;
   readonly #events = new Map<string, PendingEvent>();
-  readonly #chains = new AlertChains();
+  readonly chains = new AlertChains();
 
   constructor(deps: PendingEventsDeps) {
     this.#deps = deps;
@@ -80,7 +80,7 @@ export class PendingEvents {
     if (inline) pendingEvent.notBefore = this.#deps.inlineMembers.quietUntil(event.topic);
     if (this.#events.size >= PENDING_EVENTS_MAX) this.#dropOldest();
     this.#events.set(key, pendingEvent);
-    if (!solo) this.#chains.add(pendingEvent);
+    if (!solo) this.chains.add(pendingEvent);
     return pendingEvent;
   }
 
@@ -122,7 +122,7 @@ export class PendingEvents {
       this.#deps.ports.ended(pendingEvent.event, resendTo, "handed over");
     }
     disputes.release(pendingEvent);
-    if (!pendingEvent.solo && !pendingEvent.settled) this.#chains.remove(pendingEvent);
+    if (!pendingEvent.solo && !pendingEvent.settled) this.chains.remove(pendingEvent);
     pendingEvent.settled = true;
     this.#events.delete(pendingEvent.key);
     journal.markSafe(pendingEvent);
