@@ -31,6 +31,11 @@ export const PREDECESSOR_WAIT_MS = 250;
 export const STARTUP_WAIT_MS = 2000;
 /** A first event that comes later than this after the start is not delayed. */
 export const STARTUP_WINDOW_MS = 60_000;
+/**
+ * How long a starting member waits for the other log syncs after the first one. A busy member needs
+ * over a second to connect and respond, and keeps sending until then.
+ */
+export const STARTUP_SYNC_MS = 3000;
 /** The number of owners that get an event's copy from its producer. The others get it by relay. */
 export const DIRECT_OWNERS = 3;
 /** How long the first owner waits for distant owners to raise an event before it relays it. */

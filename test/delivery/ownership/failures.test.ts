@@ -2,18 +2,23 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
+import { CATCH_UP_MS } from "#alert/limits.ts";
 import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
 
 test("an owner that restarts gets the pass again, and does not wait for the owner that failed", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
+  await cluster.pass(CATCH_UP_MS);
   cluster.respond = ({ member }) => (member === first ? FAILED : hang());
   await cluster.raise(CRITICAL);
   await second.kill("lost");
-  cluster.respond = () => SENT;
+  cluster.respond = ({ member }) => (member === first ? FAILED : SENT);
   await cluster.restart(second);
-  await cluster.pass(DELAY_MS / 3);
-  expect([cluster.sent(first), cluster.sent(second)]).toEqual([[0], [0, 0]]);
+  // It declines the pass during its log sync, and has its turn in the first retry.
+  await cluster.pass(0.8 * DELAY_MS);
+  expect(cluster.requests.map(({ member }) => member.number)).toEqual(
+    [first, second, first, second].map(({ number }) => number),
+  );
   expect([first.pending, second.pending]).toEqual([0, 0]);
 });
 

@@ -34,6 +34,8 @@ class Member {
   readonly silences = [];
   /** The members that this one cannot call. */
   readonly unreachable = new Set<Member>();
+  /** How long this member's calls to another one take to arrive, in ms. */
+  readonly latencyMs = new Map<Member, number>();
   readonly number: number;
   readonly #cluster: SmallCluster;
   #boot = 0n;
@@ -164,6 +166,8 @@ class Member {
     rpc.call = async (to, ...rest) => {
       const isCut = [...this.unreachable].some((other) => other.rpc.id === to);
       if (isCut) throw new RpcError("lost", "lost");
+      const [, ms] = [...this.latencyMs].find(([other]) => other.rpc.id === to) ?? [];
+      if (ms !== undefined) await this.#cluster.slowly(ms);
       return callPeer(to, ...rest);
     };
     return rpc;

@@ -10,6 +10,7 @@ import type { EventOrder } from "#alert/ports.ts";
 import type { Deps } from "../components.ts";
 import { PREDECESSOR_WAIT_MS, SETTLE_WAIT_MAX_MS } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
+import type { PassMessage } from "../protocol/peer-messages.ts";
 
 type AcceptanceDeps = Deps<
   | "dispatch"
@@ -27,8 +28,8 @@ export class Acceptance {
   readonly #deps: AcceptanceDeps;
   /** True after joining or reconnecting, until the handlers are synced. */
   #awaitsHandlers = false;
-  /** The events that are waiting for the handlers. */
-  readonly #unaccepted = new Set<PendingEvent>();
+  /** The events that are waiting for the handlers, with the passes that have arrived for them. */
+  readonly #unaccepted = new Map<PendingEvent, PassMessage[]>();
 
   constructor(deps: AcceptanceDeps) {
     this.#deps = deps;
@@ -45,7 +46,7 @@ export class Acceptance {
     disputes.release(pending);
     if (this.#awaitsHandlers && !pending.solo && !pending.inline) {
       counts.add("waits_for_handlers");
-      this.#unaccepted.add(pending);
+      if (!this.#unaccepted.has(pending)) this.#unaccepted.set(pending, []);
       return;
     }
     pending.role = "owner";
@@ -73,6 +74,14 @@ export class Acceptance {
     events.settle(pending, "no_handler");
   }
 
+  /** Accepts an event that another owner has passed on, and then applies the pass to its sends. */
+  passed(pending: PendingEvent, message: PassMessage): void {
+    if (pending.role === "watcher") this.becomeOwner(pending);
+    const waiting = this.#unaccepted.get(pending);
+    if (waiting === undefined) this.#deps.dispatch.passed(pending, message);
+    else waiting.push(message);
+  }
+
   /** Delays new events until the handlers are synced. */
   awaitHandlers(): void {
     if (this.#awaitsHandlers) return;
@@ -86,9 +95,13 @@ export class Acceptance {
     this.#awaitsHandlers = false;
     const waiting = [...this.#unaccepted];
     this.#unaccepted.clear();
-    for (const pending of waiting) {
-      if (!pending.settled && pending.role === "watcher") this.becomeOwner(pending);
-    }
+    const { dispatch } = this.#deps;
+    dispatch.runner.together(() => {
+      for (const [pending, passes] of waiting) {
+        if (!pending.settled && pending.role === "watcher") this.becomeOwner(pending);
+        for (const message of passes) dispatch.passed(pending, message);
+      }
+    });
   }
 
   /** Delays an event briefly if the one just before it may still be on its way from another member. */

@@ -85,6 +85,11 @@ export class Deduplicator {
     if (!isArbitrated) this.#placePublished(pending, "take");
     else if (!startupEvents.delay(pending)) this.place(pending);
     if (pending.role === "watcher") persistence.watch(pending);
+    if (event.resendTo !== undefined && !solo && this.#deps.isLeaving()) {
+      // An owner that gets the event before the news of the departure would wait for this member.
+      const handlers = [event.resendTo];
+      this.#deps.outbox.messageOwners(pending, { kind: "pass", event, handlers, failed: [self] });
+    }
   }
 
   /** Arbitrates an event that this member has raised, and accepts or forwards it. */

@@ -191,6 +191,8 @@ export class Dispatch {
   /** Applies a `pass` message: some members could not send the event for these handlers. */
   passed(pending: PendingEvent, message: PassMessage): void {
     const { handlers } = message;
+    const settled = handlers?.filter((one) => pending.deferred.includes(one)) ?? [];
+    this.release({ ...message, handlers: settled });
     for (const send of pending.sends) {
       if (handlers !== null && !handlers.includes(send.handler)) continue;
       this.failures.failedElsewhere(send, message);
@@ -199,7 +201,7 @@ export class Dispatch {
   }
 
   /**
-   * Applies a `pass` message for an event that is settled here, which only releases the senders'
+   * Applies a `pass` message for sends that are settled here, which only releases the senders'
    * holds.
    */
   release({ event: { topic, id }, handlers, failed }: PassMessage): void {

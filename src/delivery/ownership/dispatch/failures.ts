@@ -29,7 +29,9 @@ export class Failures {
     const { pending, queue } = send;
     counts.add(how === "deferred" ? "kept_behind" : "send_failed");
     this.markPassed(send, how === "refused" ? "for good" : "for now");
-    if (how === "deferred") send.failed = withAll(send.failed, rankings.of(queue.topic).acting);
+    // An owner that is gone here may already have returned to the other members.
+    const { acting, home } = rankings.of(queue.topic);
+    if (how === "deferred") send.failed = withAll(send.failed, [...acting, ...home]);
     else send.isAttempted = true;
     if (!pending.solo) outbox.messageOwners(pending, passOf(send));
     this.#endIfAllFailed(send);
@@ -42,6 +44,8 @@ export class Failures {
     if (message.never !== undefined) this.#deferEarlier(send);
     // A deferral lists all owners as failed, including this one, and does not count as an attempt.
     if (!failed.includes(this.#deps.self)) send.isAttempted = true;
+    // The sender does not wait for this member, so it must not send as well.
+    else if (send.state === "waiting") this.markPassed(send, "for now");
     send.never = withAll(send.never, never);
     send.failed = withAll(send.failed, failed);
     const { queue } = send;
@@ -49,7 +53,19 @@ export class Failures {
     const isReleased =
       queue.sends[0] === send && queue.holder !== undefined && failed.includes(queue.holder);
     if (isReleased) queue.holder = undefined;
+    if (message.never !== undefined) this.#declineIfBlocked(send);
     this.#endIfAllFailed(send);
+  }
+
+  /**
+   * A member that waits for a log sync skips its attempt. The others may not count it as an owner
+   * yet, and would begin the next retry while it still acts on this one.
+   */
+  #declineIfBlocked(send: PendingSend): void {
+    const { dispatch, outbox } = this.#deps;
+    if (send.state !== "waiting" || dispatch.runner.mayClaim() !== "held") return;
+    this.markPassed(send, "for now");
+    outbox.messageOwners(send.pending, passOf(send));
   }
 
   /** Leaves the send to the other owners. With `for good`, this member will not try it again. */

@@ -151,8 +151,7 @@ export class Inbox {
       this.#declined(key, message);
       return;
     }
-    if (pending.role === "watcher") acceptance.becomeOwner(pending);
-    dispatch.passed(pending, message);
+    acceptance.passed(pending, message);
   }
 
   /**

@@ -7,7 +7,13 @@
 
 import type { MemberId } from "#cluster/ports.ts";
 import type { CoreComponents } from "../components.ts";
-import { GRACE_MS, LOG_SYNC_PAGES_MAX, LOG_SYNC_RETRY_MS, SETTLE_WAIT_MAX_MS } from "../limits.ts";
+import {
+  GRACE_MS,
+  LOG_SYNC_PAGES_MAX,
+  LOG_SYNC_RETRY_MS,
+  SETTLE_WAIT_MAX_MS,
+  STARTUP_SYNC_MS,
+} from "../limits.ts";
 import { LogSyncGate } from "./log-sync-gate.ts";
 import type { LogSyncRequest, LogSyncResponse } from "./peer-messages.ts";
 
@@ -91,13 +97,13 @@ export class LogSyncClient {
     return ages;
   }
 
-  /** Blocks sends after a start, until shortly after the first response or until a timeout. */
+  /** Blocks sends after a start, until all members have responded or until a timeout. */
   started(): void {
     const wait = Math.min(SETTLE_WAIT_MAX_MS, this.#deps.delayMs);
     const until = this.#deps.now() + wait;
     this.#startedUntil = until;
     this.#aliveAtStart = this.#deps.others().filter((member) => !this.#deps.isAway(member));
-    this.#shut({ until, expect: this.#present(), extend: true, afterFirstMs: this.#waitMs() });
+    this.#shut({ until, expect: this.#present(), extend: true, afterFirstMs: STARTUP_SYNC_MS });
     syncPeriodically(this.#deps, (member) => this.ask(member));
   }
 

@@ -38,6 +38,8 @@ export class LogSyncServer {
   respond(from: MemberId, request: LogSyncRequest): LogSyncResponse {
     const { completions, dispatch, rankings, self } = this.#deps;
     dispatch.takeoverDelay.asked(from);
+    // The caller may be about to take over, and this response lacks the sends that start after it.
+    dispatch.sends.hurry();
     const boot = this.#token;
     const upTo = completions.sequence;
     const holds = request.before === 0 ? this.#holds() : [];
