@@ -85,6 +85,18 @@ test("a known line, with any byte changed, is read as the complete reader reads 
   });
 });
 
+test("every byte of a field key is compared, whatever its length", () => {
+  for (let size = 1; size <= 40; size++) {
+    const known = "a".repeat(size);
+    for (let at = 0; at < size; at++) {
+      const other = `${known.slice(0, at)}b${known.slice(at + 1)}`;
+      const body = Buffer.from(`m ${known}=1\nm ${other}=1\n`);
+      const { points } = new LineProtocolReader(new SeriesTable()).readAll(body, OPTIONS);
+      expect(points.map(({ shape }) => shape.names)).toEqual([[known], [other]]);
+    }
+  }
+});
+
 test("bytes are the same when every byte is, also where their words are 0, -0 or NaN", () => {
   const words = [0, -0, Number.NaN, 1.5].map((word) => Buffer.from(Float64Array.of(word).buffer));
   const runs = words.flatMap((a) => words.map((b) => Buffer.concat([a, b])));

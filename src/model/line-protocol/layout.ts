@@ -36,11 +36,34 @@ export const DEFERRED = -2;
  * The fields to convert and their resulting shape. `slots[i]` is negative for a field that is only
  * validated.
  */
-export interface Selection {
+interface Projection {
   readonly shape: Shape;
   readonly slots: Int8Array | Int32Array;
   /** True if some fields may be converted lazily. */
   readonly leaves: boolean;
+}
+
+export interface Selection extends Projection {
+  readonly first: FieldStep | undefined;
+}
+
+/** How to parse one field. A linked list of these is faster than parallel arrays with bounds checks. */
+interface FieldStep {
+  /** The key, including its `=`, is `size` bytes at `keyAt` in `keys`. */
+  readonly keys: DataView;
+  readonly keyAt: number;
+  readonly size: number;
+  /**
+   * The key as three overlapping words, at 0, `tailAt >> 1` and `tailAt`. That offset is negative if
+   * the key is too short or too long, or if a word fails `isExactWord`.
+   */
+  readonly head: number;
+  readonly middle: number;
+  readonly tail: number;
+  readonly tailAt: number;
+  readonly code: number;
+  readonly slot: number;
+  readonly next: FieldStep | undefined;
 }
 
 export class FieldLayout {
@@ -49,40 +72,22 @@ export class FieldLayout {
   readonly bytes: Uint8Array;
   /** `ends[i]` is the end offset of field i's key in `bytes`. */
   readonly ends: Int32Array;
-  readonly codes: Uint8Array;
-  /**
-   * The keys as 8-byte words, and each word's offset in its key. A key without words is compared
-   * byte by byte.
-   */
-  readonly words: readonly number[];
-  readonly wordOffsets: readonly number[];
-  /** `wordEnds[i]` is the end index of field i's words. */
-  readonly wordEnds: readonly number[];
-  readonly #all: Selection;
-  readonly #none: Selection;
+  #all: Selection | undefined;
+  #none: Selection | undefined;
   #lastWanted: readonly string[] | undefined;
-  #lastSelection: Selection;
+  #lastSelection: Selection | undefined;
 
   /** `keys` holds the raw bytes of each key including its `=`, in the order of `shape`. */
   constructor(shape: Shape, keys: readonly Uint8Array[]) {
     this.shape = shape;
     this.bytes = new Uint8Array(keys.reduce((sum, key) => sum + key.length, 0));
     this.ends = new Int32Array(keys.length);
-    this.codes = Uint8Array.from(shape.types, (type) => CODES[type] ?? FLOAT);
     let at = 0;
     keys.forEach((key, i) => {
       this.bytes.set(key, at);
       at += key.length;
       this.ends[i] = at;
     });
-    const { words, places: positions, wordEnds } = wordsOf(this.bytes, this.ends);
-    this.words = words;
-    this.wordOffsets = positions;
-    this.wordEnds = wordEnds;
-    this.#all = { shape, slots: Int32Array.from(keys, (_, i) => i), leaves: false };
-    const unwanted = new Int32Array(keys.length).fill(UNWANTED);
-    this.#none = { shape: internShape([], []), slots: unwanted, leaves: false };
-    this.#lastSelection = this.#none;
   }
 
   /**
@@ -90,12 +95,38 @@ export class FieldLayout {
    * identity, so callers should reuse the array.
    */
   select(wanted: boolean | readonly string[]): Selection {
-    if (wanted === true) return this.#all;
-    if (wanted === false) return this.#none;
-    if (wanted === this.#lastWanted) return this.#lastSelection;
-    this.#lastSelection = selectFields(this.shape, wanted);
-    this.#lastWanted = wanted;
-    return this.#lastSelection;
+    const last = wanted === this.#lastWanted ? this.#lastSelection : undefined;
+    const known = wanted === true ? this.#all : wanted === false ? this.#none : last;
+    return known ?? this.#newSelection(wanted);
+  }
+
+  #newSelection(wanted: boolean | readonly string[]): Selection {
+    const { shape, slots, leaves } =
+      wanted === true ? allFields(this.shape) : selectFields(this.shape, wanted || []);
+    const selection = { shape, slots, leaves, first: this.#stepsFor(slots) };
+    if (wanted === true) this.#all = selection;
+    else if (wanted === false) this.#none = selection;
+    else {
+      this.#lastWanted = wanted;
+      this.#lastSelection = selection;
+    }
+    return selection;
+  }
+
+  #stepsFor(slots: Projection["slots"]): FieldStep | undefined {
+    const keys = new DataView(this.bytes.buffer);
+    return this.shape.types.reduceRight<FieldStep | undefined>((next, type, i) => {
+      const keyAt = this.ends[i - 1] ?? 0;
+      const size = (this.ends[i] as number) - keyAt;
+      const last = size - WORD_BYTES;
+      const fits = last >= 0 && last <= 2 * WORD_BYTES;
+      const word = (at: number): number => (fits ? keys.getFloat64(keyAt + at, true) : Number.NaN);
+      const [head, middle, tail] = [word(0), word(last >> 1), word(last)];
+      const tailAt = isExactWord(head) && isExactWord(middle) && isExactWord(tail) ? last : -1;
+      const code = CODES[type] ?? FLOAT;
+      const slot = slots[i] as number;
+      return { keys, keyAt, size, head, middle, tail, tailAt, code, slot, next };
+    }, undefined);
   }
 
   /** True when this layout has exactly these keys and types. */
@@ -111,39 +142,12 @@ export class FieldLayout {
   }
 }
 
-/**
- * Splits each key into 8-byte words. The last word may overlap the previous one. A key is skipped
- * if it is too short, or if one of its words fails `isExactWord`.
- */
-function wordsOf(
-  bytes: Uint8Array,
-  ends: Int32Array,
-): Readonly<Record<"words" | "places" | "wordEnds", readonly number[]>> {
-  const view = new DataView(bytes.buffer);
-  const words: number[] = [];
-  const positions: number[] = [];
-  const wordEnds: number[] = [];
-  let start = 0;
-  for (const end of ends) {
-    const first = words.length;
-    const last = end - start - WORD_BYTES;
-    let areExact = last >= 0;
-    for (let i = 0; areExact && i < end - start; i += WORD_BYTES) {
-      const position = Math.min(i, last);
-      const word = view.getFloat64(start + position, true);
-      areExact = isExactWord(word);
-      words.push(word);
-      positions.push(position);
-    }
-    if (!areExact) words.length = positions.length = first;
-    wordEnds.push(words.length);
-    start = end;
-  }
-  return { words, places: positions, wordEnds };
+function allFields(shape: Shape): Projection {
+  return { shape, slots: Int32Array.from(shape.names, (_, i) => i), leaves: false };
 }
 
 /** Projects a shape onto the wanted fields, preserving their order. */
-export function selectFields(shape: Shape, wanted: readonly string[]): Selection {
+export function selectFields(shape: Shape, wanted: readonly string[]): Projection {
   const names: string[] = [];
   const types: FieldType[] = [];
   const other = wanted.includes(DEFER_OTHERS) ? DEFERRED : UNWANTED;

@@ -46,13 +46,13 @@ export class LazyFields {
     const all = layout.select(true);
     const at = this.#offsets[index] as number;
     const values = new Array<FieldValue>(shape.names.length);
-    const end = readFields(this.#body, this.#view, at, this.#end, layout, all, values);
+    const end = readFields(this.#body, this.#view, at, this.#end, all, values);
     if (end === UNKNOWN) {
       // The last line has no trailing newline, so parse a copy that has one.
       const tail = new Uint8Array(this.#body.length - at + 1);
       tail.set(this.#body.subarray(at));
       tail[tail.length - 1] = NEWLINE;
-      readFields(tail, new DataView(tail.buffer), 0, tail.length, layout, all, values);
+      readFields(tail, new DataView(tail.buffer), 0, tail.length, all, values);
     }
     return new Point(series, shape, values, timeMs, timeNs);
   }

@@ -246,7 +246,7 @@ export class LineProtocolCursor implements PointCursor {
     const size = selection.shape.names.length;
     const values = size === 0 ? NO_VALUES : new Array<FieldValue>(size);
     const fieldsAt = at + entry.length + 1;
-    const fieldsEnd = readFields(body, view, fieldsAt, end, layout, selection, values);
+    const fieldsEnd = readFields(body, view, fieldsAt, end, selection, values);
     if (fieldsEnd === UNKNOWN) {
       return this.#otherLayout(body, view, fieldsAt, end, entry, wanted);
     }
@@ -284,7 +284,7 @@ export class LineProtocolCursor implements PointCursor {
       if (layout === entry.layout) continue;
       const selection = layout.select(wanted);
       const values = new Array<FieldValue>(selection.shape.names.length);
-      const fieldsEnd = readFields(body, view, at, end, layout, selection, values);
+      const fieldsEnd = readFields(body, view, at, end, selection, values);
       if (fieldsEnd === UNKNOWN) continue;
       const next = this.#stamp(body, view, fieldsEnd, end);
       if (next === UNKNOWN) return UNKNOWN;

@@ -10,17 +10,9 @@ import { fromBigInt, INT64_MAX, INT64_MIN } from "#lib/int64.ts";
 import type { FieldValue } from "../shape.ts";
 import { ascii, isDigit, NO_VALUES, UNKNOWN, utf8 } from "./bytes.ts";
 import { checkFloat, readFloat } from "./float.ts";
-import {
-  BOOLEAN,
-  DEFERRED,
-  type FieldLayout,
-  FLOAT,
-  INT,
-  type Selection,
-  STRING,
-} from "./layout.ts";
+import { BOOLEAN, DEFERRED, FLOAT, INT, type Selection, STRING } from "./layout.ts";
 import { toUnsigned } from "./line.ts";
-import { digitsBefore, nonDigits } from "./words.ts";
+import { digitsBefore, nonDigits, sameBytes, WORD_BYTES } from "./words.ts";
 
 const NEWLINE = 10;
 const RETURN = 13;
@@ -48,7 +40,7 @@ export function scanKey(body: Uint8Array, at: number, end: number): number {
 }
 
 /**
- * Parses fields that match the layout exactly into `values`, and returns their end offset or
+ * Parses fields that match the selection's layout into `values`, and returns their end offset or
  * `UNKNOWN`. Unselected fields are only validated.
  */
 export function readFields(
@@ -56,31 +48,26 @@ export function readFields(
   view: DataView,
   at: number,
   end: number,
-  layout: FieldLayout,
   selection: Selection,
   values: FieldValue[],
 ): number {
-  const { bytes, codes, ends, wordEnds, wordOffsets, words } = layout;
-  const { slots } = selection;
-  const fields = ends.length;
   let i = at;
-  let keyAt = 0;
-  let word = 0;
-  for (let f = 0; f < fields; f++) {
-    const keyEnd = ends[f] as number;
-    const size = keyEnd - keyAt;
+  for (let field = selection.first; field !== undefined; field = field.next) {
+    const { size, slot, tailAt } = field;
     if (i + size >= end) return UNKNOWN;
-    const wordEnd = wordEnds[f] as number;
-    if (word === wordEnd) {
-      for (let k = 0; k < size; k++) if (body[i + k] !== bytes[keyAt + k]) return UNKNOWN;
-    }
-    for (; word < wordEnd; word++) {
-      if (view.getFloat64(i + (wordOffsets[word] as number), true) !== words[word]) return UNKNOWN;
-    }
-    keyAt = keyEnd;
+    if (tailAt >= 0) {
+      if (view.getFloat64(i, true) !== field.head) return UNKNOWN;
+      if (view.getFloat64((i + (tailAt >> 1)) | 0, true) !== field.middle) return UNKNOWN;
+      if (view.getFloat64((i + tailAt) | 0, true) !== field.tail) return UNKNOWN;
+    } else if (size >= 4 && size < WORD_BYTES) {
+      // Such keys are common, and calling `sameBytes` for them slows down the whole loop.
+      const { keys, keyAt } = field;
+      if (view.getInt32(i, true) !== keys.getInt32(keyAt, true)) return UNKNOWN;
+      if (view.getInt32(i + size - 4, true) !== keys.getInt32(keyAt + size - 4, true))
+        return UNKNOWN;
+    } else if (!sameBytes(field.keys, field.keyAt, view, i, size)) return UNKNOWN;
     i += size;
-    const slot = slots[f] as number;
-    switch (codes[f]) {
+    switch (field.code) {
       case FLOAT:
         i = slot < 0 ? checkFloat(body, view, i, end) : readFloat(body, i, values, slot);
         break;
@@ -98,7 +85,7 @@ export function readFields(
     }
     if (i === UNKNOWN) return UNKNOWN;
     const byte = body[i];
-    if (f + 1 === fields)
+    if (field.next === undefined)
       return byte === SPACE || byte === NEWLINE || byte === RETURN ? i : UNKNOWN;
     if (byte !== COMMA) return UNKNOWN;
     i += 1;
