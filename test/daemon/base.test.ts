@@ -19,7 +19,7 @@ import { directoryProblem } from "#daemon/process/directory-problem.ts";
 import { Identity } from "#daemon/process/identity.ts";
 import { writePidFile } from "#daemon/process/pid-file.ts";
 import { type SignalName, untilStopped } from "#daemon/process/signals.ts";
-import { SystemRandom, systemClock } from "#daemon/process/system.ts";
+import { SystemRandom, systemClock, wallClock } from "#daemon/process/system.ts";
 import { apiUrlOf } from "#daemon/start/base.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
@@ -46,6 +46,34 @@ describe("system clock", () => {
       return now > before - 50 && now < after + 50;
     };
     expect(Array.from({ length: 10 }, isNear)).toContain(true);
+  });
+
+  /** Simulates both clocks. A reading takes 0.25 ms, and reading `pausedAt` 40 ms. */
+  function machine(pausedAt) {
+    const state = { monoMs: 0, originMs: 1_000_000, readings: 0 };
+    const read = () => {
+      state.monoMs += state.readings++ === pausedAt ? 40 : 0.25;
+      return state.monoMs;
+    };
+    const now = wallClock(read, () => Math.floor(read() + state.originMs), state.originMs);
+    const errorMs = () => {
+      const { ms, ns } = now();
+      return ms + ns / 1e6 - state.monoMs - state.originMs;
+    };
+    return { state, errorMs };
+  }
+
+  test.each([0, 1, 2, 3, 4, 5])("a pause before reading %d is not a clock change", (pausedAt) => {
+    expect(Array.from({ length: 4 }, machine(pausedAt).errorMs)).toEqual([0, 0, 0, 0]);
+  });
+
+  test.each([-5_000, 5_000])("follows a clock change of %d ms without overshooting", (stepMs) => {
+    for (const pausedAt of [-1, 0, 1, 2]) {
+      const { state, errorMs } = machine(pausedAt);
+      state.originMs += stepMs;
+      expect(errorMs()).toBeLessThanOrEqual(0);
+      expect(Math.abs(errorMs())).toBeLessThan(2);
+    }
   });
 
   test("a delay beyond 2^31 ms does not fire immediately", async () => {

@@ -19,23 +19,37 @@ const RANDOM_BLOCK_BYTES = 4096;
  */
 const WALL_STEP_MS = 2;
 
+const monoMs = (): number => performance.now();
+
+/** This machine's wall and monotonic clocks. */
+export const systemClock: Clock = {
+  monoMs,
+  now: wallClock(monoMs, () => Date.now(), performance.timeOrigin),
+  after,
+};
+
 /**
- * This machine's wall and monotonic clocks. Wall time is derived from the monotonic clock, so it
- * has the same resolution and moves back only if the system clock is set.
+ * Derives wall time from the monotonic clock, so that it has the same resolution and moves back
+ * only if the system clock is set. `originMs` is the wall time at monotonic time zero.
  */
-export const systemClock: Clock = { monoMs: () => performance.now(), now: readWallClock, after };
-
-/** Wall time minus monotonic time, ms. */
-let wallOffsetMs = performance.timeOrigin;
-
-function readWallClock(): Time {
-  const mono = performance.now();
-  const system = Date.now();
-  const stray = mono + wallOffsetMs - system;
-  if (stray < -WALL_STEP_MS || stray > WALL_STEP_MS + 1) wallOffsetMs = system - mono;
-  const fine = mono + wallOffsetMs;
-  const ms = Math.floor(fine);
-  return { ms, ns: Math.floor((fine - ms) * 1000) * (NS_PER_MS / 1000) };
+export function wallClock(
+  readMonoMs: () => number,
+  readSystemMs: () => number,
+  originMs: number,
+): () => Time {
+  let offsetMs = originMs;
+  return () => {
+    // The process can be preempted between two readings, which must not look like a clock change.
+    const beforeMs = readMonoMs();
+    const systemMs = readSystemMs();
+    const afterMs = readMonoMs();
+    const isAhead = beforeMs + offsetMs > systemMs + 1 + WALL_STEP_MS;
+    const isBehind = afterMs + offsetMs < systemMs - WALL_STEP_MS;
+    if (isAhead || isBehind) offsetMs = systemMs - afterMs;
+    const fine = afterMs + offsetMs;
+    const ms = Math.floor(fine);
+    return { ms, ns: Math.floor((fine - ms) * 1000) * (NS_PER_MS / 1000) };
+  };
 }
 
 function after(delayMs: number, run: () => void): Cancel {
