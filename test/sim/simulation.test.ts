@@ -170,7 +170,7 @@ describe("injected bugs are found", () => {
     ["no-hold", 16],
     ["forgets-batches", 36],
     ["trusts-first-word", 81],
-    ["no-takeover", 93],
+    ["no-takeover", 47],
     ["older-completion-wins", 16],
     ["keeps-copies", 5],
     ["everybody-first", 1],
