@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
+import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { TestCluster } from "../../scripts/lab/cluster-lab.ts";
 import { mustRun, until } from "../../scripts/lab/lab.ts";
 import { FULL } from "../support/full.ts";
@@ -27,7 +28,7 @@ test("people, rotas and swaps are the same on every member, and on one that was 
   for (const folder of ["people", "rotas"]) mkdirSync(join(directory, folder));
   for (const name of ["anna", "ben"])
     writeFileSync(join(directory, `people/${name}.yaml`), "zone: Europe/Berlin\n");
-  const rota = "zone: Europe/Berlin\npeople: [anna, ben]\nturn: weekly, monday 09:00\n";
+  const rota = `zone: Europe/Berlin\npeople: [anna, ben]\nturn: ${DISTANT_HANDOFF}\n`;
   writeFileSync(join(directory, "rotas/storage.yaml"), rota);
   run(0, "apply", directory);
   expect(run(0, "oncall")).toMatch(/^storage anna .* ben/m);
@@ -65,7 +66,7 @@ if (FULL)
       writeFileSync(join(directory, "people/chris.yaml"), away);
       writeFileSync(
         join(directory, "rotas/mail.yaml"),
-        "zone: UTC\npeople: [chris]\nturn: weekly, monday 09:00\n",
+        `zone: UTC\npeople: [chris]\nturn: ${DISTANT_HANDOFF}\n`,
       );
       run(1, "apply", directory);
       expect(run(2, "doctor")).toContain("Nobody is on call for mail: chris is away (from ");

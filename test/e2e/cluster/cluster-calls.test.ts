@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { FakeTwilio } from "#test/handlers/fake-twilio.ts";
+import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { found, until } from "#test/support/until.ts";
 import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
@@ -36,7 +37,7 @@ test('a person\'s call takes a key as "I have it", and the next person is not ca
     const call = { kind: "twilio", after: "1s", options: { call: number } };
     await put(`people/${id}`, { zone, ways: [text, call] });
   }
-  await put("rotas/storage", { zone, people: ["anna", "ben"], turn: "weekly, monday 09:00" });
+  await put("rotas/storage", { zone, people: ["anna", "ben"], turn: DISTANT_HANDOFF });
   const options = { rota: "storage", next: "8s" };
   cluster.defineHandler(cluster.at(0), "t", "night", { kind: "oncall", options });
 

@@ -4,6 +4,7 @@
  */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { until } from "#test/support/until.ts";
 import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { fakeClock, fakeClockProblem } from "../../../scripts/lab/fake-clock.ts";
@@ -114,7 +115,7 @@ test("people are notified once of their shift and of a swap, and members that di
 
 test("who is on call is notified, then the next person, once each", async () => {
   await people("anna", "ben");
-  await put("rotas/storage", { zone, people: ["anna", "ben"], turn: "weekly, monday 09:00" });
+  await put("rotas/storage", { zone, people: ["anna", "ben"], turn: DISTANT_HANDOFF });
   const options = { rota: "storage", next: "4s" };
   cluster.defineHandler(cluster.at(0), "t", "night", { kind: "oncall", options });
   const says = await Promise.all(
