@@ -91,7 +91,8 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     page.on("request", (request) => {
       if (request.url().includes("/alerts/history")) asked.push(request.url());
     });
-    await page.goto(`${daemon.url}/`);
+    // The rows are drawn from the alert list, before their history is requested.
+    await Promise.all([page.waitForResponse(/\/alerts\/history/), page.goto(`${daemon.url}/`)]);
     const row = page.locator(".event", { hasText: "db1 is full" });
     await row.getByText("5 changes").waitFor();
     expect(await row.locator(".outcomes").textContent()).toContain("file");
