@@ -49,14 +49,16 @@ export async function planState(
   return { changes, warnings: [...warnings, ...differencesOf(changes, services)] };
 }
 
-/** Lists how a new or changed `alertmanager.yml` behaves differently than in Alertmanager. */
+/** Lists the differences from Alertmanager that a new or changed `alertmanager.yml` introduces. */
 export function differencesOf(
   changes: readonly Change[],
   { routes }: DefinitionServices,
 ): readonly string[] {
-  return changes.flatMap(({ kind, after }) =>
-    kind === "alertmanager" && after ? routes.differences(checked(ConfigSource, after.body)) : [],
+  const change = changes.find(({ kind }) => kind === "alertmanager");
+  const [before = [], after = []] = [change?.before, change?.after].map(
+    (version) => version && routes.differences(checked(ConfigSource, version.body)),
   );
+  return after.filter((difference) => !before.includes(difference));
 }
 
 async function readDesired(

@@ -66,6 +66,17 @@ test.each([
   expect(world.services.handlers.list("cpu")).toEqual([]);
 });
 
+test("an edit warns only about the differences from Alertmanager that it introduces", async () => {
+  await using world = DefinitionWorld.lone();
+  world.write(FILES);
+  await world.run("apply DIR");
+  const inhibition = "inhibit_rules: [{source_matchers: [a = b], target_matchers: [a = c]}]\n";
+  world.write({ "alertmanager.yml": FILE + inhibition });
+  expect((await world.run("apply DIR")).err).toBe(
+    "warning: alertmanager.yml: unlike in Alertmanager, inhibit_rules apply only to the receivers of this file\n",
+  );
+});
+
 test("the API accepts no secret file outside of secret-dirs", async () => {
   await using world = DefinitionWorld.lone();
   const text = FILE.replace(/api_url: "[^"]*"/, `api_url_file: ${world.directory}/secret`);
