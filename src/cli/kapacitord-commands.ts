@@ -52,7 +52,7 @@ export const INIT_ARGS = {
   ),
   alertmanager: string(
     "FILE",
-    "An alertmanager.yml whose routes and receivers notify of the alerts from Prometheus. It is read in place.",
+    "An alertmanager.yml that routes the alerts of all topics. It is read in place.",
     "file",
   ),
   network: boolean("Accept connections from other hosts."),

@@ -3,7 +3,8 @@
 /** Former path below `docs/` → current path. */
 export const MOVED_PAGES: ReadonlyMap<string, string> = new Map([
   ["alertmanager-api.md", "alertmanager.md#alertmanager-api"],
-  ["alertmanager-receivers.md", "alertmanager.md#receivers"],
+  // Its sections kept their anchors, and a fragment here would override the one in a link.
+  ["alertmanager-receivers.md", "alertmanager.md"],
   ["alerts-way-out.md", "delivery.md"],
   ["answering.md", "escalation.md"],
   ["browser.md", "web-ui.md"],
@@ -20,6 +21,7 @@ export const MOVED_PAGES: ReadonlyMap<string, string> = new Map([
 /** Former heading → the page or section that replaces it. */
 export const MOVED_SECTIONS: ReadonlyMap<string, string> = new Map([
   ["Alertmanager configuration", "alertmanager.md"],
+  ["Alertmanager receivers", "alertmanager.md#receivers"],
   ["Receivers and groups", "alertmanager.md#alertmanager-api"],
   ["Add another receiver", "alertmanager.md#receivers"],
   ["Route to several PagerDuty services", "pagerduty.md#set-up-the-integration"],

@@ -28,12 +28,13 @@ describe("kapacitor help", () => {
     ["pagerduty", "# PagerDuty\n"],
     // Names from earlier releases.
     ["coming-from-prometheus", "# Migrate from Prometheus\n"],
+    ["alertmanager-receivers", "## Receivers\n"],
     ["templates", "# Message templates\n"],
     ["a host that has fallen silent", "## Host stops reporting\n"],
   ])("%s shows its part of the manual", async (topic, start) => {
     const { out, err, code } = await runCli(["kapacitor", "help", ...topic.split(" ")]);
     expect([out.slice(0, start.length), err, code]).toEqual([start, "", 0]);
-    expect(out).not.toContain("<!--");
+    expect(out).not.toMatch(/<!--|<a id/);
   });
 
   test("a terminal gets colours and a pager", async () => {
@@ -120,6 +121,19 @@ describe("/docs", () => {
   test.each([...MOVED_PAGES])("%s redirects to %s", async (former, current) => {
     const answer = await get(`/docs/${former}`);
     expect([answer?.status, answer?.headers.get("location")]).toEqual([301, current]);
+  });
+
+  test.each([
+    "alertmanager-receivers.md#secrets-in-files",
+    "alertmanager-receivers.md#templates",
+    "getting-started.md#add-another-receiver",
+    "pagerduty.md#route-to-several-pagerduty-services",
+    "production.md#add-rules-and-handlers",
+  ])("the released link %s reaches its anchor", async (link) => {
+    const [path, anchor] = link.split("#");
+    const target = (await get(`/docs/${path}`))?.headers.get("location") ?? path;
+    expect(target).not.toContain("#");
+    expect(await textOf(`/docs/${target}`)).toContain(`id="${anchor}"`);
   });
 
   test("pictures of the web pages are served beside the pages", async () => {

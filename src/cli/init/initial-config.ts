@@ -99,7 +99,7 @@ function load(dataDir: string, { alertmanager }: Answers): string {
 [load]
   enabled = true
   dir = ${quoted(`${dataDir}/load`)}
-  # Routes the alerts from Prometheus. It is read again on SIGHUP and on POST /-/reload.
+  # Routes and receivers. The file is read again on SIGHUP and on POST /-/reload.
   alertmanager-file = ${quoted(alertmanager.file)}
 `;
 }
