@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { fullLabelsOf } from "#alert/full-labels.ts";
+import { CRITICAL } from "#alert/level.ts";
 import { templateData } from "#alertmanager/templates/data.ts";
 import { DEFAULT_TEMPLATES } from "#alertmanager/templates/defaults.ts";
 import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
@@ -94,4 +96,21 @@ test("every default template renders as text and as HTML", () => {
     render('{{ template "__subject" . }}', { files: [], of: group(alerts) });
   expect(subject([FIRING, RESOLVED])).toBe("FIRING (1): DiskFull env=prod");
   expect(subject([RESOLVED])).toBe("RESOLVED: DiskFull env=prod instance=db-2:9100");
+});
+
+test("the default subject shows the ID of a script's alert instead of the reserved labels", () => {
+  const subject = (...hosts) => {
+    const alerts = hosts.map((host) => ({
+      ...FIRING,
+      labels: fullLabelsOf("ops", {
+        id: `cpu/${host}`,
+        level: CRITICAL,
+        tags: { host },
+        task: "cpu",
+      }),
+    }));
+    return render('{{ template "__subject" . }}', { files: [], of: group(alerts) });
+  };
+  expect(subject("a")).toBe("FIRING (1): cpu host=a severity=critical (cpu/a)");
+  expect(subject("a", "b")).toBe("FIRING (2): cpu severity=critical");
 });

@@ -3,6 +3,8 @@
  * them, but their own texts.
  */
 
+import { RESERVED_LABELS } from "#matchers/names.ts";
+
 const call = (name: string, data = "."): string => `{{ template "${name}" ${data} }}`;
 
 const SUBJECT = call("__subject");
@@ -23,6 +25,7 @@ const MARKDOWN = sections("__text_alert_list_markdown", (text) => `**${text}**\n
 
 const ALERT_NAME = '{{ or .Labels.alertname "Alert" }}';
 const OTHER_LABELS = '.Labels.Remove (stringSlice "alertname")';
+const SUBJECT_LABELS = `.CommonLabels.Remove (stringSlice "alertname" "${Object.values(RESERVED_LABELS).join('" "')}")`;
 
 const EMAIL = `<!DOCTYPE html>
 <html>
@@ -45,7 +48,9 @@ const DEFINITIONS: Readonly<Record<string, string>> = {
   __alertmanagerURL: "{{ .ExternalURL }}",
   __subject:
     '{{ with .Alerts.Firing }}FIRING ({{ len . }}){{ else }}RESOLVED{{ end }}: {{ or .CommonLabels.alertname "alerts" }}' +
-    '{{ range (.CommonLabels.Remove (stringSlice "alertname")).SortedPairs }} {{ .Name }}={{ .Value }}{{ end }}',
+    `{{ range (${SUBJECT_LABELS}).SortedPairs }} {{ .Name }}={{ .Value }}{{ end }}` +
+    // The labels of a health alert do not say which task or handler has the problem.
+    `{{ with .CommonLabels.${RESERVED_LABELS.id} }} ({{ . }}){{ end }}`,
   __description: "",
   __text_alert_list:
     `{{ range . }}${ALERT_NAME}{{ with ${OTHER_LABELS} }} ({{ . }}){{ end }}\n` +
