@@ -8,6 +8,7 @@ import { runKapacitord } from "#cli/kapacitord.ts";
 import {
   environmentToRestartWith,
   isService,
+  namesInheritedFile,
   RUNTIME_ENVIRONMENT,
   removeRuntimeVariables,
   runsDaemon,
@@ -70,6 +71,15 @@ describe("runtime options", () => {
     ["in a container", {}, 1, 0, true],
   ])("started %s", (_how, env, pid, ppid, service) =>
     expect(isService({ env, pid, ppid })).toBe(service),
+  );
+
+  test.each([
+    [["-config", "/dev/fd/63"], {}, true],
+    [["-config=/proc/self/fd/3"], {}, true],
+    [[], { KAPACITOR_CONFIG_PATH: "/dev/fd/11" }, true],
+    [["-config", "/etc/k.conf", "-log-file", "/dev/fd/2"], { OTHER: "/dev/fd/3" }, false],
+  ])("%j with %j needs an inherited file: %p", (argv, env, expected) =>
+    expect(namesInheritedFile({ argv, env })).toBe(expected),
   );
 
   test("a service that lacks them gets one notice", () => {

@@ -57,7 +57,8 @@ export function runsDaemon([first = "run"]: readonly string[]): boolean {
  * cannot be.
  */
 export async function prepareDaemonRuntime(): Promise<void> {
-  const environment = isService(process) ? environmentToRestartWith(process.env) : undefined;
+  const mayRestart = isService(process) && !namesInheritedFile(process);
+  const environment = mayRestart ? environmentToRestartWith(process.env) : undefined;
   const program = programFile();
   if (environment !== undefined && program !== undefined) {
     try {
@@ -98,6 +99,20 @@ export function isService({
   readonly ppid: number;
 }): boolean {
   return env[SERVICE_VARIABLE] !== undefined || pid === INIT || ppid === INIT;
+}
+
+/** True if an argument or a setting names a file descriptor that re-executing would close. */
+export function namesInheritedFile({
+  argv,
+  env,
+}: {
+  readonly argv: readonly string[];
+  readonly env: Environment;
+}): boolean {
+  const settings = Object.entries(env).filter(([name]) => name.startsWith("KAPACITOR_"));
+  return [...argv, ...settings.map(([, value = ""]) => value)].some((text) =>
+    /(^|=)\/(dev|proc\/self)\/fd\/([3-9]|\d\d+)$/.test(text),
+  );
 }
 
 /**
