@@ -6,7 +6,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decodeTable } from "#config/decode.ts";
 import { declaredSections, loadConfig } from "#config/load.ts";
+import { actionOf } from "#config/overrides/override-action.ts";
+import { ConfigService } from "#config/overrides/overrides.ts";
 import { withSecretFiles } from "#config/secret-files.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { logTo } from "#lib/log.ts";
+import { MemoryStore } from "#test/support/memory-store.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "secrets-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -92,4 +97,24 @@ test.each([
   ['join = ["a", "http://b"]\njoin-secret = "0123456789abcdef"', "is not host or host:port"],
 ])("[cluster] %s is an error", (lines, message) => {
   expect(() => load(`[cluster]\n${lines}`)).toThrow(message);
+});
+
+test("a file can be rotated after a client has sent its masked value back", async () => {
+  const store = new MemoryStore();
+  const start = (key) => {
+    const config = load(`[[httppost]]
+endpoint = "chat"
+url-file = "${file("url", `http://localhost/${key}`)}"
+headers-file = { X-License = "${file("header", key)}" }`);
+    return new ConfigService({ config, store, clock: new VirtualClock(), log: logTo(() => {}) });
+  };
+  const service = start("first-key");
+  const { url, headers } = service.view("httppost")[0].options;
+  const action = actionOf({ set: { url, headers, "alert-template": "edited" } });
+  await service.update({ section: "httppost", element: "chat" }, action);
+  expect(start("second-key").current().httppost[0]).toMatchObject({
+    url: "http://localhost/second-key",
+    headers: { "X-License": "second-key" },
+    "alert-template": "edited",
+  });
 });

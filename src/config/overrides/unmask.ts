@@ -7,20 +7,31 @@
 
 import { MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { isTable } from "../decode.ts";
+import { isFromFile } from "../secret-files.ts";
 import { ActionError } from "./override-action.ts";
 import { viewText } from "./redact.ts";
 
 /**
  * Replaces masks with their secrets. `known` returns the values that the client may have been
- * shown.
+ * shown, the current one first. An unchanged option that was read from a file is left out, because
+ * a stored copy would outlast the rotation of that file.
  */
 export function unmaskedOptions(
   options: Readonly<Record<string, unknown>>,
   known: (option: string) => readonly unknown[],
 ): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
-    Object.entries(options).map(([name, value]) => [name, unmasked(name, value, known(name))]),
+    Object.entries(options).flatMap(([name, sent]) => {
+      const values = known(name);
+      const value = unmasked(name, sent, values);
+      const isUnchanged = !Bun.deepEquals(value, sent) && Bun.deepEquals(value, values[0]);
+      return isUnchanged && hasFileContent(value) ? [] : [[name, value]];
+    }),
   );
+}
+
+function hasFileContent(value: unknown): boolean {
+  return textsOf(isTable(value) ? Object.values(value) : value).some(isFromFile);
 }
 
 function unmasked(option: string, value: unknown, known: readonly unknown[]): unknown {
