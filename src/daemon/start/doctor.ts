@@ -13,6 +13,7 @@ import { pingApi } from "#health/doctor/ping-api.ts";
 import { setupInventory } from "#health/doctor/production.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
 import { userInventory } from "#health/doctor/user-findings.ts";
+import { REMOTE_WRITE_DB } from "#ingest/prometheus/database.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import type { Features } from "../features.ts";
 import type { PointInputs } from "../inputs/point-inputs.ts";
@@ -74,7 +75,8 @@ function inventory(parts: DoctorParts): Inventory {
       store: base.store,
       subscriptions: subscribing.subscriptions.count,
       hasPrometheusData:
-        (engine.outside.prometheus.lastResultMs ?? tasks.receivedAlerts.lastPostMs) !== undefined,
+        (engine.outside.prometheus.lastResultMs ?? tasks.receivedAlerts.lastPostMs) !== undefined ||
+        engine.engine.ingress().some(({ db }) => db === REMOTE_WRITE_DB),
       healthReceivers: alerting.alerts.reports.receivers(HEALTH_TOPIC),
     }),
     ...inventoryOf({

@@ -5,6 +5,7 @@
  * clients retry only after 5xx and 429.
  */
 
+import { REMOTE_WRITE_DB } from "#ingest/prometheus/database.ts";
 import { WriteRequestCursor } from "#ingest/prometheus/write-request.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { unpackedSize, unpackSteps } from "#lib/formats/snappy.ts";
@@ -33,7 +34,7 @@ const receive: WriteHandler = async (call, services) => {
   const write = async (): Promise<Response> => {
     await handleWrite(call, services, {
       target: () => ({
-        db: search.get("db") || "prometheus",
+        db: search.get("db") || REMOTE_WRITE_DB,
         rp: search.get("rp") || services.settings.defaultRetentionPolicy,
         precision: "ns",
       }),

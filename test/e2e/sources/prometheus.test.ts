@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
-import { freePort, mustRun, until } from "../../../scripts/lab/lab.ts";
+import { cli, freePort, mustRun, until } from "../../../scripts/lab/lab.ts";
 
 const program = Bun.which("prometheus");
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-prometheus-"));
@@ -57,6 +57,9 @@ stream|from().measurement('requests_total').groupBy('job')|derivative('value').n
         .split("\n")
         .filter((line) => line !== "")
         .map((line) => String(JSON.parse(line).level));
+    const leftOut = () =>
+      cli("kapacitorctl", "doctor", "-url", lone.url).stdout.match(/left out .*/)[0];
+    expect(leftOut()).toContain("prometheus");
     metrics = "requests_total 5000000\n";
     const sender = prometheus(await freePort("127.0.0.1"));
     try {
@@ -66,6 +69,7 @@ stream|from().measurement('requests_total').groupBy('job')|derivative('value').n
       const before = levels().length;
       await until("rates of the new one", () => levels().length >= before + 2);
       expect(new Set(levels())).toEqual(new Set(["INFO"]));
+      expect(leftOut()).not.toContain("prometheus");
     } finally {
       sender.kill("SIGKILL");
       await sender.exited;
