@@ -88,7 +88,8 @@ const MEMBER_STEPS: Readonly<Record<string, MemberStep>> = {
   "health-alerts": {
     isDone: ({ healthReceivers }) => healthReceivers > 0,
     problem: "health alerts notify nobody",
-    advice: "add the topic kapacitor to [alert] route-topics, or add a handler to it",
+    advice:
+      "load an alertmanager.yml and list the topic kapacitor in [alert] route-topics, or add a handler to that topic",
   },
 };
 
