@@ -7,6 +7,7 @@ import type { Random } from "#lib/random.ts";
 import { advertisedRoles, type ClusterOptions, swimOptions } from "./cluster-options.ts";
 import type { Profile } from "./messages/message.ts";
 import type { MemberId } from "./ports.ts";
+import { Core } from "./swim/core.ts";
 import type { Crypto } from "./swim/packets/crypto.ts";
 import {
   decodeSnapshot,
@@ -56,19 +57,17 @@ async function readSnapshot(store: ClusterStore): Promise<Snapshot | undefined> 
 
 function makeSwim(setup: SwimSetup, snapshot: Snapshot | undefined, start: StartNumbers): Swim {
   const { options, identity, random, log, crypto = systemCrypto } = setup;
-  return new Swim(
-    {
-      clusterId: snapshot?.clusterId ?? identity.clusterId,
-      initialized: snapshot?.initialized ?? false,
-      epoch: snapshot?.epoch ?? 0,
-      start,
-      profile: firstProfile(setup, start, snapshot),
-      options: swimOptions(options, log),
-      random,
-      crypto,
-    },
-    snapshot?.entries ?? [],
-  );
+  const core = new Core({
+    clusterId: snapshot?.clusterId ?? identity.clusterId,
+    initialized: snapshot?.initialized ?? false,
+    epoch: snapshot?.epoch ?? 0,
+    start,
+    profile: firstProfile(setup, start, snapshot),
+    options: swimOptions(options, log),
+    random,
+    crypto,
+  });
+  return new Swim(core, snapshot?.entries);
 }
 
 /** Builds the initial profile. `Cluster.open` fills in the gossip address later. */

@@ -8,7 +8,7 @@
 import type { LogFields, LogLevel } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { TimerHeap } from "#lib/timer-heap.ts";
-import { INCARNATION_RESERVE, PACKET_MIN, PERSIST_EVERY_MS } from "../limits.ts";
+import { INCARNATION_RESERVE, PERSIST_EVERY_MS } from "../limits.ts";
 import { ByteWriter } from "../messages/bytes.ts";
 import { IdTable } from "../messages/member-id.ts";
 import type { Profile, Rank } from "../messages/message.ts";
@@ -42,20 +42,7 @@ export interface CoreSetup {
   readonly crypto: Crypto;
   /** Lets simulated members share one ID table to save memory. */
   readonly ids?: IdTable;
-  /**
-   * Lets the simulator trigger rare but valid behaviour at named points. Never set in production.
-   */
-  readonly chaos?: (name: ChaosPoint) => boolean;
 }
-
-/** Points at which the simulator can trigger rare but valid behaviour. */
-export type ChaosPoint =
-  /** Use the minimum packet size. */
-  | "smallest-packet"
-  /** Persist the state immediately, even if it is not urgent. */
-  | "early-write"
-  /** Probe the previous target again. */
-  | "same-target";
 
 const encoder = new TextEncoder();
 
@@ -91,7 +78,6 @@ export class Core {
    * cluster.
    */
   generation = 0;
-  readonly #chaos: ((name: ChaosPoint) => boolean) | undefined;
   readonly #writer = new ByteWriter(16 * 1024);
   readonly #recordWriter = new ByteWriter(2 * 1024);
   #counter = 0;
@@ -110,7 +96,6 @@ export class Core {
     this.random = setup.random;
     this.crypto = setup.crypto;
     this.options = setup.options;
-    this.#chaos = setup.chaos;
     this.clusterId = setup.clusterId;
     this.clusterTag = this.#tagOf(setup.clusterId);
     this.initialized = setup.initialized;
@@ -137,10 +122,6 @@ export class Core {
 
   get profile(): Profile {
     return this.self.profile as Profile;
-  }
-
-  chaos(name: ChaosPoint): boolean {
-    return this.#chaos?.(name) === true;
   }
 
   count(reason: string, by = 1): void {
@@ -212,7 +193,6 @@ export class Core {
 
   /** Returns the maximum packet size for a member, in bytes. */
   packetMax(entry: Entry): number {
-    if (this.chaos("smallest-packet")) return PACKET_MIN;
     return Math.min(entry.path?.packetMax ?? this.options.packetMax, this.options.packetMax);
   }
 
@@ -291,7 +271,7 @@ export class Core {
     this.#urgent ||= urgent;
     if (this.#outstanding !== undefined) return;
     const due = this.#persistedAt + PERSIST_EVERY_MS;
-    if (urgent || due <= this.now || this.chaos("early-write")) this.#flush();
+    if (urgent || due <= this.now) this.#flush();
     else this.#armPersist(due);
   }
 

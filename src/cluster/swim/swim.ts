@@ -15,7 +15,7 @@ import type { SyncEntry } from "../messages/sync.ts";
 import type { MemberId, MonoMs } from "../ports.ts";
 import { ClusterIdentity } from "./cluster-identity.ts";
 import { GossipConnections } from "./connections.ts";
-import { Core, type CoreSetup } from "./core.ts";
+import type { Core } from "./core.ts";
 import { Gossip } from "./dissemination/gossip.ts";
 import { PushPull, syncEntry } from "./dissemination/push-pull.ts";
 import type { Action, Input } from "./io.ts";
@@ -41,8 +41,7 @@ export class Swim {
   readonly #packets: PacketHandler;
   #started = false;
 
-  constructor(setup: CoreSetup, entries: readonly SyncEntry[] = []) {
-    const core = new Core(setup);
+  constructor(core: Core, entries: readonly SyncEntry[] = []) {
     this.#core = core;
     this.#timers = new TimerLoop(core);
     this.#connections = new GossipConnections(core, (packet, conn) =>

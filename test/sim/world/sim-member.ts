@@ -11,7 +11,7 @@ import { formatHostPort, splitHostPort } from "#cluster/messages/ip.ts";
 import type { IdTable } from "#cluster/messages/member-id.ts";
 import type { Profile } from "#cluster/messages/message.ts";
 import type { Address, MemberId } from "#cluster/ports.ts";
-import type { ChaosPoint } from "#cluster/swim/core.ts";
+import { Core } from "#cluster/swim/core.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
 import type { SwimOptions } from "#cluster/swim/options.ts";
 import type { Crypto } from "#cluster/swim/packets/crypto.ts";
@@ -20,6 +20,7 @@ import { Swim } from "#cluster/swim/swim.ts";
 import { withZoneRole } from "#cluster/zone-role.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { EncodedWrite } from "#storage/encode.ts";
+import { ChaosCore } from "./chaos-core.ts";
 import { copyPlatter, type Platter } from "./member-store.ts";
 import type { End, Host, Network, Wire } from "./network.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -44,7 +45,7 @@ export interface World {
   readonly disks: boolean;
   onStep(member: SimMember, input: Input, actions: readonly Action[]): void;
   /** Decides whether a member's core does something unusual that the protocol allows; it never does when this is absent. */
-  readonly mischief?: () => (name: ChaosPoint) => boolean;
+  readonly mischief?: () => () => boolean;
   /** The program that a member's process runs beside its membership; none when absent. */
   readonly program?: (member: SimMember, boot: number) => Program;
 }
@@ -171,21 +172,19 @@ export class SimMember implements Host {
     this.firstBoot = start.boot;
     if (this.#boot > 1) this.zone ??= this.laterZone;
     const profile = this.#profile(start.boot, image?.joined ?? 1);
-    this.swim = new Swim(
-      {
-        clusterId: image?.clusterId ?? this.#firstClusterId,
-        initialized: image?.initialized ?? false,
-        epoch: image?.epoch ?? 0,
-        start,
-        profile,
-        options: world.options,
-        random,
-        crypto: world.crypto,
-        ids: world.ids,
-        ...(world.mischief === undefined ? {} : { chaos: world.mischief() }),
-      },
-      image?.entries ?? [],
-    );
+    const setup = {
+      clusterId: image?.clusterId ?? this.#firstClusterId,
+      initialized: image?.initialized ?? false,
+      epoch: image?.epoch ?? 0,
+      start,
+      profile,
+      options: world.options,
+      random,
+      crypto: world.crypto,
+      ids: world.ids,
+    };
+    const core = world.mischief ? new ChaosCore(setup, world.mischief()) : new Core(setup);
+    this.swim = new Swim(core, image?.entries);
     this.state = "up";
     this.paused = false;
     this.#inbox = [];

@@ -365,8 +365,7 @@ export class Prober {
     const core = this.#core;
     for (let round = 0; round < 2; round++) {
       while (this.#at < this.#list.length) {
-        const entry = this.#list[this.#at] as Entry;
-        if (!core.chaos("same-target")) this.#at++;
+        const entry = this.#list[this.#at++] as Entry;
         if (isProbed(entry) && core.table.get(entry.id) === entry) return entry;
       }
       this.#refill();
