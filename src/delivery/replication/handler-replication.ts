@@ -28,7 +28,8 @@ import {
   REPLICATE_WAIT_MS,
   TOMBSTONE_MS,
 } from "#cluster/replication/limits.ts";
-import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
+import { askMembers } from "#cluster/rpc/ask-members.ts";
+import { serve } from "#cluster/rpc/typed-calls.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
@@ -268,19 +269,13 @@ export class HandlerReplication implements HandlerDefinitions {
 
   /** Rejects the edit unless all home owners respond. */
   async #probeOwners(topic: string): Promise<HandlerEdit> {
-    const { rpc, membership, owners } = this.#deps;
-    const self = membership.view().localId;
-    const probes = owners(topic)
-      .filter((id) => id !== self)
-      .map(async (id) => {
-        const options = { payload: null, timeoutMs: PROBE_TIMEOUT_MS };
-        const isReachable = await callPeer(rpc, probeOwner, id, options).then(
-          () => true,
-          () => false,
-        );
-        return isReachable ? undefined : id;
-      });
-    const missing = (await Promise.all(probes)).find((id) => id !== undefined);
+    const { membership, owners } = this.#deps;
+    const others = owners(topic).filter((id) => id !== membership.view().localId);
+    const request = { payload: null, timeoutMs: PROBE_TIMEOUT_MS };
+    const { responses } = await askMembers(this.#deps, probeOwner, request, {
+      isAsked: ({ id }) => others.includes(id),
+    });
+    const missing = others.find((id) => !responses.some(({ member }) => member.id === id));
     if (missing === undefined) return DONE;
     this.#replication.count("edits_refused_owner_down");
     const error = `could not verify liveness of topic owners: status of ${missing} is ${this.#statusOf(missing)}`;

@@ -59,7 +59,7 @@ export interface DeletedTasksDeps extends InlineHandlersDeps {
   readonly store: Store;
   readonly tasks: Pick<TaskService, "get">;
   readonly engine: Pick<EngineHost, "isRunning">;
-  readonly runners: Pick<SharedTasks["runners"], "ask" | "owners" | "present">;
+  readonly runners: Pick<SharedTasks["runners"], "askAll" | "owners" | "present">;
   readonly alerts: Pick<AlertService, "handlers" | "nodes" | "publish">;
   readonly topics: Pick<Topics, "list" | "event" | "events" | "delete">;
   /** The number of a topic's notifications that are not sent yet. */
@@ -242,13 +242,8 @@ export class DeletedTasks {
   }
 
   async #resolvedByOthers(task: string): Promise<readonly Resolved[]> {
-    const { runners } = this.#deps;
-    const responses = await Promise.all(
-      runners
-        .present()
-        .others.map(({ id }) => runners.ask(id, { what: "resolved", task }).catch(() => undefined)),
-    );
-    return responses.map(readResolved).filter((resolved) => resolved !== undefined);
+    const responses = await this.#deps.runners.askAll({ what: "resolved", task });
+    return [...responses.values()].map(readResolved).filter((resolved) => resolved !== undefined);
   }
 
   /** The firing alerts of a deleted script that no task continues. */
