@@ -27,6 +27,7 @@ import {
 import { NodeError } from "../node-error.ts";
 import type { RunningTask, TaskDefinition } from "../ports.ts";
 import { type BatchBegin, type NodeInput, nextTimeOf, sendRun } from "../receiver.ts";
+import { pauseToleranceMs } from "../replication/pause-tolerance.ts";
 import type { PeerState } from "../replication/ports.ts";
 import type { SeenPoints } from "../replication/seen-points.ts";
 import { SharedValues } from "../shared-values.ts";
@@ -97,8 +98,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   death: NodeError | undefined = undefined;
   /** A hash of the script, vars and databases, which is equal for equal tasks on all members. */
   readonly version: number;
-  /** True if the results depend on this member's clock, and not only on timestamps. */
-  readonly usesClock: boolean;
+  readonly pauseToleranceMs: number;
   /** If set, the task's next replacement continues from this state instead of its own. */
   peerState: PeerState | undefined = undefined;
   /** The points to skip, because the state that the task has taken over includes them. */
@@ -130,8 +130,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     const saved = deps.saved(this.definition);
     this.savedUntilMs = saved[0]?.untilMs;
     this.version = versionOf(definition);
-    this.usesClock =
-      type === "batch" || script.nodes.some(hasTimer) || /\bnow\s*\(/.test(definition.script);
+    this.pauseToleranceMs = pauseToleranceMs(definition, script.nodes);
     this.pipeline = this.#build(script, saved);
     this.#entry = this.pipeline.source;
     this.measurements = measurementsOf(script.nodes);
@@ -187,6 +186,11 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
 
   get dbrps(): readonly Dbrp[] {
     return this.definition.dbrps;
+  }
+
+  /** True if the results depend on this member's clock, and not only on timestamps. */
+  get usesClock(): boolean {
+    return Number.isFinite(this.pauseToleranceMs);
   }
 
   get isRunning(): boolean {
@@ -479,10 +483,6 @@ export function versionOf({ script, vars, dbrps }: TaskDefinition): number {
   const names = Object.keys(vars).sort();
   const sources = dbrps.map(({ db, rp }) => `${db}.${rp}`).sort();
   return hash52(encodeJson([script, names, names.map((name) => vars[name]), sources]));
-}
-
-function hasTimer({ type }: NodeDefinition): boolean {
-  return type.method === "stats" || type.method === "barrier";
 }
 
 function takesPartInInhibition({ calls, type }: NodeDefinition): boolean {

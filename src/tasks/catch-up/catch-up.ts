@@ -237,7 +237,7 @@ export class CatchUp implements TaskObserver {
   #tick(): void {
     this.#detectPause();
     this.#tickMs = this.#deps.clock.monoMs();
-    if (this.#peers.clocks.isOwnWrong) this.#missTime("clock");
+    if (this.#peers.clocks.isOwnWrong) this.#missTime("clock", Number.POSITIVE_INFINITY);
     // If all members were killed, state from before a level change would undo that change.
     for (const task of this.#changed) if (task.isStateful) task.pipeline.saveSoon();
     this.#changed.clear();
@@ -260,14 +260,15 @@ export class CatchUp implements TaskObserver {
 
   #detectPause(): void {
     const nowMs = this.#deps.clock.monoMs();
-    if (nowMs - this.#tickMs < COMPARE_INTERVAL_MS + PAUSE_MIN_MS) return;
+    const pausedMs = nowMs - this.#tickMs;
+    if (pausedMs < COMPARE_INTERVAL_MS + PAUSE_MIN_MS) return;
     this.#tickMs = nowMs;
-    this.#missTime("pause");
+    this.#missTime("pause", pausedMs);
   }
 
-  #missTime(reason: GapReason): void {
+  #missTime(reason: GapReason, missedMs: number): void {
     for (const replica of this.#replicas.all())
-      if (replica.task.usesClock) this.#miss(replica, reason);
+      if (replica.task.pauseToleranceMs < missedMs) this.#miss(replica, reason);
   }
 
   #miss(replica: Replica, reason: GapReason): void {

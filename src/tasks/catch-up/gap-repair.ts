@@ -55,9 +55,11 @@ export class GapRepair {
   /** Checks new gaps at once, and known ones periodically. Transfers continue in the background. */
   async check(): Promise<void> {
     const { clock, peers, progressed, replicas } = this.#deps;
-    const checksAll = clock.monoMs() - this.#checkedAllMs >= COMPARE_INTERVAL_MS / 2;
+    // While a database is down, all of its rules have a gap, so the number of checks is limited.
+    const pages = Math.floor(replicas.pending.size / CHECKS_PER_CALL_MAX);
+    const checksAll = clock.monoMs() - this.#checkedAllMs >= (pages + 0.5) * COMPARE_INTERVAL_MS;
     if (checksAll) this.#checkedAllMs = clock.monoMs();
-    const due = [...replicas.pending].filter(({ status }) => checksAll || status === "unchecked");
+    const due = [...replicas.pending].filter(({ hasNewGap }) => checksAll || hasNewGap);
     if (due.length === 0) return;
     const findings = await this.#ask(due);
     await this.#syncTopics(findings.filter(({ replica }) => replica.status === "unchecked"));

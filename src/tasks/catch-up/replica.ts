@@ -103,6 +103,11 @@ export class Replica {
     this.adopted = { atMs, position: this.input?.log.end ?? 0 };
   }
 
+  /** True if the gap has ended, and the peers have yet to be asked about it. */
+  get hasNewGap(): boolean {
+    return this.status === "unchecked" && !this.#isGapOpen;
+  }
+
   /** While the cause of a gap persists, a peer's state would be outdated again at once. */
   isTransferDue(nowMs: number): boolean {
     const isStarved = this.input !== undefined && this.adopted?.position === this.input.log.end;

@@ -86,7 +86,7 @@ export class StateTransfer {
       for (let before = Number.POSITIVE_INFINITY; left.length > 0 && left.length < before; ) {
         before = left.length;
         await this.#fetchSome(member, left.slice(0, CHECKS_PER_CALL_MAX));
-        left = left.filter(({ task }) => task.isRunning);
+        left = left.filter(({ task, status }) => task.isRunning && status === "fetching");
       }
     } catch (error) {
       log.warn("failed to fetch task state", { member, err: errorMessage(error) });
@@ -149,7 +149,10 @@ export class StateTransfer {
       if (old?.task.version !== version || !isMoreComplete(gap, old.gap, askedMs - old.memoryMs))
         continue;
       const state = { snapshot: snapshot as TaskSnapshot, seen, missing };
-      if (await this.#adopt(old, state, gap, askedMs)) {
+      if (hasState(old, state.snapshot)) {
+        old.adopt(gap, askedMs);
+        this.#deps.replicas.refresh(old);
+      } else if (await this.#adopt(old, state, gap, askedMs)) {
         const [reason, tookMs] = [GAP_REASONS[old.reason], Math.round(clock.monoMs() - askedMs)];
         log.info("task has caught up", { task: id, from: member, reason, duration_ms: tookMs });
       }
@@ -198,4 +201,14 @@ export class StateTransfer {
     const replica = this.#deps.replicas.get(task);
     if (replica?.adopted?.atMs === adoptedMs) replica.task.seen = undefined;
   }
+}
+
+/**
+ * True if a batch task has the peer's state already, as every rule without results does. A restart
+ * would only cancel its query. A stream task always restarts, to skip points that the peer has seen.
+ */
+function hasState({ input, task }: Replica, snapshot: TaskSnapshot): boolean {
+  if (input !== undefined || !task.isRunning || !task.canSuspend) return false;
+  const text = (one: TaskSnapshot): string => JSON.stringify({ ...one, untilMs: undefined });
+  return text(task.snapshot()) === text(snapshot);
 }

@@ -198,6 +198,34 @@ describe("the cluster's level", () => {
   });
 });
 
+describe("the cost of catching up", () => {
+  const rule = (every) =>
+    `batch|queryProm('v > 0').every(${every}).align()|alert().crit(lambda: TRUE).for(20s)`;
+  const taskOf = (play, member) => [...play.server(member).engine.replicas.tasks()][0];
+
+  test("a pause that only delays a query is not a gap", () => {
+    // For five minutes, each reconnection checks the gap of the start again.
+    const more = { valueAt: badBetween(310, 999), faults: [fault("pause", 1, 319, 324)] };
+    const play = new Play(planOf(rule("20s"), more)).runUntil(15);
+    let checks = 0;
+    play.server(0).cluster.rpc.handle("check-tasks", () => ++checks);
+    expect(received(play.runUntil(345))).toEqual(["CRITICAL 340"]);
+    expect(checks).toBe(0);
+  });
+
+  test.each([
+    ["keeps running if its state equals the peer's", 40, true],
+    ["takes the peer's state if that differs", 14, false],
+  ])("a rule that has missed queries %s", (_name, from, isKept) => {
+    const faults = [fault("pause", 1, 10, 25), fault("kill", 0, 31, 99)];
+    const play = new Play(planOf(rule("2s"), { valueAt: badBetween(from, 99), faults }));
+    const before = taskOf(play.runUntil(9), 1);
+    expect(taskOf(play.runUntil(30), 1) === before).toBe(isKept);
+    expect(play.server(1).tasks.catchUp.reasonOf("t")).toBe("");
+    expect(received(play.runUntil(75))).toEqual([`CRITICAL ${from + 20}`]);
+  });
+});
+
 describe("deadman", () => {
   test.each(["unplug", "no data", "pause"])("no healthy host is reported after: %s", (kind) => {
     expect(played(DEADMAN, { faults: [fault(kind, 1, 10, 50)] }).histories().size).toBe(0);
