@@ -154,6 +154,7 @@ export class HandlerLifecycle {
     const { formers, ordered, sweeper } = this.#deps;
     const { groups, log } = handler;
     log.handler = handler;
+    log.activatedMs = this.#context.clock.now().ms;
     formers.activated(handler);
     // Without `keep: all`, the newest event of each alert replaces the others.
     for (const { event, lastSentLevel } of handler.keepsAll

@@ -14,16 +14,20 @@ import type { DeliveryContext } from "../context.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { roundStartMs } from "./plan.ts";
 
-/** The delay counts from the start of the incident, as far as the data shows it. */
+/**
+ * The delay counts from the start of the incident, as far as the data shows it. `receivedMs` is when
+ * the handler got the event.
+ */
 export function startEscalation(
   context: DeliveryContext,
   record: LogRecord,
   event: AlertEvent,
+  receivedMs: number = context.clock.now().ms,
 ): void {
   const since = incidentStart(context, event);
   const passedMs = Math.max(0, event.time.ms - lineStart(context, record, event, since).ms);
   const { sent } = record;
-  const sinceMs = context.clock.now().ms - passedMs;
+  const sinceMs = receivedMs - passedMs;
   const began = event.expiry?.isAfterHold ? event.time : since;
   const isSentInIncident = sent !== undefined && !isLater(began, sent.time);
   record.escalation = {

@@ -36,6 +36,8 @@ export class HandlerLog {
 
   /** The wall-clock time at which the handler was defined. It does not send earlier changes. */
   sinceMs: number | undefined = undefined;
+  /** The wall-clock time since which the current definition has been active on this member. */
+  activatedMs = 0;
   deletedAtMs: number | undefined = undefined;
 
   constructor(topic: string, id: string) {

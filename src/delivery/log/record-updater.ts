@@ -157,15 +157,21 @@ export class RecordUpdater {
    * escalates it or counts it in a group.
    */
   adopt(handler: ActiveHandler, state: EventState): LogRecord | undefined {
-    const { ownership, records } = this.#context;
+    const { clock, ownership, records } = this.#context;
     const { log } = handler;
     const isSent =
       (ownership.lastSent({ topic: log.topic, id: state.id }, log.id)?.level ?? OK) !== OK;
     const event = eventOf(log.topic, state);
     const isRouted = handler.routed !== undefined && handler.match(event, OK).kind === "matches";
-    if (!isSent && !isRouted && !this.escalates(handler, event)) return undefined;
+    const escalates = this.escalates(handler, event);
+    if (!isSent && !isRouted && !escalates) return undefined;
     const record = records.openRecord(log, state.id, state.level);
     record.skip(state);
+    if (escalates && record.escalation === undefined && state.raisedAt !== undefined) {
+      // The delay has been running on the alert's other owners, and must not start again.
+      const receivedMs = Math.max(state.raisedAt / STAMPS_PER_MS, log.activatedMs);
+      startEscalation(this.#context, record, event, Math.min(receivedMs, clock.now().ms));
+    }
     records.save(record, "soon");
     return record;
   }

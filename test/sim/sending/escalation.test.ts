@@ -32,6 +32,9 @@ function heard(town: Town, began: number, handler = "second"): readonly (readonl
   );
 }
 
+const heardInMinute = (...args) =>
+  heard(...args).map((times) => times.map((ms) => Math.round(ms / MINUTE)));
+
 /** Steps that are not where they belong: clocks drift, and a death may cost the wait after which the next owner acts. */
 function misplaced(town: Town, times: readonly number[], first: number): readonly number[] {
   const due = Array.from({ length: 3 }, (_, i) => first + i * REPEAT);
@@ -88,6 +91,24 @@ test.each(Object.keys(TROUBLES))("each step is sent once and in time: %s", (name
     expect([seed, wrong]).toEqual([seed, []]);
     expect(town.wrong).toEqual([]);
   }
+});
+
+test("a member that takes over from both owners continues their delay", () => {
+  const town = formed(1);
+  const began = raise(town, 3);
+  town.run(2 * MINUTE);
+  for (const owner of town.ranked("t").slice(0, 2)) owner.crash(false);
+  town.run(4 * MINUTE);
+  expect(heardInMinute(town, began)).toEqual(IDS.map(() => [3]));
+});
+
+test("a handler that is defined during an incident waits for its whole delay", () => {
+  const town = formed(1);
+  const began = raise(town, 3);
+  town.run(2 * MINUTE);
+  expect(town.define(town.handler("t", "third", { after: "3m" }))).toBeUndefined();
+  town.run(4 * MINUTE);
+  expect(heardInMinute(town, began, "third")).toEqual(IDS.map(() => [5]));
 });
 
 test("members that see an alert begin at different times send each step once", () => {
