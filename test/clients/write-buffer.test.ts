@@ -221,14 +221,16 @@ describe.skipIf(missing !== undefined)(
           }
           const rows: InfluxSeries[] = [];
           const where = `time = ${at}000000000`;
-          const statement = `SELECT f FROM texts.autogen.${quoteIdent(written.series.name)} WHERE ${where} GROUP BY t`;
+          // NUL ends an InfluxQL query, so only a pattern can select a name that contains it.
+          const from = name.includes("\0") ? "/^m/" : quoteIdent(written.series.name);
+          const statement = `SELECT f FROM texts.autogen.${from} WHERE ${where} GROUP BY t`;
           await client.queryStream(statement, (series) => void rows.push(series));
           expect(rows.map((row) => [row.name, row.tags, row.values[0]?.[1]])).toEqual([
             [written.series.name, { t: tag }, value],
           ]);
           compared++;
         }),
-        { numRuns: 150 },
+        { numRuns: 150, examples: [["\0a", "a", "a"]] },
       );
       expect(compared).toBeGreaterThan(50);
     });
