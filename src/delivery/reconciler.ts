@@ -24,6 +24,7 @@ import { type Decision, due, isPostponed, type SendReason } from "./due.ts";
 import { followClock, followSilence, lineOf, noteAttempt } from "./escalation/timers.ts";
 import { explain } from "./explain.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
+import { reportOutdatedRequest } from "./log/outdated-requests.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";
 import type { OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
@@ -205,6 +206,7 @@ export class Reconciler {
       return false;
     }
     if (handler.keepsAll && this.#deps.ordered.has(record, record.log.id)) return false;
+    reportOutdatedRequest(this.#context, record);
     if (!this.#catchUp(record, handler)) return false;
     this.#adjust(record, handler);
     const situation = new RecordSituation(this.#context, record, handler);

@@ -50,7 +50,8 @@ test.each(OVERLOADED_SEEDS)("overloaded members lose nothing with seed %i", (see
 });
 
 // Both sides of a partition send, so events can repeat or arrive out of order.
-test.each(seeds(2, 60))(
+// In seed 527725066, a stand-in sends an old recovery, and the owners do not see that.
+test.each([...new Set([...seeds(2, 60), 527725066])])(
   "after partitions, every receiver has the right level with seed %i",
   (seed) => {
     const violations = violationsOf(simulate(partitionedPlan(seed)));
