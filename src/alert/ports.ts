@@ -64,6 +64,8 @@ export interface Ownership {
   readonly epoch: number;
   /** True if this process was paused or starved since this monotonic time. */
   hasStalledSince(monoMs: number): boolean;
+  /** True if a member that may still be running does not respond. */
+  mayBePartitioned(): boolean;
   /** True if all live members run a release that has the notification log. */
   peersKeepLog(): boolean;
   /**

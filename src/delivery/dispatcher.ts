@@ -221,9 +221,10 @@ export class Dispatcher {
     this.#trace(trigger, send.handler.identity.id, explainEnd(outcome, why));
     if (outcome.kind !== "sent") {
       const isRefused = outcome.kind === "rejected";
-      if (send.request !== undefined && !isRefused) record.markUnsure(send.event);
-      // A request that has timed out during a pause may only just have left.
-      if (this.#hasTimedOut(send) && this.#hasStalled(send)) this.#rememberRequest(send);
+      if (send.request !== undefined && !isRefused) {
+        record.markUnsure(send.event);
+        if (this.#mayHaveCrossed(send)) this.#rememberRequest(send);
+      }
       this.#finish(ticket, { kind: isRefused ? "refused" : "failed" });
       return;
     }
@@ -294,6 +295,14 @@ export class Dispatcher {
     if (request === undefined || record.inFlight === undefined) return;
     record.inFlight = undefined;
     this.#context.records.save(record, "soon");
+  }
+
+  /** True if a failed request may have arrived after another member's request for a newer level. */
+  #mayHaveCrossed(send: Send): boolean {
+    // A request that has timed out during a pause may only just have left.
+    if (this.#hasTimedOut(send) && this.#hasStalled(send)) return true;
+    const { event, record } = send;
+    return record.latest.level !== event.level && this.#context.ownership.mayBePartitioned();
   }
 
   #hasTimedOut({ request }: Send): boolean {

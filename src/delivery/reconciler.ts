@@ -321,6 +321,11 @@ export class Reconciler {
     if (reason !== "event" && !log.isFormer && !ownership.isHomeOwner(topic)) {
       this.retries.forget(record);
       this.#wakeUps.on(record, "owners");
+      // A former stand-in never learns the outcome, and would report a late notification forever.
+      if (record.pending === "no" && record.deferredAtMs > 0 && !ownership.isOwner(topic)) {
+        record.deferredAtMs = 0;
+        this.#context.records.save(record, "soon");
+      }
       return false;
     }
     // After a restart or a process pause, this member may not know yet that the alert is resolved.

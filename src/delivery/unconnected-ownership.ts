@@ -16,6 +16,7 @@ export const UNCONNECTED: Ownership = {
   isReady: () => false,
   epoch: 0,
   hasStalledSince: () => false,
+  mayBePartitioned: () => false,
   peersKeepLog: () => true,
   sendFinished() {},
   settled: () => Promise.resolve(),

@@ -202,6 +202,10 @@ export class LocalOwnership implements Ownership {
     return ticket;
   }
 
+  mayBePartitioned(): boolean {
+    return false;
+  }
+
   hasStalledSince(): boolean {
     return false;
   }

@@ -381,6 +381,16 @@ export class OwnershipService implements Ownership {
     return this.#resumedAt >= monoMs || this.#lateMs() > STALL_MIN_MS;
   }
 
+  mayBePartitioned(): boolean {
+    const { liveness } = this.#core.parts;
+    return this.#deps.membership
+      .view()
+      .members.some(
+        ({ id, status }) =>
+          (status === "suspect" || status === "dead") && liveness.link(id) !== "refused",
+      );
+  }
+
   peersKeepLog(): boolean {
     return this.#deps.peersKeepLog?.() ?? true;
   }

@@ -49,9 +49,14 @@ test.each(OVERLOADED_SEEDS)("overloaded members lose nothing with seed %i", (see
   expect(violations.filter(({ promise }) => LOSSES.includes(promise)).map(headline)).toEqual([]);
 });
 
+const PARTITIONED_SEEDS = [
+  527725066, // A stand-in sends an old recovery, and the owners do not see that.
+  527725078, // A stand-in's request fails just before the owners return.
+  527725105, // An old recovery arrives last, and its response is lost.
+];
+
 // Both sides of a partition send, so events can repeat or arrive out of order.
-// In seed 527725066, a stand-in sends an old recovery, and the owners do not see that.
-test.each([...new Set([...seeds(2, 60), 527725066])])(
+test.each([...new Set([...seeds(2, 60), ...PARTITIONED_SEEDS])])(
   "after partitions, every receiver has the right level with seed %i",
   (seed) => {
     const violations = violationsOf(simulate(partitionedPlan(seed)));
