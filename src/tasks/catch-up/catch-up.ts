@@ -19,7 +19,13 @@ import { sampleInputs } from "./calls/sample-inputs.ts";
 import { ALWAYS_MS } from "./gap.ts";
 import { GapRepair, type GapRepairDeps } from "./gap-repair.ts";
 import { HeldEvents } from "./held-events.ts";
-import { CATCH_UP_WAIT_MS_MAX, COMPARE_INTERVAL_MS, PAUSE_MIN_MS, RECHECK_MS } from "./limits.ts";
+import {
+  CATCH_UP_WAIT_MS_MAX,
+  COMPARE_INTERVAL_MS,
+  PAUSE_MIN_MS,
+  RECHECK_MS,
+  REPORT_DELAY_PER_TASK_MS,
+} from "./limits.ts";
 import { OverruledEvents } from "./overruled-events.ts";
 import { Peers, type PeersDeps } from "./peers.ts";
 import { GAP_REASONS, type GapReason, isBehind, type Replica } from "./replica.ts";
@@ -55,6 +61,7 @@ export class CatchUp implements TaskObserver {
   #cancelTick: Cancel = () => {};
   #nextRound: { readonly dueMs: number; readonly cancel: Cancel } | undefined;
   #isInRound = false;
+  #isReportScheduled = false;
   #isClosed = false;
 
   constructor(deps: CatchUpDeps) {
@@ -70,7 +77,13 @@ export class CatchUp implements TaskObserver {
     this.#replicas = replicas;
     this.#held = new HeldEvents({ ...deps, peers, overruled: this.overruled });
     this.#transfer = new StateTransfer({ ...deps, replicas });
-    this.#repair = new GapRepair({ ...deps, peers, replicas, transfer: this.#transfer });
+    this.#repair = new GapRepair({
+      ...deps,
+      peers,
+      replicas,
+      transfer: this.#transfer,
+      progressed: () => this.#reportProgress(),
+    });
     this.#clusterId = deps.membership.view().clusterId;
   }
 
@@ -244,6 +257,16 @@ export class CatchUp implements TaskObserver {
     this.#replicas.review();
     this.#sample();
     this.#schedule(0);
+  }
+
+  /** A report lists all tasks, so the more there are, the more progress one report covers. */
+  #reportProgress(): void {
+    if (this.#isReportScheduled) return;
+    this.#isReportScheduled = true;
+    this.#deps.clock.after(this.#replicas.size * REPORT_DELAY_PER_TASK_MS, () => {
+      this.#isReportScheduled = false;
+      if (!this.#isClosed) this.#deps.progressed();
+    });
   }
 
   #sample(): void {

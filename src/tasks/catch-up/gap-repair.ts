@@ -65,6 +65,8 @@ export class GapRepair {
     await this.#syncTopics(findings.filter(({ replica }) => replica.status === "unchecked"));
     if (peers.areAwaited) return;
     for (const finding of findings) {
+      // A transfer may have finished while the peers were asked.
+      if (finding.replica.status === "caught up") continue;
       finding.replica.status = this.#statusOf(finding);
       replicas.refresh(finding.replica);
     }

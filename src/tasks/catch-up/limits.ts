@@ -41,6 +41,9 @@ export const RESPONSE_WAIT_MS = 2_000;
 /** The interval at which undecided events are checked again. */
 export const RECHECK_MS = 100;
 
+/** Progress is reported to the other members after this time for each running task. */
+export const REPORT_DELAY_PER_TASK_MS = 0.5;
+
 /** Maximum held events. Beyond that, they are decided without the other members. */
 export const HELD_EVENTS_MAX = 100_000;
 
