@@ -56,6 +56,8 @@ export async function runBatch(
       stdio: ["ignore", output, output],
       env: {
         ...process.env,
+        // Logs and cron schedules use local time. A test that needs another zone sets it itself.
+        TZ: "UTC",
         ...(isFullSize ? { KAPACITOR_TEST_FULL: "1" } : {}),
         ...(seed === undefined ? {} : { KAPACITOR_TEST_SEED: String(seed) }),
       },
