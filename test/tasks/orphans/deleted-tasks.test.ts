@@ -47,8 +47,8 @@ class Member {
     const runners = {
       present: () => ({ self: { id: "m" }, others: this.others.map((_, i) => ({ id: `${i}` })) }),
       owners: async () => [],
-      ask: async (i: string, { task }: { task: string }) =>
-        this.others[+i]?.deleted.resolvedOf(task),
+      askAll: async ({ task }) =>
+        new Map(this.others.map((other, i) => [`${i}`, other.deleted.resolvedOf(task)])),
     };
     const engine = { isRunning: (id: string) => this.tasks.has(id) };
     const { store, tasks } = this;
