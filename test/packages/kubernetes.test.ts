@@ -224,11 +224,11 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
 
       lab.apply(manifestsOf(["m", "added"], renewed));
       for (const pod of lab.pods) {
+        await until("the new certificate", async () => (await certificateAt(pod)) === "renewed");
         await until(
           "the new task runs",
           async () => (await api(pod, "tasks/added")).executing === true,
         );
-        await until("the new certificate", async () => (await certificateAt(pod)) === "renewed");
       }
       await feed.more();
       await feed.stop();
@@ -267,8 +267,10 @@ const certificateAt = ({ address }) =>
       resolve(socket.getPeerCertificate().subject.CN);
       socket.destroy();
     });
-    // A reload replaces the listener, which resets a connection that it has not accepted yet.
-    socket.on("error", (error) => (error.code === "ECONNRESET" ? resolve("") : reject(error)));
+    // A reload closes the listener and opens a new one, so a connection in between fails.
+    socket.on("error", (error) =>
+      ["ECONNRESET", "ECONNREFUSED"].includes(error.code) ? resolve("") : reject(error),
+    );
   });
 
 /** Writes a level change to every pod that accepts it, ready or not, as InfluxDB would. */
