@@ -96,6 +96,7 @@ function namedMs({ type, args, calls }: NodeDefinition): number {
   return ms / 1e6;
 }
 
-function msOf(calls: NodeDefinition["calls"], name: string): number {
+/** Returns a duration property in milliseconds, or 0 if it is not set. */
+export function msOf(calls: NodeDefinition["calls"], name: string): number {
   return Number(new Calls(calls).duration(name) ?? 0) / 1e6;
 }
