@@ -9,6 +9,7 @@ import { type AlertEvent, nonFiniteFields } from "#alert/event.ts";
 import type { Routed } from "#alert/handler-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import type { MatchVerdict } from "#alert/match.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
@@ -220,16 +221,24 @@ export class HandlerRouter {
   }
 
   #observe(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
-    const { levels, ownership, records } = this.#context;
+    const { ownership, records } = this.#context;
     const { escalation, latest, rows } = record;
     this.#deps.updater.observe(record, handler, event, isWanted);
-    // Other owners, or an older release that did not record requests, may have sent the event.
-    if (isWanted && rows === 0 && levels.mayBeSent(event)) record.markUnsure(event);
+    if (isWanted && rows === 0 && this.#mayBeSent(record, handler, event)) record.markUnsure(event);
     if (latest.level === event.level && escalation === record.escalation) return;
     // The first owner may send immediately, so its record must be written before the request.
     records.save(record, ownership.isFirstOwner(event.topic) ? "now" : "soon");
     const mayBeDue = record.knownProgress !== undefined || this.#context.formers.has(event.topic);
     if (!isWanted && mayBeDue) this.#deps.reconciler.wake(record);
+  }
+
+  /** True if other owners, or an older release that did not record requests, may have sent the event. */
+  #mayBeSent(record: LogRecord, handler: ActiveHandler, event: AlertEvent): boolean {
+    if (!this.#context.levels.mayBeSent(event)) return false;
+    if (handler.escalation === undefined) return true;
+    // Someone whom the escalation has not reached must not get a recovery.
+    const { ack, escalateAtMs, nowMs } = new RecordSituation(this.#context, record, handler);
+    return escalateAtMs - this.#waitedMs(event) <= (ack?.at.ms ?? nowMs) + TIMER_TOLERANCE_MS;
   }
 
   #queue(record: LogRecord, handler: ActiveHandler, event: AlertEvent): void {

@@ -208,6 +208,26 @@ describe("after", () => {
     expect(service.sink.accept(earlier, "data time")).toEqual([]);
   });
 
+  test.each([
+    ["no recovery before the delay has passed", 30, undefined, []],
+    ["no recovery if it was acknowledged in time", 90, 30, []],
+    ["a recovery if the former owner may have sent it", 90, undefined, [OK]],
+    ["a recovery if it was acknowledged too late", 90, 80, [OK]],
+  ])("an alert that is taken over gets %s", async (_, takeoverAt, ackAt, expected) => {
+    const { clock, pass, raise, service, take, told } = begin({ after: "1m" });
+    const raised = event({ id: "i", level: CRITICAL, time: clock.now() });
+    await pass(takeoverAt);
+    if (ackAt !== undefined) {
+      const at = { ms: raised.time.ms + ackAt * 1_000, ns: 0 };
+      take({ seen: raised.time, level: CRITICAL, at });
+    }
+    service.sink.takenOver(raised);
+    service.sink.accept(raised, "data time");
+    await raise(OK);
+    await pass(MINUTE);
+    expect(told()).toEqual(expected);
+  });
+
   test("a restart counts on", async () => {
     const first = begin({ after: "15m" });
     await first.raise(CRITICAL);

@@ -10,7 +10,6 @@ import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
 const ALERTS = FULL ? 1_000 : 60;
-const AFTER_MS = FULL ? 20_000 : 5_000;
 
 /** Levels by path and alert, in the order in which they came. */
 const heard = new Map<string, string[]>();
@@ -29,11 +28,14 @@ afterAll(() => server.stop(true));
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.open({ members: 3, alert: sharing(1_000) });
-  const options = { url: `http://127.0.0.1:${server.port}/second` };
-  const spec = { options, match: "level() == CRITICAL", after: `${AFTER_MS / 1000}s` };
-  cluster.defineHandler(cluster.at(0), "t", "second", spec);
 });
 afterAll(() => cluster.close());
+
+function defineEscalation(after) {
+  const options = { url: `http://127.0.0.1:${server.port}/second` };
+  const spec = { options, match: "level() == CRITICAL", after };
+  cluster.defineHandler(cluster.at(0), "t", "second", spec);
+}
 
 const hosts = Array.from({ length: ALERTS }, (_, i) => `host${i}`);
 const isTaken = (host: string): boolean => host.endsWith("7");
@@ -43,6 +45,8 @@ const client = (place: number) => ["kapacitor", "-url", cluster.at(place).proces
 test("a second person is notified once of unacknowledged alerts, and of their recovery", async () => {
   const write = (level: "CRITICAL" | "OK", second: number, members = cluster.members) =>
     cluster.write(hosts.map((host) => point(host, level, second)).join(""), members);
+  // The acknowledgement and the kill must come first, also on a busy machine.
+  defineEscalation("20s");
   await write("CRITICAL", 0);
   const said = mustRun(...client(1), "alert", "ack", "t", "*7", "-user", "anna");
   expect(said).toContain("host7: acknowledged by anna");
@@ -74,6 +78,7 @@ test.each([
 ])("a second person hears that it is over, also where %s", async (_, times) => {
   for (const { process } of cluster.members) if (process.pid === 0) await process.start();
   await cluster.settled();
+  defineEscalation("5s");
   const ids = [1, 2, 3].map((i) => `of${times[0]}-${i}`);
   const second = () => ids.map((id) => heard.get(`/second ${id}`) ?? []);
   const levels = ["CRITICAL", "OK", "CRITICAL", "OK"] as const;
