@@ -27,6 +27,10 @@ test("an edit that reaches the first owner last does not repeat alerts at the fo
   expect(wrongHistories(2, 3)).toEqual([]);
 });
 
+test("a graceful restart causes no recovery for an alert that was inhibited", () => {
+  expect(wrongHistories(527725092, 3)).toEqual([]);
+});
+
 test("three members send each event once while their task gets another receiver", () => {
   expect(wrongHistories(3, 3)).toEqual([]);
 });

@@ -40,20 +40,20 @@ export class Failures {
   /** Other members could not send the event for this handler. */
   failedElsewhere(send: PendingSend, message: PassMessage): void {
     const { failed, never = failed } = message;
-    // A `pass` without `never` comes from a leaving member, which has not tried to send.
-    if (message.never !== undefined) this.#deferEarlier(send);
+    const { queue } = send;
+    // A leaving member has not tried to send, unless it holds the queue and has aborted its request.
+    const isHandoff = message.never === undefined;
+    const isFromHolder = queue.holder !== undefined && failed.includes(queue.holder);
+    if (!isHandoff) this.#deferEarlier(send);
     // A deferral lists all owners as failed, including this one, and does not count as an attempt.
-    if (!failed.includes(this.#deps.self)) send.isAttempted = true;
+    if (!failed.includes(this.#deps.self)) send.isAttempted ||= !isHandoff || isFromHolder;
     // The sender does not wait for this member, so it must not send as well.
     else if (send.state === "waiting") this.markPassed(send, "for now");
     send.never = withAll(send.never, never);
     send.failed = withAll(send.failed, failed);
-    const { queue } = send;
     // A leaving member passes on later events while it finishes the first one.
-    const isReleased =
-      queue.sends[0] === send && queue.holder !== undefined && failed.includes(queue.holder);
-    if (isReleased) queue.holder = undefined;
-    if (message.never !== undefined) this.#declineIfBlocked(send);
+    if (isFromHolder && queue.sends[0] === send) queue.holder = undefined;
+    if (!isHandoff) this.#declineIfBlocked(send);
     this.#endIfAllFailed(send);
   }
 
