@@ -29,7 +29,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
     "starts up to twelve members; test/e2e/bench.test.ts runs it with --full-size",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
   "./scripts/bench scale": "needs Alertmanager, and takes many minutes",
-  "./scripts/bench churn": "takes 50 minutes",
+  "./scripts/bench churn --scale 0.2 --rounds 1": "takes ten minutes",
   "./scripts/bench rules": "takes minutes and two gigabytes",
   "./scripts/bench traffic --redundancy 3": "is a benchmark that needs a checkout",
   "bun test/bench/task-transfer.ts": "is a benchmark that needs a checkout",
