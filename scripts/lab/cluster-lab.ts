@@ -63,7 +63,7 @@ type Locations = Pick<ClusterOptions, "influxUrl" | "lab" | "launch" | "rpc">;
 const USUAL_PORTS = [9090, 9091, 9092] as const;
 
 /** Returns `[alert]` settings that give each topic two owners. */
-export function sharing(delayMs = DELAY_MS): string {
+export function sharing(delayMs = LONG_DELAY_MS): string {
   return `redundancy = 2
   delay-per-member = "${delayMs}ms"
   full-sync-interval = "2s"`;
@@ -136,7 +136,7 @@ export class TestCluster {
    */
   static async open({
     members = 3,
-    alert = sharing(LONG_DELAY_MS),
+    alert = sharing(),
     cluster: clusterKeys = "",
     sections = "",
     ...places

@@ -6,7 +6,7 @@ import { expect } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { sharing, TestCluster, writeTo } from "../../../scripts/lab/cluster-lab.ts";
+import { TestCluster, writeTo } from "../../../scripts/lab/cluster-lab.ts";
 import { runWhileServing, until } from "../../../scripts/lab/lab.ts";
 
 /** The files of a directory for `apply`: the text of each path. */
@@ -35,9 +35,7 @@ export class ChangesLab {
   });
 
   async open(): Promise<void> {
-    this.clusters = await Promise.all(
-      [1, 3].map((members) => TestCluster.open({ members, alert: sharing(1_000) })),
-    );
+    this.clusters = await Promise.all([1, 3].map((members) => TestCluster.open({ members })));
   }
 
   async close(): Promise<void> {

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { found, until } from "#test/support/until.ts";
-import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import { point, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 
 const PUBLIC = "https://kapacitor.example";
 
@@ -21,7 +21,7 @@ afterAll(() => server.stop(true));
 let cluster: TestCluster;
 beforeAll(async () => {
   const launch = () => ["env", `KAPACITOR_HTTP_PUBLIC_URL=${PUBLIC}`];
-  cluster = await TestCluster.open({ members: 3, alert: sharing(1_000), launch });
+  cluster = await TestCluster.open({ members: 3, launch });
   const options = { url: `http://127.0.0.1:${server.port}` };
   cluster.defineHandler(cluster.at(0), "t", "chat", { options });
 });

@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { FULL } from "#test/support/full.ts";
 import { until } from "#test/support/until.ts";
-import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import { point, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
 const ALERTS = FULL ? 1_000 : 60;
@@ -27,7 +27,7 @@ afterAll(() => server.stop(true));
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.open({ members: 3, alert: sharing(1_000) });
+  cluster = await TestCluster.open({ members: 3 });
 });
 afterAll(() => cluster.close());
 

@@ -6,12 +6,7 @@
 import { Database } from "bun:sqlite";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { CRITICAL, WARNING } from "#alert/level.ts";
-import {
-  type ClusterMember,
-  point,
-  sharing,
-  TestCluster,
-} from "../../../scripts/lab/cluster-lab.ts";
+import { type ClusterMember, point, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun, until } from "../../../scripts/lab/lab.ts";
 
 /** Receivers by path, what each answers, and what each took. */
@@ -35,9 +30,7 @@ const OBSTACLES = { silenced: 200, off: 503, unauthorized: 401, kept: 401 } as c
 
 let clusters: readonly TestCluster[];
 beforeAll(async () => {
-  clusters = await Promise.all(
-    [1, 3].map((members) => TestCluster.open({ members, alert: sharing(1_000) })),
-  );
+  clusters = await Promise.all([1, 3].map((members) => TestCluster.open({ members })));
 });
 afterAll(async () => {
   for (const cluster of clusters) await cluster.close();

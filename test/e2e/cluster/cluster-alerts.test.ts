@@ -192,7 +192,7 @@ describe("a cluster that loses members", () => {
   });
 
   test("both owners killed: the member that runs the task sends", async () => {
-    cluster = await TestCluster.open({ alert: sharing() });
+    cluster = await TestCluster.open();
     const [first, second, third] = cluster.ranking();
     if (third === undefined) throw new Error("three members");
     await Promise.all([first?.process.kill("SIGKILL"), second?.process.kill("SIGKILL")]);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { FakeTwilio } from "#test/handlers/fake-twilio.ts";
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { found, until } from "#test/support/until.ts";
-import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import { point, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
 const twilio = new FakeTwilio();
@@ -14,7 +14,7 @@ let cluster: TestCluster;
 beforeAll(async () => {
   const launch = () => ["env", "KAPACITOR_HTTP_PUBLIC_URL=https://kapacitor.example:8443/"];
   const sections = twilio.config;
-  cluster = await TestCluster.open({ members: 3, alert: sharing(1_000), launch, sections });
+  cluster = await TestCluster.open({ members: 3, launch, sections });
 });
 afterAll(() => cluster.close());
 

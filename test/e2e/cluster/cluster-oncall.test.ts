@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { until } from "#test/support/until.ts";
-import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import { point, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { fakeClock, fakeClockProblem } from "../../../scripts/lab/fake-clock.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
@@ -32,7 +32,6 @@ let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.open({
     members: 3,
-    alert: sharing(1_000),
     launch: (place) => (fakeClockProblem() === undefined ? (CLOCKS[place] ?? []) : []),
   });
 });
@@ -116,7 +115,7 @@ test("people are notified once of their shift and of a swap, and members that di
 test("who is on call is notified, then the next person, once each", async () => {
   await people("anna", "ben");
   await put("rotas/storage", { zone, people: ["anna", "ben"], turn: DISTANT_HANDOFF });
-  const options = { rota: "storage", next: "4s" };
+  const options = { rota: "storage", next: "15s" };
   cluster.defineHandler(cluster.at(0), "t", "night", { kind: "oncall", options });
   const says = await Promise.all(
     cluster.members.map((member) => cluster.tryRead(member, "oncall")),
@@ -137,7 +136,7 @@ test("who is on call is notified, then the next person, once each", async () => 
   const { url } = cluster.at(1).process;
   mustRun("kapacitor", "-url", url, "alert", "ack", "t", "host7", "-user", first);
   const [owner] = cluster.ranking();
-  // A stand-in that still has an event cannot know who was notified, and sends everyone the recovery.
+  // A notification that is in flight at the kill may come twice.
   await until("no member has an event", async () => {
     return (await cluster.counters("events_held")).every((count) => count === 0);
   });

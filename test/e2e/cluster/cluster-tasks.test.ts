@@ -107,7 +107,7 @@ function notFound(member: ClusterMember, id: string): Promise<boolean> {
 describe("three members that run each task twice", () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.open({ alert: sharing() });
+    cluster = await TestCluster.open({ alert: sharing(DELAY_MS) });
     cluster.defineHandler(cluster.at(0), "ct", "hook");
     define(cluster.at(0), "twice", script("n", "ct"));
   });
@@ -367,7 +367,7 @@ describe("three members that run each task twice", () => {
 describe("a cluster that grows and shrinks", () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.open({ members: 1, alert: sharing() });
+    cluster = await TestCluster.open({ members: 1, alert: sharing(DELAY_MS) });
   });
   afterAll(() => cluster?.close());
 

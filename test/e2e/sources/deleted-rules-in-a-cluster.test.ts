@@ -4,7 +4,7 @@ import { afterEach, expect, test } from "bun:test";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { backdateDeletions, deletionsResolved } from "#test/support/deletions.ts";
 import { until } from "#test/support/until.ts";
-import { sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import { TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
 const undo: (() => unknown)[] = [];
@@ -17,7 +17,7 @@ test("a member deletes rules with open alerts", async () => {
   undo.push(() => mock.close());
   mock.series = ["a", "b", "c"].map((job) => ({ metric: { __name__: "up", job }, value: "0" }));
   const sections = `[[prometheus]]\n  url = "${mock.url}"\n`;
-  const cluster = await TestCluster.open({ alert: sharing(), sections });
+  const cluster = await TestCluster.open({ sections });
   undo.push(() => cluster.close());
   cluster.defineHandler(cluster.at(0), "down", "hook");
   const { process } = cluster.at(2);

@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Mosquitto, mosquittoMissing, startMosquitto } from "#test/support/mqtt/mosquitto.ts";
-import { getJson, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { freePort, mustRun, until } from "../../../scripts/lab/lab.ts";
 
 const HOSTS = ["127.0.0.1", "127.0.0.2"];
@@ -53,7 +53,7 @@ beforeAll(async () => {
   batch-timeout = "100ms"
   typesdb = "${join(scratch, "types.db")}"`;
   writeFileSync(join(scratch, "types.db"), "uptime value:GAUGE:0:4294967295\n");
-  cluster = await TestCluster.open({ members: 2, alert: sharing(), sections });
+  cluster = await TestCluster.open({ members: 2, sections });
 });
 
 afterAll(async () => {

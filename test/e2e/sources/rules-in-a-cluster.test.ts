@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
-import { sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import { TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
 const undo: (() => unknown)[] = [];
@@ -30,7 +30,7 @@ test("a member that does not run a rule shows its alerts, too", async () => {
   undo.push(() => mock.close());
   mock.series = [{ metric: { __name__: "up", job: "node" }, value: "0" }];
   const sections = `[[prometheus]]\n  url = "${mock.url}"\n`;
-  const cluster = await TestCluster.open({ alert: sharing(), sections });
+  const cluster = await TestCluster.open({ sections });
   undo.push(() => cluster.close());
   cluster.defineHandler(cluster.at(0), "prometheus", "hook");
   const directory = mkdtempSync(join(tmpdir(), "cluster-rules-"));

@@ -3,7 +3,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { prometheusMissing, startWithRules } from "#test/support/prometheus/real-prometheus.ts";
 import { until } from "#test/support/until.ts";
-import { sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import { TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 
 const undo: (() => unknown)[] = [];
 afterEach(async () => {
@@ -37,7 +37,7 @@ describe.skipIf(missing !== undefined)(`Debian's Prometheus ${missing ?? ""}`, (
       fetch: () => new Response(`disk_used{disk="/var"} ${used}\n`),
     });
     undo.push(() => target.stop(true));
-    const cluster = await TestCluster.open({ alert: sharing() });
+    const cluster = await TestCluster.open();
     undo.push(() => cluster.close());
     cluster.defineHandler(cluster.at(0), "prometheus", "hook");
     const members = cluster.members.map(({ process }) => new URL(process.url).host);
@@ -56,7 +56,7 @@ describe.skipIf(missing !== undefined)(`Debian's Prometheus ${missing ?? ""}`, (
 });
 
 test("members that miss posts let only the alert expire that no member gets", async () => {
-  const cluster = await TestCluster.open({ alert: sharing() });
+  const cluster = await TestCluster.open();
   undo.push(() => cluster.close());
   cluster.defineHandler(cluster.at(0), "prometheus", "hook");
   const startsAt = new Date();
