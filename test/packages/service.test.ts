@@ -140,8 +140,8 @@ describeAsRoot("a service", "systemd-nspawn", () => {
 
   test("removed it stops, and leaves its data", () => {
     host.type("apt remove kapacitor");
-    expect(state("ActiveState")).toBe("inactive");
-    const journal = host.type("journalctl --no-pager -n 40 -u kapacitor@2");
+    const journal = host.type("journalctl --no-pager -n 80 -u kapacitor -u kapacitor@2");
+    expect(state("ActiveState"), journal).toBe("inactive");
     expect(host.type("systemctl list-units --no-legend 'kapacitor*'"), journal).toBe("");
     expect(existsSync(join(host.root, "var/lib/kapacitor/kapacitor.db"))).toBe(true);
   });
