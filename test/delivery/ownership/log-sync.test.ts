@@ -72,3 +72,14 @@ describe("after a start with a table that says that everybody has left", () => {
     expect(pulls.isShut).toBe(false);
   });
 });
+
+test("after a stall, a member has half of the delay to reconnect", () => {
+  const { world, pulls, runTo } = started();
+  runTo(20_000);
+  Object.assign(world, { away: false, lost: true });
+  pulls.stalled();
+  runTo(24_999);
+  expect(pulls.isShut).toBe(true);
+  runTo(25_000);
+  expect(pulls.isShut).toBe(false);
+});

@@ -116,10 +116,11 @@ export class LogSyncClient {
     this.ask(member);
   }
 
-  /** Connected members get more time, because a backlog delays their responses. */
+  /** Members get more time, because a backlog delays their responses and their reconnects. */
   stalled(): void {
     const until = this.#deps.now() + Math.max(this.#waitMs(), this.#deps.delayMs / 2);
     this.#shut({ until, expect: this.#present(), extend: true });
+    this.#waitForAbsentUntil = until;
     this.#requestAll();
   }
 
@@ -227,7 +228,7 @@ export class LogSyncClient {
     this.#gate.shut(how);
     this.#armGate();
     const at = this.#deps.now() + this.#waitMs();
-    this.#waitForAbsentUntil = at;
+    this.#waitForAbsentUntil = Math.max(this.#waitForAbsentUntil, at);
     this.#deps.timers.set(at, () => this.openIfAllowed());
   }
 
