@@ -9,6 +9,8 @@ import { until } from "#test/support/until.ts";
 import { launcherOf, RELEASED } from "./releases.ts";
 
 const WITHOUT_GENERATED_KEY = RELEASED.slice(0, RELEASED.indexOf("cec9cc8"));
+/** These take over from a stopping member at once, and so can repeat its request in flight. */
+const WITHOUT_HANDOFF_GRACE = ["0ee3ea4", "d366eeb", "f2cf52c"];
 const ALERTS_PER_STEP = 30;
 
 /** Returns the first code span with this prefix in a section of the manual. */
@@ -39,8 +41,16 @@ test.each(RELEASED)(
         const { output } = await run("kapacitorctl doctor");
         return pattern.test(output) || output;
       });
+    const upgraded = new Set();
+    const unsafeHandoffs = [];
     const restart = async (member: Member, launch: readonly string[]) => {
+      const from = performance.now();
       expect(await member.kill("SIGTERM")).toBe(0);
+      const hasOldPeer = members.some((other) => other !== member && !upgraded.has(other));
+      if (hasOldPeer && WITHOUT_HANDOFF_GRACE.includes(release))
+        unsafeHandoffs.push({ from, to: performance.now() });
+      if (launch === released) upgraded.delete(member);
+      else upgraded.add(member);
       member.launch = launch;
       await member.start();
     };
@@ -78,11 +88,14 @@ test.each(RELEASED)(
       }
       feed.stop();
       const { lost, repeats, alerts } = await outcomeOf(cluster, feed, { quietMs: 1_000 });
-      const duplicates = repeats.map((times) =>
-        times.map((at) => new Date(performance.timeOrigin + at)),
-      );
+      const isAtUnsafeHandoff = (times) =>
+        times.length === 2 &&
+        unsafeHandoffs.some(({ from, to }) => times.some((at) => at >= from && at <= to));
+      const duplicates = repeats
+        .filter((times) => !isAtUnsafeHandoff(times))
+        .map((times) => times.map((at) => new Date(performance.timeOrigin + at)));
       expect({ lost, duplicates }).toEqual({ lost: 0, duplicates: [] });
-      expect(cluster.webhook.received).toHaveLength(alerts);
+      expect(cluster.webhook.received).toHaveLength(alerts + repeats.length);
     } finally {
       feed.stop();
       await cluster.close();
