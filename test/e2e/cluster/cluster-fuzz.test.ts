@@ -22,6 +22,7 @@ import { FULL } from "#test/support/full.ts";
 import { statistics, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { type Member, until } from "../../../scripts/lab/lab.ts";
 
+const WARM_UP_SECONDS = 1;
 const SECONDS = FULL ? 60 : 3;
 /** Together 10,000; a connection carries ten frames on average. */
 const DATAGRAMS_PER_SECOND = 6_000;
@@ -297,13 +298,13 @@ test.each([
       view.id,
       view.members.map(({ id }) => id as MemberId),
     );
-    await fire(target, forge, 1);
-    await Bun.sleep(200);
     const before = await counters(target);
     const since = performance.now();
-    const memory = residentMb(target.pid);
     const lostBefore = kernelDrops(target.gossipPort);
-    const sent = await fire(target, forge, SECONDS);
+    const [sent, memory] = await Promise.all([
+      fire(target, forge, WARM_UP_SECONDS + SECONDS),
+      Bun.sleep(WARM_UP_SECONDS * 1_000).then(() => residentMb(target.pid)),
+    ]);
 
     let after = await counters(target);
     const dropped = (): number => risen(before.gossip, after.gossip, DATAGRAM_DROPS);
