@@ -19,6 +19,7 @@ import type { DeliveryContext } from "./context.ts";
 import type { Deferrals } from "./deferrals.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { due } from "./due.ts";
+import { roundStartMs } from "./escalation/plan.ts";
 import { followSilence } from "./escalation/timers.ts";
 import { type Explanation, explain, NEVER_NOTIFIED, stopped } from "./explain.ts";
 import { type LogRecord, otherLevel } from "./log/record.ts";
@@ -236,9 +237,13 @@ export class HandlerRouter {
   #mayBeSent(record: LogRecord, handler: ActiveHandler, event: AlertEvent): boolean {
     if (!this.#context.levels.mayBeSent(event)) return false;
     if (handler.escalation === undefined) return true;
-    // Someone whom the escalation has not reached must not get a recovery.
     const { ack, escalateAtMs, nowMs } = new RecordSituation(this.#context, record, handler);
-    return escalateAtMs - this.#waitedMs(event) <= (ack?.at.ms ?? nowMs) + TIMER_TOLERANCE_MS;
+    const { onCall } = handler.escalation;
+    const waitedMs = this.#waitedMs(event);
+    // The plan covers only the current round, and an earlier one may have paged other people.
+    if (onCall && roundStartMs(this.#context, record, onCall) > nowMs - waitedMs) return true;
+    // Someone whom the escalation has not reached must not get a recovery.
+    return escalateAtMs - waitedMs <= (ack?.at.ms ?? nowMs) + TIMER_TOLERANCE_MS;
   }
 
   #queue(record: LogRecord, handler: ActiveHandler, event: AlertEvent): void {

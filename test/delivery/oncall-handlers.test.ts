@@ -90,6 +90,25 @@ describe("on call", () => {
     expect(heard()).toEqual(["chris-0 3"]);
   });
 
+  test.each([
+    ["only the person on call", ["anna", "ben"], ["anna-0 0"]],
+    ["the person of the previous shift", ["chris"], expect.arrayContaining(["anna-0 0"])],
+  ])("if an alert's owner fails, %s gets the recovery", async (_, line, expected) => {
+    const { change, clock, directory, heard, pass, raise, service } = begin({
+      rota: "storage",
+      next: "15m",
+    });
+    const raised = event({ id: "i", level: CRITICAL, time: clock.now() });
+    await pass(0.1);
+    if (line[0] !== "anna") Object.assign(directory, { line, since: clock.now().ms });
+    change();
+    service.sink.takenOver(raised);
+    service.sink.accept(raised, "data time");
+    await raise(OK);
+    await pass(1);
+    expect(heard().filter((text) => text.endsWith(` ${OK}`))).toEqual(expected);
+  });
+
   test("a test goes to whoever is first, and planned notifications name people", async () => {
     const { raise, heard, service } = begin({ rota: "storage", next: "15m" });
     expect(await service.reports.test("t", "night")).toBe("");
