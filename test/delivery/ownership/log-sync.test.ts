@@ -13,12 +13,12 @@ import { memberId } from "#test/cluster/rpc/fake-network.ts";
 const OTHER = memberId(2);
 
 /** Pulls of a member whose table says that the only other one has left. */
-function started() {
+function started(delayMs = 10_000) {
   const world = { now: 0, away: true, linked: false, lost: false };
   const asked: MemberId[] = [];
   const timers = new TimerHeap();
   const host: LogSyncClientDeps = {
-    delayMs: 10_000,
+    delayMs,
     fullSyncMs: 60_000,
     random: new SeededRandom(1),
     timers,
@@ -73,13 +73,17 @@ describe("after a start with a table that says that everybody has left", () => {
   });
 });
 
-test("after a stall, a member has half of the delay to reconnect", () => {
-  const { world, pulls, runTo } = started();
-  runTo(20_000);
-  Object.assign(world, { away: false, lost: true });
-  pulls.stalled();
-  runTo(24_999);
-  expect(pulls.isShut).toBe(true);
-  runTo(25_000);
-  expect(pulls.isShut).toBe(false);
-});
+test.each(["a stall", "a membership change and a stall"])(
+  "after %s, a member has half of the delay to reconnect",
+  (cause) => {
+    const { world, pulls, runTo } = started(6_000);
+    runTo(20_000);
+    Object.assign(world, { away: false, lost: true });
+    if (cause !== "a stall") pulls.tableChanged();
+    pulls.stalled();
+    runTo(22_999);
+    expect(pulls.isShut).toBe(true);
+    runTo(23_000);
+    expect(pulls.isShut).toBe(false);
+  },
+);

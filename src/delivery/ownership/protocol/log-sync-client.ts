@@ -118,9 +118,9 @@ export class LogSyncClient {
 
   /** Members get more time, because a backlog delays their responses and their reconnects. */
   stalled(): void {
-    const until = this.#deps.now() + Math.max(this.#waitMs(), this.#deps.delayMs / 2);
-    this.#shut({ until, expect: this.#present(), extend: true });
-    this.#waitForAbsentUntil = until;
+    const waitMs = Math.max(this.#waitMs(), this.#deps.delayMs / 2);
+    const until = this.#deps.now() + waitMs;
+    this.#shut({ until, expect: this.#present(), extend: true }, waitMs);
     this.#requestAll();
   }
 
@@ -223,11 +223,11 @@ export class LogSyncClient {
     return Math.min(GRACE_MS, this.#deps.delayMs);
   }
 
-  #shut(how: Parameters<LogSyncGate["shut"]>[0]): void {
+  #shut(how: Parameters<LogSyncGate["shut"]>[0], absentWaitMs: number = this.#waitMs()): void {
     if (how.expect.length === 0) return;
     this.#gate.shut(how);
     this.#armGate();
-    const at = this.#deps.now() + this.#waitMs();
+    const at = this.#deps.now() + absentWaitMs;
     this.#waitForAbsentUntil = Math.max(this.#waitForAbsentUntil, at);
     this.#deps.timers.set(at, () => this.openIfAllowed());
   }
