@@ -82,3 +82,17 @@ test("a recovery is sent if a later owner crashed during its request for the ale
   await cluster.pass(5 * DELAY_MS);
   expect([cluster.sent(second), cluster.sent(first)]).toEqual([[0], [1]]);
 });
+
+test("a recovery is sent if a leaving owner has aborted its request for the alert", async () => {
+  const handlers = [{ id: "h", repeat: "1h" }];
+  const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
+  cluster.respond = ({ member }) => (member === first ? hang() : SENT);
+  await cluster.raise(CRITICAL);
+  cluster.silence(5 * DELAY_MS);
+  first.leave();
+  await cluster.pass(3 * DELAY_MS);
+  await first.kill();
+  await cluster.raise(OK);
+  await cluster.pass(8 * DELAY_MS);
+  expect([cluster.sent(first), cluster.sent(second)]).toEqual([[0], [1]]);
+});
