@@ -5,7 +5,14 @@
 
 import { afterEach, expect, test } from "bun:test";
 import { HANG_MS, until } from "#test/support/until.ts";
-import { expected, keyOf, point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
+import {
+  DELAY_MS,
+  expected,
+  keyOf,
+  point,
+  sharing,
+  TestCluster,
+} from "../../../scripts/lab/cluster-lab.ts";
 
 const FULL = process.env["KAPACITOR_TEST_FULL"] === "1";
 const ALERTS = FULL ? 500 : 6;
@@ -53,10 +60,10 @@ test.each(FULL ? [1, 3] : [3])(
   async (members) => {
     const receiver = new PacedReceiver();
     opened.push(receiver);
-    // The default delays: what the next owner waits for is part of what is tried.
+    // The backlog must outlast the delay, to show that the next owner waits for a busy one.
     const cluster = await TestCluster.open({
       members,
-      alert: FULL ? "" : sharing(),
+      alert: FULL ? "" : sharing(DELAY_MS),
     });
     opened.push(cluster);
     cluster.defineHandler(cluster.at(0), "t", "paced", { options: { url: receiver.url } });
