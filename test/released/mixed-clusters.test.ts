@@ -10,7 +10,7 @@ import { launcherOf, RELEASED } from "./releases.ts";
 
 const WITHOUT_GENERATED_KEY = RELEASED.slice(0, RELEASED.indexOf("cec9cc8"));
 /** These take over from a stopping member at once, and so can repeat its request in flight. */
-const WITHOUT_HANDOFF_GRACE = ["0ee3ea4", "d366eeb", "f2cf52c"];
+const WITHOUT_HANDOFF_GRACE = WITHOUT_GENERATED_KEY;
 const ALERTS_PER_STEP = 30;
 
 /** Returns the first code span with this prefix in a section of the manual. */
@@ -41,16 +41,15 @@ test.each(RELEASED)(
         const { output } = await run("kapacitorctl doctor");
         return pattern.test(output) || output;
       });
-    const upgraded = new Set();
     const unsafeHandoffs = [];
     const restart = async (member: Member, launch: readonly string[]) => {
       const from = performance.now();
       expect(await member.kill("SIGTERM")).toBe(0);
-      const hasOldPeer = members.some((other) => other !== member && !upgraded.has(other));
+      const hasOldPeer = members.some(
+        (other) => other !== member && Bun.deepEquals(other.launch, released),
+      );
       if (hasOldPeer && WITHOUT_HANDOFF_GRACE.includes(release))
         unsafeHandoffs.push({ from, to: performance.now() });
-      if (launch === released) upgraded.delete(member);
-      else upgraded.add(member);
       member.launch = launch;
       await member.start();
     };
