@@ -91,7 +91,7 @@ function selectedFiles(): readonly string[] {
 /** Tests of daemons mostly wait, so it takes more workers than cores to keep the cores busy. */
 function defaultWorkers(): number {
   if (soakMinutes !== undefined) return availableParallelism();
-  return availableParallelism() + (flags.has("--slow") ? 4 : 2);
+  return availableParallelism() + 2;
 }
 
 function check(): readonly Promise<boolean>[] {
