@@ -56,6 +56,8 @@ export class FreshHost {
 
   /** Starts systemd as its first process, in a network of its own. */
   async boot(): Promise<void> {
+    // With the outer /proc, systemd mistakes a service for the outer process that has its PID.
+    run(["umount", join(this.root, "proc")]);
     const words = ["--quiet", "--register=no", "--keep-unit", "--private-network", "--boot"];
     const machine = Bun.spawn(["systemd-nspawn", ...words, "-D", this.root], {
       stdin: "ignore",
@@ -82,7 +84,7 @@ export class FreshHost {
   async close(): Promise<void> {
     this.#machine?.kill("SIGTERM");
     await this.#machine?.exited;
-    run(["umount", join(this.root, "proc")]);
+    if (this.#machine === undefined) run(["umount", join(this.root, "proc")]);
     rmSync(this.root, { recursive: true, force: true });
   }
 }

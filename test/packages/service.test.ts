@@ -69,6 +69,7 @@ describeAsRoot("a service", "systemd-nspawn", () => {
     host.type(printed("apt install"));
     expect(state("ActiveState")).toBe("active");
     expect(state("User")).toBe("kapacitor");
+    expect(host.type(`stat -c %U /proc/${state("MainPID")}`)).toBe("kapacitor\n");
     expect(state("WatchdogUSec")).toBe("1min");
     expect(host.type("systemctl is-enabled kapacitor")).toBe("enabled\n");
     expect(host.type("systemctl --failed --no-legend")).not.toContain("kapacitor");
