@@ -1,7 +1,7 @@
 /** What docs/notifications.md and docs/escalation.md promise, as checks of a recording. */
 
 import { OK } from "#alert/level.ts";
-import { TIMER_TOLERANCE_MS } from "#alert/limits.ts";
+import { DELIVERY_LIMITS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { isInhibitedAt } from "./definitions.ts";
 import { type History, historiesOf } from "./history.ts";
 import { DC_OF, escalates, levelAt, TICK_MS } from "./plan.ts";
@@ -258,7 +258,25 @@ function isInDoubt(history: History, before: Notification | undefined, one: Noti
     ({ atMs, fault }) =>
       atMs >= sinceMs && atMs < one.atMs && fault !== undefined && fault !== "slow",
   );
-  return hasFailed || history.had(["kill", "pause"], sinceMs - CATCH_UP_MS, one.atMs);
+  if (hasFailed || history.had(["kill", "pause"], sinceMs - CATCH_UP_MS, one.atMs)) return true;
+  return before !== undefined && followsKilledRequest(history, before);
+}
+
+/**
+ * True for the first delivery after a member was killed during a request for another level. The
+ * member cannot know which arrived last, however long the receiver hangs. See `crossed-requests.ts`.
+ */
+function followsKilledRequest(history: History, delivery: Notification): boolean {
+  const earlier = history.attempts.slice(0, history.attempts.indexOf(delivery));
+  const failed = earlier.slice(earlier.findLastIndex((one) => one.isAccepted) + 1);
+  return failed.some(({ atMs, fault, level, member }) => {
+    if (fault !== "hangs" || level === delivery.level || member === delivery.member) return false;
+    const timeoutAtMs = atMs + DELIVERY_LIMITS.attemptTimeoutMs;
+    return history.episodes.some(
+      (one) =>
+        one.kind === "kill" && one.member === member && one.atMs >= atMs && one.atMs < timeoutAtMs,
+    );
+  });
 }
 
 function haveSamePoints({ recording }: History, first: number, last: number): boolean {
