@@ -154,7 +154,9 @@ export class Reconciler {
       if (isLater(event.time, progress.submitted)) progress.submitted = event.time;
     }
     if (hasNext) return;
-    if (end === "failed") record.markUnsure(event);
+    // A send under a renamed handler's old ID can time out after a newer event was delivered.
+    const isSuperseded = isLater(record.sent?.key ?? BEFORE_ALL, event.time);
+    if (end === "failed" && !isSuperseded) record.markUnsure(event);
     // The completion may have reached this member before the event did, so apply it again.
     if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);
     // Finishing an event with an unchanged level writes nothing, so clear its deferred row here.

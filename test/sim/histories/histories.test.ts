@@ -31,6 +31,14 @@ test("a graceful restart causes no recovery for an alert that was inhibited", ()
   expect(wrongHistories(527725092, 3)).toEqual([]);
 });
 
+test("editing a task while its receiver hangs does not repeat a recovery", () => {
+  expect(wrongHistories(527725076, 3)).toEqual([]);
+});
+
+test("three members keep every promise if they crash while a receiver hangs", () => {
+  expect(wrongHistories(900009, 3)).toEqual([]);
+});
+
 test("three members send each event once while their task gets another receiver", () => {
   expect(wrongHistories(3, 3)).toEqual([]);
 });
