@@ -9,6 +9,7 @@
 import { type AlertEvent, BEFORE_ALL, eventOf } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
+import type { Sent } from "#alert/ports.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Time } from "#lib/time.ts";
@@ -93,11 +94,9 @@ export class FormerReceivers {
       // A member that was down can learn of the new receiver's notifications before the edit.
       if (sent === undefined || sent.receiver === receiverKey) continue;
       if ((formerOf(this.#context, record) ?? former) !== former) continue;
-      const { groupLevel: _, ...ungrouped } = sent;
       const state = topics.event(log.topic, record.id);
       const isMoved = state && !former.isReachedBy([handler], eventOf(log.topic, state), handler);
-      // Drop the group level for a new receiver, which has had no group message to correct.
-      record.sent = { ...(isMoved ? ungrouped : sent), receiver: before.key };
+      record.sent = { ...(isMoved ? withoutGroupLevel(sent) : sent), receiver: before.key };
       if (isMoved || sent.receiver !== before.key) records.save(record, "now");
     }
   }
@@ -120,7 +119,13 @@ export class FormerReceivers {
     if (record.sent !== sent) return;
     const isCovered = alert.level !== OK && isReached(handler, others, alert);
     const level = isCovered ? sent.level : OK;
-    record.accept({ ...sent, key, level, worst: level, receiver: handler.receiverKey });
+    record.accept({
+      ...withoutGroupLevel(sent),
+      key,
+      level,
+      worst: level,
+      receiver: handler.receiverKey,
+    });
     if (handler.escalation === undefined) {
       if (alert.level === level) record.finish(alert);
       else if (record.pending !== "no") record.decided = { time: BEFORE_ALL, level };
@@ -177,6 +182,11 @@ function definitionOf(handler: ActiveHandler): StoredDefinition | undefined {
     key,
     spec: encodeJson(spec ?? { id, topic, kind, match: "", options: checked.options }),
   };
+}
+
+/** A new receiver has had no group message that could need a correction. */
+function withoutGroupLevel({ groupLevel: _, ...sent }: Sent): Sent {
+  return sent;
 }
 
 function specOf({ spec }: StoredDefinition): HandlerSpec {

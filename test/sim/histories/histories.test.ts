@@ -39,6 +39,10 @@ test("three members keep every promise if they crash while a receiver hangs", ()
   expect(wrongHistories(900009, 3)).toEqual([]);
 });
 
+test("a new receiver gets no correction of a group message that was in flight to the former one", () => {
+  expect(wrongHistories(428833558, 1)).toEqual([]);
+});
+
 test("three members send each event once while their task gets another receiver", () => {
   expect(wrongHistories(3, 3)).toEqual([]);
 });
