@@ -23,7 +23,10 @@ export function definitionErrors(
   services: ValidationDeps,
   isForced = false,
 ): Promise<readonly DefinitionError[]> {
-  const bodies = (kind: Kind) => Reflect.get(set, DESCRIPTORS[kind].listing?.property ?? "") ?? [];
+  const bodies = (kind: Kind) => {
+    const { listing } = DESCRIPTORS[kind];
+    return (listing && Reflect.get(set, listing.property)) ?? [];
+  };
   return draftErrors({ bodies, deletedTasks: set["deleted-tasks"] ?? [], isForced }, services);
 }
 
