@@ -7,7 +7,7 @@
 
 import type { ToStringOptions } from "yaml";
 import { readDefinition } from "#lib/formats/definition-file.ts";
-import { encodeJson } from "#lib/formats/json.ts";
+import { encodeJson, type ParsedJson, parseJson } from "#lib/formats/json.ts";
 import { yamlLibrary } from "#lib/formats/yaml-syntax.ts";
 import type { JsonRecord } from "./json.ts";
 
@@ -26,8 +26,13 @@ export function settingsText(settings: JsonRecord, read = readDefinition): strin
 
 function roundTrips(text: string, settings: JsonRecord, read: typeof readDefinition): boolean {
   try {
-    return Bun.deepEquals(read("settings.yaml", text), settings);
+    return Bun.deepEquals(asJson(read("settings.yaml", text)), asJson(settings));
   } catch {
     return false;
   }
+}
+
+/** An integer beyond 2^53 can be a number or a bigint, depending on how it was written. */
+function asJson(value: unknown): ParsedJson {
+  return parseJson(encodeJson(value));
 }

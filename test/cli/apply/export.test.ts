@@ -105,6 +105,13 @@ const definitions = fc.record({
   ),
 });
 
+const WITH_LARGE_NUMBERS = {
+  topic: "t",
+  id: "h",
+  match: "",
+  options: { numbers: [2 ** 53, -(2 ** 64), 1e21] },
+};
+
 test("after an export there is no diff, and applying it restores an empty server", async () => {
   await fc.assert(
     fc.asyncProperty(definitions, async ({ templates, tasks, handlers, silences }) => {
@@ -154,7 +161,10 @@ test("after an export there is no diff, and applying it restores an empty server
     }),
     {
       numRuns: sized(30, 1000),
-      examples: [[{ templates: [], tasks: [], handlers: [], silences: [] }]],
+      examples: [
+        [{ templates: [], tasks: [], handlers: [], silences: [] }],
+        [{ templates: [], tasks: [], handlers: [WITH_LARGE_NUMBERS], silences: [] }],
+      ],
     },
   );
 });
