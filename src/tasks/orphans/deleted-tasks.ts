@@ -60,7 +60,7 @@ export interface DeletedTasksDeps extends InlineHandlersDeps {
   readonly tasks: Pick<TaskService, "get">;
   readonly engine: Pick<EngineHost, "isRunning">;
   readonly runners: Pick<SharedTasks["runners"], "askAll" | "owners" | "present">;
-  readonly alerts: Pick<AlertService, "handlers" | "nodes" | "publish">;
+  readonly alerts: Pick<AlertService, "handlers" | "nodes" | "publish" | "topics">;
   readonly topics: Pick<Topics, "list" | "event" | "events" | "delete">;
   /** The number of a topic's notifications that are not sent yet. */
   readonly pending: (topic: string) => number;
@@ -201,11 +201,13 @@ export class DeletedTasks {
     if (!this.#isCurrent(job)) return;
     const abandoned = this.#abandoned(id, nodes);
     const ending = { at: clock.now(), why: `The task ${id} was deleted.` };
-    for (const alert of abandoned) {
+    const own = abandoned.filter((alert) => {
       // A much older event belongs to an earlier deletion of this task.
       const isKnown = (resolved: Resolved): boolean =>
         alert.state.time.ms - (resolved[keyOf(alert)] ?? -Infinity) < DELETION_WAIT_MS;
-      if (byOthers.some(isKnown)) continue;
+      return !byOthers.some(isKnown);
+    });
+    for (const alert of own) {
       alerts.publish(sharedRecoveryOf(alert.topic, alert.state, ending), "local");
     }
     job.resolved = Object.fromEntries(abandoned.map((one) => [keyOf(one), one.state.time.ms]));
@@ -217,7 +219,9 @@ export class DeletedTasks {
     // Another member's recoveries also resolve this member's copies of the alerts.
     const hadAlerts = count > 0 || (job.opened.size > 0 && byOthers.length > 0);
     if (hadAlerts) log.info("alerts of a deleted task resolved", { task: id, count });
-    await this.#finish(job, count > 0 ? job.resolved : undefined);
+    // A replicated deletion would drop the recoveries that another member has yet to send.
+    const topics = own.length === 0 && byOthers.length > 0 ? alerts.topics : this.#deps.topics;
+    await this.#finish(job, count > 0 ? job.resolved : undefined, topics);
   }
 
   #openHandlers(job: Job, nodes: Nodes): void {
@@ -302,8 +306,12 @@ export class DeletedTasks {
   }
 
   /** Deletes the topics that no task uses, and reduces the record to `resolved`. */
-  async #finish(job: Job, resolved: Resolved | undefined): Promise<void> {
-    const { clock, store, topics } = this.#deps;
+  async #finish(
+    job: Job,
+    resolved: Resolved | undefined,
+    topics: Pick<Topics, "delete"> = this.#deps.topics,
+  ): Promise<void> {
+    const { clock, store } = this.#deps;
     const { id } = job;
     this.#closeHandlers(job);
     for (const topic of this.#topicsOf(id)) {

@@ -37,12 +37,22 @@ class Member {
     const call = { name: "fake", args: [], calls: [], position: { line: 1, char: 1 } };
     const alerts = {
       handlers: service.handlers,
+      topics: service.topics,
       nodes: {
         globals: () => ({ kinds: [] }),
         openInline: (topic: string) => service.nodes.openInline(topic, [call]),
         closeInline: (topic: string) => service.nodes.closeInline(topic),
       },
       publish: service.publish.bind(service),
+    };
+    const replicated = {
+      list: (...args) => service.topics.list(...args),
+      event: (...args) => service.topics.event(...args),
+      events: (...args) => service.topics.events(...args),
+      delete: async (topic) => {
+        for (const member of [this, ...this.others])
+          await member.#bench.service.topics.delete(topic);
+      },
     };
     const runners = {
       present: () => ({ self: { id: "m" }, others: this.others.map((_, i) => ({ id: `${i}` })) }),
@@ -55,7 +65,7 @@ class Member {
     const deps = { store, tasks, engine, runners, alerts, language, clock, log: silentLog };
     const all = {
       ...deps,
-      topics: service.topics,
+      topics: replicated,
       pending: (topic: string) => service.deferredIn(topic),
     };
     this.deleted = new DeletedTasks(all as unknown as DeletedTasksDeps);
@@ -168,4 +178,14 @@ test("a member that was down does not repeat the recovery that another member ha
   late.others = [first];
   await late.outwait();
   expect([first.sent, late.sent, late.topics]).toEqual([[CRITICAL, OK], [CRITICAL], []]);
+});
+
+test("a member that finishes first leaves the topic of the one that sends the recovery", async () => {
+  const [sender, other] = [await afterDeletion(), await afterDeletion()];
+  await sender.pass(DELETION_WAIT_MS);
+  other.others = [sender];
+  await other.outwait();
+  expect([sender.topics, other.topics]).toEqual([["main:disk:alert2"], []]);
+  await sender.outwait(0);
+  expect([sender.sent, other.sent, sender.topics]).toEqual([[CRITICAL, OK], [CRITICAL], []]);
 });
