@@ -8,7 +8,7 @@
  */
 
 import type { Cancel } from "#lib/clock.ts";
-import type { Group } from "#model/group.ts";
+import type { Group, GroupId } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Result, Row } from "#model/result.ts";
 import type {
@@ -171,6 +171,10 @@ export interface NodeContext {
    * other nodes.
    */
   watched(): GroupCounts;
+  /** Makes an `eval` above this node keep the last input of each group. Call it during `start`. */
+  recordInputsOf(node: NodeDefinition): ReadonlyMap<GroupId, Point>;
+  /** Set if a later node has called `recordInputsOf` for this node. */
+  readonly lastInputs: Map<GroupId, Point> | undefined;
   /**
    * Writes a point back into the engine, for `kapacitorLoopback`. Returns false if the queue is
    * full.

@@ -37,7 +37,7 @@ interface Ancestor extends Memory {
 const NONE: Span = { periodMs: 0, results: 0 };
 
 export class StatefulAncestors {
-  /** True if a filter between a window and the alert node can drop results. */
+  /** True if a filter above the alert node can drop the results that end a refill. */
   readonly dropsResults: boolean;
   /** True if that filter is a `changeDetect`, so that a dropped result equals the last one. */
   readonly dropsRepeats: boolean;
@@ -52,7 +52,7 @@ export class StatefulAncestors {
 
   /** Returns `undefined` if no node above can give partial results. */
   static of(alert: NodeDefinition): StatefulAncestors | undefined {
-    const nodes = ancestorsOf(alert).sort((a, b) => a.id - b.id);
+    const nodes = ancestorsOf(alert);
     const ancestors = nodes.flatMap((node): Ancestor | [] => {
       const memory = memoryOf(node);
       if (memory === undefined) return [];
@@ -61,16 +61,8 @@ export class StatefulAncestors {
     });
     if (!ancestors.some(({ field, filling }) => field !== undefined || !isEmpty(filling)))
       return undefined;
-    const filters = nodes.filter(
-      (node) =>
-        FILTERS.has(node.type.method) &&
-        inputType(node) === "stream" &&
-        ancestorsOf(node).some(({ type }) => type.method === "window"),
-    );
-    return new StatefulAncestors(
-      ancestors,
-      filters.map(({ type }) => type.method),
-    );
+    const filters = nodes.filter(hidesRefill).map(({ type }) => type.method);
+    return new StatefulAncestors(ancestors, filters);
   }
 
   /** Returns `undefined` if all results are reliable. By default, all nodes are empty. */
@@ -91,6 +83,17 @@ export class StatefulAncestors {
 
 const FILTERS = new Set(["changeDetect", "sample", "where"]);
 
+/** True for a filter that can drop the result with which a window is full or a duration ends. */
+function hidesRefill(node: NodeDefinition): boolean {
+  const { method } = node.type;
+  if (!FILTERS.has(method) || inputType(node) !== "stream") return false;
+  return ancestorsOf(node).some(
+    (above) =>
+      above.type.method === "window" ||
+      (method === "changeDetect" && trackedFieldOf(above) !== undefined),
+  );
+}
+
 const isEmpty = ({ periodMs, results }: Span): boolean => periodMs === 0 && results === 0;
 
 function longest(spans: readonly Span[]): Span {
@@ -100,13 +103,19 @@ function longest(spans: readonly Span[]): Span {
   };
 }
 
-function ancestorsOf(node: NodeDefinition): NodeDefinition[] {
+/** Parents come before their children. */
+export function ancestorsOf(node: NodeDefinition): NodeDefinition[] {
   const above = new Set(node.parents);
   for (const { parents, type } of above) {
     // A `stats` node counts the results above it, and does not read them.
     if (type.method !== "stats") for (const parent of parents) above.add(parent);
   }
-  return [...above];
+  return [...above].sort((a, b) => a.id - b.id);
+}
+
+/** Returns the field that a `stateDuration` or `stateCount` adds to a stream. */
+export function trackedFieldOf(node: NodeDefinition): string | undefined {
+  return memoryOf(node)?.field;
 }
 
 function memoryOf(node: NodeDefinition): Memory | undefined {

@@ -5,10 +5,10 @@
 
 import { type Level, OK } from "#alert/level.ts";
 import type { Point } from "#model/point.ts";
-import type { NodeDefinition } from "#tick/environment.ts";
-import { FieldWriter } from "../points/field-writer.ts";
+import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { AlertGroup } from "./alert-history.ts";
+import { DurationBounds } from "./duration-bounds.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
 import { type Refill, StatefulAncestors } from "./stateful-ancestors.ts";
 
@@ -25,18 +25,24 @@ interface Progress {
 
 export class WarmUp {
   readonly #ancestors: StatefulAncestors;
+  readonly #bounds: DurationBounds;
   readonly #evaluator: LevelEvaluator;
   readonly #groups = new Map<AlertGroup, Progress>();
 
-  private constructor(ancestors: StatefulAncestors, evaluator: LevelEvaluator) {
+  private constructor(
+    ancestors: StatefulAncestors,
+    bounds: DurationBounds,
+    evaluator: LevelEvaluator,
+  ) {
     this.#ancestors = ancestors;
+    this.#bounds = bounds;
     this.#evaluator = evaluator;
   }
 
   /** Returns `undefined` if no node above has state to rebuild. */
-  static of(alert: NodeDefinition, evaluator: LevelEvaluator): WarmUp | undefined {
-    const ancestors = StatefulAncestors.of(alert);
-    return ancestors && new WarmUp(ancestors, evaluator);
+  static of(context: NodeContext, evaluator: LevelEvaluator): WarmUp | undefined {
+    const ancestors = StatefulAncestors.of(context.definition);
+    return ancestors && new WarmUp(ancestors, new DurationBounds(context), evaluator);
   }
 
   /** True if the alert node must call `skip` for the results that do not reach it. */
@@ -62,35 +68,37 @@ export class WarmUp {
   levelOf(known: AlertGroup, evaluated: Level, point: Point, timeMs: number): Level {
     const progress = this.#groups.get(known);
     if (progress === undefined) return evaluated;
-    const current = known.delay?.evaluated ?? known.level;
+    const current = currentLevelOf(known);
     progress.overruled = undefined;
-    if (current !== OK && isPartial(progress, timeMs)) {
-      if (evaluated >= current) return evaluated;
-      if (this.#ancestors.dropsRepeats) progress.overruled = point;
-      return current;
+    const isFilling = current !== OK && isPartial(progress, timeMs);
+    if (evaluated < current) {
+      const held = isFilling ? current : this.#possibleLevel(known, progress, point);
+      if (held > evaluated) {
+        if (this.#ancestors.dropsRepeats) progress.overruled = point;
+        return held;
+      }
     }
-    const held = evaluated < current ? this.#possibleLevel(progress, point, current) : OK;
-    if (held > evaluated) return held;
-    this.forget(known);
+    if (!isFilling) this.forget(known);
     return evaluated;
   }
 
-  /** Counts a result that was dropped. Returns the overruled point once a full window repeats it. */
+  /** Counts a result that was dropped. Returns the overruled point once reliable data repeats it. */
   skip(known: AlertGroup, timeMs: number): Point | undefined {
     const progress = this.#groups.get(known);
-    return progress === undefined || isPartial(progress, timeMs) ? undefined : progress.overruled;
+    if (progress === undefined || isPartial(progress, timeMs)) return undefined;
+    const { overruled } = progress;
+    if (overruled === undefined) return undefined;
+    const isHeld = this.#possibleLevel(known, progress, overruled) === currentLevelOf(known);
+    return isHeld ? undefined : overruled;
   }
 
-  /** Returns the highest level, up to `current`, that the true durations and counts could give. */
-  #possibleLevel(progress: Progress, point: Point, current: Level): Level {
-    progress.fields = progress.fields.filter((name) => Number(point.field(name)) >= 0);
-    if (progress.fields.length === 0) return OK;
-    const longest = progress.fields.reduce(
-      (one, name) =>
-        new FieldWriter(name, one.fieldType(name) ?? "float").write(one, Number.MAX_SAFE_INTEGER),
-      point,
-    );
-    const level = this.#evaluator.levelOf(longest, current);
+  /** Returns the highest level, up to the current one, that the true durations and counts allow. */
+  #possibleLevel(known: AlertGroup, progress: Progress, actual: Point): Level {
+    const { point, running } = this.#bounds.longest(known.group, actual, progress.fields);
+    progress.fields = running;
+    if (running.length === 0) return OK;
+    const current = currentLevelOf(known);
+    const level = this.#evaluator.levelOf(point, current);
     return level < current ? level : current;
   }
 
@@ -119,6 +127,8 @@ export class WarmUp {
     });
   }
 }
+
+const currentLevelOf = (known: AlertGroup): Level => known.delay?.evaluated ?? known.level;
 
 /** Counts a result, and returns true if it may come from a window that was not full. */
 function isPartial(progress: Progress, timeMs: number): boolean {

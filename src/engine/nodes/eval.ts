@@ -6,7 +6,7 @@
  * an expression fails.
  */
 
-import type { Group } from "#model/group.ts";
+import type { Group, GroupId } from "#model/group.ts";
 import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape, type Shape } from "#model/shape.ts";
@@ -94,6 +94,7 @@ class Eval extends ImmediateNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #scope: EvalScope;
+  readonly #lastInputs: Map<GroupId, Point> | undefined;
   readonly #tagged: SeriesMemo<Map<string, Series>>;
   readonly #groups: GroupTable;
   /** Names that the output may take from the scope, in output order, with their scope index. */
@@ -106,6 +107,7 @@ class Eval extends ImmediateNode {
     this.#context = context;
     const kept = Array.isArray(options.keep) ? options.keep : [];
     this.#scope = new EvalScope(options.lambdas, options.as, kept, context);
+    this.#lastInputs = context.lastInputs;
     this.#tagged = new SeriesMemo(context.seriesSlot());
     this.#groups = context.groupTable("passed on");
     const { as, tags, keep } = options;
@@ -130,6 +132,7 @@ class Eval extends ImmediateNode {
   }
 
   override deleteGroup(group: Group): void {
+    this.#lastInputs?.delete(group.id);
     if (this.#scope.delete(group)) this.out.deleteGroup(group);
   }
 
@@ -138,6 +141,7 @@ class Eval extends ImmediateNode {
   }
 
   #evaluate(group: Group, point: Point): Point | undefined {
+    this.#lastInputs?.set(group.id, point);
     try {
       this.#scope.evaluate(group, point);
       const plan = this.#planFor(point);

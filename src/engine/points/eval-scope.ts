@@ -105,7 +105,7 @@ export class EvalScope {
   }
 }
 
-function fieldTypeOf(type: LambdaType): FieldType {
+export function fieldTypeOf(type: LambdaType): FieldType {
   if (type === "time" || type === "regex" || type === "missing") {
     throw new Error(`expression returned unexpected type ${type}`);
   }

@@ -1,6 +1,6 @@
 /** An edit empties the state above an alert that is firing. */
 
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { SCRIPT, Site } from "./site.ts";
 
 const DURATION = SCRIPT.replace(">= 6", ">= 60");
@@ -147,4 +147,73 @@ test("another condition resolves the alert while the duration is rebuilt", () =>
   site.codes.a = 9;
   site.feed(2);
   expect(site.histories().plain).toBe("+-");
+});
+
+const reading = (script, nodes, condition) =>
+  below(script, nodes).replace(/crit\(.*/, `crit(lambda: ${condition})`);
+const MINUTES = `|eval(lambda: "state_duration" / 60.0).as('minutes')`;
+const FLAG = `|eval(lambda: "state_duration" >= 60 AND "code" < 5).as('bad')`;
+const JOIN = "|join(data).as('a', 'b')";
+const SHORT_WINDOW = "|window().period(4s).every(2s)";
+
+describe.each([
+  ["eval", reading(DURATION, MINUTES, '"minutes" >= 1')],
+  ["eval with keep", reading(DURATION, `${MINUTES}.keep()`, '"minutes" >= 1')],
+  ["a boolean", reading(DURATION, FLAG, '"bad"')],
+  ["changeDetect", reading(DURATION, `${FLAG}.keep()|changeDetect('bad')`, '"bad"')],
+  [
+    "an integer division",
+    reading(COUNT, `|eval(lambda: "state_count" / 30).as('state_count')`, '"state_count" >= 1'),
+  ],
+  [
+    "several expressions",
+    reading(DURATION, `${MINUTES}|eval(lambda: 1, lambda: "minutes" >= "n").as('n', 'b')`, '"b"'),
+  ],
+  ["a join", reading(DURATION, JOIN, '"a.state_duration" >= 60')],
+  ["eval and a join", reading(DURATION, FLAG + JOIN, '"a.bad"')],
+  ["an aggregate", reading(DURATION, `${SHORT_WINDOW}|max('state_duration')`, '"max" >= 60')],
+  [
+    "eval and an aggregate",
+    reading(DURATION, `${MINUTES}${SHORT_WINDOW}|mean('minutes').as('m')`, '"m" >= 1'),
+  ],
+])("an alert that reads a restarted duration or count through %s", (_, script) => {
+  test("keeps firing across a restart", () => {
+    const site = editedSite(script);
+    site.restart();
+    site.feed(80);
+    expect(site.histories().plain).toBe("+");
+    site.recover();
+    site.feed(10);
+    expect(site.histories().plain).toBe("+-");
+  });
+
+  test("resolves when the condition ends", () => {
+    const site = editedSite(script);
+    expect(site.histories().plain).toBe("+");
+    site.recover();
+    site.feed(10);
+    expect(site.histories().plain).toBe("+-");
+  });
+});
+
+test("another condition in an eval resolves only its own host's alert, on three members", () => {
+  const script = reading(DURATION, FLAG, '"bad"');
+  const site = new Site(3);
+  site.codes.b = 1;
+  site.createTask({ script });
+  site.feed(70);
+  site.task({ script: withUnion(script) });
+  site.feed(10);
+  site.codes.a = 9;
+  site.feed(10);
+  expect(Object.fromEntries(site.received.get("plain"))).toEqual({ a: ["+", "-"], b: ["+"] });
+});
+
+test("the points that changeDetect drops send nothing while a duration is rebuilt", () => {
+  const script = reading(DURATION, `${FLAG}|changeDetect('bad')`, '"bad"');
+  const site = editedSite(script.replace(".stateChangesOnly()", ""));
+  const before = site.histories().plain;
+  site.feed(30);
+  expect(before).not.toContain("-");
+  expect(site.histories().plain).toBe(before);
 });

@@ -7,8 +7,9 @@
  */
 
 import type { Cancel } from "#lib/clock.ts";
+import { assert } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import type { Group } from "#model/group.ts";
+import type { Group, GroupId } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Result, Row } from "#model/result.ts";
 import { releaseSlot, takeSlot } from "#model/series.ts";
@@ -95,6 +96,7 @@ export class RunningNode implements NodeContext {
   parts: readonly SavedPart[] = NONE;
   /** Set for an alert node. */
   alerts: ReplicatedAlerts | undefined = undefined;
+  lastInputs: Map<GroupId, Point> | undefined = undefined;
   readonly #host: NodeDeps;
   #timer: NodeTimer | undefined = undefined;
   #journal: NodeJournal | undefined = undefined;
@@ -372,6 +374,13 @@ export class RunningNode implements NodeContext {
 
   watched(): GroupCounts {
     return this.#host.watchedBy(this.definition);
+  }
+
+  recordInputsOf(definition: NodeDefinition): ReadonlyMap<GroupId, Point> {
+    const node = this.#host.nodes.find((one) => one.definition === definition);
+    assert(node !== undefined, "inputs are requested when a node starts");
+    node.lastInputs ??= new Map();
+    return node.lastInputs;
   }
 
   writeBack(point: Point): boolean {
