@@ -39,6 +39,11 @@ export function pointsBehind(
     .flatMap((tally) => (tally.arrivedMs < sinceMs ? [] : log.lastOf(tally)));
 }
 
+/** True if the point's series has a newer timestamp. */
+export function isOvertaken(point: LoggedPoint | undefined, { input }: Replica): boolean {
+  return point?.isLate === true && point.time < (input?.log.tallies.get(point.series)?.newest ?? 0);
+}
+
 export function markOf({ series, time, score, isLate }: LoggedPoint): Mark {
   return [series, time, score, isLate];
 }

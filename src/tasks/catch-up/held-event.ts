@@ -98,7 +98,7 @@ export function checkOf({ proposal, points, cause, hash }: HeldEvent): Check {
 }
 
 export function claimOf(
-  { proposal, replica, cause, isReordered }: HeldEvent,
+  { proposal, replica, cause, isOverwrite, isReordered }: HeldEvent,
   wallMs: number,
 ): Claim {
   const { event, previousLevel, evaluatedMs, isRepair, isDeadman } = proposal;
@@ -114,6 +114,7 @@ export function claimOf(
     cause,
     hasMemory: replica.hasMemory,
     isReordered,
+    isOverwrite,
     absenceOf: isDeadman ? scope : undefined,
     hasWrongClock: replica.reason === "clock",
   };

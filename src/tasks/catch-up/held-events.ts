@@ -10,6 +10,7 @@ import type { AlertKey, Publication } from "#engine/replication/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { EventStatus } from "./calls/check-tasks.ts";
 import type { Overruled } from "./calls/report-overruled.ts";
+import { isOvertaken } from "./evidence.ts";
 import {
   alertKeyOf,
   checkOf,
@@ -31,7 +32,7 @@ import {
   RECHECK_MS,
   RESPONSE_WAIT_MS,
 } from "./limits.ts";
-import { Outcomes } from "./outcomes.ts";
+import { type Decided, Outcomes } from "./outcomes.ts";
 import type { OverruledEvents } from "./overruled-events.ts";
 import type { Peers } from "./peers.ts";
 import { GAP_REASONS, isBehind, type PeerReplica, type Replica } from "./replica.ts";
@@ -92,18 +93,22 @@ export class HeldEvents {
     const queue = this.#byAlert.get(key) ?? [];
     const isLate = points[0]?.isLate === true;
     const pointCause = isLate ? "late point" : "point";
+    const isOverwrite = isFromPoint && !replica.lacksState && this.#isOverwrite(proposal);
+    const isReordered = isOverwrite
+      ? this.#deps.peers.haveEvidence && isOvertaken(points[0], replica)
+      : isFromPoint && this.#isReordered(proposal, isLate, queue.at(-1));
     const held: HeldEvent = {
       proposal,
       replica,
       points,
       cause: isFromPoint ? pointCause : "clock",
-      isReordered: isFromPoint && this.#isReordered(proposal, isLate, queue.at(-1)),
-      isOverwrite: isFromPoint && !replica.lacksState && this.#isOverwrite(proposal),
+      isReordered,
+      isOverwrite,
       wasInOrder: isInOrder(event, this.#deps.topics.lastState(event.topic, event.id)),
       gap: replica.gapAt(nowMs),
       lacksState: replica.lacksState,
       isOutdated: replica.isOutdated(nowMs),
-      hash: hashOf(proposal.event),
+      hash: isOverwrite && isReordered ? this.#outcomes.addOverwrite(hashOf(event)) : hashOf(event),
       previousMs: queue.at(-1)?.proposal.event.time.ms,
       responses: new Map(),
       sinceMs: nowMs,
@@ -170,7 +175,7 @@ export class HeldEvents {
   #isOverwrite({ event, isRepair, previousLevel }: Publication): boolean {
     if (isRepair || event.level === previousLevel) return false;
     const hash = hashOf({ ...event, level: previousLevel });
-    return this.#byHash.has(hash) || this.#outcomes.get(hash)?.outcome === "published";
+    return this.#byHash.has(hash) || this.#outcomes.hasCounted(hash);
   }
 
   #stateMs({ topic, id }: Pick<AlertKey, "topic" | "id">): number | null {
@@ -259,7 +264,8 @@ export class HeldEvents {
   ): boolean {
     const { clock, delayMs, peers } = this.#deps;
     const { proposal, replica, responses } = held;
-    if (held.isOverwrite) {
+    // Each member's sequencer has the overwritten event, and gives this one the same position.
+    if (held.isOverwrite && !held.isReordered) {
       this.#finish(held, "published");
       proposal.accept((event) => event);
       return true;
@@ -305,6 +311,8 @@ export class HeldEvents {
     proposal.accept((event, last) => {
       if (last === undefined || isInOrder(event, last)) return event;
       if (!held.isReordered) return hasLagged(held, members) ? undefined : event;
+      // Other members have moved on, so the overwrite must not become the newest event.
+      if (held.isOverwrite && dataTimeOf(last).ms !== dataTimeOf(event).ms) return event;
       return isSameEvent(event, last) ? undefined : placedAfterState(event, last);
     });
     return true;
@@ -315,7 +323,7 @@ export class HeldEvents {
     const { cause, proposal, replica } = held;
     if (verdict === "duplicate") {
       // The other member may have published only an earlier copy of a point that all get twice.
-      this.#finish(held, cause === "late point" ? "dropped" : "published");
+      this.#finish(held, cause === "late point" ? "yielded" : "published");
       // A topic that the other member does not share still needs the event.
       proposal.accept((event, last) => (isInOrder(event, last) ? event : undefined));
       return;
@@ -350,7 +358,7 @@ export class HeldEvents {
     if (overruled.add(event)) this.#overruled.push(event);
   }
 
-  #finish(held: HeldEvent, outcome: "published" | "dropped"): void {
+  #finish(held: HeldEvent, outcome: Decided["outcome"]): void {
     const { journal, superseded } = this.#deps;
     const { event, inline } = held.proposal;
     const key = alertKeyOf(event);

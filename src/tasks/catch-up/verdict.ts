@@ -28,6 +28,8 @@ export interface Claim {
   readonly hasMemory: boolean;
   /** True if the event gets a new position in its alert's order, which only one member may assign. */
   readonly isReordered: boolean;
+  /** See `HeldEvent`. */
+  readonly isOverwrite: boolean;
   /** What a `deadman` event is about. */
   readonly absenceOf: "group" | "all data" | undefined;
   readonly hasWrongClock: boolean;
@@ -65,9 +67,17 @@ export function verdictOf(claim: Claim, witness: Witness, isOverdue: boolean): V
   if (outcome === "published") return knowsBetter ? "complete" : "duplicate";
   // If two members yielded to each other, nobody would publish the event.
   if (outcome === "dropped") return "counts";
+  // Only one member may place the event. After a repeated point, each can find the other behind.
+  if (outcome === "held to reorder" && claim.isReordered)
+    return isFirst || holdsEarlier ? "queue" : "counts";
   if (outcome !== "none") {
-    const winsTie = standing !== "behind" && claim.isReordered && (outcome === "held" || isFirst);
+    const winsTie = standing !== "behind" && claim.isReordered;
     return knowsBetter || winsTie || holdsEarlier ? "queue" : "counts";
+  }
+  if (claim.isOverwrite) {
+    // A witness that has evaluated the timestamp may have yet to get this point.
+    const isExpected = witness.reach === "evaluated" && sharing !== "other";
+    return isExpected && !isOverdue ? "wait" : "counts";
   }
   const verdict =
     claim.cause === "clock" ? byClock(claim, witness) : byPoint(claim, witness, isOverdue);

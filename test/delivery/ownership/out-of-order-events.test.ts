@@ -55,6 +55,9 @@ function started(second: number, level: Level, raisedBy = "self", isPending = ()
       for (const [seconds, of] of raised) publish(event(seconds, of));
     },
     divided: (seconds: number, of: Level) => publish(event(seconds, of, { isDivided: true })),
+    raisedElsewhere: (seconds: number, of: Level) => {
+      state = stateOf(event(seconds, of, { raisedAt: 2, raisedBy: "other" }));
+    },
     stopTask: () => doubtful.forgetTask(sampleAlert.taskName),
     pass: () => {
       for (const run of timers.splice(0)) run();
@@ -160,4 +163,12 @@ test("a lagging member publishes an old event that is pending, so that it forwar
   const member = started(30, 3, "other", ({ time }) => time.ms === 20_000);
   member.raise([10, 2], [20, 0]);
   expect(member.published.map(({ time }) => time.ms)).toEqual([20_000]);
+});
+
+test("an old event is not raised again after another member has raised a newer one", () => {
+  const { pass, raise, raisedElsewhere, told } = started(60, 3, "other");
+  raise([50, 3]);
+  raisedElsewhere(70, 0);
+  pass();
+  expect(told()).toEqual([]);
 });

@@ -7,10 +7,11 @@
  * and the topic still has a different level.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import { type AlertEvent, dataTimeOf, type EventState } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
 import { levelName } from "#alert/level.ts";
 import type { Log } from "#lib/log.ts";
-import { compareTime, formatTime } from "#lib/time.ts";
+import { compareTime, formatTime, type Time } from "#lib/time.ts";
 import { RAISED_IDS_MAX, REDELIVERY_WINDOW_MS } from "../limits.ts";
 import { type EventSequencer, keyOf } from "./event-sequencer.ts";
 
@@ -26,10 +27,17 @@ export interface OutOfOrderEventsDeps {
 
 type Scope = "cluster" | "local";
 
+interface Doubtful {
+  readonly event: AlertEvent;
+  readonly scope: Scope;
+  /** The time of the topic's state when the event was raised. */
+  readonly stateTime: Time;
+}
+
 export class OutOfOrderEvents {
   readonly #deps: OutOfOrderEventsDeps;
   /** The last event of each alert. */
-  readonly #events = new Map<string, { readonly event: AlertEvent; readonly scope: Scope }>();
+  readonly #events = new Map<string, Doubtful>();
 
   constructor(deps: OutOfOrderEventsDeps) {
     this.#deps = deps;
@@ -51,7 +59,7 @@ export class OutOfOrderEvents {
       return true;
     }
     if (!isKnown && this.#events.size >= RAISED_IDS_MAX) return true;
-    this.#events.set(key, { event, scope });
+    this.#events.set(key, { event, scope, stateTime: state.time });
     if (!isKnown) after(REDELIVERY_WINDOW_MS, () => this.#decide(key));
     return state.raisedBy === undefined || state.raisedBy === this.#deps.self();
   }
@@ -76,12 +84,13 @@ export class OutOfOrderEvents {
     const doubtful = this.#events.get(key);
     if (doubtful === undefined) return;
     this.#events.delete(key);
-    const { event, scope } = doubtful;
+    const { event, scope, stateTime } = doubtful;
     const { log, order, publish } = this.#deps;
     const state = order.stateOf(event);
     if (state === undefined) return;
     order.goOn(event, state);
-    if (state.level === event.level) return;
+    // Another member may have raised the newer event that this one has waited for.
+    if (state.level === event.level || isLater(dataTimeOf(state), stateTime)) return;
     log.warn("an alert is older than the one before it, and is sent nevertheless", {
       topic: event.topic,
       event: event.id,
