@@ -35,7 +35,11 @@ export interface DeliveryComponents {
 export function createComponents(context: DeliveryContext): DeliveryComponents {
   const updater = new RecordUpdater(context);
   const ordered = new OrderedRetryQueue(orderedQueueDeps(context));
-  const reconciler = new Reconciler(context, { updater, ordered });
+  const reconciler: Reconciler = new Reconciler(context, {
+    updater,
+    ordered,
+    settleDisplaced: (record, handler) => formers.settle(record, handler),
+  });
   const formers = new FormerReceivers(context, { updater, reconciler });
   const retired = new RetiredHandlers(context, { formers, reconciler, updater });
   const contacts = new FormerContacts(context, { formers, reconciler, retired });

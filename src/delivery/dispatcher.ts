@@ -237,8 +237,10 @@ export class Dispatcher {
     }
     const position = this.#recordSent(send);
     this.#rememberRequest(send);
-    const isEdited = this.#context.formers.has(record.topic);
-    const isPlain = send.isStream && !isEdited && record.sent?.follows === undefined;
+    // Only an entry names the receiver, which an edit may have changed here or beyond a partition.
+    const { formers, ownership } = this.#context;
+    const mayDiffer = formers.has(record.topic) || ownership.mayBePartitioned();
+    const isPlain = send.isStream && !mayDiffer && record.sent?.follows === undefined;
     const entry = isPlain ? undefined : record.entry();
     this.#finish(ticket, entry ? { kind: "done", newest: position, entry } : { kind: "done" });
   }

@@ -11,6 +11,7 @@ import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
+import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 
 /** Options that authenticate the sender. With new credentials, the receiver is still the same. */
@@ -32,6 +33,13 @@ export class FormerReceiver {
     this.#context = context;
     this.handler = handler;
     this.#spec = spec;
+  }
+
+  /** True if an edit has replaced this receiver by that of `log`. A retired handler has its own key. */
+  precedes({ definition, id }: HandlerLog): boolean {
+    const { log, receiverKey } = this.handler;
+    if (log.definition?.key !== receiverKey || log.definition.person !== undefined) return false;
+    return this.#spec.id === id && definition?.key !== receiverKey;
   }
 
   /** True if one of `handlers` notifies this receiver, whatever the credentials of `successor`. */

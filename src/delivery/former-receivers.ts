@@ -11,7 +11,6 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { Sent } from "#alert/ports.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Time } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
@@ -19,6 +18,7 @@ import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryComponents } from "./components.ts";
 import type { DeliveryContext } from "./context.ts";
 import { FormerReceiver, formerOf, isReached } from "./former-receiver.ts";
+import { addDisplaced, type Displaced, NO_RECEIVER } from "./log/displaced.ts";
 import type { HandlerLog, StoredDefinition } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 
@@ -91,9 +91,8 @@ export class FormerReceivers {
     for (const state of topics.events(log.topic, INFO) ?? []) {
       this.#deps.updater.assumeSent(log, previous, state);
     }
-    const moved: LogRecord[] = [];
     for (const record of log.records.values()) {
-      const { displaced, isUnsure, sent, sentLevel } = record;
+      const { isUnsure, sent, sentLevel } = record;
       const state = topics.event(log.topic, record.id);
       // A restart keeps the doubt, but not the event.
       const event = record.event ?? (isUnsure && state ? eventOf(log.topic, state) : undefined);
@@ -102,39 +101,49 @@ export class FormerReceivers {
         this.resolve(former, event, this.#context.clock.now().ms);
       }
       // A member that was down can learn of the new receiver's notifications before the edit.
-      if (displaced?.receiver === before.key) moved.push(record);
       if (sent === undefined || sent.receiver === receiverKey) continue;
       if ((formerOf(this.#context, record) ?? former) !== former) continue;
       const isMoved = state && !former.isReachedBy([handler], eventOf(log.topic, state), handler);
       record.sent = { ...(isMoved ? withoutGroupLevel(sent) : sent), receiver: before.key };
       if (isMoved || sent.receiver !== before.key) records.save(record, "now");
-      if (isMoved) moved.push(record);
     }
-    if (moved.length === 0 || !isInlineTopicId(log.topic)) return;
-    // The task is still starting. If its nodes were renumbered, it takes these records elsewhere.
-    this.#context.clock.after(0, () => {
-      for (const record of moved) this.#resolveOwn(record);
-    });
   }
 
-  /**
-   * Members with different versions of a script send independently. The one that moves the alert
-   * may therefore not know what this member has sent to the former receiver.
-   */
-  #resolveOwn(record: LogRecord): void {
-    const { formers, registry, topics } = this.#context;
-    const { displaced, id, isSentByPeer, log, topic } = record;
-    const sent = displaced ?? (isSentByPeer ? undefined : record.sent);
-    record.displaced = undefined;
-    if (!sent || sent.level === OK || sent.receiver === log.handler?.receiverKey) return;
-    const [former, state] = [formers.get(topic)?.get(sent.receiver), topics.event(topic, id)];
-    if (!former || !state) return;
+  /** Makes a recovery due at each receiver in `displaced` that needs one. See `log/displaced.ts`. */
+  settle(record: LogRecord, handler: ActiveHandler): void {
+    const { displaced } = record;
+    if (displaced === undefined) return;
+    const left = displaced.filter((one) => !this.#settleOne(record, handler, one));
+    if (left.length === displaced.length) return;
+    record.displaced = left.length > 0 ? left : undefined;
+    this.#context.records.save(record, "soon");
+  }
+
+  /** Returns false if it is too early to tell. */
+  #settleOne(record: LogRecord, handler: ActiveHandler, { atMs, receiver }: Displaced): boolean {
+    const { formers, records, registry, topics } = this.#context;
+    const { id, log, sent, sentLevel, topic } = record;
+    if (log.isFormer) {
+      if (record.isUnsure) return false;
+      // The other side of a partition has sent its recovery before the alert's last notification.
+      record.isUnsure = sent !== undefined && sent.atMs < atMs;
+      return true;
+    }
+    if (receiver === handler.receiverKey) {
+      const hasEdit =
+        (sent?.receiver === NO_RECEIVER
+          ? records.formerKeyOf(log)
+          : formerOf(this.#context, record)) !== undefined;
+      // The alert has yet to move here, or this member has yet to get the edit.
+      if (sent?.receiver !== receiver && (sentLevel !== OK || !hasEdit)) return false;
+      record.isUnsure ||= sentLevel === OK;
+      return true;
+    }
+    const [former, state] = [formers.get(topic)?.get(receiver), topics.event(topic, id)];
+    if (former === undefined || state === undefined) return true;
     const alert = eventOf(topic, state);
-    if (former.isReachedBy(registry.of(topic), alert, log.handler)) return;
-    const recovery = this.resolve(former, alert, sent.atMs);
-    // A peer's recovery counts only if it is about this event or a later one.
-    if (recovery !== undefined)
-      recovery.sent = { ...sent, key: { ...sent.time, ms: sent.time.ms - 1 } };
+    if (!former.isReachedBy(registry.of(topic), alert, handler)) this.resolve(former, alert, atMs);
+    return true;
   }
 
   /**
@@ -160,7 +169,7 @@ export class FormerReceivers {
       key,
       level,
       worst: level,
-      receiver: handler.receiverKey,
+      receiver: isCovered ? handler.receiverKey : NO_RECEIVER,
     });
     if (handler.escalation === undefined) {
       if (alert.level === level) record.finish(alert);
@@ -205,8 +214,10 @@ export class FormerReceivers {
     const { records } = this.#context;
     if (isSilentRecovery(former.recoveryOf(alert).event)) return undefined;
     const record = records.openRecord(former.handler.log, alert.id, alert.level);
+    if (!record.isUnsure && record.sent && record.sent.atMs > sentAtMs) return undefined;
+    addDisplaced(record, { receiver: former.handler.receiverKey, atMs: sentAtMs });
+    records.save(record, "soon");
     if (record.isUnsure) return record;
-    if (record.sent !== undefined && record.sent.atMs > sentAtMs) return undefined;
     record.isUnsure = true;
     record.observe(alert, true);
     this.#deps.reconciler.defer(record);

@@ -36,6 +36,8 @@ import { WakeUps } from "./wake-ups.ts";
 export interface ReconcilerDeps {
   readonly updater: RecordUpdater;
   readonly ordered: OrderedRetryQueue;
+  /** See `FormerReceivers.settle`. */
+  settleDisplaced(record: LogRecord, handler: ActiveHandler): void;
 }
 
 export class Reconciler {
@@ -207,6 +209,7 @@ export class Reconciler {
       this.#wakeUps.forget(record);
       return false;
     }
+    this.#deps.settleDisplaced(record, handler);
     if (handler.keepsAll && this.#deps.ordered.has(record, record.log.id)) return false;
     reportOutdatedRequest(this.#context, record);
     if (!this.#catchUp(record, handler)) return false;

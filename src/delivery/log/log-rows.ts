@@ -44,6 +44,7 @@ const RecordRow = Type.Object({
   groupId: Type.Optional(Text),
   /** This member's last request; see `RequestRow`. */
   request: Type.Optional(Unknown),
+  displaced: Type.Optional(Type.Array(Type.Object({ receiver: Text, atMs: Count }))),
 });
 type RecordRow = Static<typeof RecordRow>;
 
@@ -132,6 +133,7 @@ function recordRow(record: LogRecord): RecordRow {
   if (record.groupId !== undefined) row.groupId = record.groupId;
   const request = record.inFlight ?? record.ownRequest;
   if (request !== undefined) row.request = encodeRequest(request);
+  if (record.displaced !== undefined) row.displaced = [...record.displaced];
   return row;
 }
 
@@ -211,6 +213,7 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     record.reassigned = row.reassigned ?? "no";
     record.ackBy = row.ackBy;
     record.groupId = row.groupId;
+    record.displaced = row.displaced;
     if (row.request !== undefined) loadRequest(record, row.request);
     if (row.restarted === true || row.begun !== undefined) rows.set(record, row);
   }

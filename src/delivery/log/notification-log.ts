@@ -11,12 +11,12 @@ import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS } from "#alert/limits.ts";
 import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import type { Store, Write } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
 import { haveCrossed, mayStillCross } from "./crossed-requests.ts";
+import { addDisplaced, displacedBy } from "./displaced.ts";
 import { HandlerLog, type StoredDefinition } from "./handler-log.ts";
 import { handlerWrite, loadLog, putRecord, removeRecord } from "./log-rows.ts";
 import { LogRecord, MOVED, UNKNOWN_TAGS } from "./record.ts";
@@ -125,16 +125,17 @@ export class NotificationLog {
   /** Applies the outcome of another member, or of an earlier process. */
   merge(record: LogRecord, completion: Completion, source: "live" | "pulled" | "stored"): void {
     const { decided, sent } = completion.entry ?? this.#entryOf(record, completion, source);
-    const { isSentByPeer, isUnsure: wasUnsure, sent: own } = record;
+    const { isUnsure: wasUnsure, sent: own } = record;
     const isNewSend = sent !== undefined && replacesSent(sent, record);
     if (!isNewSend && own?.receiver === MOVED) return;
     if (isNewSend) {
+      this.#keepDisplaced(record, sent);
       record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent, "peer");
       this.checkCrossing(record, sent);
-      if (own && !isSentByPeer && source === "pulled") this.#keepOpen(record, own, completion);
     } else if (isUninformed(completion.time, { decided, sent }, own)) record.isUnsure = true;
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
       // This is the same notification, so prefer the details that its sender recorded.
+      this.#keepDisplaced(record, sent);
       record.sent = { ...sent, atMs: own.atMs || sent.atMs };
     }
     // The sender skipped the event without knowing what this member knows about the receiver.
@@ -162,19 +163,11 @@ export class NotificationLog {
     else this.#track(record);
   }
 
-  /** A peer that runs another version of the script has not told this member's receiver anything. */
-  #keepOpen(record: LogRecord, own: Sent, { entry, level }: Completion): void {
-    const { log, topic } = record;
-    if (own.level === OK || own.receiver !== log.definition?.key || !isInlineTopicId(topic)) return;
-    const receiver = entry?.sent?.receiver;
-    if (receiver === own.receiver) return;
-    // A member that has a former receiver always sends an entry.
-    const isPeerBehind = Iterator.from(this.of(topic)).some(
-      ({ definition, isFormer }) =>
-        isFormer && (entry === undefined || definition?.key === receiver),
-    );
-    if (isPeerBehind) record.isUnsure ||= level === OK;
-    else if (receiver) record.displaced = own;
+  #keepDisplaced(record: LogRecord, next: Sent): void {
+    for (const one of displacedBy(next, record, this.#deps.clock.now().ms)) {
+      addDisplaced(record, one);
+      this.save(record, "soon");
+    }
   }
 
   /** Call when `sent` is another member's notification. Older releases do not set `follows`. */
@@ -304,15 +297,23 @@ export class NotificationLog {
     const { handler } = record.log;
     const isStored = source === "stored";
     const startsTimer = !isStored || record.escalation !== undefined || handler?.escalation;
+    // A member that knows of a former receiver always sends an entry, so this one lacked the edit.
+    const formerKey = source === "live" ? undefined : this.formerKeyOf(record.log);
     const sent: Sent = {
       key: time,
       time,
       level,
       worst: record.worstWith(level),
       atMs: startsTimer ? this.#deps.clock.now().ms : 0,
-      receiver: isStored ? "" : (handler?.receiverKey ?? ""),
+      receiver: formerKey ?? (isStored ? "" : (handler?.receiverKey ?? "")),
     };
     return { decided: { time, level }, sent };
+  }
+
+  /** The key of a receiver that the handler had before a recent edit. */
+  formerKeyOf(log: HandlerLog): string | undefined {
+    const logs = Iterator.from(this.of(log.topic));
+    return logs.find(({ former }) => former?.precedes(log))?.definition?.key;
   }
 
   /** Uses this member's clock for the send time if the sender's clock is skewed. */

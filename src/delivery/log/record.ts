@@ -9,6 +9,7 @@ import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Decision, Situation } from "../due.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
 import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";
+import type { Displaced } from "./displaced.ts";
 import type { HandlerLog } from "./handler-log.ts";
 
 /** The timer of a handler with `after` or `repeat`, while the alert fires. */
@@ -64,8 +65,8 @@ export class LogRecord {
   sent: Sent | undefined = undefined;
   /** True if `sent` came from another member's completion. It is not stored. */
   isSentByPeer = false;
-  /** An open notification of this member that a peer with another script has replaced. Not stored. */
-  displaced: Sent | undefined = undefined;
+  /** Receivers that may show the alert, whatever `sent` says. See `displaced.ts`. */
+  displaced: readonly Displaced[] | undefined = undefined;
   /** See `Situation`. A successful notification clears it. */
   isUnsure = false;
   /**
@@ -276,6 +277,7 @@ export class LogRecord {
   /** Treats the alert as resolved at the receiver. Keeps the key, so that no older entry wins. */
   forgetSent(): void {
     if (this.sent !== undefined) this.accept({ ...this.sent, level: OK, worst: OK });
+    this.displaced = undefined;
     this.isUnsure = false;
   }
 

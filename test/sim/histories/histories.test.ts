@@ -5,6 +5,7 @@ import { seeds } from "#test/support/seeds.ts";
 import { healingPlan, overloadedPlan, partitionedPlan, randomPlan } from "./plan.ts";
 import { violationsOf } from "./promises.ts";
 import { simulate } from "./simulation.ts";
+import { splitEditPlan } from "./split-edit-plan.ts";
 import { headline } from "./story.ts";
 
 function wrongHistories(seed: number, members: number): readonly string[] {
@@ -100,5 +101,17 @@ test.each([...new Set([...seeds(2, 200), 4, 16, 78])])(
     expect(
       violations.filter(({ promise }) => ["last word", "at rest"].includes(promise)).map(headline),
     ).toEqual([]);
+  },
+);
+
+// In seed 20, a member moves an alert that the other side has already sent to the new receiver.
+test.each([...new Set([...seeds(4, 200), 8, 20, 40, 91])])(
+  "an edit during a partition leaves the right level at the old and new receivers with seed %i",
+  (seed) => {
+    const violations = violationsOf(simulate(splitEditPlan(seed)));
+    const repeats = ["duplicate", "order", "stray recovery"];
+    expect(violations.filter(({ promise }) => !repeats.includes(promise)).map(headline)).toEqual(
+      [],
+    );
   },
 );

@@ -169,7 +169,7 @@ export function partitionedPlan(seed: number): Plan {
     const atMs = ((half + random.float()) * TICKS * TICK_MS) / 2;
     return { kind: "partition", member: random.below(3), atMs, forMs: 500 + random.below(15_000) };
   });
-  // An edit takes effect on one side only, which the promises do not model.
+  // An edit takes effect on one side only, which only `split-edit-plan.ts` covers.
   const others = plan.disturbances.filter((one) => "member" in one || one.kind === "receiver");
   const disturbances = [...others, ...partitions].sort((a, b) => a.atMs - b.atMs);
   return { ...plan, disturbances, redundancy: 2 + (seed % 2) };

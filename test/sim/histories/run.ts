@@ -1,7 +1,7 @@
 /**
  * Replays seeds of the history simulator.
  *
- *   bun test/sim/histories/run.ts SEED|FIRST-LAST [--members N | --overloaded | --partitioned | --healing] [--routes] [--only KIND,KIND] [--log]
+ *   bun test/sim/histories/run.ts SEED|FIRST-LAST [--members N | --overloaded | --partitioned | --healing | --split-edit] [--routes] [--only KIND,KIND] [--log]
  *
  * For a single seed it prints the story of each wrong history. `--only` keeps those kinds of
  * disturbances, and `--log` prints the members' warnings.
@@ -12,6 +12,7 @@ import { healingPlan, overloadedPlan, partitionedPlan, randomPlan } from "./plan
 import { violationsOf } from "./promises.ts";
 import { playRouted, routedPlan } from "./routed.ts";
 import { simulate } from "./simulation.ts";
+import { splitEditPlan } from "./split-edit-plan.ts";
 import { headline, storyOf } from "./story.ts";
 
 const { values, positionals } = parseArgs({
@@ -21,6 +22,7 @@ const { values, positionals } = parseArgs({
     overloaded: { type: "boolean" },
     partitioned: { type: "boolean" },
     healing: { type: "boolean" },
+    "split-edit": { type: "boolean" },
     routes: { type: "boolean" },
     only: { type: "string" },
     log: { type: "boolean" },
@@ -33,6 +35,7 @@ const planOf =
   (values.overloaded && overloadedPlan) ||
   (values.partitioned && partitionedPlan) ||
   (values.healing && healingPlan) ||
+  (values["split-edit"] && splitEditPlan) ||
   randomPlan;
 
 for (let seed = first; seed <= last; seed++) {

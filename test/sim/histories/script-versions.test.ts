@@ -48,3 +48,18 @@ test.each(MEMBERS)("a receiver that only member %i still notified gets its recov
     ],
   );
 });
+
+test.each([14, 16, 18])(
+  "the old receiver gets its recovery after another crash %i ms into the restart",
+  (ms) => {
+    play(
+      [...times(8, OK), ...times(9, CRITICAL), ...times(12, OK)],
+      [
+        { kind: "partition", member: 1, atMs: 1_000, forMs: 15_000 },
+        { kind: "move", handler: SCRIPT, atMs: 2_000, forMs: 0 },
+        ...crash(15_500, 1),
+        { kind: "kill", member: 1, atMs: 24_500 + ms, forMs: 1_000 },
+      ],
+    );
+  },
+);

@@ -1,0 +1,39 @@
+/**
+ * Until an edit has reached all members, they send one handler's alerts to different receivers. A
+ * record has only one `sent`, so a peer's notification to one receiver can replace an alert that is
+ * still open at another. The record keeps that alert in `displaced`, until
+ * `FormerReceivers.settle` has made its recovery due.
+ */
+
+import { OK } from "#alert/level.ts";
+import type { Sent } from "#alert/ports.ts";
+import type { LogRecord } from "./record.ts";
+
+export type Displaced = Pick<Sent, "receiver" | "atMs">;
+
+/**
+ * The receiver key of an alert that has left its former receiver, and is not sent to the new one
+ * yet. Such an entry does not prove that either of them has a recovery.
+ */
+export const NO_RECEIVER = "none";
+
+/** Returns the receivers that may still show the alert although `next` replaces `sent`. */
+export function displacedBy(next: Sent, record: LogRecord, nowMs: number): readonly Displaced[] {
+  const { isSending, isUnsure, log, sent } = record;
+  const { definition } = log;
+  // Routes and contact methods have their own rules for edits.
+  if (!definition || definition.person !== undefined || log.isFormer || !next.receiver) return [];
+  const open: Displaced[] = [];
+  // A stored completion has neither a receiver nor a time.
+  if (sent && sent.level !== OK)
+    open.push({ receiver: sent.receiver || definition.key, atMs: sent.atMs || nowMs });
+  if (isUnsure || isSending) open.push({ receiver: definition.key, atMs: nowMs });
+  return open.filter(({ receiver }) => receiver !== next.receiver);
+}
+
+/** Keeps the latest time for each receiver. */
+export function addDisplaced(record: LogRecord, { atMs, receiver }: Displaced): void {
+  const known = record.displaced?.find((one) => one.receiver === receiver);
+  const others = record.displaced?.filter((one) => one !== known) ?? [];
+  record.displaced = [...others, { receiver, atMs: Math.floor(Math.max(atMs, known?.atMs ?? 0)) }];
+}
