@@ -136,13 +136,14 @@ export class FormerReceivers {
           : formerOf(this.#context, record)) !== undefined;
       // The alert has yet to move here, or this member has yet to get the edit.
       if (sent?.receiver !== receiver && (sentLevel !== OK || !hasEdit)) return false;
-      record.isUnsure ||= sentLevel === OK;
+      record.isUnsure ||= sentLevel === OK && (sent?.receiver !== receiver || sent.atMs < atMs);
       return true;
     }
     const [former, state] = [formers.get(topic)?.get(receiver), topics.event(topic, id)];
     if (former === undefined || state === undefined) return true;
     const alert = eventOf(topic, state);
-    if (!former.isReachedBy(registry.of(topic), alert, handler)) this.resolve(former, alert, atMs);
+    if (!former.isReachedBy(registry.of(topic), alert, handler))
+      this.#resolveAfter(former, alert, atMs);
     return true;
   }
 
@@ -157,7 +158,7 @@ export class FormerReceivers {
     if (sent === undefined || former === undefined) return;
     const others = registry.of(record.topic).filter((other) => other !== handler);
     if (!former.isReachedBy(others, alert, handler)) {
-      const recovery = this.resolve(former, alert, sent.atMs);
+      const recovery = this.#resolveAfter(former, alert, sent.atMs);
       if (recovery !== undefined) await former.waitFor(recovery);
     }
     // Another member may have done all this meanwhile.
@@ -205,8 +206,17 @@ export class FormerReceivers {
       const firing = siblings.filter((one) => (topics.event(one, state.id)?.level ?? OK) !== OK);
       const others = [topic, ...firing].flatMap((one) => registry.of(one));
       if (!isOpen || at.isReachedBy(others, alert)) continue;
-      this.resolve(at, alert, record?.sent?.atMs ?? 0);
+      this.#resolveAfter(at, alert, record?.sent?.atMs ?? 0);
     }
+  }
+
+  /** Like `resolve`, but also if a peer has yet to report a recovery from before `atMs`. */
+  #resolveAfter(former: FormerReceiver, alert: AlertEvent, atMs: number): LogRecord | undefined {
+    const recovery = this.resolve(former, alert, atMs);
+    if (recovery === undefined) return undefined;
+    addDisplaced(recovery, { receiver: former.handler.receiverKey, atMs });
+    this.#context.records.save(recovery, "soon");
+    return recovery;
   }
 
   /** Returns the record of the recovery, unless the receiver needs none. */
@@ -214,10 +224,8 @@ export class FormerReceivers {
     const { records } = this.#context;
     if (isSilentRecovery(former.recoveryOf(alert).event)) return undefined;
     const record = records.openRecord(former.handler.log, alert.id, alert.level);
-    if (!record.isUnsure && record.sent && record.sent.atMs > sentAtMs) return undefined;
-    addDisplaced(record, { receiver: former.handler.receiverKey, atMs: sentAtMs });
-    records.save(record, "soon");
     if (record.isUnsure) return record;
+    if (record.sent !== undefined && record.sent.atMs > sentAtMs) return undefined;
     record.isUnsure = true;
     record.observe(alert, true);
     this.#deps.reconciler.defer(record);
