@@ -132,7 +132,7 @@ export class NotificationLog {
       this.#keepDisplaced(record, sent);
       record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent, "peer");
       this.checkCrossing(record, sent);
-    } else if (isUninformed(completion.time, { decided, sent }, own)) record.isUnsure = true;
+    } else if (isUninformed(completion.time, { decided, sent }, record)) record.isUnsure = true;
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
       // This is the same notification, so prefer the details that its sender recorded.
       this.#keepDisplaced(record, sent);
@@ -336,8 +336,13 @@ function replacesSent({ key, level }: Sent, { isSentByPeer, sent }: LogRecord): 
  * True if a member finished the events up to `until` in the belief that the receiver had their level,
  * although the receiver has accepted another level since.
  */
-function isUninformed(until: Time, { decided, sent }: LogEntry, known: Sent | undefined): boolean {
-  if (known === undefined || known.level === decided.level) return false;
+function isUninformed(until: Time, { decided, sent }: LogEntry, record: LogRecord): boolean {
+  const { log, sent: known } = record;
+  // An escalation does not report that an alert has become less severe.
+  const acceptsWorse = log.handler?.escalation !== undefined && decided.level !== OK;
+  const hasLevel = (one: Sent | undefined): boolean =>
+    acceptsWorse ? (one?.worst ?? OK) >= decided.level : (one?.level ?? OK) === decided.level;
+  if (known === undefined || hasLevel(known)) return false;
   const isOutdated = isLater(known.key, sent?.key ?? BEFORE_ALL);
-  return isOutdated && (sent?.level ?? OK) === decided.level && isLater(until, known.time);
+  return isOutdated && hasLevel(sent) && isLater(until, known.time);
 }

@@ -48,6 +48,13 @@ test("three members send each event once while their task gets another receiver"
   expect(wrongHistories(3, 3)).toEqual([]);
 });
 
+test.each([338, 386])(
+  "a receiver that was down before an edit gets one recovery with seed %i",
+  (seed) => {
+    expect(wrongHistories(seed, 3)).toEqual([]);
+  },
+);
+
 test.each([
   ["an event that is left out stops counting as waiting", 65, 1],
   ["the sweep does not count what waits for the next tick", 29, 3],
@@ -78,6 +85,7 @@ test.each([372, 374])(
 );
 
 const PARTITIONED_SEEDS = [
+  49, // The first owner misses a recovery, and the alert returns at a lower level.
   527725066, // A stand-in sends an old recovery, and the owners do not see that.
   527725078, // A stand-in's request fails just before the owners return.
   527725105, // An old recovery arrives last, and its response is lost.
