@@ -323,7 +323,8 @@ export class HeldEvents {
     const { cause, proposal, replica } = held;
     if (verdict === "duplicate") {
       // The other member may have published only an earlier copy of a point that all get twice.
-      this.#finish(held, cause === "late point" ? "yielded" : "published");
+      const ifLate = isOvertaken(held.points[0], replica) ? "yielded" : "dropped";
+      this.#finish(held, cause === "late point" ? ifLate : "published");
       // A topic that the other member does not share still needs the event.
       proposal.accept((event, last) => (isInOrder(event, last) ? event : undefined));
       return;
