@@ -1,8 +1,8 @@
 /**
  * The same rules on the same data, evaluated by a real Prometheus and here at the same moments: the same alerts begin and end.
  *
- * Prometheus evaluates each group at a moment of its own within the interval. The offset of the questions here makes them ask about
- * that moment, so that times can be compared to the millisecond.
+ * Both programs evaluate each group at its own phase of the interval. `query_offset` cancels the difference between the phases, so
+ * that times can be compared to the millisecond.
  */
 
 import { afterEach, describe, expect, test } from "bun:test";
@@ -64,8 +64,9 @@ describe.skipIf(missing !== undefined)(`Debian's Prometheus ${missing ?? ""}`, (
     });
     undo.push(() => target.stop(true));
     const { url, groups, phases } = await evaluating(`127.0.0.1:${target.port}`);
+    const ourPhases = await kapacitorPhases(url, groups);
     const shifted = groups.map((group, i) => {
-      const offset = (INTERVAL_MS - (phases[i] ?? 0)) % INTERVAL_MS;
+      const offset = (INTERVAL_MS + ourPhases[i] - phases[i]) % INTERVAL_MS;
       return { ...group, query_offset: `${offset}ms` };
     });
     const { events } = await ruleSite({ url, rules: JSON.stringify({ groups: shifted }), undo });
@@ -127,6 +128,20 @@ async function evaluating(target: string) {
     }
     await close();
   }
+}
+
+/** The phase of a group depends only on its names, so another daemon has the same phases. */
+async function kapacitorPhases(url, groups) {
+  const { daemon } = await ruleSite({ url, rules: JSON.stringify({ groups }), undo });
+  const phases = await found("an evaluation of each group", async () => {
+    const { data } = await (await fetch(`${daemon.url}/api/v1/rules`)).json();
+    const times = groups.map(({ name }) =>
+      Date.parse(data.groups.find((group) => group.name === name)?.lastEvaluation),
+    );
+    return times.every((ms) => ms > 0) ? times.map((ms) => ms % INTERVAL_MS) : undefined;
+  });
+  await daemon.stop();
+  return phases;
 }
 
 interface Series {
