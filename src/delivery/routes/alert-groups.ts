@@ -28,6 +28,9 @@ export interface GroupedAlert extends AlertInstance {
   /** When this member saw the alert fire or resolve. */
   changedMs: number;
   groups: readonly AlertGroup[];
+  labels: Labels;
+  /** The groups that the alert was sent to with other labels, and that still need its recovery. */
+  formerLabels: ReadonlyMap<AlertGroup, Labels> | undefined;
 }
 
 export class AlertGroup {
@@ -76,6 +79,8 @@ export interface AlertGroupsDeps extends Pick<DeliveryContext, "buffer" | "clock
   flush(group: AlertGroup): void;
   /** Called when an alert leaves a group without a recovery. */
   moved(alert: GroupedAlert, group: AlertGroup): void;
+  /** True if one of the group's receivers may show the alert as firing. */
+  isOpen(alert: GroupedAlert, group: AlertGroup): boolean;
 }
 
 export class AlertGroups {
@@ -117,10 +122,12 @@ export class AlertGroups {
     const isFiring = isFiringAt(instance, state.level);
     const tags = routedTopics.labelsOf(topic, state, level);
     const groups = tags ? routesOf(tags).map(([slot, route]) => this.#open(slot, route, tags)) : [];
+    const formerLabels = known && this.#formerLabelsOf(known, groups);
+    if (formerLabels !== undefined) groups.push(...formerLabels.keys());
 
     if (known !== undefined) this.remove(key, groups);
     const [first] = groups;
-    if (first === undefined) return false;
+    if (first === undefined || tags === undefined) return false;
 
     const alert = known ?? {
       key,
@@ -131,12 +138,16 @@ export class AlertGroups {
       isFiring,
       changedMs: 0,
       groups,
+      labels: tags,
+      formerLabels,
     };
     const isChange =
       known?.isFiring !== isFiring || (sinceMs === undefined && state.expiry?.isAfterHold === true);
     const nowMs = clock.now().ms;
     if (isChange) alert.changedMs = sinceMs ?? nowMs;
     alert.isFiring = isFiring;
+    alert.labels = tags;
+    alert.formerLabels = formerLabels;
     alert.groups = groups.length === 1 ? first.only : groups;
     this.#alerts.set(key, alert);
     // The data time of a rule's event may lag, which is no reason to skip `group_wait`.
@@ -144,6 +155,24 @@ export class AlertGroups {
     for (const group of groups)
       if (isChange || !group.alerts.has(alert)) this.#join(group, alert, ageMs);
     return isChange;
+  }
+
+  /** The sides of a partition can raise one alert with different labels, of which only one set stays. */
+  #formerLabelsOf(alert: GroupedAlert, next: readonly AlertGroup[]): GroupedAlert["formerLabels"] {
+    if (alert.level === undefined) return undefined;
+    let kept: Map<AlertGroup, Labels> | undefined;
+    for (const group of alert.groups) {
+      if (next.includes(group) || !this.#deps.isOpen(alert, group)) continue;
+      const labels = alert.formerLabels?.get(group) ?? alert.labels;
+      const isRouted = this.#deps
+        .routesOf(labels)
+        .some(
+          ([slot, route]) =>
+            slot === group.slot && groupKeyOf(route, groupLabelsOf(route, labels)) === group.key,
+        );
+      if (isRouted) kept = (kept ?? new Map()).set(group, labels);
+    }
+    return kept;
   }
 
   /** Takes an alert out of its groups, although no integration has reported its recovery. */

@@ -28,11 +28,12 @@ export interface MessageDeps {
 
 /** `alerts` must not be empty. The event's own texts serve the trace and the log. */
 export function groupMessage(
-  { id, key, labels, route }: AlertGroup,
+  source: AlertGroup,
   alerts: readonly PlannedAlert[],
   reason: string,
   { addresses: { ackUrl, externalUrl = "", publicUrl }, routeLabels }: MessageDeps,
 ): AlertEvent {
+  const { id, key, labels, route } = source;
   const first = alerts.reduce((a, b) => (levelOf(b) > levelOf(a) ? b : a));
   const worst = { ...eventOf(first.alert.topic, first.state), level: levelOf(first) };
   const group: GroupNotification = {
@@ -41,7 +42,7 @@ export function groupMessage(
     groupLabels: labels,
     externalURL: externalUrl,
     timeoutMs: Math.min(route.groupIntervalMs, GROUP_REQUEST_TIMEOUT_MS),
-    alerts: alerts.map((alert) => notifiedAlert(alert, publicUrl)).sort(compareAlerts),
+    alerts: alerts.map((alert) => notifiedAlert(alert, source, publicUrl)).sort(compareAlerts),
     reason,
   };
   const groupNotification = { ...group, routeLabels: routeLabels(route, group) };
@@ -82,14 +83,12 @@ function annotationsOf({ alert, state }: PlannedAlert): Labels {
   return alert.level === undefined && severity !== "" ? { severity, ...annotations } : annotations;
 }
 
-function notifiedAlert(
-  planned: PlannedAlert,
-
-  publicUrl: string,
-): NotifiedAlert {
+function notifiedAlert(planned: PlannedAlert, group: AlertGroup, publicUrl: string): NotifiedAlert {
   const { alert, state } = planned;
   const labels = labelsOf(
-    alert.level === undefined ? (state.tags ?? {}) : fullLabelsOf(alert.topic, state, alert.level),
+    alert.level === undefined
+      ? (state.tags ?? {})
+      : (alert.formerLabels?.get(group) ?? fullLabelsOf(alert.topic, state, alert.level)),
   );
   const { generatorURL, ...annotations } = annotationsOf(planned);
   const isRaisedHere = Boolean(state.task) && publicUrl !== "";

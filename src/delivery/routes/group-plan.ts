@@ -147,7 +147,9 @@ function alertsOf(context: DeliveryContext, { group, record }: GroupTarget): Pla
     const state = context.topics.event(alert.topic, alert.id);
     if (state === undefined) continue;
     const flags = entry.alerts.get(alert.hash) ?? 0;
-    if ((alert.level ?? state.level) !== state.level && !isOpen(flags)) continue;
+    const isOutdated =
+      (alert.level ?? state.level) !== state.level || alert.formerLabels?.has(group);
+    if (isOutdated && !isOpen(flags)) continue;
     // A member that was away sees changes that the others have long reported.
     const isFresh =
       alert.changedMs > coveredMs && (isAlone || dataTimeOf(state).ms >= entry.sentMs);

@@ -56,8 +56,11 @@ export class GroupSend implements Notification {
       if (level > this.level) this.level = level;
       if (mayBeSent && changedMs > coveredMs) entry.alerts.set(hash, UNSURE);
     }
-    if (target === undefined) this.ended(SENT, "left out");
-    else target.handler.enqueue(this);
+    if (target !== undefined) target.handler.enqueue(this);
+    // Beyond a partition, an alert may have had other labels. Only that side still has its group.
+    else if (unknownHashes(this.#record, undefined).size > 0)
+      this.#deps.finish({ kind: "refused" });
+    else this.ended(SENT, "left out");
   }
 
   /** See `EventSink.waitOf`. */

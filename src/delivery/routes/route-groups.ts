@@ -50,6 +50,10 @@ export class RouteGroups {
       buffer,
       clock,
       moved: (alert, group) => this.#drop(alert, group),
+      isOpen: ({ hash }, group) =>
+        this.targetsOf(group).some(({ record }) =>
+          isOpen((record.inFlight ?? record.entry).alerts.get(hash)),
+        ),
     });
     context.topics.isGrouped = (topic, id, level) =>
       deps.routedTopics.has(topic) &&
