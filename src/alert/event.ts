@@ -14,6 +14,7 @@ import type { Incident } from "./incident.ts";
 import type { LabelOrigin } from "./label-origins.ts";
 import { type Level, OK } from "./level.ts";
 import { type Annotations, annotationsIn, descriptiveFields } from "./revision.ts";
+import type { StoredDefinition } from "./stored-definition.ts";
 
 /** The topic for the alerts of Prometheus rules. Handlers select events by their labels. */
 export const RULES_TOPIC = "prometheus";
@@ -110,6 +111,10 @@ export interface Resend {
   readonly time: Time;
   /** Set if it is unknown which level the receiver has after the notification with this key. */
   readonly unsureAfter?: Time;
+  /** The former receiver to notify. Other owners lack it if it was used only beyond a partition. */
+  readonly former?: StoredDefinition;
+  /** Set for the recovery of an alert that was sent, although `match` now rejects it. */
+  readonly ignoresMatch?: true;
 }
 
 /** Earlier than any event. */

@@ -50,6 +50,7 @@ export function createComponents(context: DeliveryContext): DeliveryComponents {
     reconciler,
     deferrals,
     dispatcher,
+    formers,
     ordered,
   });
   const sweeper = new Sweeper(context, {

@@ -36,11 +36,16 @@ export class FormerContacts {
       sent === undefined ||
       sent.level === OK ||
       [definition.key, MOVED, ""].includes(sent.receiver);
-    const open = [...log.records.values()].filter(({ isOpen }) => isOpen);
+    const open = [...log.records.values()].filter(({ displaced, isOpen }) => isOpen || displaced);
     const former = open.length === 0 ? undefined : this.#deps.formers.open(topic, definition);
     if (former === undefined) return;
     this.#deps.retired.released(log);
-    for (const record of open.filter(isOwn)) this.#move(record, former.handler);
+    for (const record of open) {
+      const page = record.displaced?.find(({ receiver }) => receiver === definition.key);
+      const state = this.#context.topics.event(topic, record.id);
+      if (record.isOpen && isOwn(record)) this.#move(record, former.handler);
+      else if (page && state) this.#deps.formers.resolve(former, eventOf(topic, state), page.atMs);
+    }
   }
 
   /** Call when a person's handler is attached, before its definition is stored. */
@@ -75,6 +80,8 @@ export class FormerContacts {
       const known = to.sent?.key ?? BEFORE_ALL;
       to.accept({ ...sent, key: isLater(known, sent.key) ? known : sent.key, receiver: MOVED });
     }
+    to.ownRequest = from.ownRequest;
+    from.ownRequest = undefined;
     to.isDeleted = from.isDeleted;
     to.isUnsure = log.isFormer || to.sentLevel === OK;
     from.sent = sent && { ...sent, receiver: MOVED };

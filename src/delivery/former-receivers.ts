@@ -10,6 +10,7 @@ import { type AlertEvent, BEFORE_ALL, eventOf } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { Sent } from "#alert/ports.ts";
+import type { StoredDefinition } from "#alert/stored-definition.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Time } from "#lib/time.ts";
@@ -19,7 +20,7 @@ import type { DeliveryComponents } from "./components.ts";
 import type { DeliveryContext } from "./context.ts";
 import { FormerReceiver, formerOf, isReached } from "./former-receiver.ts";
 import { addDisplaced, type Displaced, NO_RECEIVER } from "./log/displaced.ts";
-import type { HandlerLog, StoredDefinition } from "./log/handler-log.ts";
+import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 
 type Deps = Pick<DeliveryComponents, "reconciler" | "updater">;
@@ -123,6 +124,7 @@ export class FormerReceivers {
   #settleOne(record: LogRecord, handler: ActiveHandler, { atMs, receiver }: Displaced): boolean {
     const { formers, records, registry, topics } = this.#context;
     const { id, log, sent, sentLevel, topic } = record;
+    const state = topics.event(topic, id);
     if (log.isFormer) {
       if (record.isUnsure) return false;
       // The other side of a partition has sent its recovery before the alert's last notification.
@@ -134,12 +136,18 @@ export class FormerReceivers {
         (sent?.receiver === NO_RECEIVER
           ? records.formerKeyOf(log)
           : formerOf(this.#context, record)) !== undefined;
+      if (!hasEdit && sent?.receiver !== receiver && sentLevel === OK && state?.level === OK) {
+        // Either side may have the newer definition, so the recovery must name its receiver.
+        const own = log.definition && this.open(topic, log.definition);
+        if (own !== undefined) this.#resolveAfter(own, eventOf(topic, state), atMs);
+        return true;
+      }
       // The alert has yet to move here, or this member has yet to get the edit.
       if (sent?.receiver !== receiver && (sentLevel !== OK || !hasEdit)) return false;
       record.isUnsure ||= sentLevel === OK && (sent?.receiver !== receiver || sent.atMs < atMs);
       return true;
     }
-    const [former, state] = [formers.get(topic)?.get(receiver), topics.event(topic, id)];
+    const former = formers.get(topic)?.get(receiver);
     if (former === undefined || state === undefined) return true;
     const alert = eventOf(topic, state);
     if (!former.isReachedBy(registry.of(topic), alert, handler))

@@ -27,6 +27,7 @@ import type { HandlerLog } from "./log/handler-log.ts";
 import { reportOutdatedRequest } from "./log/outdated-requests.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";
+import { resendOf } from "./log/resend.ts";
 import type { OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
 import { RetryBudget } from "./retry/retry-budget.ts";
 import { RetryScheduler } from "./retry/retry-scheduler.ts";
@@ -308,11 +309,8 @@ export class Reconciler {
     // Key an escalation by the alert's start, because owners may differ on its newest event.
     const state = record.escalation && topics.event(topic, record.id);
     const since = state ? firingSince(state) : event.time;
-    const unsureAfter = record.sent?.key ?? BEFORE_ALL;
-    // If a turn has changed nothing, the sender joined after the edit and knows no former receiver.
-    const isUnsure = record.isUnsure || (reason === "receiver-changed" && progress.idleRounds > 1);
-    const resend = isUnsure ? { time: event.time, unsureAfter } : { time: event.time };
     const key = isLater(progress.submitted, since) ? progress.submitted : since;
+    const resend = resendOf(record, event, reason, ownership.isHomeOwner(topic));
     ownership.resend({ ...event, resend }, log.id, key);
     return true;
   }

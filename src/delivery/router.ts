@@ -22,6 +22,7 @@ import { due } from "./due.ts";
 import { roundStartMs } from "./escalation/plan.ts";
 import { followSilence } from "./escalation/timers.ts";
 import { type Explanation, explain, NEVER_NOTIFIED, stopped } from "./explain.ts";
+import type { FormerReceivers } from "./former-receivers.ts";
 import { type LogRecord, otherLevel } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";
 import type { Reconciler } from "./reconciler.ts";
@@ -33,6 +34,7 @@ export interface RouterDeps {
   readonly reconciler: Reconciler;
   readonly deferrals: Deferrals;
   readonly dispatcher: Dispatcher;
+  readonly formers: FormerReceivers;
   readonly ordered: OrderedRetryQueue;
 }
 
@@ -79,7 +81,9 @@ export class HandlerRouter {
   /** A late event always gets its turn. The dispatcher decides then whether it is still due. */
   #routeLate(event: AlertEvent, id: string): readonly string[] {
     const { records, registry } = this.#context;
-    const { dispatcher, updater } = this.#deps;
+    const { dispatcher, formers, updater } = this.#deps;
+    const former = event.resend?.former;
+    if (former !== undefined && !registry.find(event.topic, id)) formers.open(event.topic, former);
     const handler = registry.find(event.topic, id);
     if (handler === undefined) {
       // Another owner shares its queue while the handler is deleted.

@@ -178,6 +178,8 @@ export class Sweeper {
     const { topic, id } = record;
     const state = topics.event(topic, id);
     if (state !== undefined && (state.level !== OK || record.decided.level !== OK)) return;
+    // The receiver of a deleted handler gets its recovery when the log expires.
+    if (record.log.isDeleted && record.isOpen) return;
     // Keep the record for a while. Its timers may be waiting for a state that was lost in a
     // restart, and a resolved alert may fire again as part of the same incident.
     const hasTimer = record.escalation !== undefined || record.refresh !== undefined;

@@ -7,7 +7,7 @@
 
 import { OK } from "#alert/level.ts";
 import type { Sent } from "#alert/ports.ts";
-import type { LogRecord } from "./record.ts";
+import { type LogRecord, MOVED } from "./record.ts";
 
 export type Displaced = Pick<Sent, "receiver" | "atMs">;
 
@@ -21,14 +21,14 @@ export const NO_RECEIVER = "none";
 export function displacedBy(next: Sent, record: LogRecord, nowMs: number): readonly Displaced[] {
   const { isSending, isUnsure, log, sent } = record;
   const { definition } = log;
-  // Routes and contact methods have their own rules for edits.
-  if (!definition || definition.person !== undefined || log.isFormer || !next.receiver) return [];
+  // Routes have their own rules for edits.
+  if (!definition || log.isFormer || !next.receiver) return [];
+  const keyOf = ({ receiver }: Sent): string => (receiver !== MOVED && receiver) || definition.key;
   const open: Displaced[] = [];
   // A stored completion has neither a receiver nor a time.
-  if (sent && sent.level !== OK)
-    open.push({ receiver: sent.receiver || definition.key, atMs: sent.atMs || nowMs });
+  if (sent && sent.level !== OK) open.push({ receiver: keyOf(sent), atMs: sent.atMs || nowMs });
   if (isUnsure || isSending) open.push({ receiver: definition.key, atMs: nowMs });
-  return open.filter(({ receiver }) => receiver !== next.receiver);
+  return open.filter(({ receiver }) => receiver !== keyOf(next));
 }
 
 /** Keeps the latest time for each receiver. */

@@ -1,21 +1,11 @@
 /** The records of one handler. They outlive the handler's definition, which may be replaced. */
 
 import { FORMER_PREFIX } from "#alert/receiver-name.ts";
+import type { StoredDefinition } from "#alert/stored-definition.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { FormerReceiver } from "../former-receiver.ts";
 import type { LogRecord } from "./record.ts";
-
-export interface StoredDefinition {
-  /** See `ActiveHandler.receiverKey`. */
-  readonly key: string;
-  /** A `HandlerSpec` as JSON. */
-  readonly spec: string;
-  /** For a former receiver: it may keep the same incidents as the one that replaced it. */
-  readonly sharesIncidents?: true;
-  /** Set for a contact method. See `former-contacts.ts`. */
-  readonly person?: string;
-}
 
 export class HandlerLog {
   readonly topic: string;

@@ -12,6 +12,7 @@ import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import type { DeferredEvent, Sent } from "#alert/ports.ts";
 import { LevelSchema } from "#alert/schemas.ts";
+import { StoredDefinitionSchema } from "#alert/stored-definition.ts";
 import { Count, decoder, Marker, nullable, oneOf, Text, tuple, Unknown } from "#lib/decoder.ts";
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
 import { encodeStamp, PositionSchema } from "../ownership/calls/alert-payloads.ts";
@@ -60,9 +61,7 @@ export const notificationHandlers = jsonCodec(
   Type.Object({
     since: Type.Optional(Count),
     deleted: Type.Optional(Count),
-    definition: Type.Optional(
-      Type.Object({ key: Text, spec: Text, sharesIncidents: Marker, person: Type.Optional(Text) }),
-    ),
+    definition: Type.Optional(StoredDefinitionSchema),
   }),
 );
 

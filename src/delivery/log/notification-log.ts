@@ -11,13 +11,14 @@ import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS } from "#alert/limits.ts";
 import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
+import type { StoredDefinition } from "#alert/stored-definition.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import type { Store, Write } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
 import { haveCrossed, mayStillCross } from "./crossed-requests.ts";
 import { addDisplaced, displacedBy } from "./displaced.ts";
-import { HandlerLog, type StoredDefinition } from "./handler-log.ts";
+import { HandlerLog } from "./handler-log.ts";
 import { handlerWrite, loadLog, putRecord, removeRecord } from "./log-rows.ts";
 import { LogRecord, MOVED, UNKNOWN_TAGS } from "./record.ts";
 

@@ -5,9 +5,11 @@
 
 import { type EventState, eventOf, firingSince } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
+import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import type { DeliveryContext } from "../context.ts";
 import { raisedMsOf } from "../replication/topic-checksums.ts";
 import type { LogRecord } from "./record.ts";
+import { resendOf } from "./resend.ts";
 
 /** Makes the owners send the alert again, unless they have sent an event from after the request. */
 export function reportOutdatedRequest(context: DeliveryContext, record: LogRecord): void {
@@ -18,11 +20,18 @@ export function reportOutdatedRequest(context: DeliveryContext, record: LogRecor
   if (state === undefined || (ownRequest.level === OK) === (state.level === OK)) return;
   // Timestamps can be far from the wall clock, so the end of the request is converted to data time.
   const endedMs = Math.ceil(ownRequest.endedAtMs - raisedMsOf(state) + state.time.ms);
-  if (changedMs(state) > endedMs || ownership.holds({ ...state, topic })) return;
+  // The owners send a later change themselves, but no recovery to a receiver that they have not used.
+  const event = eventOf(topic, state);
+  const needsRecovery = state.level === OK && !log.isFormer && !isSilentRecovery(event);
+  if ((changedMs(state) > endedMs && !needsRecovery) || ownership.holds({ ...state, topic }))
+    return;
   record.ownRequest = undefined;
   records.save(record, "soon");
-  const resend = { time: state.time, unsureAfter: { ms: endedMs, ns: 0 } };
-  ownership.resend({ ...eventOf(topic, state), resend }, log.id, state.time);
+  const resend = {
+    ...resendOf(record, event, "event", false),
+    unsureAfter: { ms: endedMs, ns: 0 },
+  };
+  ownership.resend({ ...event, resend }, log.id, state.time);
 }
 
 /** The data time at which the alert fired or resolved. */

@@ -65,9 +65,13 @@ export class RecordUpdater {
     if (late.isReminder === true) return;
     const event = originalOf(late);
     const unsureAfter = late.resend?.unsureAfter;
-    if (unsureAfter !== undefined && !isLater(record.sent?.key ?? BEFORE_ALL, unsureAfter)) {
+    // A later notification removes the doubt only if it went to the handler's current receiver.
+    const { key = BEFORE_ALL, receiver = "" } = record.sent ?? {};
+    const isElsewhere = event.level === OK && receiver !== "" && receiver !== handler.receiverKey;
+    if (unsureAfter !== undefined && (isElsewhere || !isLater(key, unsureAfter))) {
       record.isUnsure = true;
     }
+    if (late.resend?.ignoresMatch && record.isOpen) record.reassigned = "sent";
     const isCurrent = event.level === record.latest.level;
     if (isLater(event.time, record.latest.time)) {
       this.observe(record, handler, event, true);

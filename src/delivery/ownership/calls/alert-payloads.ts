@@ -9,6 +9,7 @@ import { Type } from "@sinclair/typebox";
 import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
 import { ExpirySchema, LevelSchema, Tags } from "#alert/schemas.ts";
+import { StoredDefinitionSchema } from "#alert/stored-definition.ts";
 import { MemberSchema, Uuid } from "#cluster/rpc/wire-member.ts";
 import {
   AnyObject,
@@ -84,7 +85,12 @@ export const EventSchema = convert(
     owedTo: Type.Optional(Text),
     expiry: Type.Optional(ExpirySchema),
     resend: Type.Optional(
-      Type.Object({ time: Type.Object(time), unsureAfter: Type.Optional(Type.Object(time)) }),
+      Type.Object({
+        time: Type.Object(time),
+        unsureAfter: Type.Optional(Type.Object(time)),
+        former: Type.Optional(StoredDefinitionSchema),
+        ignoresMatch: Type.Optional(Type.Literal(true)),
+      }),
     ),
   }),
   decodeEvent,
