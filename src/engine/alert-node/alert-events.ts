@@ -186,6 +186,10 @@ export class AlertEvents {
     return this.#topics.takeFrom(topic);
   }
 
+  isFiringIn(topics: readonly string[], id: string): boolean {
+    return topics.some((topic) => this.#topics.openIn(topic, id) !== undefined);
+  }
+
   /** True if the task has a firing alert in any of these topics. */
   hasFiring([, ...topics]: AlertNames): boolean {
     return topics.some((topic) => this.#topics.hasOpen(topic));

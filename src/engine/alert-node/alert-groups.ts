@@ -15,7 +15,9 @@ import { groupedBy, measurementOf } from "../groups/grouping.ts";
 import type { GroupKeeper, NodeContext } from "../node.ts";
 import type { AlertKey } from "../replication/ports.ts";
 import {
+  type SavedNode,
   type SavedPart,
+  type SnapshotReader,
   type StateCodec,
   savedList,
   savedNumber,
@@ -184,8 +186,38 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           if (gone.length > 0) this.#unopened = new Set();
           return saved === undefined ? () => {} : this.#inherit(read(saved), renamedFrom, context);
         },
+        finishEdit: (own, from) => this.#finishEdit(own, from),
       },
     };
+  }
+
+  /** A peer does not know the alerts that this member raised with the old script in a partition. */
+  #finishEdit(own: SavedNode, from: SnapshotReader): void {
+    const { names } = this.#events;
+    const [moved = [], , gone = []] = savedList(own.parts.at(-1) ?? [])
+      .slice(names.length)
+      .map((rows) => savedList(rows).map(savedList));
+    if (moved.length + gone.length === 0) return;
+    const states = new Map<unknown, unknown>(own.groups.at(-1));
+    for (const [number, ...topics] of moved) {
+      const group = from.findGroup(number);
+      if (group === undefined || this.#states.get(group)?.movedFrom !== undefined) continue;
+      const [id] = savedList(states.get(number) ?? [""]);
+      const movedFrom = topics.map(savedText);
+      if (!this.#events.isFiringIn(movedFrom, savedText(id))) continue;
+      this.delete(group);
+      const known = this.#states.set(group, this.load(states.get(number), group));
+      this.#markRenamed(known, movedFrom);
+    }
+    const known = new Set([...this.#gone].map(String));
+    const added = gone.map((one) => one.map(savedText)).filter((one) => !known.has(String(one)));
+    if (added.length === 0) return;
+    this.#gone.take([...this.#gone, ...added], names);
+    this.#unopened ??= new Set();
+    for (const number of states.keys()) {
+      const group = from.findGroup(number);
+      if (group !== undefined && this.get(group) !== undefined) this.#unopened.add(group);
+    }
   }
 
   /** The inline topic changes with the node's number and with the task's ID. */
@@ -218,6 +250,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     }
     known.publishedLevel ??= known.level;
     this.#moved.add(known);
+  }
+
+  get hasMoved(): boolean {
+    return this.#stillMoved().length > 0;
   }
 
   /** Firing groups that have received no data since the script changed. */

@@ -43,6 +43,15 @@ export class ClusterLevel implements ReplicatedAlerts {
     return noRecoveries || [forRule, flapping, startWhen, ...resets].some(Boolean);
   }
 
+  get hasOutdatedAlerts(): boolean {
+    const { groups, options, topics } = this.#deps;
+    if (options.flapping !== undefined || options.noRecoveries) return false;
+    const isResolved = ({ id, name = "", tags = {} }: EventState): boolean =>
+      topics.openIn(topics.shown, id) === undefined ||
+      this.view({ topic: topics.followed, id, name, tags })?.level === OK;
+    return groups.hasMoved || topics.open().own.some(isResolved);
+  }
+
   hasTopic(topic: string): boolean {
     return this.#deps.topics.has(topic);
   }

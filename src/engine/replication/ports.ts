@@ -56,6 +56,8 @@ export interface Proposal extends Publication {
 export interface ReplicatedAlerts {
   /** True if the level depends on earlier points, as with `.for()`. */
   readonly isStateful: boolean;
+  /** True if an alert waits for the node's next evaluation to be renamed or resolved. */
+  readonly hasOutdatedAlerts: boolean;
   hasTopic(topic: string): boolean;
   /** Returns `undefined` if the node has no group that raises this alert. */
   view(key: AlertKey): AlertView | undefined;

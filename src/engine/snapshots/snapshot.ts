@@ -115,6 +115,8 @@ export interface AlertIdentity {
     plan: Pick<RestorePlan, "emptied" | "removed">,
     renamedFrom: string | undefined,
   ): () => void;
+  /** After a peer's snapshot, finishes an edit that was pending in this member's own snapshot. */
+  finishEdit(own: SavedNode, from: SnapshotReader): void;
 }
 
 /** The states that a node has registered, in order. */
@@ -403,7 +405,10 @@ export class SnapshotReader extends PointReader {
         if (loaded !== undefined) state.set(group, loaded);
       }
     });
-    if (this.#skipped !== undefined) return;
+    if (this.#skipped !== undefined) {
+      parts.at(-1)?.alert?.finishEdit(saved, this);
+      return;
+    }
     parts.forEach((part, i) => {
       const held = saved.parts[i];
       if (held !== undefined && held !== null) part.load(held, this);

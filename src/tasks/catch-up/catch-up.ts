@@ -185,6 +185,11 @@ export class CatchUp implements TaskObserver {
       .flatMap(({ task }) => (Math.max(task.startedMs, this.#joinedMs) > sinceMs ? task.id : []));
   }
 
+  /** See `ReplicatedAlerts`. */
+  hasOutdatedAlerts(task: string): boolean {
+    return this.#replicas.get(task)?.alertNodes.some((node) => node.hasOutdatedAlerts) === true;
+  }
+
   /** The inputs that have stopped here, while other members keep getting their points. */
   silentInputs(): readonly string[] {
     return this.#replicas

@@ -34,7 +34,7 @@ export interface ClusterTasksDeps {
   readonly isDivided?: (task: Pick<StoredTask, "dbrps">) => boolean;
   readonly clock: Clock;
   readonly log: Log;
-  readonly catchUp?: Pick<CatchUp, "awaitedTasks" | "overruled" | "reasonOf">;
+  readonly catchUp?: Pick<CatchUp, "awaitedTasks" | "hasOutdatedAlerts" | "overruled" | "reasonOf">;
 }
 
 /** The state of a running task, as reported by the member that runs it. */
@@ -97,6 +97,10 @@ export class ClusterTasks implements LocalTasks {
 
   catchingUp(): readonly string[] {
     return this.#deps.catchUp?.awaitedTasks().filter((id) => this.runs(id)) ?? [];
+  }
+
+  hasOutdatedAlerts(task: string): boolean {
+    return this.#deps.catchUp?.hasOutdatedAlerts(task) === true;
   }
 
   blocked(): readonly string[] {

@@ -21,6 +21,9 @@ export const TASK_READ_TIMEOUT_MS = 2_000;
 /** Maximum time for which a removed member keeps running its tasks while others start them. */
 export const TASK_HANDOVER_MS = 3_000;
 
+/** How often a lingering task is checked, and how long it then has to queue its recoveries. */
+export const LINGER_CHECK_MS = 15_000;
+
 /** If a removal has not happened within this time, the member takes its tasks back. */
 export const REMOVAL_FORGOTTEN_MS = 20_000;
 

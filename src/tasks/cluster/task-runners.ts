@@ -33,6 +33,7 @@ import {
   TASK_READ_TIMEOUT_MS,
   TASKS_PER_QUERY,
 } from "./limits.ts";
+import { LingeringTasks } from "./lingering-tasks.ts";
 import { readRuns } from "./task-runs.ts";
 
 /** The tasks of this member. */
@@ -41,6 +42,8 @@ export interface LocalTasks {
   running(): readonly string[];
   /** Running cluster tasks that still wait for the state of another member. */
   catchingUp?(): readonly string[];
+  /** True if the task needs more data to rename or resolve an alert. */
+  hasOutdatedAlerts?(task: string): boolean;
   /**
    * Cluster tasks that have failed here, or whose ID a local task has. The others then skip this
    * member. It keeps a failed task assigned to itself, so that it starts the next version.
@@ -79,7 +82,7 @@ export interface TaskRunnersDeps {
 
 /**
  * `keep` leaves the task as it is, running or not, because its assigned members have not started it
- * yet.
+ * yet, or because it has alerts that they may not know.
  */
 export type TaskDecision = "run" | "keep" | "stop";
 
@@ -126,6 +129,7 @@ export class TaskRunners {
   /** The number of the last report that each member has received. */
   readonly #acked = new Map<MemberId, number>();
   readonly #sending = new Set<MemberId>();
+  readonly #lingering: LingeringTasks;
   readonly #listeners = new Set<ChangeListener>();
   readonly #counters = { task_reports: 0, task_reports_failed: 0 };
   #local: LocalTasks = NO_TASKS;
@@ -142,6 +146,11 @@ export class TaskRunners {
   constructor(deps: TaskRunnersDeps, options: PlacementOptions) {
     this.#deps = deps;
     this.#placement = new TaskPlacement(options);
+    this.#lingering = new LingeringTasks({
+      clock: deps.clock,
+      hasOutdatedAlerts: (task) => this.#local.hasOutdatedAlerts?.(task) === true,
+      released: (task) => this.#changed([task]),
+    });
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */
@@ -170,6 +179,7 @@ export class TaskRunners {
     this.#closed = true;
     this.#cancelTimer();
     this.#cancelLeaving();
+    this.#lingering.close();
   }
 
   /**
@@ -199,7 +209,7 @@ export class TaskRunners {
     const isCovered =
       assignees.length > 0 &&
       assignees.every((id) => this.#runs(id, task) && !this.#reports.get(id)?.catchingUp.has(task));
-    return isCovered ? "stop" : "keep";
+    return isCovered && !this.#lingering.keeps(task) ? "stop" : "keep";
   }
 
   /** A renamed task stays on the members that have its state, provided that all members agree. */
