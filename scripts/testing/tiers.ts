@@ -29,6 +29,7 @@ const SLOW: readonly string[] = [
   "test/handlers/mqtt.test.ts",
   "test/handlers/real-services.test.ts",
   "test/sim/bugs/detection.test.ts",
+  "test/sim/edits/partitions.test.ts",
   "test/sim/edits/three-members.test.ts",
   "test/sim/elastic.test.ts",
   "test/sim/figures/figures.test.ts",

@@ -42,13 +42,20 @@ export class Site {
   readonly errors: string[] = [];
   /** Addresses that accept a request, and whose response is lost. */
   readonly mute = new Set<string>();
+  /** Members that get no points. */
+  readonly unfed = new Set();
   /** Receivers know a group message by its own ID, as PagerDuty does. */
   readonly #keepsIncidents: boolean;
   /** The value of each host. */
   codes: Record<string, number> = { a: 1 };
   result = "timeout";
+  /** The index of the member that gets the API calls. */
+  editor = 0;
 
-  constructor(members: number, { keepsIncidents = false, redundancy = 0 } = {}) {
+  constructor(
+    members: number,
+    { keepsIncidents = false, redundancy = 0, routeTopics = ["web", "task*"] } = {},
+  ) {
     this.#keepsIncidents = keepsIncidents;
     const log = logTo(({ level, message, fields }) => {
       if (level === "error") this.errors.push(`${message} ${JSON.stringify(fields)}`);
@@ -67,7 +74,7 @@ export class Site {
         const prom = (query) => source(/\bv_(\w)/.exec(JSON.stringify(query))?.[1]).prom(query);
         return { ...source(), prom };
       },
-      settings: { routeTopics: ["web", "task*"] },
+      settings: { routeTopics },
       receivers: { kindFor: (member, clock) => this.#kindFor(member, clock) },
     }));
     if (redundancy > 0) for (const member of this.sim.members) member.redundancy = redundancy;
@@ -80,7 +87,8 @@ export class Site {
   }
 
   call<T>(work: (server: Server) => Promise<T>): T {
-    return this.sim.call(work, this.sim.ready()[0]);
+    const ready = this.sim.ready();
+    return this.sim.call(work, ready[this.editor] ?? ready[0]);
   }
 
   createTask(change = {}): void {
@@ -129,7 +137,7 @@ export class Site {
           .map(([host, code]) => `m,host=${host},result=${this.result} code=${code} ${ms}`)
           .join("\n"),
       );
-      for (const member of sim.ready())
+      for (const member of sim.ready().filter((one) => !this.unfed.has(one)))
         member.run(() => void serverOf(member).engine.write({ ...DBRP, precision: "ms", body }));
       sim.run(everyS * 1_000);
     }
