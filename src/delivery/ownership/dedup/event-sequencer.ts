@@ -66,7 +66,7 @@ export class EventSequencer {
     if (event.part !== undefined) this.#parts.set(key, event.part);
     if (this.#last.size > RAISED_IDS_MAX) {
       // Evict many at once, because finding a map's first key skips all that were deleted before it.
-      for (const oldest of this.#last.keys().take(RAISED_IDS_MAX / 100)) this.#forget(oldest);
+      for (const oldest of this.#last.keys().take(RAISED_IDS_MAX / 100)) this.forget(oldest);
     }
     const last = before.at(-1);
     const placed = placedAfter(before, event, () => this.#deps.leavesGap());
@@ -75,10 +75,10 @@ export class EventSequencer {
   }
 
   forgetPartition(part: number): void {
-    for (const [key, own] of this.#parts) if (own === part) this.#forget(key);
+    for (const [key, own] of this.#parts) if (own === part) this.forget(key);
   }
 
-  #forget(key: string): void {
+  forget(key: string): void {
     this.#last.delete(key);
     this.#parts.delete(key);
   }
@@ -103,7 +103,7 @@ export class EventSequencer {
    */
   placedAlone(event: AlertEvent): AlertEvent {
     // Drop the cached predecessor, which would be outdated when other members join.
-    if (this.#last.size > 0) this.#forget(keyOf(event));
+    if (this.#last.size > 0) this.forget(keyOf(event));
     const last = this.#deps.stateOf(event);
     if (last === undefined) return event;
     const { ms, ns } = event.time;

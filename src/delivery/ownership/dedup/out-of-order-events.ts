@@ -17,7 +17,7 @@ import { type EventSequencer, keyOf } from "./event-sequencer.ts";
 
 export interface OutOfOrderEventsDeps {
   readonly log: Log;
-  readonly order: Pick<EventSequencer, "goOn" | "knows" | "stateOf">;
+  readonly order: Pick<EventSequencer, "forget" | "goOn" | "knows" | "stateOf">;
   self(): string;
   /** True if another member has raised the same event, and it is not settled yet. */
   isPending(event: AlertEvent): boolean;
@@ -64,20 +64,26 @@ export class OutOfOrderEvents {
     return state.raisedBy === undefined || state.raisedBy === this.#deps.self();
   }
 
+  /** Drops an alert's event, because a newer one has replaced it. */
   forgetAlert(topic: string, id: string): void {
-    if (this.#events.size > 0) this.#events.delete(keyOf({ topic, id }));
+    if (this.#events.size > 0) this.#drop(keyOf({ topic, id }));
   }
 
   /** Drops a stopped task's events. It gets no newer points, so their absence proves nothing. */
   forgetTask(task: string): void {
     for (const [key, { event }] of this.#events) {
-      if (event.taskName === task) this.#events.delete(key);
+      if (event.taskName === task) this.#drop(key);
     }
   }
 
   /** Drops the events of a partition whose newer points go to another member. */
   forgetPartition(part: number): void {
     for (const [key, { event }] of this.#events) if (event.part === part) this.#events.delete(key);
+  }
+
+  /** The sequencer must not go on from the old event, or later ones would stay before the state. */
+  #drop(key: string): void {
+    if (this.#events.delete(key)) this.#deps.order.forget(key);
   }
 
   #decide(key: string): void {
