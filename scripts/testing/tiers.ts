@@ -35,6 +35,7 @@ const SLOW: readonly string[] = [
   "test/sim/figures/figures.test.ts",
   "test/sim/histories/kills.test.ts",
   "test/sim/histories/large-cluster.test.ts",
+  "test/sim/reference/sender-clocks.test.ts",
   "test/sim/regressions.test.ts",
   "test/sim/scenarios.test.ts",
   "test/sim/sending/escalation.test.ts",

@@ -57,6 +57,8 @@ const WEIGHTS = [1, 0, 0, 1 / 2, -1 / 1024];
 const SAME_WRITE_MS = 250;
 /** A series starts again if it steps back this far from a timestamp in the future. */
 const CLOCK_RESET_MS = 600_000;
+/** It also starts again if it goes on from an older timestamp for this long. */
+const OLDER_RUN_MS = 30_000;
 /** How many points of a series are searched for a late point's first copy, and for any other point. */
 const [REPEAT_STEPS_MAX, FIND_STEPS_MAX] = [32, 4_096];
 const FILTER_MASK = 0xfff;
@@ -266,17 +268,33 @@ export class InputLog implements ForkTarget {
     const isRecent = time === tally.received && nowMs - tally.arrivedMs < SAME_WRITE_MS;
     if (isRecent && (isCalm || !this.lastOf(tally).isLate)) return NEUTRAL;
     tally.disturbedMs = nowMs;
-    if (isSkipped) return NEUTRAL_LATE;
-    if (
-      tally.newest - time > CLOCK_RESET_MS &&
-      tally.newest - this.#clock.now().ms > CLOCK_RESET_MS
-    ) {
+    if (this.#detectClockReset(tally, time, nowMs)) {
       tally.newest = time;
       tally.received = time;
       tally.copied = Number.NEGATIVE_INFINITY;
+      tally.olderRun = undefined;
       return LATE;
     }
+    if (isSkipped) return NEUTRAL_LATE;
     return this.#fillsGap(tally, time) ? LATE : REPEATED;
+  }
+
+  /** Returns true if an older point shows that its sender's clock was set back. */
+  #detectClockReset(tally: Tally, time: number, nowMs: number): boolean {
+    const { newest, olderRun: run, received } = tally;
+    if (newest - time > CLOCK_RESET_MS && newest - this.#clock.now().ms > CLOCK_RESET_MS)
+      return true;
+    if (time >= received) return false;
+    if (run?.before !== received || time < run.last) {
+      tally.olderRun = { before: received, first: time, last: time, sinceMs: nowMs };
+      return false;
+    }
+    run.last = time;
+    // A replay is much faster than real time, and new points interrupt a backlog.
+    const spanMs = time - run.first;
+    if (spanMs < OLDER_RUN_MS || spanMs > 2 * (nowMs - run.sinceMs)) return false;
+    tally.setBackFrom = newest;
+    return true;
   }
 
   /** True if the log shows that an older point has not arrived before. */

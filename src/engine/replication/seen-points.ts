@@ -5,15 +5,20 @@
 
 import type { Point } from "#model/point.ts";
 import { timeOf } from "./input-log.ts";
-import { seriesIdOf } from "./series-tallies.ts";
+import { type SeriesTallies, seriesIdOf } from "./series-tallies.ts";
 
 export class SeenPoints {
   /** The time of each series' last included point, until a newer point arrives. */
   readonly #lastTimes: Map<number, number>;
   /** Tasks share this object, and a task may ask about a point after its series has moved on. */
   readonly #included = new WeakSet<Point>();
+  readonly #tallies: SeriesTallies;
 
-  constructor(lastTimes: Iterable<readonly [series: number, time: number]>) {
+  constructor(
+    lastTimes: Iterable<readonly [series: number, time: number]>,
+    tallies: SeriesTallies,
+  ) {
+    this.#tallies = tallies;
     this.#lastTimes = new Map(lastTimes);
   }
 
@@ -21,7 +26,8 @@ export class SeenPoints {
     const series = seriesIdOf(point.series);
     const last = this.#lastTimes.get(series);
     if (last === undefined) return this.#included.has(point);
-    const isIncluded = timeOf(point) <= last;
+    // The tally starts again when the sender's clock is set back.
+    const isIncluded = timeOf(point) <= last && (this.#tallies.get(series)?.newest ?? last) >= last;
     if (isIncluded) this.#included.add(point);
     else this.#lastTimes.delete(series);
     return isIncluded;

@@ -16,6 +16,16 @@ export function seriesIdOf(series: Series): number {
   return series.id;
 }
 
+/** Points with ascending timestamps, all older than one that arrived before them. */
+export interface OlderRun {
+  /** That newer timestamp. */
+  readonly before: number;
+  readonly first: number;
+  last: number;
+  /** When the first point arrived. */
+  readonly sinceMs: number;
+}
+
 export class Tally {
   /** Unset when the tally expires, which invalidates the cache in its series. */
   owner: object | undefined;
@@ -36,6 +46,9 @@ export class Tally {
   arrivedMs = NEVER;
   /** When a point last arrived out of order, twice, or after an unusually long step. */
   disturbedMs = NEVER;
+  olderRun: OlderRun | undefined = undefined;
+  /** The highest timestamp before such a run showed that the sender's clock was set back. */
+  setBackFrom = NEVER;
   /** The largest lead that a peer's score is known to have, and when it was found. */
   deficit: { readonly lead: number; readonly atMs: number } | undefined = undefined;
   /** Absent until a point of the series arrives here. */

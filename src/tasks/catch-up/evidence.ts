@@ -44,6 +44,13 @@ export function isOvertaken(point: LoggedPoint | undefined, { input }: Replica):
   return point?.isLate === true && point.time < (input?.log.tallies.get(point.series)?.newest ?? 0);
 }
 
+/** True if the point's series had newer timestamps before its sender's clock was set back. */
+export function isSetBack(point: LoggedPoint | undefined, { input }: Replica): boolean {
+  if (point === undefined) return false;
+  const tally = input?.log.tallies.get(point.series);
+  return tally !== undefined && point.time <= tally.setBackFrom;
+}
+
 export function markOf({ series, time, score, isLate }: LoggedPoint): Mark {
   return [series, time, score, isLate];
 }

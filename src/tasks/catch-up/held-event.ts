@@ -6,7 +6,7 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { LoggedPoint } from "#engine/replication/input-log.ts";
 import type { Publication } from "#engine/replication/ports.ts";
 import { hash52 } from "#lib/hash.ts";
-import type { Check } from "./calls/check-tasks.ts";
+import type { Check, Outcome } from "./calls/check-tasks.ts";
 import { markOf } from "./evidence.ts";
 import type { Gap } from "./gap.ts";
 import { SILENT_AFTER_MS } from "./limits.ts";
@@ -69,6 +69,12 @@ export function isInOrder(event: Omit<AlertEvent, "topic">, state: Position | un
   return !isLater(state.time, event.time) && isSameEvent(event, state);
 }
 
+/** Tells other members where this one would place the event. */
+export function outcomeOf({ isReordered, wasInOrder }: HeldEvent): Outcome {
+  if (isReordered) return "held to reorder";
+  return wasInOrder ? "held" : "held as old";
+}
+
 /**
  * True if an event is older than the topic's state because other members got its point earlier. If
  * they raise it only now too, its source redelivers points or has a wrong clock, and delivery decides.
@@ -77,7 +83,10 @@ export function hasLagged(
   { replica, responses, wasInOrder }: HeldEvent,
   members: readonly MemberId[],
 ): boolean {
-  const isCommon = responses.values().some(({ peer }) => peer?.evidence?.outcome === "held");
+  const isCommon = responses
+    .values()
+    .map(({ peer }) => peer?.evidence?.outcome)
+    .some((outcome) => outcome === "held" || outcome === "held as old");
   if (isCommon) return wasInOrder;
   return members.some((member) => {
     const response = responses.get(member);
@@ -98,7 +107,7 @@ export function checkOf({ proposal, points, cause, hash }: HeldEvent): Check {
 }
 
 export function claimOf(
-  { proposal, replica, cause, isOverwrite, isReordered }: HeldEvent,
+  { proposal, replica, cause, isOverwrite, isReordered, wasInOrder }: HeldEvent,
   wallMs: number,
 ): Claim {
   const { event, previousLevel, evaluatedMs, isRepair, isDeadman } = proposal;
@@ -115,6 +124,7 @@ export function claimOf(
     hasMemory: replica.hasMemory,
     isReordered,
     isOverwrite,
+    wasInOrder,
     absenceOf: isDeadman ? scope : undefined,
     hasWrongClock: replica.reason === "clock",
   };
@@ -173,6 +183,8 @@ function standingOf(held: HeldEvent, peer: PeerReplica): Witness["standing"] {
     return peer.isSilent ? "behind" : "equal";
   }
   if (byGap === "ahead" ? held.lacksState : byGap === "behind" && evidence.lacksState) return byGap;
+  // The peer has skipped the point by its timestamp, so only the donor of its state can object.
+  if (cause === "late point" && evidence.coverage.reach === "inherited") return "behind";
   if (cause === "clock" && reach !== "lacks") {
     // A timer counts points when they arrive, so a backlog is as wrong as a loss.
     const lagMs = lagOf(held, peer);

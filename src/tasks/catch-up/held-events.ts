@@ -1,6 +1,7 @@
 /** Holds the events that are in doubt until other members were asked. `verdict.ts` has the rule. */
 
 import { type AlertEvent, dataTimeOf } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
 import { levelName } from "#alert/level.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { placedAfterState } from "#delivery/ownership/dedup/event-sequencer.ts";
@@ -10,7 +11,8 @@ import type { AlertKey, Publication } from "#engine/replication/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { EventStatus } from "./calls/check-tasks.ts";
 import type { Overruled } from "./calls/report-overruled.ts";
-import { isOvertaken } from "./evidence.ts";
+import { isOvertaken, isSetBack } from "./evidence.ts";
+import type { GapRepairDeps } from "./gap-repair.ts";
 import {
   alertKeyOf,
   checkOf,
@@ -21,6 +23,7 @@ import {
   hasSameTags,
   isInOrder,
   isSameEvent,
+  outcomeOf,
   witnessOf,
 } from "./held-event.ts";
 import type { HeldJournal } from "./held-journal.ts";
@@ -40,7 +43,7 @@ import type { Replicas } from "./replicas.ts";
 import { RunningTime } from "./running-time.ts";
 import { type Objection, verdictOf } from "./verdict.ts";
 
-export interface HeldEventsDeps {
+export interface HeldEventsDeps extends Pick<GapRepairDeps, "syncTopics"> {
   readonly clock: Clock;
   readonly delayMs: number;
   readonly peers: Peers;
@@ -96,7 +99,8 @@ export class HeldEvents {
     const isOverwrite = isFromPoint && !replica.lacksState && this.#isOverwrite(proposal);
     const isReordered = isOverwrite
       ? this.#deps.peers.haveEvidence && isOvertaken(points[0], replica)
-      : isFromPoint && this.#isReordered(proposal, isLate, queue.at(-1));
+      : isFromPoint &&
+        this.#isReordered(proposal, isLate || isSetBack(points[0], replica), queue.at(-1));
     const held: HeldEvent = {
       proposal,
       replica,
@@ -139,7 +143,7 @@ export class HeldEvents {
     // The member waits until both of its topics have come as far, so both count here too.
     const reachedMs = this.#reachedMs(held.proposal);
     const stateMs = Number.isFinite(reachedMs) ? reachedMs : null;
-    return { outcome: held.isReordered ? "held to reorder" : "held", earlierMs, stateMs };
+    return { outcome: outcomeOf(held), earlierMs, stateMs };
   }
 
   /** Decides the events of a task, or all events, without asking. In doubt, an alert fires. */
@@ -166,7 +170,9 @@ export class HeldEvents {
     if (!peers.haveEvidence || event.dataTime !== undefined) return false;
     return [topics.lastState(event.topic, event.id), previous?.proposal.event].some((last) => {
       if (last === undefined) return false;
-      if (isInOrder(event, last) && previous?.isReordered !== true) return false;
+      // A topic that has this very event may lack what other members have moved after it.
+      const isNext = isLate ? isLater(event.time, last.time) : isInOrder(event, last);
+      if (isNext && previous?.isReordered !== true) return false;
       const isBeyond = evaluatedMs > dataTimeOf(last).ms;
       return isLate || isBeyond || !hasSameTags(event, last);
     });
@@ -262,7 +268,7 @@ export class HeldEvents {
     nowMs: number,
     runningMs: number,
   ): boolean {
-    const { clock, delayMs, peers } = this.#deps;
+    const { clock, delayMs, peers, syncTopics } = this.#deps;
     const { proposal, replica, responses } = held;
     // Each member's sequencer has the overwritten event, and gives this one the same position.
     if (held.isOverwrite && !held.isReordered) {
@@ -296,8 +302,11 @@ export class HeldEvents {
       const publishes = verdict === "counts" || verdict === "duplicate";
       // Events that the peer has published may still be on their way.
       const overtakes = reachedMs < (peer.evidence?.stateMs ?? reachedMs);
-      if (publishes && waitedMs < RESPONSE_WAIT_MS && overtakes) waits = true;
-      else if (verdict === "wait") waits = true;
+      if (publishes && waitedMs < RESPONSE_WAIT_MS && overtakes) {
+        waits = true;
+        // Only a topic's owners get the events that another member has moved.
+        if (outcomeOf(held) !== "held" && waitedMs >= RECHECK_MS) void syncTopics(peer.member);
+      } else if (verdict === "wait") waits = true;
       else if (verdict === "queue") waits ||= responds && waitedMs < delayMs;
       else if (verdict !== "counts") {
         this.#yield(held, peer, verdict);
@@ -307,7 +316,9 @@ export class HeldEvents {
     if (waits && waitedMs < RESPONSE_WAIT_MS)
       this.#schedule(Math.ceil(RESPONSE_WAIT_MS - waitedMs));
     if (waits) return false;
-    this.#finish(held, "published");
+    // Other members would leave the event to this one, although its topics do not get it.
+    const isOmitted = outcomeOf(held) === "held as old" && hasLagged(held, members);
+    this.#finish(held, isOmitted ? "dropped" : "published");
     proposal.accept((event, last) => {
       if (last === undefined || isInOrder(event, last)) return event;
       if (!held.isReordered) return hasLagged(held, members) ? undefined : event;
@@ -324,7 +335,8 @@ export class HeldEvents {
     if (verdict === "duplicate") {
       // The other member may have published only an earlier copy of a point that all get twice.
       const ifLate = isOvertaken(held.points[0], replica) ? "yielded" : "dropped";
-      this.#finish(held, cause === "late point" ? ifLate : "published");
+      const ifNew = outcomeOf(held) === "held" ? "published" : "yielded";
+      this.#finish(held, cause === "late point" ? ifLate : ifNew);
       // A topic that the other member does not share still needs the event.
       proposal.accept((event, last) => (isInOrder(event, last) ? event : undefined));
       return;

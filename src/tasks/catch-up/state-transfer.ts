@@ -147,7 +147,7 @@ export class StateTransfer {
     }
     for (const task of transfer.tasks) task.snapshot = await incoming.complete(task.snapshot);
     const lastTimes = new Map(transfer.lastTimes);
-    const seen = inputLog && new SeenPoints(lastTimes);
+    const seen = inputLog && new SeenPoints(lastTimes, inputLog.tallies);
     const missing = (peer: TaskSnapshot, own: TaskSnapshot): readonly Point[] => {
       let isKept: ReturnType<typeof keptSeries> | undefined;
       const isMissing = (point: Point): boolean => {

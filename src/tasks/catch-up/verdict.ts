@@ -30,6 +30,7 @@ export interface Claim {
   readonly isReordered: boolean;
   /** See `HeldEvent`. */
   readonly isOverwrite: boolean;
+  readonly wasInOrder: boolean;
   /** What a `deadman` event is about. */
   readonly absenceOf: "group" | "all data" | undefined;
   readonly hasWrongClock: boolean;
@@ -70,6 +71,9 @@ export function verdictOf(claim: Claim, witness: Witness, isOverdue: boolean): V
   // Only one member may place the event. After a repeated point, each can find the other behind.
   if (outcome === "held to reorder" && claim.isReordered)
     return isFirst || holdsEarlier ? "queue" : "counts";
+  // Delivery may ignore an old event, so the member that moves it goes first.
+  if (outcome === "held as old" && claim.isReordered) return "counts";
+  if (outcome === "held to reorder" && !claim.wasInOrder) return "queue";
   if (outcome !== "none") {
     const winsTie = standing !== "behind" && claim.isReordered;
     return knowsBetter || winsTie || holdsEarlier ? "queue" : "counts";
