@@ -74,6 +74,8 @@ export class InputLog implements ForkTarget {
   readonly tallies = new SeriesTallies();
   /** When a point that came with another member's state last arrived. Unset while none is skipped. */
   skippedMs: number | undefined = undefined;
+  /** True if such a point has not arrived in order, which the copied score does not show. */
+  lacksCopiedPoints = false;
   readonly #clock: Clock;
   readonly #arrived: (atMs: number) => void;
   /** A ring buffer that grows with the rate of points. */
@@ -116,6 +118,8 @@ export class InputLog implements ForkTarget {
       if (step > 0) {
         if (step > 1.5 * tally.step) tally.disturbedMs = nowMs;
         if (time < tally.first) tally.first = time;
+        if (tally.outstanding > 0) this.lacksCopiedPoints = true;
+        tally.outstanding = 0;
         tally.step = step;
         tally.newest = time;
         tally.received = time;
@@ -242,12 +246,15 @@ export class InputLog implements ForkTarget {
       else if (kind === IN_ORDER) break;
       position = this.#entries[at + PREVIOUS] as number;
     }
+    tally.outstanding =
+      point.time > tally.newest ? Math.floor(score - tally.sum - tally.offset) : 0;
     tally.offset = score + later - tally.sum;
     tally.copied = point.time;
     tally.newest = Math.max(tally.newest, point.time);
     tally.deficit = undefined;
     if (tally.position < 0) tally.arrivedMs = nowMs;
     this.skippedMs = nowMs;
+    this.lacksCopiedPoints = false;
     this.#adoptedMs = nowMs;
   }
 
@@ -262,6 +269,7 @@ export class InputLog implements ForkTarget {
     if (isSkipped) this.skippedMs = nowMs;
     if (isSkipped && time > tally.received) {
       tally.received = time;
+      tally.outstanding--;
       return NEUTRAL;
     }
     const isCalm = nowMs - tally.disturbedMs >= SAME_WRITE_MS;

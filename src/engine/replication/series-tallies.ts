@@ -41,6 +41,8 @@ export class Tally {
   offset = 0;
   /** Points up to this timestamp came with another member's state. */
   copied = NEVER;
+  /** How many of those points have yet to arrive here. */
+  outstanding = 0;
   /** The log position and arrival time of the last point. */
   position = -1;
   arrivedMs = NEVER;

@@ -27,6 +27,7 @@ export class ComparedInput {
   #declinedMs: number | undefined;
   /** When a transfer last raised the scores. */
   improvedMs = NEVER;
+  #adoptedMs = NEVER;
   /** When the last transfer ended, and the pause after it. */
   lastTransfer = { atMs: NEVER, pauseMs: 0 };
   /** How long the copies of a point may take to reach all members. */
@@ -95,6 +96,9 @@ export class ComparedInput {
       this.log.search(this.#awaited, this.#searched);
       this.#searched = this.log.end;
       this.#silence = undefined;
+      // Tasks that have kept their own state have missed those points.
+      if (this.log.lacksCopiedPoints) this.improvedMs = this.#adoptedMs;
+      this.#miss(this.improvedMs);
     }
     if (this.#awaited.length === 0) return;
     const isDecided = (sample: Sample): boolean =>
@@ -132,6 +136,7 @@ export class ComparedInput {
   /** Takes over the scores of a peer's state, which was complete up to `atMs`. */
   adopt(series: readonly Newest[], atMs: number): void {
     this.#declinedMs = undefined;
+    this.#adoptedMs = atMs;
     for (const one of series) {
       if (this.#leadOf(one) > 0) this.improvedMs = atMs;
       this.log.adopt(one, one.score ?? 0);

@@ -28,3 +28,7 @@ test.each(seeds(1, 100))("members that lag and restart change nothing with seed 
 test("a member that copies state does not overrule the donor's held events", () => {
   expect(differences(randomPlan(35, 3))).toEqual([]);
 });
+
+test("one task's copied state does not hide that the input's other tasks have lost points", () => {
+  expect(differences(randomPlan(105, 3))).toEqual([]);
+});
