@@ -16,6 +16,8 @@ const HOSTS = sized(20, 100);
 const POINTS_PER_SECOND = sized(2, 20);
 /** Before the first change, between changes, and after the last one. */
 const PHASE_SECONDS = sized(3, 40);
+/** A member that rereads less than a full window delays recoveries until it has one. */
+const FIRST_WINDOW_SECONDS = 8;
 
 const TASKS = (url: string) =>
   [
@@ -125,7 +127,7 @@ describe.skipIf(kafkaMissing() !== undefined)("members that share a topic", () =
 
   test("send what one alone sends, each once, while one is killed and one is added", async () => {
     const sending = send();
-    await Bun.sleep(PHASE_SECONDS * 1000);
+    await Bun.sleep((FIRST_WINDOW_SECONDS + PHASE_SECONDS) * 1000);
     await Promise.all([shared, again].map((one) => one.members.at(-1)?.process.kill("SIGKILL")));
     await again.at(0).process.start();
     await Bun.sleep(PHASE_SECONDS * 1000);

@@ -54,7 +54,7 @@ export class Site {
 
   constructor(
     members: number,
-    { keepsIncidents = false, redundancy = 0, routeTopics = ["web", "task*"] } = {},
+    { keepsIncidents = false, redundancy = 0, routeTopics = ["web", "task*"], server = {} } = {},
   ) {
     this.#keepsIncidents = keepsIncidents;
     const log = logTo(({ level, message, fields }) => {
@@ -76,6 +76,7 @@ export class Site {
       },
       settings: { routeTopics },
       receivers: { kindFor: (member, clock) => this.#kindFor(member, clock) },
+      ...server,
     }));
     if (redundancy > 0) for (const member of this.sim.members) member.redundancy = redundancy;
     this.sim.form();
