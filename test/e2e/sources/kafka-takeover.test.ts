@@ -94,7 +94,7 @@ describe.skipIf(kafkaMissing() !== undefined)("members that share a topic", () =
 
   /** Points as they would be measured, of hosts that are busy in turns. */
   async function send(): Promise<void> {
-    let second = Math.floor(Date.now() / 1000);
+    let second = Math.floor(Date.now() / 1000) - FIRST_WINDOW_SECONDS;
     while (isSending) {
       const records: string[] = [];
       for (let i = 0; i < POINTS_PER_SECOND; i++) {
@@ -127,7 +127,9 @@ describe.skipIf(kafkaMissing() !== undefined)("members that share a topic", () =
 
   test("send what one alone sends, each once, while one is killed and one is added", async () => {
     const sending = send();
-    await Bun.sleep((FIRST_WINDOW_SECONDS + PHASE_SECONDS) * 1000);
+    const firstWindow = FIRST_WINDOW_SECONDS * POINTS_PER_SECOND * HOSTS;
+    await until("the first window is written", () => sent > firstWindow || sent);
+    await Bun.sleep(PHASE_SECONDS * 1000);
     await Promise.all([shared, again].map((one) => one.members.at(-1)?.process.kill("SIGKILL")));
     await again.at(0).process.start();
     await Bun.sleep(PHASE_SECONDS * 1000);
