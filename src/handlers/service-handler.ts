@@ -14,7 +14,7 @@ import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, sendWithChart } from "./chart/attach.ts";
 import { type FollowUps, mapFollowUps } from "./http/follow-ups.ts";
 import type { ResponseRules } from "./http/http-outcome.ts";
-import { type HttpRequest, JSON_HEADERS, sendHttp } from "./http/http-sender.ts";
+import { type HttpRequest, JSON_HEADERS, sendHttp, sendInOrder } from "./http/http-sender.ts";
 import type { ReceiverResponse } from "./http/response.ts";
 import { SHORT_TEXT_MAX } from "./limits.ts";
 import { rejectingTemplateErrors } from "./options/option-template.ts";
@@ -48,6 +48,8 @@ export interface Contract extends ResponseRules {
   readonly rendersMessage?: true;
   /** A chart cannot be added later, so the notification waits for it. See `chart/attach.ts`. */
   readonly embedsChart?: true;
+  /** Several requests go to replicas of the service at once, and only one has to succeed. */
+  readonly isReplicated?: true;
 }
 
 interface ServiceKind {
@@ -71,6 +73,8 @@ export interface ServiceRequest
     | "secrets"
     | "toleratedStatus"
     | "omits"
+    | "optionalStep"
+    | "optionalFields"
     | "method"
     | "subject"
     | "responseBytesMax"
@@ -110,13 +114,10 @@ export function rejected(error: string): Outcome {
   return { kind: "rejected", error };
 }
 
-/**
- * Returns a request, several requests of which one must succeed, or an outcome if nothing can be
- * sent.
- */
-export type BuildRequest<P extends TProperties> = (
-  sending: Sending<P>,
-) => ServiceRequest | readonly ServiceRequest[] | Outcome;
+/** A request, several requests in order, or an outcome if nothing can be sent. */
+export type Built = ServiceRequest | readonly ServiceRequest[] | Outcome;
+
+export type BuildRequest<P extends TProperties> = (sending: Sending<P>) => Built;
 
 export function serviceHandler<P extends TProperties>(
   services: HandlerServices,
@@ -129,7 +130,7 @@ export function serviceHandler<P extends TProperties>(
     signal: AbortSignal,
     chart?: ChartImage,
   ): Promise<Outcome> => {
-    const build = (version: Delivery): ReturnType<BuildRequest<P>> => {
+    const build = (version: Delivery): Built => {
       const { event, message } = version;
       const options = optionValues(kind.declared, kind.given, section, version);
       return buildRequest({ ...options, delivery: version, event, message, section, chart });
@@ -137,7 +138,11 @@ export function serviceHandler<P extends TProperties>(
     const built = build(withMessage(delivery));
     const sendOne = (request: ServiceRequest): Promise<Outcome> =>
       sendHttp(services, requestOf(kind.contract, section, request), signal, delivery.onOmitted);
-    if (isList(built)) return bestOutcome(await Promise.all(built.map(sendOne)));
+    if (isList(built)) {
+      return kind.contract.isReplicated
+        ? bestOutcome(await Promise.all(built.map(sendOne)))
+        : sendInOrder(built, sendOne, delivery);
+    }
     if ("kind" in built) return built;
     const fallback = (response: ReceiverResponse): ServiceRequest | undefined =>
       built.fallback?.(response) ??
@@ -326,6 +331,12 @@ export function firstText(...texts: readonly (string | undefined)[]): string {
 export function withoutEmpty(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const isEmpty = (value: unknown): boolean => !value || (Array.isArray(value) && !value.length);
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isEmpty(value)));
+}
+
+/** The fields of a form, without the empty ones. */
+export function formFields(fields: Readonly<Record<string, unknown>>): URLSearchParams {
+  const entries = Object.entries(withoutEmpty(fields));
+  return new URLSearchParams(entries.map(([name, field]) => [name, String(field)]));
 }
 
 /** The URL of this daemon, which receivers show as the source. */

@@ -24,6 +24,11 @@ import { HTTP_CONFIG } from "./http-config.ts";
 
 const http_config = nested(HTTP_CONFIG);
 
+const SEVERITY = formatOf(
+  "one of critical, error, warning, info",
+  /^\s*(critical|error|warning|info)?\s*$/i,
+);
+
 export const pagerduty = {
   sendResolved: true,
   globals: { url: "pagerduty_url" },
@@ -35,7 +40,7 @@ export const pagerduty = {
       client: templateOr("pagerduty.default.client"),
       client_url: templateOr("pagerduty.default.clientURL"),
       description: templateOr("pagerduty.default.description"),
-      severity: template("error"),
+      severity: template("error", SEVERITY),
       source: template(),
       class: template(),
       component: template(),
@@ -86,6 +91,12 @@ export const opsgenie = {
   }),
 };
 
+/** Anything else becomes CRITICAL, so the case of that word does not matter. */
+const MESSAGE_TYPE = formatOf(
+  "INFO, WARNING or CRITICAL",
+  /^(INFO|WARNING|RECOVERY|(?i:critical))$/,
+);
+
 const VICTOROPS_FIELD =
   /^(routing_key|message_type|state_message|monitoring_tool|entity_(display_name|id|state))$/;
 
@@ -97,7 +108,7 @@ export const victorops = {
       api_key: required(secret),
       api_url: url("https://alert.victorops.com/integrations/generic/20131114/alert/"),
       routing_key: marked("secret", required(template())),
-      message_type: template("CRITICAL"),
+      message_type: template("CRITICAL", MESSAGE_TYPE),
       entity_display_name: templateOr("victorops.default.entity_display_name"),
       state_message: templateOr("victorops.default.state_message"),
       monitoring_tool: templateOr("victorops.default.monitoring_tool"),

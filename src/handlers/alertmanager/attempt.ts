@@ -50,11 +50,6 @@ export class Attempt {
     return this.#deps.delivery.event;
   }
 
-  /** See `Delivery`. */
-  get reopens(): boolean {
-    return this.#deps.delivery.reopens === true;
-  }
-
   /** Returns the message that replaces these keys, unless the user has set or redefined one. */
   messageFor(...texts: readonly TemplateText[]): Message | undefined {
     const { delivery, templates } = this.#deps;
@@ -129,6 +124,14 @@ export class Attempt {
 
   texts(map: ReadonlyMap<string, TemplateText>): Record<string, string> {
     return Object.fromEntries([...map].map(([name, text]) => [name, this.text(text)]));
+  }
+
+  /** Renders keys that have the same names as the service's fields. */
+  pick<Name extends string>(
+    config: Readonly<Record<NoInfer<Name>, TemplateText>>,
+    ...names: readonly Name[]
+  ): Record<Name, string> {
+    return this.texts(new Map(names.map((name) => [name, config[name]])));
   }
 
   /** Renders every string, and replaces one that is valid JSON or YAML with its value. */

@@ -1,15 +1,14 @@
 /** Posts an alert group to Discord, Microsoft Teams, Telegram and Webex. */
 
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
-import { fittingBody, truncate, truncateToBytes } from "#lib/formats/truncate.ts";
+import { truncate } from "#lib/formats/truncate.ts";
 import { CONTRACT as DISCORD, embedOf, webhookRequest } from "../kinds/discord.ts";
-import { adaptiveMessage, CONTRACT as TEAMS, teamsCard } from "../kinds/teams.ts";
+import { cardRequest, CONTRACT as TEAMS } from "../kinds/teams.ts";
 import { CONTRACT as TELEGRAM, telegramRequest } from "../kinds/telegram.ts";
-import { CONTRACT as WEBEX, webexChart, webexMarkdown } from "../kinds/webex.ts";
+import { messageRequest, CONTRACT as WEBEX } from "../kinds/webex.ts";
 import { enabledSection } from "../options/section-reader.ts";
-import { joinUrl, jsonBody, withoutEmpty } from "../service-handler.ts";
+import { joinUrl, withoutEmpty } from "../service-handler.ts";
 import { unescapeHtml } from "../text/mail-body.ts";
-import type { Attempt } from "./attempt.ts";
 import { checkedUrl, httpSender, type Sender } from "./sender.ts";
 
 export function discord(config: ConfigOf<"discord">): Sender {
@@ -27,65 +26,32 @@ export function discord(config: ConfigOf<"discord">): Sender {
             color: attempt.isFiring ? 0x992d22 : 0x2ecc71,
           };
       const url = checkedUrl("webhook_url", attempt.value(config.webhook_url));
-      return [
-        webhookRequest(url, attempt.delivery, {
-          content: attempt.text(config.content),
-          embeds: [embed],
-          username: config.username,
-          avatar_url: config.avatar_url,
-        }),
-      ];
+      return webhookRequest(url, attempt.delivery, {
+        content: attempt.text(config.content),
+        embeds: [embed],
+        username: config.username,
+        avatar_url: config.avatar_url,
+      });
     },
   });
 }
 
-const TEAMS_TITLE_MAX = 1_000;
-
-/** `cardOf` returns a function that builds the card, with as much of the text as fits. */
-function teams(
-  config: ConfigOf<"msteamsv2"> | ConfigOf<"msteams">,
-  cardOf: (attempt: Attempt, title: string) => (text: string) => object,
-): Sender {
+export function teams(config: ConfigOf<"msteams"> | ConfigOf<"msteamsv2">): Sender {
+  const summary = "summary" in config ? config.summary : undefined;
   return httpSender(config, {
     kind: "teams",
     account: [config.webhook_url],
     rules: TEAMS,
     build(attempt) {
       const url = checkedUrl("webhook_url", attempt.value(config.webhook_url));
-      const isLegacy = "summary" in config;
-      const message = attempt.messageFor(
-        config.title,
-        config.text,
-        ...(isLegacy ? [config.summary] : []),
-      );
-      if (message) return [{ url, body: teamsCard(message, !isLegacy) }];
-      const card = cardOf(attempt, truncate(attempt.text(config.title), TEAMS_TITLE_MAX));
-      const text = attempt.text(config.text);
-      const body = fittingBody(text, TEAMS.maxLengths.body, (part) => jsonBody(card(part)));
-      return [{ url, body }];
+      const content = attempt.messageFor(config.title, config.text, summary ?? config.text) ?? {
+        isFiring: attempt.isFiring,
+        title: attempt.text(config.title),
+        summary: summary ? attempt.text(summary) : "",
+        text: attempt.text(config.text),
+      };
+      return cardRequest(url, summary === undefined, content);
     },
-  });
-}
-
-export function msteams(config: ConfigOf<"msteams">): Sender {
-  return teams(config, (attempt, title) => {
-    const card = {
-      "@context": "http://schema.org/extensions",
-      "@type": "MessageCard",
-      title,
-      summary: truncate(attempt.text(config.summary), TEAMS_TITLE_MAX),
-      themeColor: attempt.isFiring ? "8C1A1A" : "2DC72D",
-    };
-    return (text) => ({ ...card, text });
-  });
-}
-
-export function msteamsv2(config: ConfigOf<"msteamsv2">): Sender {
-  return teams(config, ({ isFiring }, title) => (text) => {
-    const block = { type: "TextBlock", wrap: true };
-    const style = { weight: "Bolder", size: "Medium", style: "heading" };
-    const heading = { ...block, ...style, text: title, color: isFiring ? "Attention" : "Good" };
-    return adaptiveMessage([heading, { ...block, text }]);
   });
 }
 
@@ -138,20 +104,10 @@ export function webex(config: ConfigOf<"webex">): Sender {
     account: [config.api_url, config.http_config.authorization],
     destination: [config.room_id],
     rules: WEBEX,
-    build(attempt) {
-      const message = attempt.messageFor(config.message);
-      const markdown = message
-        ? webexMarkdown(message)
-        : truncateToBytes(attempt.requiredText(config.message), WEBEX.maxLengths.text);
-      return [
-        {
-          url: config.api_url,
-          body: jsonBody({ roomId: attempt.strictText(config.room_id), markdown }),
-          onSuccess: (response) => [
-            webexChart({ url: config.api_url }, response, attempt.delivery),
-          ],
-        },
-      ];
-    },
+    build: (attempt) =>
+      messageRequest({ url: config.api_url }, attempt.delivery, {
+        roomId: attempt.strictText(config.room_id),
+        markdown: attempt.messageFor(config.message) ?? attempt.requiredText(config.message),
+      }),
   });
 }

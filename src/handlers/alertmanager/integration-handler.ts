@@ -23,11 +23,10 @@ import { subjectStyleOf } from "../message/email.ts";
 import { rejectingTemplateErrors } from "../options/option-template.ts";
 import { sha256 } from "../text/short-key.ts";
 import { Attempt, groupOf } from "./attempt.ts";
-import { discord, msteams, msteamsv2, telegram, webex } from "./chat.ts";
+import { discord, teams, telegram, webex } from "./chat.ts";
 import { email } from "./email.ts";
 import { mattermost } from "./mattermost.ts";
-import { pagerduty } from "./pagerduty.ts";
-import { opsgenie, pushover, sns, victorops } from "./paging.ts";
+import { opsgenie, pagerduty, pushover, sns, victorops } from "./paging.ts";
 import { SecretFiles } from "./secret-files.ts";
 import type { Sender } from "./sender.ts";
 import { slack } from "./slack.ts";
@@ -41,8 +40,8 @@ const SENDERS: {
   discord,
   email,
   mattermost,
-  msteams,
-  msteamsv2,
+  msteams: teams,
+  msteamsv2: teams,
   opsgenie,
   pagerduty,
   pushover,

@@ -24,11 +24,7 @@ export function mattermost(config: Config): Sender {
       const card = attempt.text(config.props.card);
       const priority = attempt.text(config.priority.priority);
       const message = withoutEmpty({
-        channel: attempt.text(config.channel),
-        username: attempt.text(config.username),
-        icon_url: attempt.text(config.icon_url),
-        icon_emoji: attempt.text(config.icon_emoji),
-        type: attempt.text(config.type),
+        ...attempt.pick(config, "channel", "username", "icon_url", "icon_emoji", "type"),
         text: hasList && attempt.text(config.text),
         attachments: (hasList ? config.attachments : [config]).map((one) =>
           attachmentOf(one, attempt),
@@ -37,7 +33,7 @@ export function mattermost(config: Config): Sender {
         priority: priority && withoutEmpty({ ...config.priority, priority }),
       });
       const url = checkedUrl("webhook_url", attempt.value(config.webhook_url));
-      return [postRequest(url, attempt.delivery, message)];
+      return postRequest(url, attempt.delivery, message);
     },
   });
 }
@@ -50,10 +46,9 @@ function attachmentOf(config: Config["attachments"][number], attempt: Attempt): 
     key,
     truncate(attempt.text(config[key]), CONTRACT.maxLengths.text),
   ]);
-  const fields = config.fields.map(({ title, value, short }) => ({
-    title: attempt.text(title),
-    value: attempt.text(value),
-    short,
+  const fields = config.fields.map((one) => ({
+    ...attempt.pick(one, "title", "value"),
+    short: one.short,
   }));
   return withoutEmpty({ ...Object.fromEntries(texts), fields });
 }

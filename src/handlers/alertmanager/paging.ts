@@ -1,73 +1,108 @@
-/** Notifies Opsgenie, VictorOps, Pushover and Amazon SNS of an alert group. */
+/** Notifies PagerDuty, Opsgenie, VictorOps, Pushover and Amazon SNS of an alert group. */
 
 import { commonPairs } from "#alert/group-notification.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { environmentKeys } from "#clients/cloud/aws-credentials.ts";
-import { awsUrl } from "#clients/cloud/aws-url.ts";
 import { permanentError } from "#clients/send-error.ts";
-import { truncate, truncateToBytes } from "#lib/formats/truncate.ts";
-import { ALERT_LIMITS, fittingDetails, CONTRACT as OPSGENIE } from "../kinds/opsgenie-alert.ts";
+import { alertRequests, fittingDetails, CONTRACT as OPSGENIE } from "../kinds/opsgenie.ts";
+import { CONTRACT_V1, CONTRACT_V2, eventRequests, usable } from "../kinds/pagerduty.ts";
 import {
   cancelRequest,
   CONTRACT as PUSHOVER,
   pushoverFields,
   pushRequest,
 } from "../kinds/pushover.ts";
-import { CONTRACT as SNS, signedRequest, subjectLine } from "../kinds/sns.ts";
+import { publishRequest, CONTRACT as SNS } from "../kinds/sns.ts";
 import { incidentRequest, CONTRACT as VICTOROPS } from "../kinds/victorops.ts";
 import { sectionElements } from "../options/section-reader.ts";
-import { joinUrl, jsonBody, withoutEmpty } from "../service-handler.ts";
+import { joinUrl, withoutEmpty } from "../service-handler.ts";
 import { sha256 } from "../text/short-key.ts";
 import type { Attempt } from "./attempt.ts";
-import { checkedUrl, httpSender, type Request, type Sender } from "./sender.ts";
+import { checkedUrl, httpSender, type Sender } from "./sender.ts";
 
-const OPSGENIE_USER_MAX = 100;
+const PAGERDUTY_DETAILS = {
+  firing: "{{ toJson .Alerts.Firing }}",
+  resolved: "{{ toJson .Alerts.Resolved }}",
+  num_firing: "{{ len .Alerts.Firing }}",
+  num_resolved: "{{ len .Alerts.Resolved }}",
+};
+
+/** A `service_key` selects version 1 of the Events API. */
+export function pagerduty(config: ConfigOf<"pagerduty">): Sender {
+  const isV1 = config.service_key !== undefined;
+  const key = config.service_key ?? config.routing_key;
+  const url = isV1 ? new URL("/generic/2010-04-15/create_event.json", config.url).href : config.url;
+  const allDetails = Object.assign({}, PAGERDUTY_DETAILS, config.details);
+  return httpSender(config, {
+    kind: isV1 ? "pagerduty" : "pagerduty2",
+    account: [url, key],
+    rules: isV1 ? CONTRACT_V1 : CONTRACT_V2,
+    build(attempt) {
+      const { delivery, incidentKey, isFiring } = attempt;
+      const secret = attempt.secret(key);
+      if (secret === "") throw permanentError(`${isV1 ? "service" : "routing"}_key is empty`);
+      const description = attempt.requiredText(config.description);
+      const client = withoutEmpty(attempt.pick(config, "client", "client_url"));
+      const images = config.images.map((one) => attempt.pick(one, "src", "alt", "href"));
+      const links = config.links.map((one) => attempt.pick(one, "href", "text"));
+      return eventRequests({ url }, delivery, isFiring, (action, error) => {
+        const isReopening = isFiring && action === "resolve";
+        const details = isReopening ? {} : error ? { error } : attempt.tree("details", allDetails);
+        if (isV1) {
+          const incident = { service_key: secret, incident_key: incidentKey, event_type: action };
+          return { ...incident, description, ...(isFiring && client), details };
+        }
+        const payload = {
+          summary: description,
+          source: attempt.text(config.source.source ? config.source : config.client) || "Kapacitor",
+          severity: attempt.text(config.severity).trim().toLowerCase() || "error",
+          ...withoutEmpty(attempt.pick(config, "class", "component", "group")),
+          custom_details: details,
+        };
+        const incident = { routing_key: secret, dedup_key: incidentKey, event_action: action };
+        return {
+          ...incident,
+          ...client,
+          ...withoutEmpty({ images: usable(images), links: usable(links) }),
+          payload,
+        };
+      });
+    },
+  });
+}
 
 export function opsgenie(config: ConfigOf<"opsgenie">): Sender {
+  const url = joinUrl(config.api_url, "v2/alerts");
   return httpSender(config, {
     kind: "opsgenie2",
     account: [config.api_url, config.api_key],
     destination: config.responders,
     rules: OPSGENIE,
     build(attempt) {
-      const headers = { Authorization: `GenieKey ${attempt.secret(config.api_key)}` };
-      const url = joinUrl(config.api_url, "v2/alerts");
-      const alias = attempt.incidentKey;
-      const change = (path: string, fields: object): Request => ({
-        url: `${url}/${alias}/${path}?identifierType=alias`,
-        headers,
-        body: jsonBody(fields),
-      });
+      const alert = alertRequests(url, attempt.secret(config.api_key), attempt.incidentKey);
       const source = attempt.text(config.source);
-      if (!attempt.isFiring) return [change("close", { source })];
-      const { takenBy } = attempt.event;
-      if (takenBy !== undefined)
-        return [change("acknowledge", { source, user: truncate(takenBy, OPSGENIE_USER_MAX) })];
-      const message = truncate(attempt.requiredText(config.message), ALERT_LIMITS.message);
-      const description = truncate(attempt.text(config.description), ALERT_LIMITS.description);
-      const details = fittingDetails(
-        {},
-        { ...commonPairs(attempt.group, "labels"), ...attempt.texts(config.details) },
-      );
+      const { takenBy: user } = attempt.event;
+      if (!attempt.isFiring) return alert.change("close", { source });
+      if (user !== undefined) return alert.change("acknowledge", { source, user });
+      const message = attempt.requiredText(config.message);
+      const description = attempt.text(config.description);
+      const labels = commonPairs(attempt.group, "labels");
+      const details = fittingDetails({ ...labels, ...attempt.texts(config.details) });
       const optional = withoutEmpty({
         description,
         responders: respondersOf(config, attempt),
         tags: commaList(attempt.text(config.tags)),
-        note: truncate(attempt.text(config.note), ALERT_LIMITS.note),
+        note: attempt.text(config.note),
         priority: attempt.text(config.priority).trim().toUpperCase(),
-        entity: truncate(attempt.text(config.entity), ALERT_LIMITS.entity),
+        entity: attempt.text(config.entity),
         actions: commaList(attempt.text(config.actions)),
       });
-      const create = {
-        url,
-        headers,
-        body: jsonBody({ alias, message, details, source, ...optional }),
-      };
-      // Creating an alert that is open only increases its count.
-      const page = attempt.reopens ? [create, change("unacknowledge", { source })] : [create];
-      if (!config.update_alerts) return page;
-      const updates = [change("message", { message }), change("description", { description })];
-      return [...page, ...updates.map((request): Request => ({ ...request, method: "PUT" }))];
+      const updates = [alert.update("message", message), alert.update("description", description)];
+      return [
+        alert.create({ message, details, source, ...optional }),
+        ...(attempt.delivery.reopens ? [alert.change("unacknowledge", { source })] : []),
+        ...(config.update_alerts ? updates : []),
+      ];
     },
   });
 }
@@ -81,10 +116,9 @@ function commaList(text: string): readonly string[] {
 
 function respondersOf({ responders }: ConfigOf<"opsgenie">, attempt: Attempt): readonly object[] {
   return responders.flatMap((responder) => {
-    const { type: given = "", ...names } = attempt.texts(new Map(Object.entries(responder)));
-    const type = given.toLowerCase();
-    if (type === "teams")
-      return commaList(names["name"] ?? "").map((name) => ({ name, type: "team" }));
+    const type = attempt.text(responder.type).toLowerCase();
+    const names = attempt.pick(responder, "id", "name", "username");
+    if (type === "teams") return commaList(names.name).map((name) => ({ name, type: "team" }));
     const named = withoutEmpty(names);
     return Object.keys(named).length === 0 ? [] : [{ ...named, type }];
   });
@@ -99,21 +133,16 @@ export function victorops(config: ConfigOf<"victorops">): Sender {
     build(attempt) {
       const type = attempt.text(config.message_type);
       const firingType = /^(INFO|WARNING)$/.test(type) ? type : "CRITICAL";
-      return [
-        incidentRequest(
-          config.api_url,
-          attempt.secret(config.api_key),
-          attempt.strictText(config.routing_key),
-          {
-            ...attempt.texts(config.custom_fields),
-            message_type: attempt.isFiring ? firingType : "RECOVERY",
-            entity_id: attempt.incidentKey,
-            entity_display_name: attempt.text(config.entity_display_name),
-            state_message: attempt.text(config.state_message),
-            monitoring_tool: attempt.text(config.monitoring_tool),
-          },
-        ),
+      const [key, routingKey] = [
+        attempt.secret(config.api_key),
+        attempt.strictText(config.routing_key),
       ];
+      return incidentRequest(config.api_url, key, routingKey, {
+        ...attempt.texts(config.custom_fields),
+        ...attempt.pick(config, "entity_display_name", "state_message", "monitoring_tool"),
+        message_type: attempt.isFiring ? firingType : "RECOVERY",
+        entity_id: attempt.incidentKey,
+      });
     },
   });
 }
@@ -131,7 +160,7 @@ export function pushover(config: ConfigOf<"pushover">): Sender {
       const priority = attempt.text(config.priority).trim();
       const tag = sha256(attempt.secret(config.user_key) + attempt.incidentKey).slice(0, 24);
       if (attempt.event.takenBy !== undefined)
-        return [cancelRequest(url, attempt.secret(config.token), tag)];
+        return cancelRequest(url, attempt.secret(config.token), tag);
       const described = attempt.messageFor(config.title, config.message);
       const hasOwnUrl = !attempt.messageFor(config.url, config.url_title);
       const fields = {
@@ -139,27 +168,21 @@ export function pushover(config: ConfigOf<"pushover">): Sender {
         user: attempt.secret(config.user_key),
         title: attempt.text(config.title),
         message: attempt.text(config.message, config.html).trim() || "(no details)",
-        url: attempt.text(config.url),
-        url_title: attempt.text(config.url_title),
+        ...attempt.pick(config, "url", "url_title"),
         priority,
         tags: priority === "2" && tag,
         retry: seconds(config.retry),
         expire: seconds(config.expire),
         ttl: config.ttl > 0 && seconds(config.ttl),
-        device: attempt.text(config.device),
-        sound: attempt.text(config.sound),
+        ...attempt.pick(config, "device", "sound"),
         html: config.html && "1",
         monospace: config.monospace && "1",
         ...(described && { ...pushoverFields(described, hasOwnUrl), html: false }),
       };
-      return [pushRequest(url, fields, attempt.delivery, chart)];
+      return pushRequest(url, fields, attempt.delivery, chart);
     },
   });
 }
-
-/** The limit of an SMS, in bytes. */
-const SMS_MAX = 1_600;
-const TRUNCATED = { truncated: "true" };
 
 export function sns(config: ConfigOf<"sns">): Sender {
   const { access_key: accessKeyId, secret_key: secretAccessKey } = config.sigv4;
@@ -175,53 +198,24 @@ export function sns(config: ConfigOf<"sns">): Sender {
         throw permanentError(
           "set access_key and secret_key in sigv4, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
         );
-      const form = snsForm(config, attempt);
-      const arn = form.get("TopicArn") ?? form.get("TargetArn") ?? "";
-      const region = config.sigv4.region || env["AWS_REGION"] || arn.split(":")[3] || "";
-      if (!/^[\w-]+$/.test(region)) throw permanentError("set a valid region in sigv4");
-      const address = attempt.strictText(config.api_url) || awsUrl("sns", region);
-      const url = new URL(checkedUrl("api_url", address));
-      return [signedRequest({ url, region, keys }, form, attempt.now.ms)];
+      const url = attempt.strictText(config.api_url);
+      const region = config.sigv4.region || env["AWS_REGION"] || "";
+      const account = {
+        url: url && checkedUrl("api_url", url),
+        region,
+        keys,
+        nowMs: attempt.now.ms,
+      };
+      return publishRequest(account, {
+        topic: attempt.strictText(config.topic_arn),
+        phone: attempt.strictText(config.phone_number),
+        target: attempt.strictText(config.target_arn),
+        message: attempt.requiredText(config.message),
+        subject: attempt.text(config.subject),
+        attributes: attempt.texts(config.attributes),
+        // With the group's key alone, SNS would drop every change within five minutes.
+        fifoIds: () => [attempt.incidentKey, sha256(JSON.stringify(attempt.group))],
+      });
     },
   });
-}
-
-function snsForm(config: ConfigOf<"sns">, attempt: Attempt): URLSearchParams {
-  const [topic, phone] = [
-    attempt.strictText(config.topic_arn),
-    attempt.strictText(config.phone_number),
-  ];
-  const whole = attempt.requiredText(config.message);
-  // SNS rejects an attribute without a value.
-  const given = withoutEmpty(attempt.texts(config.attributes));
-  const max = phone === "" ? snsMessageBytes({ ...given, ...TRUNCATED }) : SMS_MAX;
-  const message = truncateToBytes(whole, max);
-  const isFifo = topic.endsWith(".fifo");
-  const fields = withoutEmpty({
-    Action: "Publish",
-    Version: "2010-03-31",
-    TopicArn: topic,
-    PhoneNumber: phone,
-    TargetArn: attempt.strictText(config.target_arn),
-    Message: message,
-    Subject: subjectLine(attempt.text(config.subject)),
-    MessageGroupId: isFifo && attempt.incidentKey,
-    // With the group's key alone, SNS would drop every change within five minutes.
-    MessageDeduplicationId: isFifo && sha256(JSON.stringify(attempt.group)),
-  });
-  const form = new URLSearchParams(Object.entries(fields).map(([k, v]) => [k, String(v)]));
-  const attributes = { ...given, ...(message !== whole && TRUNCATED) };
-  for (const [i, [name, value]] of Object.entries(attributes).entries()) {
-    const entry = `MessageAttributes.entry.${i + 1}`;
-    form.set(`${entry}.Name`, name);
-    form.set(`${entry}.Value.DataType`, "String");
-    form.set(`${entry}.Value.StringValue`, String(value));
-  }
-  return form;
-}
-
-/** The name, type and value of each attribute count towards the size limit of the message. */
-function snsMessageBytes(attributes: Readonly<Record<string, unknown>>): number {
-  const texts = Object.entries(attributes).map(([name, value]) => `${name}String${value}`);
-  return SNS.maxLengths.message - Buffer.byteLength(texts.join(""));
 }

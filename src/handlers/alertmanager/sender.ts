@@ -1,7 +1,7 @@
 /** What each type of integration implements, and the part that all HTTP integrations share. */
 
 import type { HandlerServices } from "#alert/handler.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import type { HttpConfig } from "#alertmanager/receivers/http-config.ts";
 import { withTimeout } from "#clients/http.ts";
 import { permanentError } from "#clients/send-error.ts";
@@ -9,9 +9,9 @@ import { mergeHeaders } from "#lib/http/http-headers.ts";
 import { type ChartImage, sendWithChart } from "../chart/attach.ts";
 import { mapFollowUps } from "../http/follow-ups.ts";
 import type { ResponseRules } from "../http/http-outcome.ts";
-import { type HttpRequest, JSON_HEADERS, sendHttp } from "../http/http-sender.ts";
+import { type HttpRequest, JSON_HEADERS, sendHttp, sendInOrder } from "../http/http-sender.ts";
 import { secretsOfHeaders } from "../options/secrets.ts";
-import type { Contract, ServiceRequest } from "../service-handler.ts";
+import type { Built, Contract, ServiceRequest } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
 import { Authorizer } from "./authorizer.ts";
 import { connectionOf, headersOf } from "./connection.ts";
@@ -36,12 +36,9 @@ export interface OpenSender {
   close?(): Promise<void>;
 }
 
-export type Request = ServiceRequest;
-
 export interface HttpIntegration extends Omit<Sender, "open"> {
   readonly rules: ResponseRules & Pick<Contract, "rendersMessage" | "embedsChart">;
-  /** Returns the requests, which are sent in order until one fails. */
-  build(attempt: Attempt, services: HandlerServices, chart?: ChartImage): readonly Request[];
+  build(attempt: Attempt, services: HandlerServices, chart?: ChartImage): Built;
 }
 
 export function httpSender(
@@ -53,7 +50,7 @@ export function httpSender(
     const authorizer = new Authorizer(http, services);
 
     const sendOne = async (
-      built: Request,
+      built: ServiceRequest,
       attempt: Attempt,
       signal: AbortSignal,
       isLast = false,
@@ -64,7 +61,7 @@ export function httpSender(
         ...(Authorization && { Authorization }),
       };
       let isRefused = false;
-      const complete = ({ fallback, onSuccess, ...own }: Request): HttpRequest => ({
+      const complete = ({ fallback, onSuccess, ...own }: ServiceRequest): HttpRequest => ({
         checksBody: true,
         ...rules,
         ...own,
@@ -89,11 +86,9 @@ export function httpSender(
       signal: AbortSignal,
       chart?: ChartImage,
     ): Promise<Outcome> => {
-      for (const request of build(attempt, services, chart)) {
-        const outcome = await sendOne(request, attempt, signal);
-        if (outcome.kind !== "sent") return outcome;
-      }
-      return SENT;
+      const built = build(attempt, services, chart);
+      if ("kind" in built) return built;
+      return sendInOrder([built].flat(), (one) => sendOne(one, attempt, signal), attempt.delivery);
     };
 
     const sendInTime = (attempt: Attempt, signal: AbortSignal, chart?: ChartImage) =>
@@ -113,7 +108,7 @@ export function httpSender(
   return { ...identity, rendersMessage: rules.rendersMessage === true, open };
 }
 
-function secretsOf({ secrets = [] }: Pick<Request, "secrets">): readonly string[] {
+function secretsOf({ secrets = [] }: Pick<ServiceRequest, "secrets">): readonly string[] {
   return typeof secrets === "function" ? secrets() : secrets;
 }
 

@@ -24,7 +24,7 @@ export function webhook(config: ConfigOf<"webhook">): Sender {
               truncatedAlerts,
             })
           : encodeJson(attempt.tree("payload", payload));
-      return [{ url: checkedUrl("url", attempt.value(url)), body: `${body}\n` }];
+      return { url: checkedUrl("url", attempt.value(url)), body: `${body}\n` };
     },
   });
 }

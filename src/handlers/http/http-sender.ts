@@ -53,6 +53,8 @@ export interface HttpRequest extends ResponseRules {
   fallback?(received: ReceiverResponse): HttpRequest | undefined;
   /** Set on a fallback: the optional part that it lacks. */
   readonly omits?: string;
+  /** Set on a request that the notification can do without: its name when a rejection is reported. */
+  readonly optionalStep?: string;
   /** Called after a success. The results of the follow-up requests do not affect the outcome. */
   onSuccess?(received: ReceiverResponse): FollowUps<HttpRequest>;
   /** Set on a follow-up: what it overwrites. See `sendFollowUp`. */
@@ -88,6 +90,21 @@ function parseUrlCached(url: string): UrlParts {
     urlCache.set(url, parts);
   }
   return parts;
+}
+
+/** Sends requests in order, until one fails that the notification needs. */
+export async function sendInOrder<Request extends Pick<HttpRequest, "optionalStep">>(
+  requests: readonly Request[],
+  send: (request: Request) => Promise<Outcome>,
+  { onOmitted }: Delivery,
+): Promise<Outcome> {
+  for (const request of requests) {
+    const outcome = await send(request);
+    if (outcome.kind === "sent") continue;
+    if (outcome.kind !== "rejected" || request.optionalStep === undefined) return outcome;
+    onOmitted?.(`${request.optionalStep} left out, because ${outcome.error}`);
+  }
+  return SENT;
 }
 
 export async function sendHttp(

@@ -28,6 +28,8 @@ const CONTRACT: Contract = {
   service: "Alertmanager",
   account: ["username"],
   destination: ["urls"],
+  // Alertmanager peers do not replicate alerts, so each of them gets all.
+  isReplicated: true,
   optionalFields: ["0.generatorURL", "1.generatorURL"],
 };
 
@@ -82,7 +84,6 @@ export const alertmanager = defineService({
       const resolved =
         previous !== undefined && isEqual(previous.labels, firing?.labels) ? undefined : previous;
       const body = jsonBody([firing, resolved].filter((one) => one !== undefined));
-      // Alertmanager peers do not replicate alerts, so send to each of them.
       return urls.map((url) => ({ ...auth, url: joinUrl(url, "api/v2/alerts"), body }));
     }),
   }),

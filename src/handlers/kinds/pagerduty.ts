@@ -1,33 +1,55 @@
-/** `pagerduty`: version 1 of the events API; a recovery resolves the incident. INFO is not an incident. */
+/** `pagerduty` and `pagerduty2`: versions 1 and 2 of the Events API. A recovery resolves the incident. */
 
+import { Type } from "@sinclair/typebox";
+import { resultData } from "#alert/data.ts";
 import type { AlertEvent } from "#alert/event.ts";
-import type { Handler } from "#alert/handler.ts";
-import { INFO, OK } from "#alert/level.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
+import type { Delivery } from "#alert/handler.ts";
+import { INFO, levelName, OK } from "#alert/level.ts";
+import { type CustomProperty, inherited, option, setting } from "#alert/option-schema.ts";
+import { Calls, strings } from "#engine/calls.ts";
 import { truncate, truncateToBytes } from "#lib/formats/truncate.ts";
-import { EVENT } from "../self-test.ts";
+import { formatTime } from "#lib/time.ts";
+import { optionTemplate, renderOption } from "../options/option-template.ts";
+import { defined, unlessEmpty, withAlias } from "../options/tick-options.ts";
+import { defaultEventData, EVENT } from "../self-test.ts";
 import { defineService } from "../service.ts";
 import {
+  type Built,
   type Contract,
   clientUrl,
   firstText,
+  jsonBody,
   rejected,
-  sortedJsonBody,
+  type ServiceRequest,
 } from "../service-handler.ts";
 import { shortKey } from "../text/short-key.ts";
 
-/** PagerDuty's Events API v1 uses 403 for rate limiting. */
-export const CONTRACT = {
+/** The summary of version 2 is the description of version 1. The body is in bytes. */
+const LIMITS = { summary: 1_024, key: 255, body: 512_000 } as const;
+
+/** The limit for the full message beside a truncated summary. It leaves room for JSON escaping. */
+const MESSAGE_MAX = 65_536;
+
+/** Both versions use 403 for rate limiting. */
+export const CONTRACT_V1 = {
   service: "PagerDuty",
   slower: [403],
   credential: "service-key",
   account: ["url", "service-key"],
-  maxLengths: { description: 1_024, incident_key: 255 },
+  maxLengths: LIMITS,
   optionalFields: ["client_url"],
 } as const satisfies Contract;
 
-/** An event may be 512 KB. This leaves room for JSON escaping. */
-const DETAILS_BYTES_MAX = 65_536;
+export const CONTRACT_V2 = {
+  ...CONTRACT_V1,
+  service: "PagerDuty2",
+  credential: "routing-key",
+  account: ["url", "routing-key"],
+  optionalFields: [
+    ...["links", "images", "client_url"],
+    ...["timestamp", "class", "component", "group"].map((name) => `payload.${name}`),
+  ],
+} as const satisfies Contract;
 
 export const pagerduty = defineService({
   kind: "pagerduty",
@@ -61,53 +83,190 @@ export const pagerduty = defineService({
     means: { "incident-key": EVENT.id, description: EVENT.message, details: EVENT.details },
   },
   open: ({ services, http }) =>
-    reopening(
-      http(CONTRACT, ({ values, event }) => {
-        if (event.level === INFO)
-          return rejected("AlertLevel 'info' is currently ignored by the PagerDuty service");
-        return {
-          url: values.url,
-          body: sortedJsonBody({
-            client: "kapacitor",
-            client_url: firstText(event.url, clientUrl(services)),
-            description: truncate(event.message, CONTRACT.maxLengths.description),
-            details: detailsOf(event),
-            event_type: actionOf(event.level !== OK, event),
-            incident_key: shortKey(event.id, CONTRACT.maxLengths.incident_key),
-            service_key: values["service-key"],
-          }),
-          secrets: [values["service-key"]],
-        };
-      }),
-    ),
+    http(CONTRACT_V1, ({ values, delivery, event }) => {
+      if (event.level === INFO)
+        return rejected("AlertLevel 'info' is currently ignored by the PagerDuty service");
+      const { message, details } = event;
+      const whole = message.length > LIMITS.summary ? `${message}\n\n${details}` : details;
+      return eventRequests({ url: values.url }, delivery, event.level !== OK, (action) => ({
+        client: "kapacitor",
+        client_url: firstText(event.url, clientUrl(services)),
+        description: message,
+        details: truncateToBytes(whole, MESSAGE_MAX),
+        event_type: action,
+        incident_key: shortKey(event.id, LIMITS.key),
+        service_key: values["service-key"],
+      }));
+    }),
 });
 
-export function actionOf(
-  isFiring: boolean,
-  { takenBy }: AlertEvent,
-): "acknowledge" | "resolve" | "trigger" {
-  if (!isFiring) return "resolve";
-  return takenBy === undefined ? "trigger" : "acknowledge";
-}
+const link = Type.Object({
+  href: option.text("URL.", { template: true }),
+  text: option.text("Label of the link. Default: the URL.", { template: true }),
+});
 
-/** Prepends the full message to the details if the description was truncated. */
-function detailsOf({ message, details }: AlertEvent): string {
-  const whole =
-    message.length > CONTRACT.maxLengths.description ? `${message}\n\n${details}` : details;
-  return truncateToBytes(whole, DETAILS_BYTES_MAX);
-}
-
-/** PagerDuty cannot unacknowledge through its Events API, but a trigger after a resolve pages. */
-export function reopening(handler: Handler): Handler {
-  return {
-    ...handler,
-    async send(delivery, signal) {
-      if (delivery.reopens) {
-        const event = { ...delivery.event, level: OK };
-        const outcome = await handler.send({ ...delivery, event }, signal);
-        if (outcome.kind === "retry" || outcome.kind === "slower") return outcome;
-      }
-      return handler.send(delivery, signal);
+const LINK_PROPERTY: CustomProperty = {
+  specs: [
+    {
+      name: "link",
+      params: ["string", "string"],
+      optional: 1,
+      doc: "Adds a link with a URL and a label. Both support templates.",
     },
+  ],
+  read: ({ calls }) =>
+    unlessEmpty(
+      new Calls(calls)
+        .all("link")
+        .map(strings)
+        .map(([href, text]) => defined({ href, text })),
+    ),
+};
+
+export const pagerduty2 = defineService({
+  kind: "pagerduty2",
+  doc: "Triggers and resolves PagerDuty incidents through the Events API v2.",
+  tick: "pagerDuty2",
+  section: { doc: "Connection to PagerDuty (Events API v2).", shared: ["global"] },
+  options: {
+    url: setting.text("URL of the service.", {
+      default: "https://events.pagerduty.com/v2/enqueue",
+      isRequired: true,
+    }),
+    "routing-key": inherited.text("Routing key of the integration.", {
+      secret: true,
+      isDestination: true,
+      property: withAlias("routingKey", "serviceKey", "Routing key."),
+    }),
+    links: option.list("Links to show on the incident, each with `href` and `text`.", link, {
+      property: LINK_PROPERTY,
+    }),
+  },
+  reachesPeople: true,
+  keepsIncidents: true,
+  forwardsAcks: true,
+  test: {
+    defaults: ({ message, level }) => ({
+      alert_id: "testAlertID",
+      description: message,
+      level,
+      event_data: defaultEventData("testPagerDuty2"),
+      timestamp: "2014-11-12T11:45:26.371Z",
+      links: [
+        { href: "https://example.com/a", text: "a" },
+        { href: "https://example.com/b", text: "b" },
+      ],
+    }),
+    means: {
+      alert_id: EVENT.id,
+      description: EVENT.message,
+      event_data: EVENT.data,
+      timestamp: EVENT.time,
+    },
+  },
+  templates: ({ links = [] }) =>
+    Object.fromEntries(
+      links.flatMap(({ href, text }, i) => [
+        [`href ${i}`, href],
+        [`text ${i}`, text],
+      ]),
+    ),
+  check: ({ links = [] }) =>
+    links.some(({ href = "" }) => href === "") ? "pagerduty2 link needs an href" : undefined,
+  open({ given, services, http }) {
+    const links = (given.links ?? []).map(({ href = "", text = "" }) => ({
+      href: optionTemplate("href", href),
+      text: optionTemplate("text", firstText(text, href)),
+    }));
+    return http(CONTRACT_V2, ({ values, delivery, event }) => {
+      const api = {
+        url: values.url,
+        headers: { Accept: "application/vnd.pagerduty+json;version=2" },
+      };
+      return eventRequests(api, delivery, event.level !== OK, (action, placeholder) => {
+        const incident = {
+          routing_key: values["routing-key"],
+          event_action: action,
+          dedup_key: shortKey(event.id, LIMITS.key),
+        };
+        if (action === "acknowledge") return incident;
+        const rendered = links.map((link) => {
+          const href = renderOption(link.href, delivery);
+          return { href, text: renderOption(link.text, delivery, href) };
+        });
+        return {
+          ...incident,
+          payload: payloadOf(event, action, placeholder ?? resultData(event)),
+          images: null,
+          links: links.length === 0 ? null : usable(rendered),
+          client: "kapacitor",
+          client_url: firstText(event.url, clientUrl(services)),
+        };
+      });
+    });
+  },
+});
+
+type Action = "acknowledge" | "resolve" | "trigger";
+
+/** An event of either version. Its fields are sent in the order that they have. */
+export interface PagerDutyEvent {
+  readonly [field: string]: unknown;
+  readonly description?: string;
+  readonly payload?: { readonly [field: string]: unknown; readonly summary: string };
+}
+
+/** If an event is too large, `eventOf` is called again, with a placeholder for its details. */
+export function eventRequests(
+  api: Pick<ServiceRequest, "url" | "headers">,
+  delivery: Delivery,
+  isFiring: boolean,
+  eventOf: (action: Action, placeholder?: string) => PagerDutyEvent,
+): Built {
+  const requestFor = (action: Action, placeholder?: string): ServiceRequest => {
+    const event = eventOf(action, placeholder);
+    const { description, payload } = event;
+    const body = jsonBody({
+      ...event,
+      description: description && truncate(description, LIMITS.summary),
+      payload: payload && { ...payload, summary: truncate(payload.summary, LIMITS.summary) },
+    });
+    if (placeholder === undefined && Buffer.byteLength(body) > LIMITS.body)
+      return requestFor(action, "omitted: too much data for PagerDuty");
+    return { ...api, body, secrets: [String(event["routing_key"] ?? event["service_key"] ?? "")] };
   };
+  const firing = delivery.event.takenBy === undefined ? "trigger" : "acknowledge";
+  const request = requestFor(isFiring ? firing : "resolve");
+  // The Events API cannot unacknowledge, but a trigger after a resolve pages.
+  return delivery.reopens
+    ? [{ ...requestFor("resolve"), optionalStep: "resolve" }, request]
+    : request;
+}
+
+/** PagerDuty rejects an event in which a link or an image has an empty address. */
+export function usable(
+  links: readonly { readonly src?: string; readonly href: string }[],
+): object[] {
+  return links.filter(({ src, href }) => (src ?? href) !== "");
+}
+
+function payloadOf(event: AlertEvent, action: Action, result: unknown) {
+  const { message } = event;
+  const whole = message.length > LIMITS.summary && { message: message.slice(0, MESSAGE_MAX) };
+  return {
+    summary: message,
+    source: firstText(event.tags["host"], "unknown"),
+    severity: action === "resolve" ? "info" : levelName(event.level).toLowerCase(),
+    timestamp: nineDecimals(event.time.ms, event.time.ns),
+    class: event.taskName,
+    component: "",
+    group: "",
+    custom_details: { ...whole, result },
+  };
+}
+
+/** RFC 3339 with all nine decimals. */
+function nineDecimals(ms: number, ns: number): string {
+  const [head = "", fraction = ""] = formatTime(ms, ns).slice(0, -1).split(".");
+  return `${head}.${fraction.padEnd(9, "0")}Z`;
 }

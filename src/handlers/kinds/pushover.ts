@@ -21,7 +21,12 @@ import { valueAt } from "../http/response.ts";
 import { buttonsOf, PLAIN, renderText } from "../message/text.ts";
 import type { OptionValues } from "../options/option-values.ts";
 import { defineService } from "../service.ts";
-import { type Contract, type ServiceRequest, withoutEmpty } from "../service-handler.ts";
+import {
+  type Contract,
+  formFields,
+  type ServiceRequest,
+  withoutEmpty,
+} from "../service-handler.ts";
 
 /** Pushover rejects texts that are too long. `status` in the response is 1 on success. */
 export const CONTRACT = {
@@ -147,8 +152,7 @@ export function pushRequest(
   { onOmitted }: Delivery,
   chart: ChartImage | undefined,
 ): ServiceRequest {
-  const entries = Object.entries(withoutEmpty(fields));
-  const form = new URLSearchParams(entries.map(([name, field]) => [name, String(field)]));
+  const form = formFields(fields);
   const { url: urlMax, ...lengths } = CONTRACT.maxLengths;
   for (const [name, max] of Object.entries(lengths))
     if (form.has(name)) form.set(name, truncate(form.get(name) ?? "", max));

@@ -1,7 +1,7 @@
 /**
  * `sns`: publishes the message to an Amazon SNS topic.
  *
- * Credentials come only from the configuration, never from the environment or instance metadata.
+ * A handler's credentials come only from the configuration, never from the environment or instance metadata.
  */
 
 import { eventKey } from "#alert/event.ts";
@@ -13,12 +13,21 @@ import { truncate, truncateToBytes } from "#lib/formats/truncate.ts";
 import { formatTime } from "#lib/time.ts";
 import type { ReceiverResponse } from "../http/response.ts";
 import { defineService } from "../service.ts";
-import { type Contract, rejected, type ServiceRequest } from "../service-handler.ts";
+import {
+  type Built,
+  type Contract,
+  formFields,
+  rejected,
+  type ServiceRequest,
+  withoutEmpty,
+} from "../service-handler.ts";
 import { shortKey } from "../text/short-key.ts";
 
 /** SNS limits: the message in bytes, and the one-line subject in characters. */
 const MESSAGE_MAX = 262_144;
 const SUBJECT_MAX = 99;
+/** The limit of an SMS, in bytes. */
+const SMS_MAX = 1_600;
 /** The limit for the group and deduplication IDs of FIFO topics. */
 const ID_MAX = 128;
 
@@ -65,43 +74,88 @@ export const sns = defineService({
   reachesPeople: true,
   open: ({ services, http }) =>
     http(CONTRACT, ({ values, render, event }) => {
-      const topic = render("topic-arn");
-      const region = values.region || topic.split(":")[3] || "";
-      if (region === "") return rejected(`SNS: invalid topic-arn ${JSON.stringify(topic)}`);
-      const url = URL.parse(values.url || awsUrl("sns", region));
-      if (url === null) return rejected("SNS: invalid url");
-      const subject = render("subject") || `${levelName(event.level)}: ${event.id}`;
-      const body = new URLSearchParams({
-        Action: "Publish",
-        Version: "2010-03-31",
-        TopicArn: topic,
-        Message: truncateToBytes(event.message, MESSAGE_MAX),
-        Subject: subjectLine(subject),
-      });
-      if (topic.endsWith(".fifo")) {
-        body.set("MessageGroupId", fifoId(event.id));
-        body.set("MessageDeduplicationId", fifoId(eventKey(event)));
-      }
       const sessionToken = values["session-token"];
       const keys = {
         accessKeyId: values["access-key-id"],
         secretAccessKey: values["secret-access-key"],
         ...(sessionToken === "" ? {} : { sessionToken }),
       };
-      return signedRequest({ url, region, keys }, body, services.clock.now().ms);
+      return publishRequest(
+        { ...values, keys, nowMs: services.clock.now().ms },
+        {
+          topic: render("topic-arn"),
+          message: event.message,
+          subject: render("subject") || `${levelName(event.level)}: ${event.id}`,
+          fifoIds: () => [fifoId(event.id), fifoId(eventKey(event))],
+        },
+      );
     }),
 });
 
-/** Converts a text to the single short line that SNS accepts. */
-export function subjectLine(text: string): string {
-  return truncate(text.replace(/[\p{Cc}\s]+/gu, " ").trim(), SUBJECT_MAX);
+interface Account {
+  /** An empty URL or region follows from the ARN. */
+  readonly url: string;
+  readonly region: string;
+  readonly keys: AwsKeys;
+  readonly nowMs: number;
 }
 
-export function signedRequest(
-  { url, region, keys }: { readonly url: URL; readonly region: string; readonly keys: AwsKeys },
-  body: URLSearchParams,
-  nowMs: number,
-): ServiceRequest {
+interface Publication {
+  readonly topic: string;
+  readonly phone?: string;
+  readonly target?: string;
+  readonly message: string;
+  readonly subject: string;
+  /** If they are given, the attribute `truncated` marks a message that was too long. */
+  readonly attributes?: Readonly<Record<string, string>>;
+  fifoIds(): readonly [group: string, deduplication: string];
+}
+
+export function publishRequest(account: Account, publication: Publication): Built {
+  const arn = publication.topic || publication.target || "";
+  const region = account.region || arn.split(":")[3] || "";
+  // The ARN may come from an alert's data, and its region becomes a part of the host name.
+  if (!/^[\w-]+$/.test(region))
+    return rejected(
+      `SNS: set a valid region, or an ARN that has one instead of ${JSON.stringify(arn)}`,
+    );
+  const url = URL.parse(account.url || awsUrl("sns", region));
+  if (url === null) return rejected("SNS: invalid url");
+  return signedRequest({ ...account, region }, url, formOf(publication));
+}
+
+function formOf({ topic, phone, target, ...content }: Publication): URLSearchParams {
+  // SNS rejects an attribute without a value.
+  const given = withoutEmpty(content.attributes ?? {});
+  const marked = { ...given, ...(content.attributes && { truncated: "true" }) };
+  // The name, type and value of each attribute count towards the size of the message.
+  const used = Object.entries(marked).map(([name, value]) => `${name}String${value}`);
+  const max = phone ? SMS_MAX : MESSAGE_MAX - Buffer.byteLength(used.join(""));
+  const message = truncateToBytes(content.message, max);
+  const [group, deduplication] = topic.endsWith(".fifo") ? content.fifoIds() : [];
+  const form = formFields({
+    Action: "Publish",
+    Version: "2010-03-31",
+    TopicArn: topic,
+    PhoneNumber: phone,
+    TargetArn: target,
+    Message: message,
+    Subject: truncate(content.subject.replace(/[\p{Cc}\s]+/gu, " ").trim(), SUBJECT_MAX),
+    MessageGroupId: group,
+    MessageDeduplicationId: deduplication,
+  });
+  const attributes = Object.entries(message === content.message ? given : marked);
+  for (const [i, [name, value]] of attributes.entries()) {
+    const entry = `MessageAttributes.entry.${i + 1}`;
+    form.set(`${entry}.Name`, name);
+    form.set(`${entry}.Value.DataType`, "String");
+    form.set(`${entry}.Value.StringValue`, String(value));
+  }
+  return form;
+}
+
+function signedRequest(account: Account, url: URL, body: URLSearchParams): ServiceRequest {
+  const { region, keys, nowMs } = account;
   const { RequestSigner } = require("aws4") as typeof import("aws4");
   const signer = new RequestSigner(
     {
@@ -128,7 +182,7 @@ export function signedRequest(
       const kept = [...body].filter(([name]) => !/^(Subject|MessageAttributes\.)/.test(name));
       const isInvalid = /^(InvalidParameter|ParameterValueInvalid)/.test(errorIn(response)[0]);
       if (!isInvalid || kept.length === body.size) return undefined;
-      const plain = signedRequest({ url, region, keys }, new URLSearchParams(kept), nowMs);
+      const plain = signedRequest(account, url, new URLSearchParams(kept));
       return { ...plain, omits: "subject and attributes" };
     },
   };

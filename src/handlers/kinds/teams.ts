@@ -10,7 +10,7 @@ import { isSuccess } from "../http/http-outcome.ts";
 import { CHAT, jsonBytes, renderText } from "../message/text.ts";
 import { EVENT } from "../self-test.ts";
 import { defineService } from "../service.ts";
-import { type Contract, firstText } from "../service-handler.ts";
+import { type Contract, firstText, jsonBody, type ServiceRequest } from "../service-handler.ts";
 import { escapeValues, MARKDOWN } from "../text/markup.ts";
 
 /**
@@ -35,8 +35,13 @@ export const CONTRACT = {
 /** Bytes of the summary, which phones show as the notification. */
 const SUMMARY_BYTES_MAX = 70;
 
-/** Characters of the ID in a card's title. */
+/** Characters of a card's title, or of the ID in it. */
 const SUBJECT_MAX = 1_000;
+
+/** Markdown ignores a single line feed. */
+const NEWLINE = "\n\n";
+
+const CONTEXT = { "@context": "http://schema.org/extensions" };
 
 export const teams = defineService({
   kind: "teams",
@@ -69,38 +74,55 @@ export const teams = defineService({
   },
   open: ({ http }) =>
     http(CONTRACT, ({ values: { "channel-url": url }, event, message }) => {
-      if (message) return { url, body: teamsCard(message, isWorkflow(url)) };
-      const head = { level: event.level, title: titleOf(event), summary: summaryOf(event) };
-      const title = escapeValues(head.title, event, MARKDOWN);
-      // Markdown ignores a single line feed.
-      const build = (part: string): string =>
-        isWorkflow(url)
-          ? adaptiveCard({ ...head, title }, part.replace(/\r?\n/g, "\n\n"))
-          : messageCard(head, part);
-      const text = escapeValues(event.message, event, MARKDOWN);
-      return {
-        url,
-        body: fittingBody(text, CONTRACT.maxLengths.body, build),
-      };
+      const isAdaptive = isWorkflow(url);
+      if (message) return cardRequest(url, isAdaptive, message);
+      const [title, text] = [titleOf(event), escapeValues(event.message, event, MARKDOWN)];
+      return cardRequest(url, isAdaptive, {
+        level: event.level,
+        summary: summaryOf(event),
+        title: isAdaptive ? escapeValues(title, event, MARKDOWN) : title,
+        text: isAdaptive ? text.replace(/\r?\n/g, NEWLINE) : text,
+      });
     }),
 });
 
-/** Half of the size limit is left for the title and the structure of the card. */
-export function teamsCard(message: Message, isAdaptive: boolean): string {
-  const limit = { max: CONTRACT.maxLengths.body / 2, sizeOf: jsonBytes };
-  const text = renderText(message, { ...CHAT, newline: "\n\n" }, limit);
-  const head = {
-    level: message.level,
-    title: MARKDOWN.escape(message.title),
-    summary: message.title,
-  };
-  return (isAdaptive ? adaptiveCard : messageCard)(head, text);
-}
-
-interface CardHead {
+interface Card {
   readonly level: Level;
   readonly title: string;
   readonly summary: string;
+  readonly text: string;
+}
+
+/** The texts of a receiver's templates. Their card has Alertmanager's layout and colours. */
+interface TemplatedCard extends Omit<Card, "level"> {
+  readonly isFiring: boolean;
+}
+
+/** A workflow takes an Adaptive Card, and a legacy connector a message card. */
+export function cardRequest(
+  url: string,
+  isAdaptive: boolean,
+  content: Message | Card | TemplatedCard,
+): ServiceRequest {
+  const card = "text" in content ? content : cardOf(content);
+  const body = fittingBody(card.text, CONTRACT.maxLengths.body, (text) =>
+    "isFiring" in card
+      ? jsonBody(templatedLayout({ ...card, text }, isAdaptive))
+      : encodeJson(layout({ ...card, text }, isAdaptive)),
+  );
+  return { url, body };
+}
+
+/** Half of the size limit is left for the title and the structure of the card. */
+function cardOf(message: Message): Card {
+  const limit = { max: CONTRACT.maxLengths.body / 2, sizeOf: jsonBytes };
+  const text = renderText(message, { ...CHAT, newline: NEWLINE }, limit);
+  return {
+    level: message.level,
+    title: MARKDOWN.escape(message.title),
+    summary: message.title,
+    text,
+  };
 }
 
 /** True for a Power Automate webhook. Other URLs get the legacy connector format. */
@@ -108,45 +130,34 @@ function isWorkflow(url: string): boolean {
   return /\/workflows\/|\/triggers\//.test(URL.parse(url)?.pathname ?? "");
 }
 
-function adaptiveCard({ level, summary, title }: CardHead, text: string): string {
-  const wrapped = { type: "TextBlock", wrap: true };
-  const body = [
-    { ...wrapped, weight: "Bolder", size: "Medium", color: STYLES[level], text: title },
-    { ...wrapped, text },
-  ];
-  return encodeJson(adaptiveMessage(body, summary));
+function layout({ level, summary, title, text }: Card, isAdaptive: boolean): object {
+  return isAdaptive
+    ? adaptiveCard({ color: STYLES[level], text: title }, text, summary)
+    : { "@type": "MessageCard", ...CONTEXT, title, text, summary, themeColor: colorOf(level) };
 }
 
-/** Wraps the elements of an Adaptive Card in the message that a workflow expects. */
-export function adaptiveMessage(body: readonly object[], summary?: string): object {
-  return {
-    type: "message",
-    summary,
-    attachments: [
-      {
-        contentType: "application/vnd.microsoft.card.adaptive",
-        contentUrl: null,
-        content: {
-          $schema: "http://adaptivecards.io/schemas/adaptive-card.json",
-          type: "AdaptiveCard",
-          version: "1.4",
-          msteams: { width: "Full" },
-          body,
-        },
-      },
+function templatedLayout({ isFiring, text, ...head }: TemplatedCard, isAdaptive: boolean): object {
+  const [title, summary] = [head.title, head.summary].map((one) => truncate(one, SUBJECT_MAX));
+  const [color, themeColor] = isFiring ? ["Attention", "8C1A1A"] : ["Good", "2DC72D"];
+  return isAdaptive
+    ? adaptiveCard({ style: "heading", text: title, color }, text)
+    : { ...CONTEXT, "@type": "MessageCard", title, summary, themeColor, text };
+}
+
+function adaptiveCard(heading: object, text: string, summary?: string): object {
+  const block = { type: "TextBlock", wrap: true };
+  const content = {
+    $schema: "http://adaptivecards.io/schemas/adaptive-card.json",
+    type: "AdaptiveCard",
+    version: "1.4",
+    msteams: { width: "Full" },
+    body: [
+      { ...block, weight: "Bolder", size: "Medium", ...heading },
+      { ...block, text },
     ],
   };
-}
-
-function messageCard({ level, summary, title }: CardHead, text: string): string {
-  return encodeJson({
-    "@type": "MessageCard",
-    "@context": "http://schema.org/extensions",
-    title,
-    text,
-    summary,
-    themeColor: colorOf(level),
-  });
+  const contentType = "application/vnd.microsoft.card.adaptive";
+  return { type: "message", summary, attachments: [{ contentType, contentUrl: null, content }] };
 }
 
 function summaryOf(event: AlertEvent): string {

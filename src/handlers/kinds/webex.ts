@@ -14,6 +14,14 @@ import { escapeValues, MARKDOWN } from "../text/markup.ts";
 /** Webex's limit in bytes, for both the plain and the Markdown text. */
 const TEXT_MAX = 7_439;
 
+/** Markdown ignores a single line feed. */
+const NEWLINE = "  \n";
+
+type WebexMessage = ({ readonly roomId: string } | { readonly toPersonEmail: string }) & {
+  readonly text?: string;
+  readonly markdown: Message | string;
+};
+
 export const CONTRACT = {
   service: "Webex",
   rendersMessage: true,
@@ -41,36 +49,45 @@ export const webex = defineService({
     }),
   },
   reachesPeople: true,
-  open: ({ http }) =>
+  open: ({ given, http }) =>
     http(CONTRACT, ({ values, render, delivery, event, message }) => {
-      const [roomId, toPersonEmail] = [render("room-id"), render("to-person-email")];
+      // The handler's own space replaces the section's person.
+      const isOwnRoom = Boolean(given["room-id"]) && !given["to-person-email"];
+      const [roomId, toPersonEmail] = [
+        render("room-id"),
+        isOwnRoom ? "" : render("to-person-email"),
+      ];
       if (roomId === "" && toPersonEmail === "") {
         return rejected("Webex: neither room-id nor to-person-email is given");
       }
-      const markdown = escapeValues(event.message, event, MARKDOWN);
-      const api = { ...tokenAuth(values.token), url: values.url };
-      return {
-        ...api,
-        onSuccess: (response) => [webexChart(api, response, delivery)],
-        body: jsonBody({
-          ...(toPersonEmail === "" ? { roomId } : { toPersonEmail }),
-          text: message?.title ?? truncateToBytes(event.message, TEXT_MAX),
-          // Markdown ignores a single line feed.
-          markdown: message
-            ? webexMarkdown(message)
-            : truncateToBytes(markdown.replace(/\r?\n/g, "  \n"), TEXT_MAX),
-        }),
-      };
+      return messageRequest({ ...tokenAuth(values.token), url: values.url }, delivery, {
+        ...(toPersonEmail === "" ? { roomId } : { toPersonEmail }),
+        text: message?.title ?? event.message,
+        markdown:
+          message ?? escapeValues(event.message, event, MARKDOWN).replace(/\r?\n/g, NEWLINE),
+      });
     }),
 });
 
-export function webexMarkdown(message: Message): string {
+export function messageRequest(
+  api: Omit<ServiceRequest, "body">,
+  delivery: Delivery,
+  { text, markdown: content, ...to }: WebexMessage,
+): ServiceRequest {
   const limit = { max: TEXT_MAX, sizeOf: Buffer.byteLength };
-  return renderText(message, { ...TITLED_CHAT, newline: "  \n" }, limit);
+  const markdown =
+    typeof content === "string"
+      ? truncateToBytes(content, TEXT_MAX)
+      : renderText(content, { ...TITLED_CHAT, newline: NEWLINE }, limit);
+  return {
+    ...api,
+    body: jsonBody({ ...to, text: text && truncateToBytes(text, TEXT_MAX), markdown }),
+    onSuccess: (response) => [chartReply(api, response, delivery)],
+  };
 }
 
 /** Adds the chart as a reply, because an edit cannot add a file. */
-export function webexChart(
+function chartReply(
   api: Omit<ServiceRequest, "body">,
   { value }: ReceiverResponse,
   delivery: Delivery,
