@@ -280,7 +280,7 @@ export const STAGES = {
 
 export class Places {
   readonly http = new HttpReceiver();
-  readonly tcp = new TcpReceiver(() => "ok");
+  readonly tcp = new TcpReceiver((text) => (text.includes("BAD") ? "invalid" : "ok"));
   readonly clock = new VirtualClock({ ms: NOW, ns: 0 });
   readonly #handlers = [];
   smtp;
@@ -347,7 +347,7 @@ export class Places {
       ackUrl: () => ACK_URL,
       isPerson: false,
     };
-    return async (...events) => {
+    const sendWith = async (more, ...events) => {
       const alerts = events.map((one) => ({
         event: one,
         previousLevel: one.level === OK ? CRITICAL : OK,
@@ -357,6 +357,7 @@ export class Places {
       const omitted = [];
       const delivery = {
         ...given,
+        ...more,
         event: sent,
         ...(sent.level === OK && { standing: { ...sent, level: CRITICAL } }),
         ...(isDescribed &&
@@ -366,6 +367,7 @@ export class Places {
       const outcome = await handler.send(delivery, new AbortController().signal);
       return { outcome, omitted };
     };
+    return Object.assign((...events) => sendWith({}, ...events), { with: sendWith });
   }
 
   /** Removes and returns what the receivers got, with placeholders for their addresses. */

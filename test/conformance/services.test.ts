@@ -8,6 +8,7 @@ import { RECEIVER_TYPES } from "#alertmanager/receivers/registry.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { camelCase } from "#handlers/options/tick-options.ts";
 import { call } from "../alert/support.ts";
+import * as handlers from "../handlers/support.ts";
 import { until } from "../support/until.ts";
 import { ACK_URL, alertOn, INTEGRATIONS, Places, SERVICES, STAGES } from "./service-places.ts";
 
@@ -28,6 +29,7 @@ function rejecting(pattern, error = { message: "invalid request" }) {
         ? body
         : decodeURIComponent(body.replaceAll("+", " "));
     if (pattern.test(text)) {
+      if (typeof error === "function") return error();
       return typeof error === "string"
         ? new Response(error, { status: 400 })
         : Response.json(error, { status: 400 });
@@ -40,9 +42,10 @@ function rejecting(pattern, error = { message: "invalid request" }) {
 }
 
 async function received(kind) {
-  if (kind === "sensu") await until("the TCP message", () => places.tcp.received.length > 0);
+  const results = () => places.tcp.received.filter((text) => !text.includes("BAD"));
+  if (kind === "sensu") await until("the TCP message", () => results().length > 0);
   const mails = places.smtp.mails.map(({ to, text }) => `${to} ${text.replaceAll("=\r\n", "")}`);
-  const all = [...accepted.splice(0), ...mails, ...places.tcp.received];
+  const all = [...accepted.splice(0), ...mails, ...results()];
   places.takeRequests();
   return all;
 }
@@ -79,6 +82,8 @@ const PLACES = {
 const placesOf = (kind) =>
   Object.keys(PLACES).filter((place) => place !== "route" || kindOf(kind).reachesPeople);
 
+const withStatus200 = (body) => () => Response.json(body);
+
 const SNS_ERROR = "<Error><Code>InvalidParameter</Code><Message>Subject</Message></Error>";
 
 /**
@@ -88,7 +93,7 @@ const SNS_ERROR = "<Error><Code>InvalidParameter</Code><Message>Subject</Message
 const INVALID_OPTIONS = {
   alerta: [{ attributes: { ip: "BAD" } }],
   alertmanager: [{ "generator-url": "BAD" }],
-  bigpanda: null,
+  bigpanda: [{ attributes: { "a.b (c": "BAD" } }],
   discord: [{ username: "BAD" }, { errors: { username: {} } }],
   googlechat: [{ thread: "BAD" }],
   hipchat: null,
@@ -100,9 +105,12 @@ const INVALID_OPTIONS = {
   pagerduty: null,
   pagerduty2: [{ links: [{ href: "BAD" }] }],
   pushover: [{ sound: "BAD" }, { sound: "invalid", status: 0 }],
-  sensu: null,
-  sensugo: null,
-  servicenow: null,
+  sensu: [{ metadata: { ttl: "BAD" } }],
+  sensugo: [{ handlers: "BAD" }],
+  servicenow: [
+    { additional_info: { a: "BAD" } },
+    withStatus200({ records: [{ __status: "failure", __error: { message: "Invalid JSON" } }] }),
+  ],
   slack: [{ "icon-emoji": "BAD" }],
   smtp: [{ to: ["anna@example.com", "BAD.example.com", "BAD@example.com"] }],
   sns: [{ subject: "BAD" }, SNS_ERROR],
@@ -112,7 +120,10 @@ const INVALID_OPTIONS = {
   twilio: [{}, { code: 21609 }, /StatusCallback/],
   victorops: null,
   webex: null,
-  zenoss: null,
+  zenoss: [
+    { customField: { BAD: "x" } },
+    withStatus200({ type: "exception", message: "unexpected keyword argument 'BAD'" }),
+  ],
 };
 
 const INVALID_KEYS = {
@@ -131,7 +142,7 @@ const INVALID_KEYS = {
     { ok: false, description: "message thread not found" },
     /thread_id/,
   ],
-  victorops: null,
+  victorops: [{ custom_fields: { a: "BAD" } }],
   webex: null,
   webhook: null,
 };
@@ -183,6 +194,88 @@ for (const [type, invalid] of Object.entries(INVALID_KEYS)) {
       expectOmission(type, route(invalid[0]), invalid));
   });
 }
+
+test.each([
+  ["pagerduty", { severity: "BAD" }],
+  ["victorops", { message_type: "BAD" }],
+])("%s_configs with %j pages with the default, and reports it", (type, more) =>
+  expectOmission(type, places.route(type, { ...INTEGRATIONS[type][0], ...more }), []),
+);
+
+test("Sensu gets a result whose source is invalid", () =>
+  expectOmission("sensu", places.handler("sensu", { source: "BAD" }), []));
+
+describe("a notification that takes several requests", () => {
+  describe.each([
+    ...["pagerduty", "pagerduty2"].flatMap((kind) =>
+      placesOf(kind).map((place) => [`${kind} as a ${place}`, () => PLACES[place](kind, {})]),
+    ),
+    ["pagerduty_configs", () => places.route("pagerduty", INTEGRATIONS.pagerduty[0])],
+  ])("%s, after an acknowledgement has ended,", (_name, open) => {
+    const reopen = () => open().with({ reopens: true }, alertOn("a"));
+    const actions = async () =>
+      (await received()).map((one) => /"event_(?:action|type)":"(\w+)/.exec(one)[1]);
+
+    test("resolves the incident and triggers it again", async () => {
+      expect(await reopen()).toEqual({ outcome: { kind: "sent" }, omitted: [] });
+      expect(await actions()).toEqual(["resolve", "trigger"]);
+    });
+
+    test("triggers although the resolve is rejected", async () => {
+      rejecting(/"resolve"/);
+      expect(await reopen()).toEqual({
+        outcome: { kind: "sent" },
+        omitted: [expect.stringContaining("resolve left out")],
+      });
+      expect(await actions()).toEqual(["trigger"]);
+    });
+
+    test("waits for a resolve that can be retried", async () => {
+      rejecting(/"resolve"/, () => new Response("", { status: 503 }));
+      expect((await reopen()).outcome.kind).toBe("retry");
+      expect(await actions()).toEqual([]);
+    });
+  });
+
+  test("a rejected update does not fail an Opsgenie alert that was created", async () => {
+    rejecting(/^\{"message"/);
+    const send = places.route("opsgenie", { ...INTEGRATIONS.opsgenie[0], update_alerts: true });
+    expect(await send(alertOn("a"))).toEqual({
+      outcome: { kind: "sent" },
+      omitted: [expect.stringContaining("update of the message left out")],
+    });
+    expect(await received()).toEqual([
+      expect.stringMatching(/^.v2.alerts /),
+      expect.stringContaining("/description?"),
+    ]);
+  });
+});
+
+describe("destinations", () => {
+  test.each(placesOf("sns"))(
+    "an alert's data cannot choose the host of SNS as a %s",
+    async (place) => {
+      const send = PLACES[place]("sns", { "topic-arn": '{{ index .Tags "arn" }}' });
+      const { outcome } = await send(
+        alertOn("a", { tags: { arn: "arn:aws:sns:x.invalid/:1:ops" } }),
+      );
+      expect(outcome).toEqual({ kind: "rejected", error: expect.stringContaining("valid region") });
+      expect(await received()).toEqual([]);
+    },
+  );
+
+  test("a Webex handler's own space replaces the person in the configuration", async () => {
+    const webex = { ...places.services.section("webex"), "to-person-email": "anna@example.com" };
+    for (const options of [{ "room-id": "own" }, {}])
+      await handlers.send(
+        handlers.open("webex", options, { ...places.services, section: () => webex }),
+      );
+    expect(await received()).toEqual([
+      expect.stringContaining('{"roomId":"own",'),
+      expect.stringContaining('{"toPersonEmail":"anna@example.com",'),
+    ]);
+  });
+});
 
 describe("mentions", () => {
   const MENTIONS = {

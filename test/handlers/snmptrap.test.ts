@@ -6,6 +6,7 @@ import { OK } from "#alert/level.ts";
 import { parseOid } from "#clients/snmp.ts";
 import { snmptrap } from "#handlers/kinds/snmptrap.ts";
 import { handlerTests } from "#handlers/self-test.ts";
+import { delivery } from "../alert/support.ts";
 import { SnmpSink } from "../support/snmp-sink.ts";
 import { open, send, services } from "./support.ts";
 
@@ -127,7 +128,7 @@ describe("the trap", () => {
   });
 });
 
-describe("refusals", () => {
+describe("invalid input", () => {
   const one = (type: string, value: string, oid = "1.2.3") => ({
     "trap-oid": "1.1.1.1",
     "data-list": [{ oid, type, value }],
@@ -143,6 +144,25 @@ describe("refusals", () => {
     [one("t", "4294967296"), "of type t"],
     [one("x", "1"), 'unknown SNMP data type "x" for OID 1.2.3'],
     [one("s", "v", "1.x"), 'invalid OID "1.x"'],
+  ])("%p is left out, reported and advised", async (options, want) => {
+    const receiver = await sink();
+    const valid = { oid: "1.2.4", type: "s", value: "{{ .ID }}" };
+    const both = { ...options, "data-list": [...options["data-list"], valid] };
+    const omitted = [];
+    const given = { ...delivery({ id: "a" }), onOmitted: (problem) => omitted.push(problem) };
+    const { signal } = new AbortController();
+    expect(await trapper(receiver.port, both).send(given, signal)).toEqual({ kind: "sent" });
+    await receiver.received(1);
+    expect(receiver.traps[0].variables.slice(2)).toEqual([
+      { oid: "1.2.4", type: "OctetString", value: "a" },
+    ]);
+    expect(omitted).toEqual([expect.stringContaining(want)]);
+    expect(new HandlerKinds([snmptrap]).advisories({ kind: "snmptrap", options: both })).toEqual(
+      omitted,
+    );
+  });
+
+  test.each([
     [{ "trap-oid": "" }, 'invalid trap OID ""'],
     [{ "trap-oid": "3.1" }, 'invalid trap OID "3.1"'],
   ])("%p is a permanent failure", async (options, want) => {
@@ -152,13 +172,18 @@ describe("refusals", () => {
     expect(outcome.kind === "sent" ? "" : outcome.error).toContain(want);
   });
 
-  test("a trap larger than a datagram is a permanent failure", async () => {
+  test("the longest texts are truncated to fit into a datagram", async () => {
     const receiver = await sink();
-    const handler = trapper(receiver.port, one("s", "x".repeat(70_000)));
-    expect(await send(handler)).toEqual({
-      kind: "rejected",
-      error: "snmptrap: the trap does not fit into a datagram",
-    });
+    const data = [70_000, 20_000, 40_000].map((length, i) => ({
+      oid: `1.2.${i}`,
+      type: "s",
+      value: "x".repeat(length),
+    }));
+    const handler = trapper(receiver.port, { "trap-oid": "1.1.1.1", "data-list": data });
+    expect(await send(handler)).toEqual({ kind: "sent" });
+    await receiver.received(1);
+    const sizes = receiver.traps[0].variables.slice(2).map(({ value }) => Buffer.byteLength(value));
+    expect(sizes).toEqual([21_962, 20_000, 21_962]);
   });
 
   test("a broken template is rejected when the handler is created", () => {

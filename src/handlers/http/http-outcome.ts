@@ -38,7 +38,7 @@ export interface ResponseRules {
   /** How many requests the receiver accepts at once. */
   readonly concurrency?: number;
   /** The fields of a request without which it is still worth sending. See `optional-fields.ts`. */
-  readonly optionalFields?: readonly string[];
+  readonly optionalFields?: readonly (string | readonly string[])[];
   /** The receiver's errors always name the invalid field. */
   readonly namesInvalidFields?: true;
   /** Kind-specific texts by status. */

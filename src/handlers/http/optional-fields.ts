@@ -6,8 +6,8 @@ import { jsonOf, type ReceiverResponse, valueAt } from "./response.ts";
 
 /**
  * Removes the optional fields that the response names, or all of them if it names none. The body is
- * JSON or a form, and a field is a path such as `attachments.0.image_url`. Returns `undefined` if
- * there is nothing to remove.
+ * JSON or a form, and a field is a path such as `attachments.0.image_url`, or a list of keys.
+ * Returns `undefined` if there is nothing to remove.
  */
 export function withoutOptionalFields(
   request: ResponseRules & { readonly body: string },
@@ -18,12 +18,14 @@ export function withoutOptionalFields(
   const json = jsonOf(request.body);
   const form = Object.fromEntries(new URLSearchParams(json === undefined ? request.body : ""));
   const present = optionalFields.flatMap((path) => {
-    const parents = path.split(".");
+    const parents = typeof path === "string" ? path.split(".") : [...path];
     const name = parents.pop() ?? "";
     const parent = valueAt(json ?? form, ...parents);
     return valueAt(parent, name) ? [{ parent, name }] : [];
   });
-  const named = present.filter(({ name }) => new RegExp(`\\b${name}\\b`, "i").test(response.body));
+  const named = present.filter(({ name }) =>
+    new RegExp(`\\b${RegExp.escape(name)}\\b`, "i").test(response.body),
+  );
   const omitted = named.length > 0 || namesInvalidFields ? named : present;
   if (omitted.length === 0) return undefined;
   for (const { parent, name } of omitted) Reflect.deleteProperty(Object(parent), name);
@@ -33,7 +35,11 @@ export function withoutOptionalFields(
   };
 }
 
-/** Some APIs, such as Slack's, report every error with status 200. */
+/** Some APIs, such as Slack's and Zenoss's, report every error with status 200. */
 function blamesContent({ status, body }: ReceiverResponse): boolean {
-  return status === 400 || status === 422 || (isSuccess(status) && /invalid(?!_auth)/i.test(body));
+  return (
+    status === 400 ||
+    status === 422 ||
+    (isSuccess(status) && /invalid(?!_auth)|unexpected keyword/i.test(body))
+  );
 }

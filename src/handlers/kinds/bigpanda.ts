@@ -69,6 +69,9 @@ export const bigpanda = defineService({
     http(CONTRACT, ({ values, render, delivery, event }) => ({
       ...tokenAuth(values.token),
       url: values.url,
+      optionalFields: [...Object.keys(values.attributes), "primary_property", "secondary_property"]
+        .filter((key) => !/^(app_key|status|check|host)$/.test(key))
+        .map((key) => [key]),
       body: sortedJsonBody({
         ...automaticAttributes(values["auto-attributes"].split(","), delivery),
         ...ownAttributes(values.attributes, delivery),

@@ -72,20 +72,32 @@ async function send(
   const render = (text: string): string => renderOption(optionTemplate("sensu", text), delivery);
   const { values } = optionValues(options, given, section, delivery);
   const handlers = values.handlers.map(render);
-  const result = {
-    ...renderTexts(values.metadata, render),
+  const required = {
     handlers: handlers.length === 0 ? null : handlers,
     name: sensuName(event.id),
     output: event.message,
-    source: render(values.source),
     status: STATUSES[event.level],
   };
-  const data = sortedJsonBody(result);
-  return sendTcp(
-    services,
-    { address: values.addr, data, reply: { complete: isOk, toOutcome: outcomeOfReply } },
-    signal,
-  );
+  const [metadata, source] = [renderTexts(values.metadata, render), render(values.source)];
+  // The client's reply does not say what is invalid.
+  const versions = new Map([
+    [sortedJsonBody({ ...required, source }), "metadata"],
+    [sortedJsonBody(required), "source and metadata"],
+  ]);
+  const reply = { complete: isOk, toOutcome: outcomeOfReply };
+  const sendOne = (data: string) =>
+    sendTcp(services, { address: values.addr, data, reply }, signal);
+  const whole = sortedJsonBody({ ...metadata, ...required, source });
+  const first = await sendOne(whole);
+  if (first.kind !== "rejected") return first;
+  versions.delete(whole);
+  for (const [data, omitted] of versions) {
+    const outcome = await sendOne(data);
+    if (outcome.kind === "sent")
+      delivery.onOmitted?.(`${omitted} left out, because ${first.error}`);
+    if (outcome.kind !== "rejected") return outcome;
+  }
+  return first;
 }
 
 const STATUSES: Readonly<Record<Level, number>> = { 0: 0, 1: 0, 2: 1, 3: 2 };

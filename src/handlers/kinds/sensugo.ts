@@ -17,6 +17,7 @@ const CONTRACT: Contract = {
   account: ["url", "api-key"],
   destination: ["namespace", "handlers"],
   maxLengths: { body: BODY_MAX },
+  optionalFields: ["check.handlers"],
 };
 
 export const sensugo = defineService({

@@ -22,6 +22,9 @@ const CONTRACT = {
   service: "ServiceNow",
   account: ["url", "username"],
   maxLengths: { column: 100, message_key: 1_024, description: 4_000 },
+  optionalFields: ["node", "type", "resource", "metric_name", "additional_info"].map(
+    (name) => `records.0.${name}`,
+  ),
   parseError: ({ status, value }) => {
     if (status >= 300) return undefined;
     const records = valueAt(value, "records");

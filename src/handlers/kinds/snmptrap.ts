@@ -2,7 +2,7 @@
  * `snmptrap`: sends an SNMP v2c trap whose values are templates.
  *
  * The types are upstream's: c Counter64, i Integer32, n Null, s OctetString and t TimeTicks.
- * Another type is rejected when a script is defined, or when a topic handler sends.
+ * Another type is rejected when a script is defined, and left out when a topic handler sends.
  */
 
 import { Type } from "@sinclair/typebox";
@@ -11,6 +11,7 @@ import { option, setting } from "#alert/option-schema.ts";
 import { parseOid, sendTrap, type TrapVariable } from "#clients/snmp.ts";
 import { Calls, strings } from "#engine/calls.ts";
 import { method } from "#engine/properties.ts";
+import { truncate, truncateToBytes } from "#lib/formats/truncate.ts";
 import { addressProblem } from "#lib/host-port.ts";
 import type { Template } from "#template/template.ts";
 import type { PropertyCall } from "#tick/environment.ts";
@@ -23,6 +24,7 @@ import {
 import { enabledSection, NOT_ENABLED, type SectionReader } from "../options/section-reader.ts";
 import { FIRST_ARGUMENT, unlessEmpty } from "../options/tick-options.ts";
 import { defineService } from "../service.ts";
+import { rejected } from "../service-handler.ts";
 import { hostAndPort } from "../tcp-sender.ts";
 
 const datum = Type.Object({
@@ -36,6 +38,11 @@ const UP_TIME = 1_000;
 
 /** Caps the configured number of retries. */
 const RETRIES_MAX = 10;
+
+/** A datagram holds 65,507 bytes. The rest is for the community and the trap's own variables. */
+const VARIABLES_BYTES_MAX = 64_000;
+/** The tags and lengths of a variable, or those and a number. */
+const FRAMING_BYTES = 20;
 
 const TYPES = "cinst";
 
@@ -77,6 +84,11 @@ export const snmptrap = defineService({
   },
   templates: ({ "data-list": data = [] }) =>
     Object.fromEntries(data.map(({ oid = "", value }) => [`value of ${oid}`, value])),
+  advisories: ({ "data-list": data = [] }) =>
+    data.flatMap(({ oid = "", type = "", value = "" }) => {
+      const variable = variableOf(oid, type, value.includes("{{") ? "0" : value);
+      return "error" in variable ? omission(variable) : [];
+    }),
   open({ given: { "trap-oid": trapOid = "", "data-list": data = [] }, services }) {
     const parsed = data.map(({ oid = "", type = "", value = "" }) => ({
       oid,
@@ -88,15 +100,15 @@ export const snmptrap = defineService({
         rejectingTemplateErrors(async () => {
           const section = enabledSection(services, "snmptrap");
           if (section === undefined) return NOT_ENABLED;
-          const built = buildTrap(trapOid, parsed, delivery);
-          if ("error" in built) return { kind: "rejected", error: `snmptrap: ${built.error}` };
+          const oid = parseOid(trapOid);
+          if (oid === undefined)
+            return rejected(`snmptrap: invalid trap OID ${JSON.stringify(trapOid)}`);
           const target = targetOf(section);
-          if (target === undefined) {
-            const error = `snmptrap: invalid addr ${JSON.stringify(section.text("addr"))}`;
-            return { kind: "rejected", error };
-          }
+          if (target === undefined)
+            return rejected(`snmptrap: invalid addr ${JSON.stringify(section.text("addr"))}`);
+          const trap = { upTime: UP_TIME, oid, variables: variablesOf(parsed, delivery) };
           return clientOutcome({ service: "snmptrap", signal, secrets: [target.community] }, () =>
-            sendTrap(target, built, signal),
+            sendTrap(target, trap, signal),
           );
         }),
     };
@@ -133,16 +145,38 @@ interface Datum {
 
 type Refused = { readonly error: string };
 
-function buildTrap(trapOid: string, data: readonly Datum[], delivery: Delivery) {
-  const oid = parseOid(trapOid);
-  if (oid === undefined) return { error: `invalid trap OID ${JSON.stringify(trapOid)}` };
-  const variables: TrapVariable[] = [];
-  for (const { oid: name, type, value } of data) {
-    const variable = variableOf(name, type, renderOption(value, delivery, type === "s" ? "" : "0"));
-    if ("error" in variable) return variable;
-    variables.push(variable);
+/** An invalid variable is left out. */
+function variablesOf(data: readonly Datum[], delivery: Delivery): readonly TrapVariable[] {
+  const valid = data.flatMap(({ oid, type, value }) => {
+    const variable = variableOf(oid, type, renderOption(value, delivery, type === "s" ? "" : "0"));
+    if (!("error" in variable)) return variable;
+    delivery.onOmitted?.(omission(variable));
+    return [];
+  });
+  const max = textBytesMax(valid);
+  return valid.map((one) =>
+    one.type === "octets" ? { ...one, value: truncateToBytes(one.value, max) } : one,
+  );
+}
+
+const omission = ({ error }: Refused): string => `${error}, so the variable is left out`;
+
+/** Returns the length to which the longest texts are cut, so that the trap fits into a datagram. */
+function textBytesMax(variables: readonly TrapVariable[]): number {
+  const sizes = variables.flatMap((one) =>
+    one.type === "octets" ? Buffer.byteLength(one.value) : [],
+  );
+  // An encoded OID is shorter than its text.
+  let room = variables.reduce(
+    (rest, { oid }) => rest - oid.length - FRAMING_BYTES,
+    VARIABLES_BYTES_MAX,
+  );
+  for (const [i, size] of sizes.sort((a, b) => a - b).entries()) {
+    const share = Math.floor(room / (sizes.length - i));
+    if (size > share) return share;
+    room -= size;
   }
-  return { upTime: UP_TIME, oid, variables };
+  return VARIABLES_BYTES_MAX;
 }
 
 function variableOf(name: string, type: string, text: string): TrapVariable | Refused {
@@ -153,7 +187,9 @@ function variableOf(name: string, type: string, text: string): TrapVariable | Re
     : undefined;
   const within = (min: bigint, max: bigint): number | undefined =>
     number !== undefined && number >= min && number <= max ? Number(number) : undefined;
-  const wrong = { error: `invalid value ${JSON.stringify(text)} of type ${type} for OID ${oid}` };
+  const wrong = {
+    error: `invalid value ${JSON.stringify(truncate(text, 100))} of type ${type} for OID ${oid}`,
+  };
   switch (type) {
     case "c":
       if (number === undefined || within(0n, 0xffff_ffff_ffff_ffffn) === undefined) return wrong;

@@ -24,6 +24,8 @@ export const CONTRACT = {
       : undefined,
 } as const satisfies Contract;
 
+const REQUIRED = /^(message_type|entity_id|state_message|monitoring_tool)$/;
+
 export const victorops = defineService({
   kind: "victorops",
   doc: "Opens and closes VictorOps incidents.",
@@ -77,5 +79,6 @@ export function incidentRequest(
     url: joinUrl(url, [apiKey, routingKey].map(encodeURIComponent).join("/")),
     body: sortedJsonBody({ ...fields, state_message }),
     secrets: [apiKey],
+    optionalFields: Object.keys(fields).flatMap((key) => (REQUIRED.test(key) ? [] : [[key]])),
   };
 }

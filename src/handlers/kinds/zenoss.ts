@@ -94,6 +94,11 @@ export const zenoss = defineService({
       return {
         ...basicAuth(values.username, values.password),
         url: values.url,
+        optionalFields: [...Object.keys(values.customField), "collector"].map((key) => [
+          "data",
+          "0",
+          key,
+        ]),
         body: jsonBody({ action, method, data, type, tid }),
       };
     }),
