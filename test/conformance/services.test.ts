@@ -202,6 +202,18 @@ test.each([
   expectOmission(type, places.route(type, { ...INTEGRATIONS[type][0], ...more }), []),
 );
 
+test("BigPanda keeps the properties that identify an alert, unless they name no attribute", async () => {
+  const attributes = { site: "fra", ip: "BAD" };
+  const options = { attributes, "primary-property": "site", "secondary-property": "absent" };
+  await places.handler("bigpanda", options)(alertOn("a"));
+  const alert = JSON.parse((await received())[0].replace(/^\S+ /, ""));
+  expect([alert.site, alert.primary_property, alert.secondary_property]).toEqual([
+    "fra",
+    "site",
+    undefined,
+  ]);
+});
+
 test("Sensu gets a result whose source is invalid", () =>
   expectOmission("sensu", places.handler("sensu", { source: "BAD" }), []));
 
@@ -358,6 +370,16 @@ describe("service_configs", () => {
     expect(new Set(all.map((body) => body.dedup_key)).size).toBe(1);
     expect(all[1].payload.summary).toStartWith("Critical: cpu_alert on 2 hosts\n");
   });
+
+  test.each(["opsgenie2", "jsm"])(
+    "%s closes an alert that opsgenie_configs has created",
+    async (kind) => {
+      await places.route("opsgenie", INTEGRATIONS.opsgenie[0])(alertOn("a"));
+      const [{ alias }] = await bodies();
+      await PLACES.route(kind, { recovery_action: "close" })(alertOn("a", STAGES.resolved));
+      expect(await received()).toEqual([expect.stringContaining(`/${alias}/close?`)]);
+    },
+  );
 
   test("a service without incidents gets no acknowledgement", async () => {
     await PLACES.route("pushover", {})(alertOn("a", STAGES.acknowledged));

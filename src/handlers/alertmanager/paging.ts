@@ -133,11 +133,8 @@ export function victorops(config: ConfigOf<"victorops">): Sender {
     build(attempt) {
       const type = attempt.text(config.message_type);
       const firingType = /^(INFO|WARNING)$/.test(type) ? type : "CRITICAL";
-      const [key, routingKey] = [
-        attempt.secret(config.api_key),
-        attempt.strictText(config.routing_key),
-      ];
-      return incidentRequest(config.api_url, key, routingKey, {
+      const key = attempt.secret(config.api_key);
+      return incidentRequest(config.api_url, key, attempt.strictText(config.routing_key), {
         ...attempt.texts(config.custom_fields),
         ...attempt.pick(config, "entity_display_name", "state_message", "monitoring_tool"),
         message_type: attempt.isFiring ? firingType : "RECOVERY",
@@ -198,14 +195,10 @@ export function sns(config: ConfigOf<"sns">): Sender {
         throw permanentError(
           "set access_key and secret_key in sigv4, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
         );
-      const url = attempt.strictText(config.api_url);
+      const given = attempt.strictText(config.api_url);
+      const url = given && checkedUrl("api_url", given);
       const region = config.sigv4.region || env["AWS_REGION"] || "";
-      const account = {
-        url: url && checkedUrl("api_url", url),
-        region,
-        keys,
-        nowMs: attempt.now.ms,
-      };
+      const account = { url, region, keys, nowMs: attempt.now.ms };
       return publishRequest(account, {
         topic: attempt.strictText(config.topic_arn),
         phone: attempt.strictText(config.phone_number),

@@ -66,13 +66,8 @@ export const bigpanda = defineService({
     means: { app_key: "app-key", event_data: EVENT.data, timestamp: EVENT.time },
   },
   open: ({ given, http }) =>
-    http(CONTRACT, ({ values, render, delivery, event }) => ({
-      ...tokenAuth(values.token),
-      url: values.url,
-      optionalFields: [...Object.keys(values.attributes), "primary_property", "secondary_property"]
-        .filter((key) => !/^(app_key|status|check|host)$/.test(key))
-        .map((key) => [key]),
-      body: sortedJsonBody({
+    http(CONTRACT, ({ values, render, delivery, event }) => {
+      const alert = {
         ...automaticAttributes(values["auto-attributes"].split(","), delivery),
         ...ownAttributes(values.attributes, delivery),
         ...defined({
@@ -87,9 +82,29 @@ export const bigpanda = defineService({
         status: STATUSES[event.level],
         task: `${event.taskName}:${event.name}`,
         timestamp: Math.floor(event.time.ms / 1000),
-      }),
-    })),
+      };
+      const optionalFields = optionalIn(alert, Object.keys(values.attributes)).map((key) => [key]);
+      return {
+        ...tokenAuth(values.token),
+        url: values.url,
+        body: sortedJsonBody(alert),
+        optionalFields,
+      };
+    }),
 });
+
+/** What identifies the alert stays, because a recovery with another identity would not close it. */
+function optionalIn(
+  alert: Readonly<Record<string, unknown>>,
+  attributes: readonly string[],
+): string[] {
+  const pointers = ["primary_property", "secondary_property"];
+  const needed = ["app_key", "status", "check", "host", ...pointers.map((key) => alert[key])];
+  return [
+    ...attributes.filter((key) => !needed.includes(key)),
+    ...pointers.filter((key) => !Object.hasOwn(alert, String(alert[key]))),
+  ];
+}
 
 const STATUSES: Readonly<Record<Level, string>> = { 0: "ok", 1: "ok", 2: "warning", 3: "critical" };
 

@@ -30,7 +30,6 @@ const CONTRACT: Contract = {
   service: "Google Chat",
   rendersMessage: true,
   account: ["url"],
-  maxLengths: { body: BODY_MAX, threadKey: THREAD_KEY_MAX },
   optionalFields: ["thread"],
 };
 

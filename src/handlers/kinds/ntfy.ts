@@ -35,7 +35,6 @@ const CONTRACT: Contract = {
   embedsChart: true,
   account: ["url", "token", "username"],
   destination: ["topic"],
-  maxLengths: { message: MESSAGE_MAX, title: TITLE_MAX },
   optionalFields: ["click", "actions", "tags", "title"],
 };
 

@@ -44,7 +44,6 @@ export const CONTRACT = {
   credential: "api-key",
   account: ["url", "api-key"],
   destination: ["teams", "recipients"],
-  maxLengths: ALERT_LIMITS,
   optionalFields: [
     ...["responders", "teams", "recipients"],
     ...["priority", "tags", "actions", "entity", "details", "source"],
@@ -209,13 +208,9 @@ type AlertValues = OptionValues<ReturnType<typeof alertOptions>>["values"] & {
 
 function eventRequest(values: AlertValues, delivery: Delivery): ServiceRequest {
   const { event } = delivery;
-  const base64 = Buffer.from(event.id).toString("base64");
-  const alias = shortKey(base64.replaceAll("+", "-").replaceAll("/", "_"), ALERT_LIMITS.alias);
-  const alert = alertRequests(values.url, values["api-key"], alias);
-  if (event.level === OK)
-    return alert.change(values.recovery_action === "close" ? "close" : "notes", {
-      note: event.message,
-    });
+  const alert = alertRequests(values.url, values["api-key"], aliasOf(event));
+  const onRecovery = values.recovery_action === "close" ? "close" : "notes";
+  if (event.level === OK) return alert.change(onRecovery, { note: event.message });
   return alert.create({
     description: values.details ? withMessage(event, event.details) : descriptionOf(delivery),
     details: detailsOf(event),
@@ -228,6 +223,13 @@ function eventRequest(values: AlertValues, delivery: Delivery): ServiceRequest {
       ...values["recipients-list"].map((username) => ({ username, type: "user" })),
     ]),
   });
+}
+
+/** The ID of a route's group is already the alias that `opsgenie_configs` uses. */
+function aliasOf({ id, groupNotification }: AlertEvent): string {
+  if (groupNotification !== undefined) return id;
+  const base64 = Buffer.from(id).toString("base64");
+  return shortKey(base64.replaceAll("+", "-").replaceAll("/", "_"), ALERT_LIMITS.alias);
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -36,7 +36,6 @@ export const CONTRACT_V1 = {
   slower: [403],
   credential: "service-key",
   account: ["url", "service-key"],
-  maxLengths: LIMITS,
   optionalFields: ["client_url"],
 } as const satisfies Contract;
 

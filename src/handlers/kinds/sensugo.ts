@@ -16,7 +16,6 @@ const CONTRACT: Contract = {
   service: "Sensu Go",
   account: ["url", "api-key"],
   destination: ["namespace", "handlers"],
-  maxLengths: { body: BODY_MAX },
   optionalFields: ["check.handlers"],
 };
 

@@ -42,7 +42,6 @@ function errorIn({ body }: ReceiverResponse): readonly [code: string, message: s
 export const CONTRACT = {
   service: "SNS",
   account: ["url", "access-key-id", "topic-arn"],
-  maxLengths: { message: MESSAGE_MAX, subject: SUBJECT_MAX },
   parseError(response) {
     const [code, message] = errorIn(response);
     if (code === "") return undefined;

@@ -28,7 +28,6 @@ export const CONTRACT = {
   credential: "token",
   account: ["url", "token"],
   destination: ["room-id", "to-person-email"],
-  maxLengths: { text: TEXT_MAX },
 } as const;
 
 export const webex = defineService({
