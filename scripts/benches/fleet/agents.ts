@@ -121,8 +121,19 @@ function fieldValue(kind: keyof Fields, host: number, second: number): string {
   }
 }
 
+/** Only this many flushes are generated, and renamed for the other hosts, which is much cheaper. */
+const DISTINCT_HOSTS = 200;
+
+/** Returns a function that gives each host's flush of that second. */
+export function flushesAt(lines: readonly Line[], second: number): (host: number) => string {
+  const parts = Array.from({ length: DISTINCT_HOSTS }, (_, host) =>
+    flushOf(lines, host, second).split(`host=node${host}.`),
+  );
+  return (host) => (parts[host % DISTINCT_HOSTS] as string[]).join(`host=node${host}.`);
+}
+
 /** Like Telegraf, which iterates over a Go map, this writes each line's fields in a new order. */
-export function flushOf(lines: readonly Line[], host: number, second: number): string {
+function flushOf(lines: readonly Line[], host: number, second: number): string {
   let text = "";
   for (const { measurement, tags, fields } of lines) {
     const shuffled: string[] = [];

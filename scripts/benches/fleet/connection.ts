@@ -1,0 +1,39 @@
+/** An agent's own keep-alive connection. `fetch` would share a few connections between all agents. */
+
+import { connect, type Socket } from "node:net";
+
+export class AgentConnection {
+  readonly #socket: Socket;
+  readonly #url: URL;
+  /** Like Telegraf, an agent sends its next write only after the response to the last one. */
+  #last: Promise<unknown> = Promise.resolve();
+  #respond: (status: number) => void = () => {};
+
+  constructor(url: URL) {
+    this.#url = url;
+    this.#socket = connect(Number(url.port), url.hostname).setNoDelay();
+    this.#socket.on("data", (bytes: Buffer) => {
+      const status = /^HTTP\/1\.1 (\d+)/.exec(bytes.toString("latin1", 0, 12))?.[1];
+      if (status !== undefined) this.#respond(Number(status));
+    });
+    this.#socket.on("error", () => {}).on("close", () => this.#respond(0));
+  }
+
+  /** Returns the status of the response, or 0 if the connection has failed. */
+  write(gzipped: Uint8Array): Promise<number> {
+    const { host, pathname, search } = this.#url;
+    const head = `POST ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nContent-Encoding: gzip\r\nContent-Length: ${gzipped.length}\r\n\r\n`;
+    const send = (respond: (status: number) => void): void => {
+      this.#respond = respond;
+      if (this.#socket.destroyed) respond(0);
+      else this.#socket.write(Buffer.concat([Buffer.from(head), gzipped]));
+    };
+    const response = this.#last.then(() => new Promise<number>(send));
+    this.#last = response;
+    return response;
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+}
