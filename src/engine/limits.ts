@@ -38,6 +38,13 @@ export const RUN_MS = 2;
 /** The number of recent points whose tags, fields and texts are shared between events. */
 export const SHARED_EVENT_POINTS = 16;
 
+/** Writes that may wait are gathered for this long, or until they have this size in total. */
+export const GATHER_MS = 50;
+export const GATHER_BYTES = 512 * 1024;
+
+/** Queued writes up to this size are pushed into the tasks together. See joined-writes.ts. */
+export const JOINED_WRITE_BYTES_MAX = 128 * 1024;
+
 /** Maximum bytes of queued writes. Further writes are rejected as `overloaded`. */
 export const BACKLOG_BYTES_MAX = 256 * 1024 * 1024;
 

@@ -54,6 +54,8 @@ export interface WriteDestination {
    * been sent.
    */
   readonly isRepeated?: boolean;
+  /** Lets the write wait up to `GATHER_MS`, so that it is processed together with later ones. */
+  readonly mayWait?: boolean;
 }
 
 /** A body of line protocol. The caller must not modify the bytes until the write completes. */

@@ -3,11 +3,11 @@
  * parsed on demand.
  */
 
-import type { PointCursor } from "#model/line-protocol/point-cursor.ts";
+import type { ParsedPoints } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
 
 export class PointRun {
-  #cursor: PointCursor | undefined;
+  #cursor: ParsedPoints | undefined;
   #first = 0;
   /** The parsed points of this run, by index, because several tasks may need the same one. */
   readonly #parsed = new Map<number, Point>();
@@ -16,7 +16,7 @@ export class PointRun {
    * Starts a run at index `first` of the cursor. Without a cursor, the points have all their
    * fields.
    */
-  begin(cursor: PointCursor | undefined, first: number): void {
+  begin(cursor: ParsedPoints | undefined, first: number): void {
     this.#cursor = cursor?.whole === undefined ? undefined : cursor;
     this.#first = first;
     if (this.#parsed.size > 0) this.#parsed.clear();

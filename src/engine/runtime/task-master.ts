@@ -8,7 +8,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import type { PointCursor } from "#model/line-protocol/point-cursor.ts";
+import type { ParsedPoints } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
 import type { ScriptResult, TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
@@ -102,6 +102,8 @@ export class TaskMaster {
   /** The dependencies of all tasks, in one shared object to save memory. */
   readonly #deps: TaskDeps;
   #loopback: Point[] = [];
+  /** The IDs of the running tasks that have a `kapacitorLoopback` node. */
+  readonly #loopbackTasks = new Set<string>();
   /** Number of points that wait for the new versions of draining tasks. */
   #buffered = 0;
 
@@ -172,6 +174,8 @@ export class TaskMaster {
       if (task.death !== undefined) return { kind: "refused", error: task.death.message };
       this.#tasks.set(definition.id, task);
       this.#started.add(definition.id);
+      if (script.nodes.some(({ type }) => type.method === "kapacitorLoopback"))
+        this.#loopbackTasks.add(definition.id);
       this.fork.add(task);
       this.memories.add(task);
       if (task.state.isLoading) {
@@ -365,7 +369,7 @@ export class TaskMaster {
    * throws. Occasionally a point is pushed alone so that it can be timed. `cursor` parses deferred
    * fields on demand.
    */
-  pushRun(points: readonly Point[], from: number, end: number, cursor?: PointCursor): void {
+  pushRun(points: readonly Point[], from: number, end: number, cursor?: ParsedPoints): void {
     let first = from;
     this.#run.begin(cursor, first);
     if (this.#timer.isDue(end - from)) {
@@ -396,6 +400,10 @@ export class TaskMaster {
     return this.#loopback.length > 0;
   }
 
+  get hasLoopbackTasks(): boolean {
+    return this.#loopbackTasks.size > 0;
+  }
+
   /** True if a partitioned source feeds the task. */
   isPartitioned({ dbrps }: Pick<TaskDefinition, "dbrps">): boolean {
     const { partitioned = [] } = this.#options;
@@ -422,6 +430,7 @@ export class TaskMaster {
   /** Idempotent, because a task can fail while it is being stopped. */
   #drop(task: Task): void {
     if (this.#tasks.delete(task.id)) this.memories.remove(task);
+    this.#loopbackTasks.delete(task.id);
   }
 
   #died(id: string, error: NodeError): void {

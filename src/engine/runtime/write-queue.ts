@@ -6,11 +6,15 @@
  * processed its points and the resulting events are durable. The write queue is bounded. When it is
  * full, a write is rejected as a whole, so overload causes backpressure instead of data loss. Writes
  * also wait while a starting task loads its buffered points, which uses the same time slices.
+ *
+ * Small writes that are queued together are pushed as one run. Writes that may wait are left in the
+ * queue for a moment to make that happen more often.
  */
 
+import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
-import type { PointCursor } from "#model/line-protocol/point-cursor.ts";
+import type { ParsedPoints, PointCursor } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import type { SeriesTable } from "#model/series-table.ts";
@@ -18,8 +22,12 @@ import type { PartitionSeries } from "../groups/partition-series.ts";
 import {
   BACKLOG_BYTES_MAX,
   BACKLOG_WRITES_MAX,
+  GATHER_BYTES,
+  GATHER_MS,
   JOB_SLICES_MAX,
+  JOINED_WRITE_BYTES_MAX,
   LOOPBACK_ROUNDS_AWAITED,
+  RUN_POINTS_MAX,
   SLICE_CHECK_LINES,
   SLICE_MS,
   SLICE_STEPS_MAX,
@@ -27,6 +35,7 @@ import {
 import type { EngineServices, SentChunk, WriteChunk, WriteOutcome } from "../ports.ts";
 import { type FuturePoint, findFuturePoint } from "../time/future-points.ts";
 import { RunLength } from "./batch-size.ts";
+import { JoinedWrites } from "./joined-writes.ts";
 import { RetriedWrites } from "./retried-writes.ts";
 import type { TaskMaster } from "./task-master.ts";
 
@@ -85,6 +94,9 @@ export class WriteQueue {
    */
   readonly #queue: (Job | undefined)[] = [];
   #head = 0;
+  /** Parsed writes that have left the queue, and are pushed before its first one. */
+  #joined: JoinedWrites<Job> | undefined;
+  #cancelGathering: Cancel | undefined;
   #bytes = 0;
   /** The numbers of events that the tasks have published and held so far. */
   events = 0;
@@ -105,6 +117,7 @@ export class WriteQueue {
   #begun = 0;
   /** Replacements that wait until no write is partly processed. */
   readonly #replacements: (() => void)[] = [];
+  #accepted = 0;
   /** The number of finished writes, and the callbacks that wait for a higher number, in order. */
   #finished = 0;
   readonly #followers: { readonly finished: number; readonly run: () => void }[] = [];
@@ -130,9 +143,8 @@ export class WriteQueue {
 
   /** Runs the callback once the writes that are queued now have been processed. */
   afterBacklog(run: () => void): void {
-    const queued = this.#queue.length - this.#head;
-    if (queued === 0) run();
-    else this.#followers.push({ finished: this.#finished + queued, run });
+    if (this.#finished >= this.#accepted) run();
+    else this.#followers.push({ finished: this.#accepted, run });
   }
 
   /** Runs the callback as soon as no write is partly processed. */
@@ -144,7 +156,11 @@ export class WriteQueue {
   /** Rejects the queued writes, and all later ones, as overloaded. */
   close(): void {
     this.#closed = true;
-    for (const job of this.#queue.splice(0)) job?.resolve({ kind: "overloaded" });
+    this.#stopGathering();
+    const jobs = [...(this.#joined?.writes ?? []), ...this.#queue.splice(0)];
+    for (const job of jobs) job?.resolve({ kind: "overloaded" });
+    this.#joined = undefined;
+    this.#accepted = this.#finished;
     this.#head = 0;
     this.#bytes = 0;
     this.#begun = 0;
@@ -158,11 +174,12 @@ export class WriteQueue {
   }
 
   accept(chunk: SentChunk | WriteChunk, size: number): Promise<WriteOutcome> {
-    const waiting = this.#queue.length - this.#head;
+    const waiting = this.#accepted - this.#finished;
     const full = waiting >= this.#writesMax || (waiting > 0 && this.#bytes + size > this.#bytesMax);
     if (this.#closed || full) return Promise.resolve({ kind: "overloaded" });
     this.#services.written?.(size);
     return new Promise((resolve, fail) => {
+      this.#accepted++;
       this.#bytes += size;
       this.#queue.push({
         chunk: this.#retriedWrites.without(chunk),
@@ -179,8 +196,18 @@ export class WriteQueue {
         eventsBefore: 0,
         heldBefore: 0,
       });
-      this.work();
+      if (chunk.mayWait === true && this.#bytes < GATHER_BYTES) this.#gather();
+      else this.work();
     });
+  }
+
+  #gather(): void {
+    this.#cancelGathering ??= this.#services.clock.after(GATHER_MS, () => this.work());
+  }
+
+  #stopGathering(): void {
+    this.#cancelGathering?.();
+    this.#cancelGathering = undefined;
   }
 
   #runReplacements(): void {
@@ -190,6 +217,7 @@ export class WriteQueue {
   /** Works until the queue is empty or the time slice is used up. The next slice continues. */
   work(): void {
     if (this.#working) return;
+    this.#stopGathering();
     if (!this.#turnOpen) this.#openTurn();
     this.#working = true;
     try {
@@ -205,7 +233,7 @@ export class WriteQueue {
   #hasWork(): boolean {
     if (this.#master.isLoading) return true;
     if (this.#master.isBufferFull) return false;
-    return this.#head < this.#queue.length || this.#master.hasLoopback;
+    return this.#finished < this.#accepted || this.#master.hasLoopback;
   }
 
   #openTurn(sliceMs = SLICE_MS): void {
@@ -226,7 +254,7 @@ export class WriteQueue {
 
   /** Moves a long-running write to the back of the queue, unless a replacement waits for it. */
   #rotateQueue(): void {
-    if (this.#replacements.length > 0) return;
+    if (this.#replacements.length > 0 || this.#joined !== undefined) return;
     const job = this.#queue[this.#head];
     if (job === undefined || ++job.slices < JOB_SLICES_MAX) return;
     job.slices = 0;
@@ -243,10 +271,13 @@ export class WriteQueue {
     }
     if (this.#master.isBufferFull) return false;
     const job = this.#queue[this.#head];
+    if (this.#joined !== undefined && !this.#canJoin(job)) return this.#pushJoined(this.#joined);
     if (job === undefined) return this.#stepLoopback();
     if (job.points === undefined) return this.#read(job);
     const { points } = job;
-    this.#push(job, points);
+    this.pushed = job.chunk;
+    job.next = this.#push(points, job.next, job.cursor);
+    this.pushed = undefined;
     if (job.next < points.length) return true;
     if (this.#master.hasLoopback && job.rounds < LOOPBACK_ROUNDS_AWAITED) {
       job.rounds++;
@@ -255,21 +286,43 @@ export class WriteQueue {
       job.next = 0;
       return true;
     }
-    this.#finish(job, job.outcome ?? { kind: "written", points: 0 });
+    this.#leaveHead();
+    this.#finish(job);
     return true;
   }
 
-  /** Pushes the next run of points into the tasks. */
-  #push(job: Job, points: readonly Point[]): void {
+  /** Pushes the next run of points into the tasks, and returns the index after it. */
+  #push(points: readonly Point[], first: number, parsed: ParsedPoints | undefined): number {
     const { clock } = this.#services;
-    const first = job.next;
-    const end = Math.min(points.length, first + this.#run.points);
-    job.next = this.#master.fork.runEnd(points, first, end);
+    const limit = Math.min(points.length, first + this.#run.points);
+    const end = this.#master.fork.runEnd(points, first, limit);
     const start = clock.monoMs();
-    this.pushed = job.chunk;
-    this.#master.pushRun(points, first, job.next, job.cursor);
-    this.pushed = undefined;
-    if (job.next > first) this.#run.took(job.next - first, clock.monoMs() - start);
+    this.#master.pushRun(points, first, end, parsed);
+    if (end > first) this.#run.took(end - first, clock.monoMs() - start);
+    return end;
+  }
+
+  /**
+   * The events of a partition or a repeat must be traced to their write, and a loopback's points
+   * come before the next write. Those writes are pushed alone.
+   */
+  #canJoin(job: Job | undefined): boolean {
+    if (job === undefined || job.points !== undefined || this.#master.hasLoopbackTasks)
+      return false;
+    const { part, isRepeated } = job.chunk;
+    if (part !== undefined || isRepeated === true || job.size > JOINED_WRITE_BYTES_MAX)
+      return false;
+    const joined = this.#joined;
+    if (joined === undefined) return this.#head + 1 < this.#queue.length;
+    return joined.next === 0 && joined.points.length + joined.writes.length < RUN_POINTS_MAX;
+  }
+
+  #pushJoined(joined: JoinedWrites<Job>): boolean {
+    joined.next = this.#push(joined.points, joined.next, joined);
+    if (joined.next < joined.points.length) return true;
+    this.#joined = undefined;
+    for (const job of joined.writes) this.#finish(job);
+    return true;
   }
 
   #read(job: Job): boolean {
@@ -284,17 +337,18 @@ export class WriteQueue {
     try {
       if (!cursor.next(SLICE_CHECK_LINES)) return true;
     } catch (error) {
-      this.#finish(job, { kind: "malformed", errors: [errorMessage(error)] });
-      return true;
+      return this.#reject(job, [errorMessage(error)]);
     }
     const { errors, points, lines, recoded, bad, firstBad } = cursor;
     const keepsGood = "open" in chunk || chunk.keepsGood === true;
-    if (errors.length > 0 && !keepsGood) {
-      this.#finish(job, { kind: "malformed", errors });
-      return true;
-    }
+    if (errors.length > 0 && !keepsGood) return this.#reject(job, errors);
     if (chunk.part !== undefined) this.#parts.note(points, chunk.part);
     this.futurePoint = findFuturePoint(points, this.#services.clock) ?? this.futurePoint;
+    if (this.#canJoin(job)) {
+      this.#leaveHead();
+      this.#joined ??= new JoinedWrites();
+      this.#joined.add(job, cursor);
+    }
     job.points = points;
     job.outcome =
       recoded === 0 && bad === 0
@@ -305,6 +359,13 @@ export class WriteQueue {
             ...(recoded > 0 ? { recoded } : {}),
             ...(bad > 0 ? { refused: { count: bad, first: firstBad, errors } } : {}),
           };
+    return true;
+  }
+
+  #reject(job: Job, errors: readonly string[]): boolean {
+    job.outcome = { kind: "malformed", errors };
+    this.#leaveHead();
+    this.#finish(job);
     return true;
   }
 
@@ -338,15 +399,21 @@ export class WriteQueue {
     }
   }
 
-  #finish(job: Job, outcome: WriteOutcome): void {
-    this.#leaveHead();
+  #runFollowers(): void {
+    while ((this.#followers[0]?.finished ?? Number.POSITIVE_INFINITY) <= this.#finished)
+      this.#followers.shift()?.run();
+  }
+
+  #finish(job: Job): void {
+    const { outcome = { kind: "written", points: 0 } } = job;
     this.#bytes -= job.size;
     const isRepeated = job.chunk !== job.sent;
     const hasRaised = isRepeated || this.events !== job.eventsBefore;
     const stored = this.held === job.heldBefore ? undefined : this.#master.observer?.settled();
     const behind = this.#services.udfs.caughtUp();
     this.#finished++;
-    while (this.#followers[0]?.finished === this.#finished) this.#followers.shift()?.run();
+    // An invalid write finishes before the joined writes that preceded it.
+    if (this.#joined === undefined) this.#runFollowers();
     if (--this.#begun === 0 && this.#replacements.length > 0) this.#runReplacements();
     if (!hasRaised && stored === undefined && behind === undefined) {
       job.resolve(outcome);

@@ -31,6 +31,10 @@ export class ForwardedPeer implements Peer {
     return address;
   }
 
+  get connection(): string | undefined {
+    return this.#direct.connection;
+  }
+
   get isLocal(): boolean {
     return this.#direct.isLocal;
   }

@@ -24,6 +24,7 @@ import { type RouteRequest, V2_WRITE } from "../route.ts";
 import type { Services } from "../services.ts";
 import { authorizeWrite } from "./authenticate.ts";
 import { gunzipBody, readBody, releaseBody } from "./body.ts";
+import { PeriodicSenders } from "./periodic-senders.ts";
 import { likelyUnit, precisionHint, type TimestampUnit } from "./precision-hint.ts";
 import {
   invalidLinesError,
@@ -60,8 +61,13 @@ export interface WriteProtocol {
 /** Decoded points, or line protocol. */
 export type Written = Pick<SentChunk, "mark" | "open" | "size"> | Uint8Array;
 
+interface ActiveWrites {
+  bytes: number;
+  readonly senders: PeriodicSenders;
+}
+
 /** Counted per server, so that two servers in one process do not share the limit. */
-const inFlight = new WeakMap<Uses, { bytes: number }>();
+const inFlight = new WeakMap<Uses, ActiveWrites>();
 
 /** Converts a write error to an `ApiError`, and logs it if it is unexpected. */
 function writeFailure(error: unknown, services: Uses): ApiError {
@@ -102,7 +108,12 @@ export async function handleWrite(
     }
     const { db, rp, precision } = target(call, services, body);
     authorizeWrite(call.user, db);
-    const chunk = isLines ? { db, rp, precision, body, keepsGood } : { db, rp, ...written };
+    const { connection } = call.peer;
+    const mayWait =
+      connection !== undefined && active.senders.record(connection, services.clock.monoMs());
+    const chunk = isLines
+      ? { db, rp, mayWait, precision, body, keepsGood }
+      : { db, rp, mayWait, ...written };
     if (services.settings.writeTracing) trace(chunk, services);
     outcome = await ("open" in chunk
       ? services.engine.take(chunk)
@@ -146,10 +157,10 @@ function rejectionOf(outcome: Exclude<WriteOutcome, { readonly kind: "written" }
     : overloaded("the backlog of unprocessed points is full, try again later");
 }
 
-function activeWrites(services: Uses): { bytes: number } {
+function activeWrites(services: Uses): ActiveWrites {
   const known = inFlight.get(services);
   if (known !== undefined) return known;
-  const fresh = { bytes: 0 };
+  const fresh = { bytes: 0, senders: new PeriodicSenders() };
   inFlight.set(services, fresh);
   return fresh;
 }

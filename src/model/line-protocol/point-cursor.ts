@@ -21,9 +21,14 @@ export type FieldFilter = (series: Series) => boolean | readonly string[];
  */
 export const DEFER_OTHERS = "\0later";
 
-export interface PointCursor {
+export interface ParsedPoints {
   /** The wanted points so far, in order. */
   readonly points: readonly Point[];
+  /** Returns `points[index]` with all fields of its line, if `DEFER_OTHERS` was requested. */
+  whole?(index: number): Point;
+}
+
+export interface PointCursor extends ParsedPoints {
   /** Number of valid lines or points so far, including unwanted ones. */
   readonly lines: number;
   /** Number of invalid lines or points so far. */
@@ -43,8 +48,6 @@ export interface PointCursor {
    * unusable.
    */
   next(linesMax: number): boolean;
-  /** Returns `points[index]` with all fields of its line, if `DEFER_OTHERS` was requested. */
-  whole?(index: number): Point;
 }
 
 /** The context that a cursor needs to create points. */
