@@ -52,7 +52,8 @@ function receiverFor(url, mailPort) {
     opsgenie: {
       api_url: `${url}/opsgenie/`,
       api_key: "key",
-      ...all("message", "description", "source", "note", "priority", "entity"),
+      ...all("message", "description", "source", "note", "entity"),
+      priority: "P{{ len .Alerts }}",
       details: all("own"),
       tags: "a, b,",
       actions: "c",
@@ -216,6 +217,8 @@ function suite() {
         const groupNotification = { ...group([alert]), receiver: "team.db" };
         for (const handler of handlers)
           expect(await send(handler, { groupNotification })).toEqual({ kind: "sent" });
+        // Discord reports a failure to save only with `wait`, which Alertmanager does not set.
+        theirs.requests.find(({ path }) => path === "/discord").path += "?wait=true";
         expect(take()).toEqual(theirs);
       }
     } finally {
