@@ -16,7 +16,22 @@ const LAYOUTS: readonly ToStringOptions[] = [
   { lineWidth: 0, defaultStringType: "QUOTE_DOUBLE", defaultKeyType: "PLAIN" },
 ];
 
+/** Each apply reads all current definitions, and the YAML library is slow. */
+const known = new Map<string, { readonly read: unknown; readonly text: string }>();
+const KNOWN_MAX = 5_000;
+const KNOWN_LENGTH_MAX = 2_000;
+
 export function settingsText(settings: JsonRecord, read = readDefinition): string {
+  const key = encodeJson(settings);
+  const cached = known.get(key);
+  if (cached?.read === read) return cached.text;
+  const text = serialize(settings, read);
+  if (known.size >= KNOWN_MAX) known.clear();
+  if (key.length <= KNOWN_LENGTH_MAX) known.set(key, { read, text });
+  return text;
+}
+
+function serialize(settings: JsonRecord, read: typeof readDefinition): string {
   for (const layout of LAYOUTS) {
     const text = yamlLibrary().stringify(settings, { version: "1.1", ...layout });
     if (roundTrips(text, settings, read)) return text;
