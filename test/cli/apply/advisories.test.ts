@@ -59,3 +59,21 @@ test.each([
   const advisory = "advisory: alertmanager.yml:2: the rota ops is paged once per alert";
   expect([code, err.includes(advisory)]).toEqual([0, isFlood]);
 });
+
+test.each([
+  ["smtp, options: {to: [anna@example.com]}", "", true],
+  ["smtp, options: {to: [anna@example.com]}", "group: {by: topic}", false],
+  ["ntfy, options: {topic: anna}", "", false],
+])("an oncall handler for kind: %s with %p is a flood: %p", async (method, group, isFlood) => {
+  await using world = DefinitionWorld.lone();
+  // The fake does not know the kind.
+  world.services.handlers.check = () => undefined;
+  world.write({
+    "people/anna.yaml": `zone: UTC\nways: [{kind: ${method}}]`,
+    "rotas/ops.yaml": "zone: UTC\npeople: [anna]\nturn: weekly, monday 09:00",
+    "handlers/night.yaml": `id: night\ntopic: t\nkind: oncall\noptions: {rota: ops}\n${group}`,
+  });
+  const { code, err } = await world.run("apply DIR");
+  const advisory = "advisory: handler night: it pages once per alert";
+  expect([code, err.includes(advisory)], err).toEqual([0, isFlood]);
+});
