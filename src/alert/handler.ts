@@ -22,6 +22,7 @@ import type { Message } from "./message/message.ts";
 import type { OptionSchema } from "./option-schema.ts";
 import type { PartKind } from "./optional-parts.ts";
 import type { Outcome } from "./outcome.ts";
+import type { Silence } from "./silences/silence.ts";
 
 /** The user's definition of a topic handler. `options` is stored as given. */
 export interface HandlerSpec {
@@ -87,6 +88,8 @@ export interface Delivery {
   readonly message?: Message;
   /** The receiver has got an acknowledgement that has since ended, and must page again. */
   readonly reopens?: boolean;
+  /** Only edit the incident's message, in the background. See `Handler.updatesMessages`. */
+  readonly isUpdate?: true;
   /** Reports that a template failed for this event, and that a fallback text is sent instead. */
   onTemplateError?(problem: string): void;
   /** Reports that an invalid part is left out. See `optional-parts.ts`. The default is `detail`. */
@@ -125,6 +128,8 @@ export interface Handler {
   readonly forwardsAcks?: boolean;
   /** The handler gets `Delivery.message` if it is a contact method or a receiver of a route. */
   readonly rendersMessage?: boolean;
+  /** The handler gets deliveries with `isUpdate` when an acknowledgement begins or ends. */
+  readonly updatesMessages?: boolean;
   /** Says which secret a send would lack, for the health check. Never rejects. */
   missingSecret?(): string | undefined | Promise<string | undefined>;
   close?(): void | Promise<void>;
@@ -177,6 +182,8 @@ export interface HandlerServices {
 export interface MessageFacts {
   readonly acks: Pick<Acknowledgements, "of" | "ofIncident">;
   stateOf(topic: string, id: string): EventState | undefined;
+  /** Returns the silence that covers the alert now. */
+  silenceOf(event: AlertEvent): Pick<Silence, "author" | "ends"> | undefined;
   person(id: string): { readonly name: string; readonly zone?: string } | undefined;
 }
 

@@ -383,6 +383,13 @@ export const MIGRATION_WAIT_MAX_MS = 2_000;
 /** If a former receiver accepts no recovery for this long, the new receiver is notified anyway. */
 export const FORMER_RECEIVER_WAIT_MS = 3_000;
 
+/** Acknowledgements are collected for this long before their chat messages are edited. */
+export const MESSAGE_GATHER_MS = 500;
+/** How often chat messages are compared with their acknowledgements, which may have expired. */
+export const MESSAGE_CHECK_MS = 5_000;
+/** After a restart or failover, chat messages are edited again for changes up to this age. */
+export const MESSAGE_UPDATE_KEPT_MS = 3_600_000;
+
 /** Records that the reconciler or the sweep evaluates before it yields to the event loop. */
 export const RECONCILE_SLICE = 1_000;
 /** The time between two sweeps of the notification log, ms. */

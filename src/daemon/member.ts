@@ -42,7 +42,7 @@ interface ReplicatedTable {
 }
 
 export class Registry {
-  readonly statistics: (() => readonly Statistic[])[] = [];
+  readonly statistics: ((isWanted: (name: string) => boolean) => readonly Statistic[])[] = [];
   /** The doctor's findings that need no checks between members. */
   readonly findings: (() => readonly Problem[] | Promise<readonly Problem[]>)[] = [];
   /** The tables that a new member must have, by their names in error messages. */

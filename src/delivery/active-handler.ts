@@ -8,13 +8,7 @@
 
 import type { EscalationPolicy } from "#alert/escalation-policy.ts";
 import type { AlertEvent } from "#alert/event.ts";
-import type {
-  Delivery,
-  Handler,
-  HandlerKind,
-  HandlerServices,
-  HandlerSpec,
-} from "#alert/handler.ts";
+import type { Delivery, Handler, HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import { type CheckedHandler, HANDLER_DISABLED, type Routed } from "#alert/handler-kinds.ts";
 import type {
   DeliveryCounters,
@@ -22,36 +16,22 @@ import type {
   HandlerReport,
   StopReason,
 } from "#alert/handler-report.ts";
-import { OK } from "#alert/level.ts";
 import { unlessListedOnly } from "#alert/listed-only.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
-import type { Message } from "#alert/message/message.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
-import type { Outcome } from "#alert/outcome.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
-import { isOfRoute } from "#alert/receiver-name.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { WaitReason } from "#alert/waits.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { withoutAckTokens } from "#lib/http/ack-path.ts";
-import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { Grouper } from "./grouping/grouper.ts";
 import { HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { Notification } from "./notification.ts";
-import { type Omission, OmittedParts } from "./omitted-parts.ts";
-import {
-  type Addresses,
-  outgoingEvent,
-  withAlertLinks,
-  withLink,
-  withReason,
-} from "./outgoing-event.ts";
-import { OutgoingIncident, type OutgoingIncidentDeps } from "./outgoing-incident.ts";
-import { messageOf, orMinimal } from "./outgoing-message.ts";
+import type { Addresses } from "./outgoing-event.ts";
+import { OutgoingSender } from "./outgoing-sender.ts";
 import { TemplateStatus } from "./template-status.ts";
 
 /** Identifies a handler. `spec` is undefined for inline handlers. */
@@ -64,28 +44,30 @@ export interface HandlerIdentity {
   readonly spec: HandlerSpec | undefined;
 }
 
-export interface ActiveHandlerDeps extends Omit<HandlerQueueDeps, "handler"> {
-  /** The handler's part of the notification log. */
-  readonly records: HandlerLog;
+/** All handlers share one object. */
+export interface ActiveHandlerDeps extends Pick<HandlerQueueDeps, "limits" | "receiverQueues"> {
   /** See `NotificationLog.committed`. */
   committed(): Promise<void> | undefined;
   wake(record: LogRecord): void;
-  /** True if this member owns the handler's topic. */
-  isOwner(): boolean;
+  /** True if this member owns the topic. */
+  isOwner(topic: string): boolean;
   /** Returns warnings about options that can never work. */
   staticErrors(checked: CheckedHandler): readonly string[];
 }
 
 /** The state of a handler that is not broken. */
 interface Running {
-  readonly addresses: Addresses;
-  readonly queue: HandlerQueue;
-  readonly groups: Grouper | undefined;
-  readonly fit: TemplateStatus;
-  readonly omitted: OmittedParts;
+  readonly checked: CheckedHandler;
   readonly opened: Handler;
-  readonly kind: HandlerKind;
-  readonly options: ActiveHandlerDeps;
+  readonly services: HandlerServices;
+  readonly fit: TemplateStatus;
+  readonly deps: ActiveHandlerDeps;
+}
+
+/** What a handler needs once it sends. Most contact methods of a rota never do. */
+interface Sending {
+  readonly sender: OutgoingSender;
+  readonly queue: HandlerQueue;
 }
 
 export class ActiveHandler {
@@ -104,7 +86,10 @@ export class ActiveHandler {
   readonly log: HandlerLog;
   /** Equal for definitions with the same kind and options. Empty if it cannot run here. */
   readonly receiverKey: string;
+  /** `undefined` if the handler has no `group` setting. */
+  readonly groups: Grouper | undefined;
   readonly #running: Running | undefined;
+  #sending: Sending | undefined;
   /** The reason why the handler cannot run here; empty when it can. */
   readonly #broken: string;
 
@@ -112,7 +97,7 @@ export class ActiveHandler {
     identity: HandlerIdentity,
     log: HandlerLog,
     checked: Pick<CheckedHandler, "keepsAll" | "match" | "escalation" | "routed">,
-    running: (Running & { readonly checked: CheckedHandler }) | { readonly broken: string },
+    running: Running | { readonly broken: string },
   ) {
     this.identity = identity;
     this.match = identity.topic === HEALTH_TOPIC ? unlessListedOnly(checked.match) : checked.match;
@@ -126,68 +111,30 @@ export class ActiveHandler {
     this.receiverKey = options === undefined ? "" : digestOf(identity.kind, options).toString(36);
     this.#running = "broken" in running ? undefined : running;
     this.#broken = "broken" in running ? running.broken : "";
+    this.groups = this.#running && this.#openGroups(this.#running);
   }
 
   /** Opens a validated handler. If that fails, the handler is marked as broken. */
   static open(
     identity: HandlerIdentity,
+    records: HandlerLog,
     checked: CheckedHandler,
-    services: HandlerServices,
-    options: ActiveHandlerDeps,
+    { deps, services }: Pick<Running, "deps" | "services">,
   ): ActiveHandler {
-    const { group: policy, kind, person, routed } = checked;
-    const { clock, committed, log, receiverQueues, records, wake } = options;
     if (checked.isDisabled)
       return ActiveHandler.broken(identity, records, HANDLER_DISABLED, checked);
     try {
-      const own = person ? { ...services, person } : services;
-      const opened = kind.open(checked.options, own);
-      // An integration that is opened only for a test has the ID of a route, but no route.
-      const isForPeople =
-        Boolean(person || routed) || isOfRoute(identity.id) || identity.topic === PEOPLE_TOPIC;
-      const describing = isForPeople && opened.rendersMessage ? own : undefined;
-      const fit = new TemplateStatus(() => options.staticErrors(checked));
-      const omitted = new OmittedParts(services.clock);
-      const addresses: Addresses = {
-        publicUrl: services.server.publicUrl ?? "",
-        externalUrl:
-          services.server.publicUrl?.replace(/\/+$/, "") ||
-          (URL.parse(services.server.apiUrl ?? "")?.origin ?? ""),
-        ackUrl: (event) =>
-          kind.isLog ? "" : (services.ackUrl?.(event, identity.id, person) ?? ""),
-        orphanReason: (event) => services.orphanReason?.(event) ?? "",
-        isPerson: person !== undefined && kind.forwardsAcks !== true,
-        isProgram: kind.isForPrograms === true,
-      };
-      const incidents = { services: own, handlerId: identity.id, records, policy };
-      const handler = kind.external
-        ? withOutgoingEvents(opened, {
-            fit,
-            omitted,
-            addresses,
-            checked,
-            committed,
-            describing,
-            incidents,
-          })
-        : opened;
-      const limits = kind.oneByOne ? { ...options.limits, inFlightMax: 1 } : options.limits;
-      const queue = new HandlerQueue({ clock, log, receiverQueues, limits, handler });
-      const { topic } = identity;
-      // A former receiver closes the groups that it opened under its handler's ID.
-      const handlerId = identity.spec?.id ?? identity.id;
-      const { facts } = services;
-      const { repeatMs } = checked.escalation ?? {};
-      const groups =
-        policy &&
-        new Grouper(
-          { clock, log, wake, policy, repeatMs, topic, handlerId, addresses, facts },
-          queue,
-        );
-      const running = { addresses, queue, groups, fit, omitted, opened, kind, options, checked };
-      return new ActiveHandler(identity, records, checked, running);
+      const opened = checked.kind.open(checked.options, services);
+      const fit = new TemplateStatus(checked, deps.staticErrors);
+      return new ActiveHandler(identity, records, checked, {
+        checked,
+        opened,
+        services,
+        fit,
+        deps,
+      });
     } catch (error) {
-      const { keepsAll, escalation, match } = checked;
+      const { keepsAll, escalation, match, routed } = checked;
       const kept = { keepsAll, escalation, ...(routed && { routed, match }) };
       return ActiveHandler.broken(identity, records, errorMessage(error), kept);
     }
@@ -202,6 +149,49 @@ export class ActiveHandler {
     return new ActiveHandler(identity, records, { ...rest, keepsAll, match }, { broken });
   }
 
+  #openGroups(running: Running): Grouper | undefined {
+    const { checked, deps, services } = running;
+    const { escalation, group: policy } = checked;
+    if (policy === undefined) return undefined;
+    const { id, spec, topic } = this.identity;
+    return new Grouper({
+      services,
+      policy,
+      repeatMs: escalation?.repeatMs,
+      topic,
+      // A former receiver closes the groups that it opened under its handler's ID.
+      handlerId: spec?.id ?? id,
+      wake: deps.wake,
+      sending: () => this.#startSending(running),
+    });
+  }
+
+  #startSending({ checked, deps, fit, opened, services }: Running): Sending {
+    if (this.#sending !== undefined) return this.#sending;
+    const { identity, log: records } = this;
+    const { committed, receiverQueues } = deps;
+    const { clock, log } = services;
+    const { kind } = checked;
+    const own = { identity, checked, opened, services, records, fit, committed };
+    const sender = new OutgoingSender(own);
+    const limits = kind.oneByOne ? { ...deps.limits, inFlightMax: 1 } : deps.limits;
+    // Events for other topics stay unchanged.
+    const handler = kind.external ? sender : opened;
+    const queue = new HandlerQueue({ clock, log, receiverQueues, limits, handler });
+    this.#sending = { sender, queue };
+    return this.#sending;
+  }
+
+  /** `undefined` if the handler cannot run here. */
+  get #started(): Sending | undefined {
+    return this.#running && this.#startSending(this.#running);
+  }
+
+  /** `undefined` until the handler sends. */
+  get #queue(): HandlerQueue | undefined {
+    return this.#sending?.queue;
+  }
+
   /** True for an integration of `alertmanager.yml`. It has no records of single alerts. */
   get sendsRouteGroups(): boolean {
     return this.routed?.groups !== undefined;
@@ -209,31 +199,40 @@ export class ActiveHandler {
 
   /** `undefined` if the handler cannot run here. */
   get addresses(): Addresses | undefined {
-    return this.#running?.addresses;
-  }
-
-  /** `undefined` if the handler has no `group` setting. */
-  get groups(): Grouper | undefined {
-    return this.#running?.groups;
+    return this.#started?.sender.addresses;
   }
 
   /** See `Handler.remindMs`. `undefined` if the receiver needs no refreshes. */
   get remindMs(): (() => number) | undefined {
-    const { groups, opened } = this.#running ?? {};
+    const { groups } = this;
+    const opened = this.#running?.opened;
     // Grouped notifications are not refreshed, because they do not map to single alerts.
     return groups === undefined && !this.log.isFormer ? opened?.remindMs?.bind(opened) : undefined;
   }
 
   /** True if acknowledgements are forwarded to the service. The incident of a group gets none. */
   get forwardsAcks(): boolean {
-    const { groups, kind, opened } = this.#running ?? {};
+    const { checked, opened } = this.#running ?? {};
     if (this.sendsRouteGroups) return false;
-    return kind?.forwardsAcks ? groups === undefined : opened?.forwardsAcks === true;
+    return checked?.kind.forwardsAcks ? this.groups === undefined : opened?.forwardsAcks === true;
+  }
+
+  /** See `Handler`. */
+  get updatesMessages(): boolean {
+    return this.#running?.opened.updatesMessages === true;
+  }
+
+  /** Edits the incident's message in the background. Requires `updatesMessages`. */
+  updateMessage(delivery: Delivery): void {
+    const update = { ...delivery, isUpdate: true } as const;
+    this.#started?.sender.send(update, new AbortController().signal).catch((error: unknown) => {
+      this.#running?.services.log.warn("failed to update a message", { err: errorMessage(error) });
+    });
   }
 
   /** A notification without a record is never grouped. */
   enqueue(notification: Notification): void {
-    const { groups, queue } = this.#running ?? {};
+    const [groups, queue] = [this.groups, this.#started?.queue];
     const { record } = notification;
     if (queue === undefined) notification.ended({ kind: "retry", error: this.#broken }, "dropped");
     else if (groups === undefined || record === undefined) queue.enqueue(notification);
@@ -242,20 +241,19 @@ export class ActiveHandler {
 
   /** Announces that some owner is about to send this record, so that its group waits for it. */
   expect(record: LogRecord, waitedMs?: number): void {
-    const { groups, queue } = this.#running ?? {};
-    if (groups !== undefined) groups.expect(record, waitedMs);
-    else queue?.worsened(record.id, record.latest.level);
+    if (this.groups !== undefined) this.groups.expect(record, waitedMs);
+    else this.#queue?.worsened(record.id, record.latest.level);
   }
 
   /** Records that another member has sent an event to the receiver. */
   sentElsewhere(event: Pick<AlertEvent, "id">): void {
-    this.#running?.queue.health.sentElsewhere(event);
+    this.#queue?.health.sentElsewhere(event);
   }
 
   /** Cancels a queued or in-flight notification. */
   cancel(notification: Notification): void {
-    this.#running?.groups?.cancel(notification);
-    this.#running?.queue.cancel(notification);
+    this.groups?.cancel(notification);
+    this.#queue?.cancel(notification);
   }
 
   /**
@@ -263,7 +261,7 @@ export class ActiveHandler {
    * request has started.
    */
   waitOf(notification: Notification): ReceiverRate | undefined {
-    const { groups, queue } = this.#running ?? {};
+    const [groups, queue] = [this.groups, this.#queue];
     if (!queue?.isWaiting(notification) && !groups?.isWaiting(notification)) return undefined;
     const dueMs = groups?.dueMs(notification);
     return dueMs === undefined ? this.rate() : { pausedMs: 0, gapMs: 0, dueMs };
@@ -271,7 +269,7 @@ export class ActiveHandler {
 
   /** Yields the reason and the remaining time, in ms, for each waiting notification. */
   *waits(): Iterable<{ readonly reason: WaitReason; readonly nextMs?: number | undefined }> {
-    const { groups, queue } = this.#running ?? {};
+    const [groups, queue] = [this.groups, this.#queue];
     const { pausedMs } = this.rate();
     const reason = queue?.receiverQueue.isThrottled === true ? "pace" : "turn";
     for (const _ of queue?.waiting() ?? []) yield { reason, nextMs: pausedMs };
@@ -280,30 +278,29 @@ export class ActiveHandler {
 
   /** Returns the receiver's current rate limit. */
   rate(): ReceiverRate {
-    const queue = this.#running?.queue.receiverQueue;
+    const queue = this.#started?.queue.receiverQueue;
     if (queue?.isThrottled !== true) return { pausedMs: 0, gapMs: 0 };
     return { pausedMs: queue.pausedMs(), gapMs: queue.measuredGapMs };
   }
 
   /** Adopts the rate limit that another owner has learned. */
   adoptRate(rate: ReceiverRate): void {
-    this.#running?.queue.receiverQueue.adoptRate(rate);
+    this.#started?.queue.receiverQueue.adoptRate(rate);
   }
 
   /** The number of deferred notifications that the queue has room for. */
   get freeCapacity(): number {
-    const { limits } = this.#running?.options ?? {};
+    const { limits } = this.#running?.deps ?? {};
     return limits === undefined ? Number.POSITIVE_INFINITY : limits.waitingMax - this.#waiting;
   }
 
   get #waiting(): number {
-    const { groups, queue } = this.#running ?? {};
-    return groups?.waiting ?? queue?.counters().waiting ?? 0;
+    return this.groups?.waiting ?? this.#queue?.counters().waiting ?? 0;
   }
 
   report(): HandlerReport {
     const { topic, id, kind } = this.identity;
-    const { groups, queue } = this.#running ?? {};
+    const [groups, queue] = [this.groups, this.#queue];
     const waiting = this.#waiting;
     const counters = { ...(queue?.counters() ?? NO_COUNTERS), waiting };
     return {
@@ -342,7 +339,7 @@ export class ActiveHandler {
 
   /** See `OmittedParts`. */
   omission(kind: PartKind): string {
-    return this.#running?.omitted.problem(kind) ?? "";
+    return this.#sending?.sender.omitted.problem(kind) ?? "";
   }
 
   async missingSecret(): Promise<string | undefined> {
@@ -361,23 +358,22 @@ export class ActiveHandler {
    * because it may be outdated.
    */
   #failure(): string {
-    const { options, queue } = this.#running ?? {};
+    const queue = this.#queue;
     if (queue === undefined || queue.health.reason === "") return "";
-    if (options?.isOwner() === false) queue.health.worked();
+    if (this.#running?.deps.isOwner(this.identity.topic) === false) queue.health.worked();
     return queue.health.reason;
   }
 
   /** See `HandlerQueue.waitedMs`. */
   get waitedMs(): number {
-    return this.#running?.queue.waitedMs ?? 0;
+    return this.#queue?.waitedMs ?? 0;
   }
 
   #condition({ sent, waiting }: Readonly<DeliveryCounters>): HandlerCondition {
-    const { fit, queue } = this.#running ?? {};
-    if (queue === undefined) return "broken";
+    if (this.#running === undefined) return "broken";
     if (this.#failure() !== "") return "failing";
-    if (fit !== undefined && fit.problem !== "") return "broken";
-    if (waiting > 0 && queue.receiverQueue.isThrottled) return "slow";
+    if (this.#running.fit.problem !== "") return "broken";
+    if (waiting > 0 && this.#queue?.receiverQueue.isThrottled) return "slow";
     return sent > 0 ? "ok" : "unused";
   }
 
@@ -386,81 +382,15 @@ export class ActiveHandler {
    * handler.
    */
   release(): readonly Notification[] {
-    const { groups, queue } = this.#running ?? {};
-    return groups?.release() ?? queue?.release() ?? [];
+    if (this.#queue === undefined) return [];
+    return this.groups?.release() ?? this.#queue.release();
   }
 
   /** Drains and closes; see `HandlerQueue.close`. */
   async close(): Promise<void> {
-    this.#running?.groups?.hurry();
-    await this.#running?.queue.close();
+    this.groups?.hurry();
+    await this.#started?.queue.close();
   }
-}
-
-/**
- * Wraps `send` so that receivers get the original data timestamp. Events for other topics stay
- * unchanged.
- */
-function withOutgoingEvents(
-  handler: Handler,
-  deps: Pick<Running, "fit" | "omitted" | "addresses"> &
-    Pick<ActiveHandlerDeps, "committed"> & {
-      readonly checked: CheckedHandler;
-      /** Set if the handler gets messages. */
-      readonly describing: HandlerServices | undefined;
-      readonly incidents: Omit<OutgoingIncidentDeps, "isFailing">;
-    },
-): Handler {
-  const { addresses, checked, committed, describing, fit, omitted } = deps;
-  const { hasAckButton, isPush } = checked.kind;
-  const sendsOwnTexts = describing === undefined || checked.group?.texts.hasTemplates === true;
-  const appendsLinks = sendsOwnTexts && addresses.isPerson && !addresses.isProgram;
-  let isFailing = false;
-  const incidents = { ...deps.incidents, isFailing: () => isFailing };
-  return {
-    async send(delivery, signal) {
-      // Commit first, so that after a crash the next process knows that this request may be out.
-      const commit = committed();
-      if (commit !== undefined) await commit;
-      const known = withLink(outgoingEvent(delivery.event, addresses), hasAckButton);
-      const event = withReason(
-        appendsLinks ? withAlertLinks(known, isPush !== undefined) : known,
-        addresses,
-      );
-      const errors: string[] = [];
-      const onTemplateError = (problem: string): void => void errors.push(problem);
-      const parts: Omission[] = [];
-      const onOmitted = (problem: string, kind: PartKind = "detail"): void =>
-        void parts.push({ kind, problem });
-      const incident = new OutgoingIncident(incidents, delivery);
-      const send = (message?: Message): Promise<Outcome> =>
-        handler.send(
-          { ...delivery, event, incident, onTemplateError, onOmitted, ...(message && { message }) },
-          signal,
-        );
-      const message =
-        describing && messageOf(delivery, event.ackUrl ?? "", describing, incidents.handlerId);
-      const first = await send(sendsOwnTexts ? undefined : message);
-      const outcome = message ? await orMinimal(first, message, send, onOmitted) : first;
-      const isTest = event.level !== OK && isTestEvent(event.id);
-      isFailing = outcome.kind === "retry";
-      const result = withoutTokens(omitted.record(fit.record(outcome, errors), parts, isTest));
-      const { keptMessageId: messageId } = incident;
-      return result.kind === "sent" && messageId !== undefined ? { ...result, messageId } : result;
-    },
-    receiver: () => handler.receiver?.() ?? "",
-    close: () => handler.close?.(),
-  };
-}
-
-/**
- * Redacts link tokens from the outcome, because receivers quote rejected requests and errors are
- * stored.
- */
-function withoutTokens(outcome: Outcome): Outcome {
-  if (outcome.kind !== "sent") return { ...outcome, error: withoutAckTokens(outcome.error) };
-  const { note } = outcome;
-  return note === undefined ? outcome : { ...outcome, note: withoutAckTokens(note) };
 }
 
 const NO_COUNTERS: Readonly<DeliveryCounters> = {

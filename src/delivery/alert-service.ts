@@ -43,6 +43,7 @@ import { HandlerManager } from "./handler-manager.ts";
 import { HandlerRegistry } from "./handler-registry.ts";
 import { LogMaintenance } from "./log/log-maintenance.ts";
 import { NotificationLog } from "./log/notification-log.ts";
+import { MessageUpdates } from "./message-updates.ts";
 import { PeopleHandlers } from "./oncall/people-handlers.ts";
 import { OwnedEvents } from "./owned-events.ts";
 import { PreviousLevels } from "./previous-levels.ts";
@@ -108,6 +109,7 @@ export class AlertService {
   readonly #records: NotificationLog;
   readonly #maintenance: LogMaintenance;
   readonly #responses: Responses;
+  readonly #messageUpdates: MessageUpdates;
 
   readonly #aggregated: AggregateBuffer;
   readonly #acks: Acknowledgements;
@@ -141,6 +143,7 @@ export class AlertService {
           ofIncident: (topic, id) => this.#acks.ofIncident(topic, id),
         },
         stateOf: (topic, id) => this.#topics.event(topic, id),
+        silenceOf: (event) => this.#silences.get(this.#silences.covering(event, clock.now()) ?? ""),
         person: (id) => this.#directory?.people().find((one) => one.id === id),
       },
       orphanReason: ({ topic, id }) => {
@@ -226,6 +229,7 @@ export class AlertService {
     this.#maintenance.afterLoad();
     this.#components.formers.load();
     this.#responses = new Responses(this.#context, this.#components);
+    this.#messageUpdates = new MessageUpdates(this.#context);
     this.handlers = new HandlerManager(this.#context, {
       ...this.#components,
       kinds: this.#kinds,
@@ -260,7 +264,7 @@ export class AlertService {
     this.sink = new OwnedEvents(this.#context, {
       ...shared,
       processor,
-      background: [this.#aggregated, this.#recovered, this.people],
+      background: [this.#aggregated, this.#recovered, this.people, this.#messageUpdates],
     });
     this.reports = new Reports(this.#context, {
       ...this.#components,
@@ -428,6 +432,7 @@ export class AlertService {
     ordered.close();
     this.#context.routing.turns?.close();
     this.#recovered.close();
+    this.#messageUpdates.close();
     await this.#registry.close();
     this.#context.buffer.close();
   }

@@ -53,6 +53,7 @@ export class FormerContacts {
     const { records, topics } = this.#context;
     const { log, receiverKey } = handler;
     if (log.definition?.key !== receiverKey) this.release(log);
+    if (!this.#context.formers.has(log.topic)) return;
     for (const other of [...records.of(log.topic)]) {
       const { definition, isFormer, topic } = other;
       if (!isFormer || definition?.person === undefined) continue;

@@ -17,7 +17,7 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
-import { ActiveHandler, type HandlerIdentity } from "./active-handler.ts";
+import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { DrainingHandlers } from "./draining-handlers.ts";
 import { inlineId } from "./inline-handler-ids.ts";
 import { HandlerLog } from "./log/handler-log.ts";
@@ -45,13 +45,20 @@ export class HandlerRegistry {
   readonly #deps: HandlerRegistryDeps;
   readonly #handlers = new Map<string, readonly ActiveHandler[]>();
   readonly #draining: DrainingHandlers;
-  readonly #receiverQueues: ReceiverQueues;
+  readonly #handlerDeps: ActiveHandlerDeps;
   readonly #closing = new Set<Promise<void>>();
 
   constructor(deps: HandlerRegistryDeps) {
     this.#deps = deps;
     const { clock, limits } = deps;
-    this.#receiverQueues = new ReceiverQueues(clock, limits.inFlightMax);
+    this.#handlerDeps = {
+      limits,
+      receiverQueues: new ReceiverQueues(clock, limits.inFlightMax),
+      committed: () => deps.records.committed(),
+      wake: deps.wake,
+      isOwner: deps.isOwner,
+      staticErrors: (checked) => deps.kinds.staticErrors(checked),
+    };
     this.#draining = new DrainingHandlers({
       clock,
       drainMs: limits.drainMs,
@@ -230,27 +237,14 @@ export class HandlerRegistry {
     checked: CheckedHandler,
     records = this.#deps.records.open(identity.topic, identity.id),
   ): ActiveHandler {
-    const { clock, kinds, limits, wake } = this.#deps;
-    const log = this.log(identity);
-    const buffer = !checked.kind.external && {
-      aggregated: this.#deps.aggregated(identity.topic, identity.id),
+    const { kind, person } = checked;
+    const services = {
+      ...this.#deps.services,
+      log: this.log(identity),
+      ...(person && { person }),
+      ...(!kind.external && { aggregated: this.#deps.aggregated(identity.topic, identity.id) }),
     };
-    return ActiveHandler.open(
-      identity,
-      checked,
-      { ...this.#deps.services, log, ...buffer },
-      {
-        clock,
-        limits,
-        log,
-        receiverQueues: this.#receiverQueues,
-        records,
-        committed: () => this.#deps.records.committed(),
-        wake,
-        isOwner: () => this.#deps.isOwner(identity.topic),
-        staticErrors: (one) => kinds.staticErrors(one),
-      },
-    );
+    return ActiveHandler.open(identity, records, checked, { services, deps: this.#handlerDeps });
   }
 
   #logBroken(handler: ActiveHandler): void {

@@ -8,6 +8,7 @@ import { OK } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { IncidentContext, Responses } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
+import type { Silence } from "#alert/silences/silence.ts";
 import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import { messageOf, targetOf } from "./outgoing-message.ts";
@@ -91,12 +92,32 @@ export class OutgoingIncident implements IncidentContext {
     const target = this.#target;
     const token = target && services.ackToken?.(target, handlerId, services.person);
     if (token === undefined) return undefined;
-    const isAcknowledged = this.#firing.every(({ event: { topic, id } }) => {
-      const ack = services.facts?.acks.of(topic, id);
+    return { token, acknowledgedBy: this.#acknowledgedBy(), silence: this.#silence() };
+  }
+
+  #acknowledgedBy(): readonly string[] {
+    const names = new Set<string>();
+    for (const { event } of this.#firing) {
+      const ack = this.#deps.services.facts?.acks.of(event.topic, event.id);
       // After a reassignment, the new assignee has yet to acknowledge.
-      return ack !== undefined && ack.asked === undefined;
-    });
-    return { token, isAcknowledged };
+      if (ack === undefined || ack.asked !== undefined) return [];
+      names.add(ack.who);
+    }
+    return [...names].map((who) => this.#nameOf(who));
+  }
+
+  #silence(): Responses["silence"] {
+    let first: Pick<Silence, "author" | "ends"> | undefined;
+    for (const { event } of this.#firing) {
+      const silence = this.#deps.services.facts?.silenceOf(event);
+      if (silence === undefined) return undefined;
+      if (first === undefined || silence.ends.ms < first.ends.ms) first = silence;
+    }
+    return first && { by: this.#nameOf(first.author), untilMs: first.ends.ms };
+  }
+
+  #nameOf(who: string): string {
+    return this.#deps.services.facts?.person(who)?.name ?? who;
   }
 
   chart(): Promise<Chart | undefined> {

@@ -3,21 +3,26 @@
  * handler is shown as broken until a render succeeds.
  */
 
+import type { CheckedHandler } from "#alert/handler-kinds.ts";
 import type { Outcome } from "#alert/outcome.ts";
 
+/** Returns the errors that occur for every event. */
+type StaticErrors = (checked: CheckedHandler) => readonly string[];
+
 export class TemplateStatus {
-  readonly #staticErrors: () => readonly string[];
+  readonly #checked: CheckedHandler;
+  readonly #staticErrors: StaticErrors;
   /** `undefined` until it is first computed. */
   #problem: string | undefined;
 
-  /** `staticErrors` returns the errors that occur for every event. */
-  constructor(staticErrors: () => readonly string[]) {
+  constructor(checked: CheckedHandler, staticErrors: StaticErrors) {
+    this.#checked = checked;
     this.#staticErrors = staticErrors;
   }
 
   /** The template error, or an empty string. */
   get problem(): string {
-    this.#problem ??= this.#staticErrors().join("; ");
+    this.#problem ??= this.#staticErrors(this.#checked).join("; ");
     return this.#problem;
   }
 

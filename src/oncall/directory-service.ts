@@ -43,6 +43,8 @@ export class DirectoryService implements Directory, ScheduleRecords {
   readonly #swaps = new Map<string, readonly Swap[]>();
   /** Caches the last result per rota, because an alert storm asks for the same times repeatedly. */
   readonly #duties = new Map<string, KnownDuty>();
+  /** An unchanged person stays the same object, so that callers can skip it. */
+  readonly #converted = new WeakMap<PersonRecord["definition"], Person>();
   readonly #listeners: (() => void)[] = [];
 
   constructor(tables: OncallTables) {
@@ -78,14 +80,17 @@ export class DirectoryService implements Directory, ScheduleRecords {
       rota === undefined
         ? people.list()
         : [...this.#participants(rota)].sort(compareBytes).flatMap((id) => people.get(id) ?? []);
-    return records
-      .filter(({ isGone }) => !isGone)
-      .map(({ definition: { id, name, ways, zone } }) => ({
-        id,
-        name,
-        zone,
-        ways: ways.map(contactMethodOf),
-      }));
+    return records.filter(({ isGone }) => !isGone).map((record) => this.#personOf(record));
+  }
+
+  #personOf({ definition }: PersonRecord): Person {
+    let person = this.#converted.get(definition);
+    if (person === undefined) {
+      const { id, name, ways, zone } = definition;
+      person = { id, name, zone, ways: ways.map(contactMethodOf) };
+      this.#converted.set(definition, person);
+    }
+    return person;
   }
 
   /**

@@ -98,6 +98,10 @@ export class Acknowledgements {
     this.#deps = deps;
   }
 
+  get isEmpty(): boolean {
+    return this.#topics.size === 0;
+  }
+
   /** Stores the acknowledgement, replacing any earlier one. */
   put(ack: Acknowledgement): void {
     const ids = this.#topics.get(ack.topic) ?? new Map<string, Acknowledgement>();

@@ -22,9 +22,12 @@ export interface IncidentContext {
   readonly zone: string;
 }
 
-/** What the buttons of a message can do. */
+/** What the buttons of a message can do, and what people have done already. */
 export interface Responses {
   /** The acknowledgement token, which has at most 60 letters and digits. */
   readonly token: string;
-  readonly isAcknowledged: boolean;
+  /** The names of the people who have acknowledged. Empty unless every alert is acknowledged. */
+  readonly acknowledgedBy: readonly string[];
+  /** Set if every alert is silenced. It describes the silence that ends first. */
+  readonly silence: { readonly by: string; readonly untilMs: number } | undefined;
 }

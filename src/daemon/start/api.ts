@@ -242,7 +242,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     },
     pages: config.http["ui-enabled"] ? embeddedPages : undefined,
     statistics: (isWanted) => [
-      ...cluster.registry.statistics.flatMap((read) => read()),
+      ...cluster.registry.statistics.flatMap((read) => read(isWanted)),
       ...(isWanted("edges") ? engine.engine.edges().map(edgeStatistic) : []),
     ],
   };

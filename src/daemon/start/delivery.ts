@@ -82,9 +82,9 @@ export function openDelivery(member: Member, { alerts }: Alerting): Delivery {
     ...topicSync.counters(),
     discarded_as_deleted: alerts.topics.discarded(),
   }));
-  registry.statistics.push(() => [
+  registry.statistics.push((isWanted) => [
     ...syncStatistics(member, ownership),
-    ...alerts.reports.statistics(),
+    ...alerts.reports.statistics(isWanted),
   ]);
   const topicReads = registry.add(makeTopicReads(parts, ownership));
   return {

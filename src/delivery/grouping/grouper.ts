@@ -6,15 +6,15 @@
  */
 
 import { eventOf, needsAnswer } from "#alert/event.ts";
-import type { GroupPolicy } from "#alert/group-policy.ts";
-import type { Delivery, MessageFacts } from "#alert/handler.ts";
+import type { Labels } from "#alert/group-notification.ts";
+import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
+import type { Delivery, HandlerServices } from "#alert/handler.ts";
 import type { OpenGroup } from "#alert/handler-report.ts";
 import { OK } from "#alert/level.ts";
 import { GROUP_GATHER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { topicPageUrl } from "#alert/page-url.ts";
 import type { Clock } from "#lib/clock.ts";
-import type { Log } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
 import type { HandlerQueue } from "../handler-queue.ts";
 import type { LogRecord } from "../log/record.ts";
@@ -24,14 +24,13 @@ import { bundleId, digestOf } from "./digest.ts";
 import { type GroupEntry, groupKey, NotificationGroup } from "./notification-group.ts";
 
 export interface GrouperDeps {
-  readonly clock: Clock;
-  readonly log: Log;
+  readonly services: Pick<HandlerServices, "clock" | "facts" | "log">;
   readonly policy: GroupPolicy;
   readonly repeatMs: number | undefined;
   readonly topic: string;
   readonly handlerId: string;
-  readonly addresses: Addresses;
-  readonly facts: MessageFacts | undefined;
+  /** Creates the handler's queue on the first call. */
+  sending(): { readonly queue: HandlerQueue; readonly sender: { readonly addresses: Addresses } };
   wake(record: LogRecord): void;
 }
 
@@ -45,7 +44,7 @@ export interface Digest extends Notification {
 
 export class Grouper {
   readonly #deps: GrouperDeps;
-  readonly #queue: HandlerQueue;
+  readonly #clock: Clock;
   readonly #groups = new Map<string, NotificationGroup>();
   readonly #entries = new Map<LogRecord, GroupEntry>();
   /** The groups that have got a notification since their last flush. */
@@ -53,14 +52,22 @@ export class Grouper {
   /** The messages that are queued or in flight, oldest first. */
   readonly #digests = new Set<Digest>();
 
-  constructor(deps: GrouperDeps, queue: HandlerQueue) {
+  constructor(deps: GrouperDeps) {
     this.#deps = deps;
-    this.#queue = queue;
+    this.#clock = deps.services.clock;
+  }
+
+  get #queue(): HandlerQueue {
+    return this.#deps.sending().queue;
   }
 
   /** Call whenever a record has changed. */
-  track(record: LogRecord): NotificationGroup {
-    const { clock, policy, wake } = this.#deps;
+  track(record: LogRecord): void {
+    if (this.#entries.has(record) || !awaitsEscalation(record)) this.#update(record);
+  }
+
+  #update(record: LogRecord): NotificationGroup {
+    const { policy, wake } = this.#deps;
     let entry = this.#entries.get(record);
     // The key is built only for new tags, because a record changes several times per notification.
     const { level } = record.latest;
@@ -74,7 +81,7 @@ export class Grouper {
       entry = this.#place(record, entry);
     if (isRerouted) entry.routeLevel = level;
     const { group } = entry;
-    group.update(entry, clock);
+    group.update(entry, this.#clock);
     // While turns are expected, skip this check. It runs again when each turn ends.
     const stale = group.expected.size === 0 ? group.staleRecord : undefined;
     if (stale !== undefined) wake(stale);
@@ -83,20 +90,26 @@ export class Grouper {
 
   /** Puts a record into the group of its tags. */
   #place(record: LogRecord, known: GroupEntry | undefined): GroupEntry {
+    const group = this.#groupFor(record, known?.group.route);
+    if (known?.group === group) return Object.assign(known, { tags: record.tags });
+    this.untrack(record);
+    const entry = group.add(record);
+    this.#groups.set(group.key, group);
+    this.#entries.set(record, entry);
+    return entry;
+  }
+
+  /** Returns a new group if the record's does not exist yet. `last` is the record's route so far. */
+  #groupFor(record: LogRecord, last: RouteGroup | undefined): NotificationGroup {
     const { policy, topic } = this.#deps;
     const { level } = record.latest;
     // A resolved alert stays in its group, and so does one whose new level has another receiver.
-    const last = known?.group.route;
     const route = level === OK && last ? last : (policy.routeGroupOf?.(record.id, level) ?? last);
     const key = record.groupId ?? route?.key ?? groupKey(policy.by, record.tags);
-    if (known?.group.key === key) return Object.assign(known, { tags: record.tags });
-    this.untrack(record);
-    const id = record.groupId ?? this.#idOfKey(key);
-    const group = this.#groups.get(key) ?? new NotificationGroup(policy, key, topic, id, route);
-    const entry = group.add(record);
-    this.#groups.set(key, group);
-    this.#entries.set(record, entry);
-    return entry;
+    return (
+      this.#groups.get(key) ??
+      new NotificationGroup(policy, key, topic, record.groupId ?? this.#idOfKey(key), route)
+    );
   }
 
   /** Returns the ID of the messages that have the record. A bundle has no lasting ID. */
@@ -128,9 +141,8 @@ export class Grouper {
    * `waitedMs` are already over.
    */
   expect(record: LogRecord, waitedMs = 0): NotificationGroup {
-    const group = this.track(record);
-    if (!group.expected.has(record))
-      group.expected.set(record, this.#deps.clock.monoMs() - waitedMs);
+    const group = this.#update(record);
+    if (!group.expected.has(record)) group.expected.set(record, this.#clock.monoMs() - waitedMs);
     return group;
   }
 
@@ -158,10 +170,10 @@ export class Grouper {
 
   /** Starts a round of reminders. The group's other records stay due until they are sent too. */
   beginReminders(record: LogRecord): void {
-    const { clock, repeatMs = 0 } = this.#deps;
+    const { repeatMs = 0 } = this.#deps;
     const group = this.#groupOf(record);
     if (group === undefined || this.repeatAtMs(record, repeatMs) === group.reminderAtMs) return;
-    group.reminderAtMs = clock.now().ms;
+    group.reminderAtMs = this.#clock.now().ms;
   }
 
   enqueue(notification: Notification, record: LogRecord): void {
@@ -210,9 +222,8 @@ export class Grouper {
 
   /** Returns when the message leaves for a record that is due at `dueMs`. Both are wall-clock ms. */
   sendsAtMs(record: LogRecord, dueMs: number): number {
-    const { clock, policy } = this.#deps;
-    const group = this.#groupOf(record);
-    if (group === undefined) return dueMs + policy.waitMs;
+    const clock = this.#clock;
+    const group = this.#groupOf(record) ?? this.#groupFor(record, undefined);
     const nowMs = clock.now().ms;
     if (group.expected.has(record)) return nowMs + this.#dueMs(group);
     const offsetMs = nowMs - clock.monoMs();
@@ -249,11 +260,11 @@ export class Grouper {
   }
 
   #dueMs({ dueAt }: NotificationGroup): number {
-    return Number.isFinite(dueAt) ? Math.max(0, dueAt - this.#deps.clock.monoMs()) : 0;
+    return Number.isFinite(dueAt) ? Math.max(0, dueAt - this.#clock.monoMs()) : 0;
   }
 
   #arm(group: NotificationGroup): void {
-    const { clock } = this.#deps;
+    const clock = this.#clock;
     group.cancelTimer ??= clock.after(Math.max(GROUP_GATHER_MS, this.#dueMs(group)), () => {
       group.cancelTimer = undefined;
       if (group.waiting.size === 0 || group.isComplete(clock.monoMs())) this.#flush(group);
@@ -271,7 +282,7 @@ export class Grouper {
     this.#collecting.delete(group);
     parts.sort(([, a], [, b]) => b.event.level - a.event.level);
     const sentBefore = group.sentAt;
-    if (parts.length > 0) group.sentAt = this.#deps.clock.monoMs();
+    if (parts.length > 0) group.sentAt = this.#clock.monoMs();
     const { max } = this.#deps.policy;
     for (let i = 0; i < parts.length; i += max) {
       const notifications = new Set(parts.slice(i, i + max).map(([notification]) => notification));
@@ -312,7 +323,8 @@ export class Grouper {
   }
 
   #compose({ group, parts: notifications }: Digest): Delivery | undefined {
-    const { addresses, log, policy, topic } = this.#deps;
+    const { policy, sending, services, topic } = this.#deps;
+    const { addresses } = sending().sender;
     const due = this.#stillDue(notifications);
     const parts = due.map(([, { event, previousLevel }]) => ({
       event: outgoingEvent(event, addresses),
@@ -324,17 +336,9 @@ export class Grouper {
     const { route } = group;
     const others = group.othersThan(due.map(([{ record }]) => record && this.#entries.get(record)));
     const isSingle = due.length === 1 && (route === undefined || others.count === 0);
-    const byTags = Object.fromEntries(policy.by.map((tag) => [tag, tags[tag] ?? ""]));
-    const labels = route?.labels ?? (policy.by.length > 0 ? byTags : undefined);
-    // A person's default bundle combines unrelated alerts, so the earlier ones are left out.
-    const isUnrelated = policy.burst !== undefined || policy.lastSent !== undefined;
     const sent = due.map(([, delivery]) => delivery);
-    const linkTags = () => route?.linkTags() ?? byTags;
-    const whole = () => ({
-      labels,
-      linkTags,
-      alerts: isUnrelated ? sent : this.#withOthers(group, sent),
-    });
+    const linkTags = () => route?.linkTags() ?? this.#byTags(tags);
+    const whole = () => this.#whole(group, tags, sent);
     if (isBundle && isSingle) return sent[0] && { ...sent[0], group: whole };
     const ackUrlUntil = (time: Time): string => {
       if (isSingle) return parts[0]?.event.ackUrl ?? "";
@@ -353,16 +357,42 @@ export class Grouper {
         ackUrlUntil,
       },
       texts,
-      (err) => log.error("group template failed, using the default", { group: group.id, err }),
+      (err) =>
+        services.log.error("group template failed, using the default", { group: group.id, err }),
     );
     return { event, previousLevel: group.last?.level ?? OK, group: whole };
   }
 
+  /** Adds the other alerts of the record's group to a delivery that only edits its message. */
+  withGroup(record: LogRecord, delivery: Delivery): Delivery {
+    const group = this.#groupOf(record);
+    const { tags } = delivery.event;
+    return group ? { ...delivery, group: () => this.#whole(group, tags, [delivery]) } : delivery;
+  }
+
+  /** See `Delivery.group`. */
+  #whole(group: NotificationGroup, tags: Labels, sent: readonly Delivery[]) {
+    const { policy } = this.#deps;
+    const { route } = group;
+    const byTags = this.#byTags(tags);
+    // A person's default bundle combines unrelated alerts, so the earlier ones are left out.
+    const isUnrelated = policy.burst !== undefined || policy.lastSent !== undefined;
+    return {
+      labels: route?.labels ?? (policy.by.length > 0 ? byTags : undefined),
+      linkTags: () => route?.linkTags() ?? byTags,
+      alerts: isUnrelated ? sent : this.#withOthers(group, sent),
+    };
+  }
+
+  #byTags(tags: Labels): Labels {
+    return Object.fromEntries(this.#deps.policy.by.map((tag) => [tag, tags[tag] ?? ""]));
+  }
+
   #withOthers(group: NotificationGroup, sent: readonly Delivery[]): readonly Delivery[] {
-    const { facts, topic } = this.#deps;
+    const { services, topic } = this.#deps;
     const ids = new Set(sent.map(({ event }) => event.id));
     const others = group.firing().flatMap(({ id }) => {
-      const state = ids.has(id) ? undefined : facts?.stateOf(topic, id);
+      const state = ids.has(id) ? undefined : services.facts?.stateOf(topic, id);
       return state ? { event: eventOf(topic, state), previousLevel: state.level } : [];
     });
     return [...sent, ...others];
@@ -374,9 +404,9 @@ export class Grouper {
     // Nobody was notified, so the next message need not wait for the interval.
     if (outcome.kind !== "sent" || why === "left out") group.sentAt = sentBefore;
     else {
-      const { clock, policy } = this.#deps;
+      const { policy } = this.#deps;
       policy.burst?.sentAt.shift();
-      policy.burst?.sentAt.push(clock.monoMs());
+      policy.burst?.sentAt.push(this.#clock.monoMs());
     }
     const isShared = outcome.kind === "sent" && why === "sent" && parts.size > 1;
     const end = isShared
@@ -387,4 +417,13 @@ export class Grouper {
       part.ended(end, why);
     }
   }
+}
+
+/**
+ * True if no escalation has reached the record. It then counts for nothing in its group. Each alert has
+ * such a record for almost every contact method of a rota.
+ */
+function awaitsEscalation({ groupId, isUnsure, log, ownRequest, sent }: LogRecord): boolean {
+  const isUntouched = (sent ?? ownRequest ?? groupId) === undefined && !isUnsure;
+  return isUntouched && log.handler?.escalation?.onCall !== undefined;
 }

@@ -9,14 +9,20 @@
 import type { EscalationPolicy, StepMethod } from "#alert/escalation-policy.ts";
 import { withRecoveries } from "#alert/escalation-properties.ts";
 import { type AlertEvent, type EventState, eventOf, RULES_TOPIC } from "#alert/event.ts";
-import type { Delivery, Handler, HandlerKind, HandlerSpec, OnCall } from "#alert/handler.ts";
-import type { CheckedHandler } from "#alert/handler-kinds.ts";
-import { levelName, OK } from "#alert/level.ts";
-import type { EventMatch } from "#alert/match.ts";
+import {
+  type Delivery,
+  type Handler,
+  type HandlerKind,
+  type HandlerSpec,
+  type OnCall,
+  sendingOf,
+} from "#alert/handler.ts";
+import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import { type Level, levelName, OK } from "#alert/level.ts";
+import type { EventMatch, MatchVerdict } from "#alert/match.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { isOfRoute } from "#alert/receiver-name.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { hash52 } from "#lib/hash.ts";
 import type { Read } from "#lib/input/validation.ts";
 import type { ContactMethod, Directory, Person, RotaUse } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
@@ -43,8 +49,8 @@ export const BY_NAME = "@";
 interface Part {
   readonly spec: HandlerSpec;
   readonly checked: CheckedHandler;
-  /** A hash of the definition, to detect changes. */
-  readonly hash: number;
+  /** Absent for the fallback. */
+  readonly method?: ContactMethod;
 }
 
 interface Defined {
@@ -56,6 +62,8 @@ interface Defined {
   readonly chain: Chain;
   /** Keyed by handler ID. */
   parts: ReadonlyMap<string, Part>;
+  /** The `match` of all parts. */
+  readonly partMatch: EventMatch;
   /** The IDs of the handlers that it falls back to, directly or through others. */
   fallsBackTo: readonly string[];
 }
@@ -65,6 +73,7 @@ export class OnCallHandlers {
   /** Keyed by topic and handler ID. */
   readonly #topics = new Map<string, Map<string, Defined>>();
   readonly #bundles = new Bundles();
+  readonly #checked = new WeakMap<ContactMethod, { key: string; result: Checked }>();
   readonly #listeners: (() => void)[] = [];
   #directory: Directory = NOBODY;
 
@@ -183,10 +192,11 @@ export class OnCallHandlers {
     return this.#topics.get(topic)?.get(BY_NAME) ?? this.#add({ spec, checked: { match } });
   }
 
-  #add(given: Omit<Defined, "chain" | "fallsBackTo" | "parts">): Defined {
+  #add(given: Omit<Defined, "chain" | "fallsBackTo" | "partMatch" | "parts">): Defined {
     const { id, topic } = given.spec;
     const chain = new Chain(id, (rota, atMs) => this.#directory.duty(rota, atMs));
-    const defined = { ...given, chain, parts: new Map(), fallsBackTo: [] };
+    const partMatch = withRecoveries((event, before) => this.#match(defined, event, before));
+    const defined: Defined = { ...given, chain, partMatch, parts: new Map(), fallsBackTo: [] };
     this.#topics.set(topic, (this.#topics.get(topic) ?? new Map()).set(id, defined));
     return defined;
   }
@@ -240,9 +250,9 @@ export class OnCallHandlers {
     defined.chain.define({ rotas, people, fallback });
     const before = defined.parts;
     defined.parts = parts;
-    for (const [id, { hash }] of before) if (parts.get(id)?.hash !== hash) detach(topic, id);
-    for (const [id, { checked, hash, spec }] of parts) {
-      if (before.get(id)?.hash !== hash) attach(spec, { ok: true, handler: checked });
+    for (const [id, part] of before) if (parts.get(id) !== part) detach(topic, id);
+    for (const [id, part] of parts) {
+      if (before.get(id) !== part) attach(part.spec, { ok: true, handler: part.checked });
     }
   }
 
@@ -272,11 +282,11 @@ export class OnCallHandlers {
   #partOf(defined: Defined, person: string, method: ContactMethod, at: number): Part | undefined {
     const { spec, parts } = defined;
     const { kind, options } = method;
-    const part: HandlerSpec = { ...spec, id: partId(spec.id, person, at), kind, options };
-    const hash = hash52(encodeJson(part));
-    const known = parts.get(part.id);
-    if (known?.hash === hash) return known;
-    const found = this.#deps.check(part);
+    const id = partId(spec.id, person, at);
+    const known = parts.get(id);
+    if (known?.method !== undefined && isSameAddress(known.method, method)) return known;
+    const part: HandlerSpec = { ...spec, id, kind, options };
+    const found = this.#check(part, method);
     if (!found.ok) {
       this.#deps.log.error("invalid contact method", { person, kind, err: found.error });
       return undefined;
@@ -290,7 +300,17 @@ export class OnCallHandlers {
       ...(group && { group }),
       person,
     };
-    return { spec: part, checked, hash };
+    return { spec: part, checked, method };
+  }
+
+  /** All topics of a route have the same parts, so they share the validated options. */
+  #check(part: HandlerSpec, method: ContactMethod): Checked {
+    const key = encodeJson([part.match, sendingOf(part)]);
+    const known = this.#checked.get(method);
+    if (known?.key === key) return known.result;
+    const result = this.#deps.check(part);
+    this.#checked.set(method, { key, result });
+    return result;
   }
 
   /** The fallback notifies through another handler, whose own `match` is ignored. */
@@ -298,22 +318,20 @@ export class OnCallHandlers {
     const { parts, spec, whole } = defined;
     if (whole === undefined || otherwise === "") return undefined;
     const part = { ...spec, id: `${spec.id}:${otherwise}` };
-    const hash = hash52(encodeJson(part));
     const known = parts.get(part.id);
-    if (known?.hash === hash) return known;
+    if (known !== undefined && known.method === undefined) return known;
     const kind = this.#relaying(whole.kind, spec.topic, () => [otherwise]);
-    return { spec: part, checked: { ...whole, kind, ...this.#escalating(defined) }, hash };
+    return { spec: part, checked: { ...whole, kind, ...this.#escalating(defined) } };
   }
 
   #escalating(defined: Defined, person?: string) {
-    const { chain, checked, spec } = defined;
+    const { chain, checked, partMatch: match, spec } = defined;
     const escalation: EscalationPolicy = {
-      afterMs: () => checked.escalation?.afterMs() ?? 0,
+      afterMs: checked.escalation?.afterMs ?? noDelay,
       repeatMs: checked.escalation?.repeatMs,
       onCall: { id: spec.id, chain, ...(person === undefined ? {} : { person }) },
     };
     const { routed } = checked;
-    const match = withRecoveries(this.#matchOf(defined));
     return { escalation, keepsAll: false, match, ...(routed && { routed }) };
   }
 
@@ -322,17 +340,15 @@ export class OnCallHandlers {
    * the topic's state, which has no fields. If `match` fails on it, the complete event in another
    * person's record decides. Without such a record, the alert has not matched.
    */
-  #matchOf(defined: Defined): EventMatch {
+  #match(defined: Defined, event: AlertEvent, previousLevel: Level): MatchVerdict {
     const { match } = defined.checked;
-    return (event, previousLevel) => {
-      const verdict = match(event, previousLevel);
-      if (verdict.kind !== "error" || hasFields(event)) return verdict;
-      for (const id of defined.parts.keys()) {
-        const held = this.#deps.records.logOf(event.topic, id)?.records.get(event.id)?.event;
-        if (held?.level === event.level && hasFields(held)) return match(held, previousLevel);
-      }
-      return { kind: "differs", why: verdict.error };
-    };
+    const verdict = match(event, previousLevel);
+    if (verdict.kind !== "error" || hasFields(event)) return verdict;
+    for (const id of defined.parts.keys()) {
+      const held = this.#deps.records.logOf(event.topic, id)?.records.get(event.id)?.event;
+      if (held?.level === event.level && hasFields(held)) return match(held, previousLevel);
+    }
+    return { kind: "differs", why: verdict.error };
   }
 
   /** Returns a handler kind that forwards to the topic's handlers with the given IDs. */
@@ -372,6 +388,12 @@ function partId(handler: string, person: string, at: number): string {
 function personByName(handler: string): string | undefined {
   return handler.startsWith(`${BY_NAME}:`) ? handler.split(":")[1] : undefined;
 }
+
+function isSameAddress(a: ContactMethod, b: ContactMethod): boolean {
+  return a === b || (a.kind === b.kind && encodeJson(a.options) === encodeJson(b.options));
+}
+
+const noDelay = (): number => 0;
 
 function hasFields({ fields }: AlertEvent): boolean {
   return Object.keys(fields).length > 0;

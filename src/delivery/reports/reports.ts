@@ -80,6 +80,7 @@ export class Reports implements DeliveryReports {
     return handlers.map((handler) => {
       const report = handler.report();
       const { topic: of, id } = handler.identity;
+      if (retried.size === 0 && !handler.sendsRouteGroups) return report;
       const waiting = report.waiting + (retried.get(handlerKey(of, id)) ?? 0);
       if (!handler.sendsRouteGroups) return { ...report, waiting };
       const groups = (open.get(id) ?? []).map(({ count, group, nextMs = 0 }) => ({
@@ -242,7 +243,7 @@ export class Reports implements DeliveryReports {
   }
 
   /** Returns one entry per handler and one with the totals, for `debug/vars`. */
-  statistics(): readonly AlertStatistic[] {
+  statistics(isWanted = (_name: string) => true): readonly AlertStatistic[] {
     const { deferred, owed, unreachable } = deferredCounts(this.#context, this.#deps);
     const values = {
       early_events_dropped: this.#deps.earlyDropped(),
@@ -258,7 +259,7 @@ export class Reports implements DeliveryReports {
     };
     const whole = { name: "alert_delivery", tags: {}, values };
     const off = new Set(this.#deps.disabledServices.kinds(this.#deps.kinds.kinds()));
-    const all = this.handlerReports();
+    const all = isWanted("alert_handlers") ? this.handlerReports() : [];
     const idle = new Set(all.filter((report) => isIdleContact(report) && !off.has(report.kind)));
     const handlers = all
       .filter((report) => idle.size <= IDLE_CONTACT_METRICS_MAX || !idle.has(report))

@@ -26,8 +26,21 @@ export interface MessageDeps {
   routeLabels(route: Route, group: GroupNotification): Labels;
 }
 
-/** `alerts` must not be empty. The event's own texts serve the trace and the log. */
-export function groupMessage(
+/** `alerts` must not be empty. */
+export function groupDelivery(
+  source: AlertGroup,
+  alerts: readonly PlannedAlert[],
+  reason: string,
+  deps: MessageDeps,
+): Delivery {
+  const { labels, route } = source;
+  const linkTags = () => linkTagsOf(route, labels);
+  const group = () => ({ labels, alerts: groupAlerts(alerts), linkTags });
+  return { event: groupMessage(source, alerts, reason, deps), previousLevel: OK, group };
+}
+
+/** The event's own texts serve the trace and the log. */
+function groupMessage(
   source: AlertGroup,
   alerts: readonly PlannedAlert[],
   reason: string,
@@ -61,7 +74,7 @@ export function groupMessage(
 }
 
 /** Returns each alert once, although a script's alert can be in a group with several levels. */
-export function groupAlerts(alerts: readonly PlannedAlert[]): readonly Delivery[] {
+function groupAlerts(alerts: readonly PlannedAlert[]): readonly Delivery[] {
   return [...Map.groupBy(alerts, ({ state }) => state)].map(([state, instances]) => {
     const known = instances.filter(({ isNews }) => !isNews).map(({ alert }) => alert.level);
     const isNews = known.length < instances.length;

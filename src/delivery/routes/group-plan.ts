@@ -138,7 +138,7 @@ function ackOfAll(
 }
 
 /** Returns the firing alerts, and the resolved ones that the integration has yet to finish. */
-function alertsOf(context: DeliveryContext, { group, record }: GroupTarget): PlannedAlert[] {
+export function alertsOf(context: DeliveryContext, { group, record }: GroupTarget): PlannedAlert[] {
   const { coveredMs, entry } = record;
   const whyMuted = mutingOf(context, group);
   const isAlone = context.ownership.isAlone();

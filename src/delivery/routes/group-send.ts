@@ -5,14 +5,13 @@ import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { ReceiverRate, SendResult } from "#alert/ports.ts";
-import { linkTagsOf } from "#alertmanager/group-link.ts";
 import { UNKNOWN_ALERT_WAIT_MS } from "#alertmanager/limits.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
 import { explainEnd } from "../explain.ts";
 import type { EndReason, Notification } from "../notification.ts";
 import { type GroupEntry, isOpen, mergeEntries, nextVersions, UNSURE } from "./group-entry.ts";
-import { groupAlerts, groupMessage, type MessageDeps } from "./group-message.ts";
+import { groupDelivery, type MessageDeps } from "./group-message.ts";
 import { alertsAfter, alertsInDoubt, type GroupPlan, planOf, unknownHashes } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import type { RouteGroups } from "./route-groups.ts";
@@ -94,18 +93,15 @@ export class GroupSend implements Notification {
     if (reason === undefined || sent.length === 0) return undefined;
 
     this.#handler = target.handler;
-    const event = groupMessage(target.group, sent, reason, { ...this.#deps, addresses });
+    const delivery = groupDelivery(target.group, sent, reason, { ...this.#deps, addresses });
     if (plan.ack !== undefined)
-      return { event: { ...event, takenBy: plan.ack.who }, previousLevel: OK };
+      return { event: { ...delivery.event, takenBy: plan.ack.who }, previousLevel: OK };
     const isOngoing = record.entry.alerts.values().some(isOpen);
     const known = isOngoing ? record.entry : { ...record.entry, messageId: undefined };
     record.inFlight = this.#changed(known, alertsInDoubt(plan, record.entry));
     routeGroups.records.save(record, "request");
-    const { labels, route } = target.group;
-    const linkTags = () => linkTagsOf(route, labels);
-    const group = () => ({ labels, alerts: groupAlerts(sent), linkTags });
     const { messageId } = record.inFlight;
-    return { event, previousLevel: OK, group, messageId, reopens: plan.reopens === true };
+    return { ...delivery, messageId, reopens: plan.reopens === true };
   }
 
   throttled(): void {

@@ -1,6 +1,7 @@
 /** Delivers the groups of routes. It is their side of `EventSink`, which documents the methods. */
 
 import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
+import type { Delivery } from "#alert/handler.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { OK } from "#alert/level.ts";
 import { GROUP_GATHER_MS, SWEEP_INTERVAL_MS } from "#alert/limits.ts";
@@ -10,10 +11,12 @@ import { aheadMs } from "#cluster/clock-difference.ts";
 import { type Cancel, every } from "#lib/clock.ts";
 import type { DeliveryContext } from "../context.ts";
 import { stopped } from "../explain.ts";
+import type { ShownAlert } from "../message-updates.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import { authorOf, FIRING, type GroupEntry, mergeEntries, RESOLVED } from "./group-entry.ts";
 import { GroupFlusher } from "./group-flusher.ts";
-import { type GroupTarget, mutingOf, planOf } from "./group-plan.ts";
+import { groupDelivery } from "./group-message.ts";
+import { alertsOf, type GroupTarget, mutingOf, planOf } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import { GroupReports } from "./group-reports.ts";
 import { GroupSend, type GroupSendDeps } from "./group-send.ts";
@@ -120,6 +123,31 @@ export class GroupTurns {
         trace.step(event, { stage, verdict, reason, handler: log.id, at: clock.now() });
       }
     }
+  }
+
+  /** Yields the firing alerts in the chat messages of the integrations. See `MessageUpdates`. */
+  *shownAlerts(): Iterable<ShownAlert> {
+    for (const record of this.routeGroups.records.all()) {
+      const { alerts, messageId } = record.entry;
+      const target = messageId === undefined ? undefined : this.routeGroups.targetOf(record);
+      if (messageId === undefined || target === undefined) continue;
+      const delivery = () => this.#shownDelivery(target);
+      for (const { hash, id, topic } of target.group.alerts) {
+        if (alerts.get(hash) === FIRING)
+          yield { handler: target.handler, messageId, topic, id, delivery };
+      }
+    }
+  }
+
+  #shownDelivery(target: GroupTarget): Delivery | undefined {
+    const { addresses } = target.handler;
+    const shown = alertsOf(this.#context, target).filter(
+      ({ alert, isNews }) => alert.isFiring && !isNews,
+    );
+    if (addresses === undefined || shown.length === 0) return undefined;
+    const deps = { ...this.#deps, addresses };
+    const { messageId } = target.record.entry;
+    return { ...groupDelivery(target.group, shown, "acknowledged", deps), messageId };
   }
 
   accept(turn: AlertEvent): readonly string[] {

@@ -290,6 +290,7 @@ export class RoutedHandlers implements Routing {
   }
 
   #index(topic: string, id: string, state: EventState | undefined): void {
+    if (!this.config?.inhibitRules.length) return;
     const isFiring = state?.tags !== undefined && state.level !== OK;
     const labels = isFiring ? this.#labelsOf(topic, state) : undefined;
     const team = state && this.#deps.routedTopics.ruleTeamOf(state);

@@ -147,6 +147,7 @@ export function open(options: Options, services: HandlerServices): Handler {
 
   return {
     rendersMessage: sender.rendersMessage === true && style !== "alertmanager",
+    updatesMessages: sender.updatesMessages === true,
     missingSecret: () => readFiles().then(() => undefined, errorMessage),
     receiver: () => account,
     url: () => /https?:\/\/[^"/]+/.exec(JSON.stringify(sender.account))?.[0] ?? "",

@@ -1,5 +1,6 @@
 /** Posts a Slack message with one attachment, through a webhook or the Web API. */
 
+import { SENT } from "#alert/outcome.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { postedIn, updateRequest } from "../chat/slack-api.ts";
@@ -9,6 +10,7 @@ import {
   type Render,
   type Rendered,
   slackRequest,
+  stateUpdate,
   withButtons,
 } from "../chat/slack-message.ts";
 import { CONTRACT, describedAttachment, mentionText } from "../kinds/slack.ts";
@@ -38,7 +40,9 @@ export function slack(config: Config): Sender {
       );
       const render: Render = (message) => ({
         fields: messageOf(config, attempt.withMessage(message)),
+        isTemplated: attempt.messageFor(config.title, config.text) === undefined,
       });
+      if (delivery.isUpdate) return stateUpdate(to, app, incident, render) ?? SENT;
       const post = slackRequest(to, app, delivery, render);
       if (!config.update_message || app?.flag("threads")) return [post];
       const remembered = afterSuccess(post, (response) => {

@@ -3,6 +3,7 @@
 import type { IncidentContext } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
 import { setting } from "#alert/option-schema.ts";
+import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
 
 export type ButtonAction = "acknowledge" | "silence";
@@ -25,10 +26,22 @@ export function chatButtonsOf(
 ): readonly ChatButton[] {
   const responses = message?.isMinimal ? undefined : incident?.responses();
   if (responses === undefined) return [];
-  const { isAcknowledged, token } = responses;
-  const silence = { action: "silence", label: "Silence", data: `s:${token}` } as const;
-  if (isAcknowledged) return [silence];
-  return [{ action: "acknowledge", label: ACK_LABEL, data: `a:${token}` }, silence];
+  const { acknowledgedBy, silence, token } = responses;
+  const buttons: ChatButton[] = [];
+  if (acknowledgedBy.length === 0)
+    buttons.push({ action: "acknowledge", label: ACK_LABEL, data: `a:${token}` });
+  if (silence === undefined)
+    buttons.push({ action: "silence", label: "Silence", data: `s:${token}` });
+  return buttons;
+}
+
+export function acknowledgedText(names: readonly string[]): string {
+  return `Acknowledged by ${names.join(" and ")}.`;
+}
+
+/** `by` is empty if the author is unknown. */
+export function silencedText(by: string, untilMs: number, zone: string): string {
+  return `Silenced${by && ` by ${by}`} until ${formatLocalTime(zone, untilMs)} (${zone}).`;
 }
 
 /** Returns `undefined` for the data of any other button. */

@@ -9,7 +9,7 @@ import { SLACK_MARKUP } from "../message/text.ts";
 import { type ButtonAction, readButton } from "./buttons.ts";
 import { type ClickSource, callApi, type Listening, sendLater } from "./click-source.ts";
 import { methodUrl, requestTo, updateRequest, WEB_API } from "./slack-api.ts";
-import { BUTTONS_BLOCK } from "./slack-message.ts";
+import { BUTTONS_BLOCK, textBlock } from "./slack-message.ts";
 
 export const slackClicks: ClickSource = {
   kind: "slack",
@@ -61,7 +61,7 @@ function withResult(attachment: unknown, action: ButtonAction, text: string): un
     const all = valueAt(block, "elements");
     if (!isButtons(block) || !Array.isArray(all)) return [block];
     const elements = all.filter((one) => textAt(one, "action_id") !== action);
-    const line = { type: "section", text: { type: "plain_text", text, emoji: false } };
+    const line = textBlock(text);
     return elements.length === 0 ? [line] : [line, { ...block, elements }];
   });
   return { fallback: text, blocks: changed };

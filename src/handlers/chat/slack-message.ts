@@ -13,7 +13,7 @@ import { textAt } from "../http/response.ts";
 import type { SectionReader } from "../options/section-reader.ts";
 import { afterSuccess, type ServiceRequest } from "../service-handler.ts";
 import { sha256 } from "../text/short-key.ts";
-import { chatButtonsOf, withoutResponses } from "./buttons.ts";
+import { acknowledgedText, chatButtonsOf, silencedText, withoutResponses } from "./buttons.ts";
 import {
   chartUpload,
   type Fields,
@@ -35,6 +35,8 @@ export interface Rendered {
   readonly fields: Fields;
   /** See `postRequest`. */
   readonly plain?: object | undefined;
+  /** The text comes from the user's template, which does not say who has acknowledged. */
+  readonly isTemplated?: boolean;
 }
 
 /** Without a message, it renders the event's own texts. */
@@ -58,12 +60,7 @@ export function slackRequest(
   const hasThreads = app?.flag("threads") === true;
   const chartIn = (thread: Posted | undefined) =>
     thread && chartRequest(delivery, (chart) => chartUpload(to, thread, chart));
-  const refresh = (one: IncidentContext): ServiceRequest | undefined => {
-    const root = decodeMessageId(to, one.messageId());
-    if (root === undefined) return undefined;
-    const { attachments } = withButtons(app, one, one.state(), render).fields;
-    return updateRequest(to, root, { attachments });
-  };
+  const refresh = (one: IncidentContext) => stateUpdate(to, app, one, render);
   const opening = afterSuccess(post, (response) => {
     const posted = postedIn(response);
     if (!hasThreads) return [chartIn(posted)];
@@ -87,6 +84,29 @@ export function slackRequest(
   };
 }
 
+/** Returns the edit that makes the first message of a thread show the incident as it is now. */
+export function stateUpdate(
+  to: Destination,
+  app: SectionReader | undefined,
+  incident: IncidentContext | undefined,
+  render: Render,
+): ServiceRequest | undefined {
+  const root = app?.flag("threads") ? decodeMessageId(to, incident?.messageId()) : undefined;
+  if (root === undefined || incident === undefined) return undefined;
+  const { fields, isTemplated } = withButtons(app, incident, incident.state(), render);
+  const { acknowledgedBy = [], silence } = incident.responses() ?? {};
+  const lines = [
+    ...(isTemplated && acknowledgedBy.length > 0 ? [acknowledgedText(acknowledgedBy)] : []),
+    ...(silence ? [silencedText(silence.by, silence.untilMs, incident.zone)] : []),
+  ];
+  const notes = lines.map((text) => ({ fallback: text, blocks: [textBlock(text)] }));
+  return updateRequest(to, root, { attachments: attachmentsOf(fields).toSpliced(1, 0, ...notes) });
+}
+
+export function textBlock(text: string): object {
+  return { type: "section", text: { type: "plain_text", text, emoji: false } };
+}
+
 /** The buttons are an attachment of their own, because a templated attachment cannot have blocks. */
 export function withButtons(
   app: SectionReader | undefined,
@@ -107,6 +127,7 @@ export function withButtons(
   const blocks = [{ type: "actions", block_id: BUTTONS_BLOCK, elements }];
   const { fields } = render(message && withoutResponses(message), true);
   return {
+    ...withLinks,
     fields: { ...fields, attachments: [...attachmentsOf(fields), { fallback: "Buttons", blocks }] },
     plain: withLinks.plain ?? attachmentsOf(withLinks.fields)[0],
   };

@@ -10,10 +10,11 @@ import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
 import { inherited, setting } from "#alert/option-schema.ts";
+import { SENT } from "#alert/outcome.ts";
 import { splitText, truncate } from "#lib/formats/truncate.ts";
 import { ALLOW_ANYONE } from "../chat/buttons.ts";
 import { isWebApi, type Posted, postedIn, updateRequest, WEB_API } from "../chat/slack-api.ts";
-import { type Render, slackRequest } from "../chat/slack-message.ts";
+import { type Render, slackRequest, stateUpdate } from "../chat/slack-message.ts";
 import { type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
 import { FIRST_MESSAGES_MAX } from "../limits.ts";
 import { LEVEL_COLORS } from "../message/email.ts";
@@ -32,6 +33,7 @@ const RATE_LIMIT_ERROR = /^(ratelimited|rate_limited|message_limit_exceeded)$/;
 export const CONTRACT = {
   service: "Slack",
   rendersMessage: true,
+  updatesMessages: true,
   account: ["url", "token"],
   // A webhook always posts to its own channel.
   destination: (section) => (section.text("token") === "" ? [] : ["channel"]),
@@ -138,6 +140,7 @@ export const slack = defineService({
         };
         return { fields, plain };
       };
+      if (delivery.isUpdate) return stateUpdate(to, section, delivery.incident, render) ?? SENT;
       const request = slackRequest(to, section, delivery, render);
       if (!remembers) return request;
       return afterSuccess(request, (response) => {

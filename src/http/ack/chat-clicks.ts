@@ -1,9 +1,9 @@
 /** Acts on a click in a chat, for the person who has that chat account. */
 
+import { acknowledgedText, silencedText } from "#handlers/chat/buttons.ts";
 import type { ClickOrigin } from "#handlers/chat/click-listeners.ts";
 import type { Click, ClickResult } from "#handlers/chat/click-source.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { actOnToken, type TokenActionServices, type TokenResult } from "./token-actions.ts";
 
@@ -45,11 +45,10 @@ function resultOf(
   const nameOf = (id: string): string => people.find((one) => one.id === id)?.name ?? id;
   switch (result.kind) {
     case "acknowledged":
-      return { isDone: true, text: `Acknowledged by ${result.by.map(nameOf).join(" and ")}.` };
+      return { isDone: true, text: acknowledgedText(result.by.map(nameOf)) };
     case "silenced": {
-      const by = result.count === 0 ? "" : ` by ${nameOf(who)}`;
-      const until = formatLocalTime(zone, result.until.ms);
-      return { isDone: true, text: `Silenced${by} until ${until} (${zone}).` };
+      const by = result.count === 0 ? "" : nameOf(who);
+      return { isDone: true, text: silencedText(by, result.until.ms, zone) };
     }
     case "test":
       return { isDone: true, text: `Test confirmed by ${nameOf(who)}.` };

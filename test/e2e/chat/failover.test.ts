@@ -50,13 +50,25 @@ test.each([
     const page = await found("the page in Telegram", () => telegram.messages[0]);
     await cluster.allSent(topic);
     await cluster.allSent("prometheus");
+    const respond = (action) =>
+      api(cluster.at(2).process.url, "/alerts/acks", {
+        alerts: [{ topic, event: "*" }],
+        action,
+        user: "ben",
+      });
+    await respond("ack");
+    await until("Slack shows Ben", () => /cknowledged by ben/.test(textOf(root)) || root);
+    await respond("unack");
+    await until("the button is back", () => labelsOf(root).length === 2 || root);
+    expect(new Set(slack.edits)).toEqual(new Set([root.caller]));
+
     const sender = cluster.members.find(({ process }) => process.url.includes(`${root.caller}:`));
     const left = cluster.members.filter((member) => member !== sender);
     await sender.process.kill("SIGKILL");
     await until("Slack has noticed", () => slack.sockets.size === 2);
 
     await slack.click(root, "Acknowledge", ANNA.slack);
-    await until("Slack shows it", () => textOf(root).includes("Acknowledged by Anna.") || root);
+    await until("Slack shows it", () => /Acknowledged by .*Anna\./.test(textOf(root)) || root);
     expect(labelsOf(root)).toEqual(["Silence"]);
     for (const { process } of left) {
       await until("the acknowledgements", async () => {
@@ -87,7 +99,7 @@ test.each([
     );
     expect(slack.roots("#ops")).toEqual([root]);
     expect(slack.replies(root).at(-1)).toMatchObject({ reply_broadcast: false });
-    expect([textOf(root).includes("Acknowledged by Anna"), labelsOf(root)]).toEqual([true, []]);
+    expect([/Acknowledged by .*Anna/.test(textOf(root)), labelsOf(root)]).toEqual([true, []]);
   },
 );
 

@@ -132,6 +132,79 @@ test("slack_configs and telegram_configs with the server's tokens get threads an
   expect((await t.post(CRITICAL, "a")).thread_ts).toBeUndefined();
 });
 
+const respond = (t, action, more = {}) =>
+  api(t.daemon.url, "/alerts/acks", {
+    ...{ alerts: [{ topic: "t", event: "*" }], action, user: "anna" },
+    ...more,
+  });
+const slackConfigs = (slack, more = "") =>
+  routes(
+    `slack_configs: [{app_token: ${BOT_TOKEN}, app_url: "${slack.url()}", channel: "#ops"${more}}]`,
+  );
+const offers = (message, ...labels) =>
+  until(`the buttons ${labels}`, () => `${labelsOf(message)}` === `${labels}` || textOf(message));
+const INLINE = [
+  "task",
+  { id: "own", script: `${TASK[1].script}.id('own').slack().channel('#ops')` },
+];
+
+test.each([
+  ["a handler", () => [SLACK]],
+  ["a script", () => [INLINE]],
+  ["a group", () => [handler("slack", { channel: "#ops" }, { group: { wait: "1s" } })]],
+  ["a person", () => [ROTA, handler("oncall", { rota: "ops" })]],
+  [
+    "service_configs",
+    () => [routes('service_configs: [{kind: slack, options: {channel: "#ops"}}]')],
+  ],
+  ["slack_configs", (slack) => [slackConfigs(slack)]],
+  ["a template", (slack) => [slackConfigs(slack, ', text: "{{ .GroupLabels.alertname }} on a"')]],
+])(
+  "the message of %s shows an acknowledgement from the API, its withdrawal and its expiry",
+  async (name, definitions) => {
+    await using t = await site(definitions, ROUTED);
+    const root = await t.post(CRITICAL);
+    await respond(t, "ack");
+    await shows(root, /on a[\s\S]*Acknowledged by Anna/);
+    expect(labelsOf(root)).toEqual(["Silence"]);
+    await respond(t, "unack");
+    await offers(root, "Acknowledge", "Silence");
+    expect([t.slack.messages, t.slack.edits.length]).toEqual([[root], 2]);
+    await respond(t, "ack", { duration: "3s" });
+    await until("the expiry", () => t.slack.edits.length >= 4);
+    expect([labelsOf(root), textOf(root).includes("Acknowledged by")]).toEqual([
+      ["Acknowledge", "Silence"],
+      false,
+    ]);
+    // Only a person on call is paged again.
+    if (name !== "a person") expect(t.slack.messages).toEqual([root]);
+  },
+);
+
+test("an edit keeps a silence in the message, and shows an expiry during a restart", async () => {
+  await using t = await site(() => [SLACK]);
+  const root = await t.post(CRITICAL);
+  await t.slack.click(root, "Silence", ANNA.slack);
+  await offers(root, "Acknowledge");
+  await respond(t, "ack", { duration: "4s" });
+  await shows(root, /Acknowledged by Anna[\s\S]*Silenced by Anna until/);
+  await t.daemon.restart();
+  await offers(root, "Acknowledge");
+  expect(textOf(root)).toMatch(/has ended[\s\S]*Silenced by Anna until/);
+});
+
+test("an edit that fails neither delays nor repeats a page", async () => {
+  await using t = await site(() => [SLACK]);
+  const root = await t.post(CRITICAL, "a");
+  t.slack.errors.set("chat.update", "ratelimited");
+  await respond(t, "ack");
+  await until("the edit is refused", () => t.slack.edits.length > 0);
+  const other = await t.post(CRITICAL, "b");
+  t.slack.errors.clear();
+  await shows(root, /Acknowledged by Anna/);
+  expect(t.slack.messages).toEqual([root, other]);
+});
+
 test("update_message finds its message after a restart, and posts a new one for the next incident", async () => {
   using slack = new SlackMock();
   await using daemon = await daemonWith(`[alert]\n${ROUTED.alert}`);

@@ -12,6 +12,8 @@ export class SlackMock {
   /** Each has its current fields, and `caller`. */
   readonly messages = [];
   readonly ephemerals = [];
+  /** The caller of each `chat.update`, even if it has failed. */
+  readonly edits = [];
   /** The files that were shared, with their bytes. */
   readonly files = [];
   /** Makes a method fail with this error. */
@@ -85,6 +87,7 @@ export class SlackMock {
     const isJson = request.headers.get("content-type").includes("json");
     const fields = isJson ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(body));
     const token = method === "apps.connections.open" ? SOCKET_TOKEN : BOT_TOKEN;
+    if (method === "chat.update") this.edits.push(caller);
     const isKnown = request.headers.get("authorization") === `Bearer ${token}`;
     const result = isKnown
       ? (this.errors.get(method) ?? this.#call(method, fields, caller, isJson))
