@@ -42,8 +42,8 @@ const GLYPHS: Readonly<Record<string, Glyph>> = {
 };
 
 const SPACING = 2.5;
-/** Pixels per unit. */
-const SCALE = 1.8;
+/** Pixels per unit. A phone shows the chart at less than half its size. */
+const SCALE = 2.3;
 
 const glyphsOf = (text: string): readonly Glyph[] =>
   [...text].map((character) => GLYPHS[character] ?? [0]);

@@ -10,13 +10,13 @@ import { Canvas, type Point } from "./canvas.ts";
 import { drawText, textWidth } from "./digits.ts";
 
 const WIDTH = 900;
-const HEIGHT = 360;
-const [TOP, BOTTOM] = [22, HEIGHT - 50];
+const HEIGHT = 400;
+const [TOP, BOTTOM] = [22, HEIGHT - 60];
 const MARGIN = 14;
-const LABEL_HEIGHT = 26;
+const LABEL_HEIGHT = 30;
 
 const GRID = { color: "#e3e7ea", width: 1.5 };
-const LABEL = { color: "#566169", width: 2.1 };
+const LABEL = { color: "#566169", width: 2.7 };
 /** None of them is the colour of a level. */
 const SERIES_COLORS = ["#00747e", "#6f4fb0", "#2f5d9e", "#7a6a55", "#b04f94", "#5c8a3a"];
 
@@ -60,8 +60,8 @@ export function drawChart({ series, thresholds }: Chart, zone: string): Uint8Arr
   for (const [i, { times, values }] of [...series.entries()].reverse()) {
     const color = SERIES_COLORS[i % SERIES_COLORS.length] ?? LABEL.color;
     const points = times.map((ms, at): Point => [plot.x(ms), plot.y(values[at] ?? 0)]);
-    plot.canvas.stroke(points, { color, width: series.length > 1 ? 2.2 : 3 });
-    plot.canvas.stroke(points.slice(-1), { color, width: 11 });
+    plot.canvas.stroke(points, { color, width: series.length > 1 ? 3 : 4 });
+    plot.canvas.stroke(points.slice(-1), { color, width: 13 });
   }
   return plot.canvas.png();
 }
@@ -81,7 +81,7 @@ function drawTimeAxis({ canvas, x }: Plot, fromMs: number, toMs: number, zone: s
     const text = formatLocalTime(zone, ms).slice(-"00:00".length);
     const start = Math.min(x(ms) - textWidth(text) / 2, WIDTH - MARGIN - textWidth(text));
     canvas.fill([x(ms) - 1, TOP], [x(ms) + 1, BOTTOM + 8], GRID.color, 1);
-    drawText(canvas, text, [start, BOTTOM + 28], LABEL);
+    drawText(canvas, text, [start, BOTTOM + 32], LABEL);
   }
 }
 
@@ -95,10 +95,10 @@ function drawThresholds({ canvas, left, right, y }: Plot, all: readonly ChartThr
     edges[isLowerBound ? "bottom" : "top"] = row;
     canvas.fill([left, top], [right, bottom], color, 0.09);
     for (let x = left; x < right; x += 18)
-      canvas.fill([x, row - 1], [Math.min(right, x + 11), row + 1], color, 1);
+      canvas.fill([x, row - 1.5], [Math.min(right, x + 11), row + 1.5], color, 1);
     if (labelled.some((other) => Math.abs(other - row) < LABEL_HEIGHT)) continue;
     labelled.push(row);
-    drawText(canvas, formatValue(value), [right + MARGIN, row], { color, width: 2.6 });
+    drawText(canvas, formatValue(value), [right + MARGIN, row], { color, width: 3.3 });
   }
 }
 

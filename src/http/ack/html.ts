@@ -38,9 +38,13 @@ export const nameOf = ({ who, isVerified }: Acknowledgement, names: Names): stri
   return isVerified ? text(names(who)) : `${text(who)} <small>(not verified)</small>`;
 };
 
-/** Shows the person's name instead of the handler ID. */
+/** Shows the person's name instead of the handler ID. A receiver's services share its name. */
 export const nameFor = (handler: string, names: Names): string =>
-  text(receiverNames([handler]).map(names).join());
+  text(
+    receiverNames([handler.replace(/\/service-[\d.]+$/, "/service-0")])
+      .map(names)
+      .join(),
+  );
 
 /** Such as "Critical for 5 min, since 03:12". */
 export function stateLine(level: Level, since: Time, nowMs: number): string {

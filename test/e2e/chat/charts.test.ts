@@ -133,10 +133,10 @@ from = "kapacitor@example.com"
 
   const pushOf = (topic, server = ntfy) =>
     found("the push message", async () => {
-      const [line] = (await (await fetch(`http://${server}/${topic}/json?poll=1`)).text()).split(
-        "\n",
-      );
-      return line ? JSON.parse(line) : undefined;
+      const response = await fetch(`http://${server}/${topic}/json?poll=1`);
+      const [line] = (await response.text()).split("\n");
+      // ntfy can respond with 500 to a poll that arrives together with a message.
+      return response.ok && line ? JSON.parse(line) : undefined;
     });
   async function mailOf(name) {
     const { ID } = await found(
