@@ -17,7 +17,7 @@ export async function pagingAdvisories({
   const methods = await Promise.all(ofKind("person").map(sendersOf));
   const ofHandlers = (methods.flat().some(({ kind }) => kind === "smtp") ? handlers : [])
     .filter(({ group, kind }) => kind === "oncall" && group == null)
-    .map(({ id }) => `handler ${id}: it pages ${FLOOD}; add a group, such as group: {by: topic}`);
+    .map(({ id }) => `handler ${id}: it pages ${FLOOD}; add group: {by: topic, max: 1000}`);
   return [...ofRoutes.flat(), ...ofHandlers];
 }
 

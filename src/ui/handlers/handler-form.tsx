@@ -15,7 +15,7 @@ import { type Kind, loadKinds, type Option, typeLabel } from "./kinds.ts";
 import { ServiceNotice } from "./service-notice.tsx";
 
 /** A new on-call handler sends one message for an outage, instead of one per alert. */
-const PAGING_GROUP = { by: "topic", wait: "2s", interval: "1m" } as const;
+const PAGING_GROUP = { by: "topic", wait: "2s", interval: "1m", max: 1_000 } as const;
 
 interface Props {
   /** The initial definition. Its ID is empty for a new handler. */

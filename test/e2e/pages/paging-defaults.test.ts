@@ -15,7 +15,7 @@ async function addHandler(page, url) {
   await page.getByText("New handler").first().click();
   await page.getByRole("combobox", { name: "Kind" }).selectOption("oncall");
   await page.getByLabel("Topic", { exact: true }).fill("disk");
-  await page.getByLabel("Rota").first().fill("ops");
+  await page.locator("#option-rota").fill("ops");
   await page.getByRole("button", { name: "Create handler" }).click();
   await page.getByRole("button", { name: "Send test" }).first().waitFor();
 }
