@@ -107,16 +107,10 @@ contexts: [{name: test, context: {cluster: test, user: test, namespace: alerts}}
       });
       if (!response.ok) throw new Error(await response.text());
     },
-    helm: (verb) =>
+    helm: (verb, release = "kapacitor", ...flags) =>
       run([
-        programPath("helm"),
-        verb,
-        "kapacitor",
-        CHART,
-        "--kubeconfig",
-        kubeconfig,
-        "-f",
-        values,
+        ...[programPath("helm"), verb, release, "--kubeconfig", kubeconfig],
+        ...(verb === "uninstall" ? [] : [CHART, "-f", values, ...flags]),
       ]),
   };
 }
@@ -179,6 +173,48 @@ test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
     });
     helm("upgrade");
     expect(await mountedSecret()).toBe("the secret of an earlier chart");
+  },
+);
+
+test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
+  "a new installation gets the recommended defaults, and an existing one keeps its own",
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const { get, helm } = await startKubernetes(stack);
+    const defaultsOf = async (name) => {
+      const { spec } = await get(`/apis/apps/v1/namespaces/alerts/statefulsets/${name}`);
+      const [{ envFrom = [] }] = spec.template.spec.containers;
+      const environment = {};
+      for (const { configMapRef } of envFrom) {
+        expect(configMapRef.optional).toBe(true);
+        const { data } = await get(`${NAMESPACE}/configmaps/${configMapRef.name}`);
+        Object.assign(environment, data);
+      }
+      const { data } = await get(`${NAMESPACE}/configmaps/${name}`);
+      const file = { path: "kapacitor.conf", text: data["kapacitor.conf"] };
+      return loadConfig({ file, environment, root: "/data" }).config.defaults;
+    };
+    const keeps = async (name, expected) => {
+      await found("a volume claim", async () => {
+        const { metadata } = await get(`${NAMESPACE}/persistentvolumeclaims/data-${name}-0`);
+        return metadata.name;
+      });
+      helm("upgrade", name);
+      expect(await defaultsOf(name)).toBe(expected);
+      helm("uninstall", name);
+      helm("install", name);
+      expect(await defaultsOf(name)).toBe(expected);
+    };
+
+    // This leaves the same objects as an earlier chart.
+    helm("install", "kapacitor-old", "--create-namespace", "--set-string", "config.defaults=1.0");
+    await keeps("kapacitor-old", "1.0");
+
+    helm("install", "kapacitor");
+    expect(await defaultsOf("kapacitor")).toBe("1.4");
+    await keeps("kapacitor", "1.4");
+    helm("upgrade", "kapacitor", "--set-string", "config.defaults=1.0");
+    expect(await defaultsOf("kapacitor")).toBe("1.0");
   },
 );
 

@@ -33,6 +33,7 @@ import { makeHere } from "./made.ts";
 import { type Installed, mainJob } from "./main-job.ts";
 import { CONFIGURATION, originalPackage } from "./original.ts";
 
+const RECOMMENDED = 'defaults = "1.4"';
 const LATER = "99.0.0";
 const DATA = "var/lib/kapacitor";
 
@@ -120,6 +121,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     const host = fresh();
     host.fetch(made["deb"] ?? "");
     host.type(printed("apt install"));
+    expect(host.type("kapacitord config")).toContain(RECOMMENDED);
     expect(await begin(host)).toContain("\nwrote /etc/kapacitor/kapacitor.conf\n");
     expect(await job(host)).toBe("CRITICAL");
     host.type("rm *.deb");
@@ -142,6 +144,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     host.type("dnf install ./host-*.rpm && rm host-*.rpm");
     host.fetch(made["rpm"] ?? "");
     host.type(printed("dnf install"));
+    expect(host.type("kapacitord config")).toContain(RECOMMENDED);
     await begin(host);
     const conf = join(host.root, "etc/kapacitor/kapacitor.conf");
     writeFileSync(conf, `${readFileSync(conf, "utf8")}# mine\n`);
@@ -163,6 +166,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     host.fetch(made["tar"] ?? "");
     host.type("tar -xzf *.tar.gz");
     host.type(`cd kapacitor-*/ && ${printed("./install.sh")}`);
+    expect(host.type("kapacitord config")).toContain(RECOMMENDED);
     await begin(host);
     expect(await job(host)).toBe("CRITICAL");
   });
@@ -176,6 +180,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
       host.type(printed(start));
     const unit = readFileSync(join(host.root, "etc/systemd/system/kapacitor.service"), "utf8");
     expect(unit).toContain("ExecStart=/usr/bin/kapacitor kapacitord ");
+    expect(host.type("kapacitord config")).toContain(RECOMMENDED);
     await begin(host);
     expect(await job(host)).toBe("CRITICAL");
   });

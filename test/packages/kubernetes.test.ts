@@ -72,7 +72,7 @@ test.skipIf(missingProgram("docker-compose") !== undefined)(
         rpcAdvertise: `${name}:9091`,
         autoJoin: { secret: SECRET, addresses, initialMembers: 3 },
       });
-      expect(config.cluster["share-by-default"]).toBe(true);
+      expect(config).toMatchObject({ defaults: "1.4", cluster: { "share-by-default": true } });
     }
   },
 );
@@ -98,7 +98,8 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
     const { config, notes } = loadConfig({ file: { path: "kapacitor.conf", text }, environment });
     expect(notes).toEqual([]);
     expect(config).toMatchObject({
-      alert: { redundancy: 3 },
+      defaults: "1.4",
+      alert: { redundancy: 3, "route-topics": ["*"] },
       http: { "auth-enabled": true },
       influxdb: [{ enabled: false }],
       prometheus: [{ enabled: true }],
@@ -114,6 +115,10 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
     expect(render({})).toEqual(render({}));
     expect(() => render({ replicaCount: 5 })).toThrow("replicaCount");
     expect(() => render({ ingress: { host: "a" } })).toThrow("host");
+  });
+
+  test("selects no defaults when it cannot see whether the installation is new", () => {
+    expect(JSON.stringify(render({}))).not.toMatch(/KAPACITOR_DEFAULTS|defaults =/);
   });
 
   test("mounts the files of the manual's alertmanager.yml within secret-dirs", () => {

@@ -50,6 +50,9 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [-config, /etc/kapacitor/config/kapacitor.conf]
           securityContext: {{- .Values.securityContext | default $container | toYaml | nindent 12 }}
+          {{- if not (hasKey .Values.config "defaults") }}
+          envFrom: [{configMapRef: {name: {{ $name }}-defaults, optional: true}}]
+          {{- end }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
