@@ -1,9 +1,10 @@
 /**
  * The series and timestamps of the points that an input has recently received.
  *
- * Each point adds to the *score* of its series, less so if it is out of order, and a repeated point
- * lowers it. Of two members that have the same point, the one with the higher score at that point
- * therefore has the more complete series, however long ago the difference arose.
+ * Each point adds to the *score* of its series, less so if it is out of order or overwrites another
+ * one, and a repeated point lowers it. Of two members that have the same point, the one with the
+ * higher score at that point therefore has the more complete series, however long ago the
+ * difference arose.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -47,8 +48,19 @@ export function timeOf({ timeMs, timeNs }: Point): number {
   return timeMs + timeNs * 1e-6;
 }
 
+/** Tells an overwrite from a repeat. It is computed for every point, so it does not read whole strings. */
+function digestOf({ values }: Point): number {
+  let digest = 0;
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i];
+    const part = typeof value === "string" ? value.length + (value.charCodeAt(0) << 8) : value;
+    digest = digest * Math.SQRT1_2 + Number(part);
+  }
+  return digest;
+}
+
 /** An entry starts with the series and the time. `PREVIOUS` is the series' previous position. */
-const [ARRIVED, PREVIOUS, SUM, KIND, STRIDE] = [2, 3, 4, 5, 6];
+const [ARRIVED, PREVIOUS, SUM, KIND, DIGEST, STRIDE] = [2, 3, 4, 5, 6, 7];
 /** The kinds of points. A neutral point is part of another one, or of a copied state. */
 const [IN_ORDER, NEUTRAL, NEUTRAL_LATE, LATE, REPEATED] = [0, 1, 2, 3, 4];
 /** What each kind adds to the score. Sums of powers of two are exact. */
@@ -110,6 +122,7 @@ export class InputLog implements ForkTarget {
       const tally = this.tallies.of(point.series);
       const time = timeOf(point);
       const step = time - tally.newest;
+      const digest = digestOf(point);
       let kind = IN_ORDER;
       if (step > 0) {
         if (step > 1.5 * tally.step) tally.disturbedMs = nowMs;
@@ -119,7 +132,7 @@ export class InputLog implements ForkTarget {
         tally.step = step;
         tally.newest = time;
         tally.received = time;
-      } else kind = this.#kindOfOlder(tally, time, nowMs);
+      } else kind = this.#kindOfOlder(tally, time, digest, nowMs);
       tally.sum += WEIGHTS[kind] as number;
       entries[at] = tally.id;
       entries[at + 1] = time;
@@ -127,6 +140,7 @@ export class InputLog implements ForkTarget {
       entries[at + PREVIOUS] = tally.position;
       entries[at + SUM] = tally.sum;
       entries[at + KIND] = kind;
+      entries[at + DIGEST] = digest;
       tally.position = this.end++;
       tally.arrivedMs = nowMs;
       if (this.#size < this.#capacity) this.#size++;
@@ -279,7 +293,7 @@ export class InputLog implements ForkTarget {
   }
 
   /** Returns the kind of a point that is not the newest of its series. */
-  #kindOfOlder(tally: Tally, time: number, nowMs: number): number {
+  #kindOfOlder(tally: Tally, time: number, digest: number, nowMs: number): number {
     const isSkipped = tally.newest === tally.copied && this.skippedMs !== undefined;
     if (isSkipped) this.skippedMs = nowMs;
     if (isSkipped && time > tally.received) {
@@ -300,7 +314,7 @@ export class InputLog implements ForkTarget {
       return LATE;
     }
     if (isSkipped) return NEUTRAL_LATE;
-    return this.#fillsGap(tally, time) ? LATE : REPEATED;
+    return this.#isNew(tally, time, digest) ? LATE : REPEATED;
   }
 
   /** Returns true if the sender goes on from an older timestamp, as it does after a clock change. */
@@ -317,15 +331,15 @@ export class InputLog implements ForkTarget {
     return elapsedMs >= SAME_WRITE_MS && time - run.first <= 2 * elapsedMs;
   }
 
-  /** True if the log shows that an older point has not arrived before. */
-  #fillsGap({ copied, first, position: last }: Tally, time: number): boolean {
+  /** True if the log shows that an older point has not arrived before with these values. */
+  #isNew({ copied, first, position: last }: Tally, time: number, digest: number): boolean {
     if (time <= copied) return false;
     let position = last;
     for (let left = REPEAT_STEPS_MAX; left > 0 && position >= this.end - this.#size; left--) {
       const at = this.#offset(position);
       const own = this.#entries[at + 1] as number;
-      if (own === time) return false;
-      if (own < time && this.#entries[at + KIND] === IN_ORDER) return true;
+      if (own === time && this.#entries[at + DIGEST] === digest) return false;
+      if (own <= time && this.#entries[at + KIND] === IN_ORDER) return true;
       position = this.#entries[at + PREVIOUS] as number;
     }
     return time < first;

@@ -10,7 +10,7 @@
  * counts. Members number such overwrites, because a level can return at the same timestamp.
  */
 
-import { dataTimeOf } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { placedAfterState } from "#delivery/ownership/dedup/event-sequencer.ts";
@@ -53,15 +53,33 @@ export function orderOf(
   };
 }
 
-/** Call it when the event counts. `members` are the ones that were asked about it. */
-export function placementOf(held: HeldEvent, members: readonly MemberId[]): Placement {
+/**
+ * Call it when the event counts. `members` are the ones that were asked about it, and `later` has
+ * the alert's events that are still held.
+ */
+export function placementOf(
+  held: HeldEvent,
+  members: readonly MemberId[],
+  later: readonly HeldEvent[],
+): Placement {
   return (event, last) => {
     if (last === undefined || isInOrder(event, last)) return event;
     if (!held.isReordered) return hasLagged(held, members) ? undefined : event;
-    // Other members have moved on, so the overwrite must not become the newest event.
-    if (held.isOverwrite && dataTimeOf(last).ms !== dataTimeOf(event).ms) return event;
-    return isSameEvent(event, last) ? undefined : placedAfterState(event, last);
+    const isCovered = isSameEvent(event, last) || hasMovedOn(held, last, later);
+    return isCovered ? undefined : placedAfterState(event, last);
   };
+}
+
+/** True if the other members have evaluated the event's point, and published a later point's event. */
+function hasMovedOn(
+  { responses }: HeldEvent,
+  last: EventState,
+  later: readonly HeldEvent[],
+): boolean {
+  if (responses.size === 0 || responses.values().some((one) => !one.hasEvaluated)) return false;
+  return later.some(
+    ({ cause, proposal }) => cause === "point" && isSameEvent(proposal.event, last),
+  );
 }
 
 /**

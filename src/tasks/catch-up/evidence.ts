@@ -25,18 +25,20 @@ export function pointsBehind(
   const { log } = input;
   const { event, tagNames } = proposal;
   const cause = isFromPoint ? causeOf(proposal, log) : undefined;
-  if (cause !== undefined && !hasMemory) {
-    const point = log.find(cause, event.time.ms + event.time.ns * 1e-6, true);
-    return [typeof point === "string" ? log.lastOf(cause) : point];
-  }
+  const found = cause && log.find(cause, event.time.ms + event.time.ns * 1e-6, true);
+  const own = typeof found === "string" ? undefined : found;
+  if (cause !== undefined && !hasMemory) return [own ?? log.lastOf(cause)];
   const group = log.tallies.ofGroup(tagNames, event.tags);
   const tallies = group.slice(-MARKS_MAX).sort((a, b) => b.position - a.position);
   // Nodes may have changed the tags, or the limit may have cut off the series.
   if (cause !== undefined && cause.arrivedMs !== tallies[0]?.arrivedMs) tallies.unshift(cause);
   const sinceMs = (tallies[0]?.arrivedMs ?? 0) - memoryMs;
-  return tallies
+  const points = tallies
     .slice(0, MARKS_MAX)
     .flatMap((tally) => (tally.arrivedMs < sinceMs ? [] : log.lastOf(tally)));
+  // The log gets a whole write before the task, so newer points can hide that this one is late.
+  const isHidden = own?.isLate && own.arrivedMs === cause?.arrivedMs;
+  return isHidden ? [own, ...points.filter(({ series }) => series !== own.series)] : points;
 }
 
 /** Returns the highest timestamp that the point's series has had on this member. */

@@ -2,7 +2,7 @@
 
 import type { MemberId } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";
-import { checkOf, type HeldEvent } from "./held-event.ts";
+import { checkOf, type HeldEvent, recordResponse } from "./held-event.ts";
 import type { HeldQueue } from "./held-queue.ts";
 import { CHECKS_PER_CALL_MAX, MARKS_PER_CALL_MAX, RECHECK_MIN_MS, RECHECK_MS } from "./limits.ts";
 import type { Peers } from "./peers.ts";
@@ -37,12 +37,9 @@ export class HeldChecks {
     this.#asking.delete(member);
     if (results === undefined) return;
     const nowMs = clock.monoMs();
-    for (const [i, { responses, sinceMs }] of page.entries()) {
-      const staleMs = nowMs + Math.max(RECHECK_MIN_MS, (nowMs - sinceMs) / 4);
-      const peer = results[i];
-      const firstPosition =
-        responses.get(member)?.firstPosition ?? peer?.evidence?.coverage.position?.time;
-      responses.set(member, { peer, staleMs, firstPosition });
+    for (const [i, held] of page.entries()) {
+      const staleMs = nowMs + Math.max(RECHECK_MIN_MS, (nowMs - held.sinceMs) / 4);
+      recordResponse(held, member, results[i], staleMs);
     }
     this.#deps.responded();
   }

@@ -21,6 +21,8 @@ interface Response {
   readonly staleMs: number;
   /** The position of the point's series in the first response that had one. */
   readonly firstPosition: number | undefined;
+  /** True once the member has reported this very point. It stays true if the member then stops. */
+  readonly hasEvaluated: boolean;
 }
 
 export interface HeldEvent {
@@ -100,7 +102,7 @@ export function checkOf({ proposal, points, cause, hash }: HeldEvent): Check {
 }
 
 export function claimOf(
-  { proposal, replica, cause, isOverwrite, isReordered, wasInOrder }: HeldEvent,
+  { proposal, replica, cause, isOverwrite, isReordered }: HeldEvent,
   wallMs: number,
 ): Claim {
   const { event, previousLevel, evaluatedMs, isRepair, isDeadman } = proposal;
@@ -117,7 +119,6 @@ export function claimOf(
     hasMemory: replica.hasMemory,
     isReordered,
     isOverwrite,
-    wasInOrder,
     absenceOf: isDeadman ? scope : undefined,
     hasWrongClock: replica.reason === "clock",
   };
@@ -145,6 +146,24 @@ export function witnessOf(
     holdsEarlier: earlierMs < proposal.event.time.ms && reachedMs < earlierMs,
     view: view ?? undefined,
   };
+}
+
+/** Combines a member's response with what its earlier ones have shown. */
+export function recordResponse(
+  held: HeldEvent,
+  member: MemberId,
+  peer: PeerReplica | undefined,
+  staleMs: number,
+): void {
+  const before = held.responses.get(member);
+  const isSamePoint =
+    peer?.evidence?.coverage.reach === "evaluated" && copyOf(held, peer) !== "earlier";
+  held.responses.set(member, {
+    peer,
+    staleMs,
+    firstPosition: before?.firstPosition ?? peer?.evidence?.coverage.position?.time,
+    hasEvaluated: before?.hasEvaluated === true || isSamePoint,
+  });
 }
 
 function reachOf(held: HeldEvent, peer: PeerReplica): Witness["reach"] {
@@ -224,6 +243,7 @@ function standingOf(held: HeldEvent, peer: PeerReplica): Witness["standing"] {
     return byGap === "ahead" ? "ahead" : "equal";
   }
   if (held.isOutdated !== evidence.isOutdated) return held.isOutdated ? "ahead" : "behind";
-  if (lead === 0) return "equal";
+  // The score of an earlier point with the same timestamp cannot be compared.
+  if (lead === 0 || reach === "lacks") return "equal";
   return lead > 0 ? "ahead" : "behind";
 }

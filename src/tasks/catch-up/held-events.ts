@@ -212,7 +212,7 @@ export class HeldEvents {
     if (waits) return false;
     // Delivery may ignore an old event, so no other member must leave its own to this one.
     this.#finish(held, outcomeOf(held) === "held as old" ? "dropped" : "published");
-    proposal.accept(placementOf(held, members));
+    proposal.accept(placementOf(held, members, this.#queue.of(proposal.event)));
     return true;
   }
 

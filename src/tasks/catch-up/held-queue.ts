@@ -32,6 +32,11 @@ export class HeldQueue {
     return this.#held.size === 0 ? undefined : this.#byAlert.get(alertKeyOf(event))?.at(-1);
   }
 
+  /** The held events of one alert, oldest first. */
+  of(event: AlertEvent): readonly HeldEvent[] {
+    return this.#byAlert.get(alertKeyOf(event)) ?? [];
+  }
+
   find(hash: number): HeldEvent | undefined {
     return this.#byHash.get(hash);
   }

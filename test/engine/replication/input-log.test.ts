@@ -3,13 +3,16 @@ import { InputLog } from "#engine/replication/input-log.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { makeSeries } from "#model/series.ts";
 
-/** Returns the tally of a series that has got these writes, each a list of seconds. */
+/** Returns the tally of a series that has got these writes, each a list of seconds or points. */
 function tallyOf(writes, everyS = 10) {
   const clock = new VirtualClock();
   const log = new InputLog({ dbrps: [], measurements: new Set() }, clock, () => {});
   const series = makeSeries("db", "rp", "m", { host: "a" });
   for (const write of writes) {
-    for (const second of [write].flat()) log.push({ series, timeMs: second * 1_000, timeNs: 0 });
+    for (const point of [write].flat()) {
+      const { second = point, values = [1] } = point;
+      log.push({ series, timeMs: second * 1_000, timeNs: 0, values });
+    }
     clock.advance(everyS * 1_000);
   }
   return log.tallies.of(series);
@@ -43,3 +46,18 @@ test.each([
 ])("%s lowers the score", (_, worse, better) => {
   expect(tallyOf(worse).sum).toBeLessThan(tallyOf(better).sum);
 });
+
+test.each([
+  ["number", [1, 2], [2, 1]],
+  ["integer", [2n ** 60n], [2n ** 61n]],
+  ["boolean", [true], [false]],
+  ["string", ["ok"], ["ko"]],
+  ["string", [""], ["down"]],
+])(
+  "a point that overwrites a value of type %s raises the score, and a repeat does not",
+  (_, first, other) => {
+    const scoreOf = (...more) => tallyOf([{ second: 10, values: first }, 20, ...more]).sum;
+    expect(scoreOf({ second: 10, values: other })).toBeGreaterThan(scoreOf());
+    expect(scoreOf({ second: 10, values: first })).toBeLessThan(scoreOf());
+  },
+);

@@ -48,13 +48,19 @@ test.each([5, 7, 14, 17, 18, 26, 32, 48])("clocks that step hide no level with s
   expect(orderDifferences("clocks", seed)).toEqual([]);
 });
 
-test.each([12, 14, 15, 22, 44])("overwrites hide no level with seed %i", (seed) => {
-  expect(orderDifferences("overwrites", seed)).toEqual([]);
-});
+test.each([12, 14, 15, 18, 22, 44, 45, 64, 70, 93, 97])(
+  "overwrites hide no level with seed %i",
+  (seed) => {
+    expect(orderDifferences("overwrites", seed)).toEqual([]);
+  },
+);
 
-test.each([1, 2])("batches that arrive twice hide no level with seed %i", (seed) => {
-  expect(orderDifferences("twice", seed)).toEqual([]);
-});
+test.each([1, 2, 7, 81, 105])(
+  "batches that arrive twice hide or add no level with seed %i",
+  (seed) => {
+    expect(orderDifferences("twice", seed)).toEqual([]);
+  },
+);
 
 test.each([11, 13, 23])(
   "a task continues from a peer that has lost points with seed %i",

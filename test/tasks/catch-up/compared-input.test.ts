@@ -9,7 +9,7 @@ function inputOf(times) {
   const clock = new VirtualClock();
   const log = new InputLog({ dbrps: [], measurements: new Set() }, clock, () => {});
   const series = makeSeries("db", "rp", "m", { host: "a" });
-  for (const timeMs of times) log.push({ series, timeMs, timeNs: 0 });
+  for (const timeMs of times) log.push({ series, timeMs, timeNs: 0, values: [1] });
   return new ComparedInput("m", log, 10_000);
 }
 

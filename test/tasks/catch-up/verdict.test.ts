@@ -119,6 +119,13 @@ test.each([
     { isFirst: true, outcome: "held to reorder" },
     "queue",
   ],
+  ["a witness that reorders goes first", {}, { outcome: "held to reorder" }, "queue"],
+  [
+    "a member that reorders does not wait for a witness that would not",
+    { isReordered: true },
+    { outcome: "held", standing: "ahead" },
+    "counts",
+  ],
   ["a time that the witness has passed is a replay", {}, { reach: "passed" }, "replay"],
   ["other data is no replay", {}, { reach: "passed", sharing: "other" }, "counts"],
   [
