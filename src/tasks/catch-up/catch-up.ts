@@ -161,7 +161,9 @@ export class CatchUp implements TaskObserver {
     };
   }
 
-  close(): void {
+  /** Held events first get their verdict, because those that are left are decided without peers. */
+  async close(): Promise<void> {
+    await this.#held.drain();
     this.#isClosed = true;
     this.#deactivate();
   }

@@ -110,6 +110,14 @@ export class HeldEvents {
     return this.#queue.statusOf(alert, hash);
   }
 
+  /** Resolves when no event is held, or when the peers have had their time to respond. */
+  async drain(): Promise<void> {
+    const { clock } = this.#deps;
+    const untilMs = clock.monoMs() + RESPONSE_WAIT_MS;
+    while (this.#queue.all.size > 0 && clock.monoMs() < untilMs)
+      await new Promise<void>((resolve) => clock.after(RECHECK_MS, resolve));
+  }
+
   /** Decides the events of a task, or all events, without asking. In doubt, an alert fires. */
   release(task?: string): void {
     for (const held of this.#queue.all) {

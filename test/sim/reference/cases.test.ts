@@ -509,3 +509,17 @@ test("a query that was due before another member's does not resolve that member'
   });
   expect(received(play)).toEqual(["CRITICAL 10", "OK 50"]);
 });
+
+test.each([20.57, 20.6, 20.7])(
+  "a member that has missed a point and stops at second %d does not resolve the alert",
+  (stop) => {
+    const window = "|window().period(4s).every(2s).align()|sum('v').as('v')";
+    const play = played(`${STREAM}${window}|alert().crit(lambda: "v" > 7)`, {
+      valueAt: () => 2,
+      lagMs: (member) => (member === 0 ? 300 : 0),
+      gets: (member, host, second) => member === 0 || host !== "a" || second !== 19,
+      faults: [fault("restart", 1, stop, 30)],
+    });
+    expect(received(play)).toEqual(["CRITICAL 4"]);
+  },
+);
