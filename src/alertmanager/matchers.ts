@@ -16,11 +16,11 @@ export class LabelMatcher {
   readonly matcher: Matcher;
   readonly #test: (text: string) => boolean;
 
-  /** Throws `Error` for an invalid regular expression. */
-  constructor(matcher: Matcher) {
+  /** Throws `Error` for an invalid regular expression. `test` must be equivalent to the matcher. */
+  constructor(matcher: Matcher, test = compileMatcher(matcher, compileRegex)) {
     this.name = labelOf(matcher.name);
     this.matcher = matcher;
-    this.#test = compileMatcher(matcher, compileRegex);
+    this.#test = test;
   }
 
   matches(labels: Labels): boolean {

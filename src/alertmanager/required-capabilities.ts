@@ -4,13 +4,17 @@ import { type ConfigValue, parseConfig } from "./config/reader.ts";
 import { variableOf } from "./secret-references.ts";
 import type { ConfigSource } from "./source.ts";
 
+/** An edit of one file does not parse the others again. */
+const known = new WeakMap<ConfigSource, readonly string[]>();
+
 /** Returns `route-key PATH` for each key, such as `receivers.rota_configs.group`. Throws `ConfigError`. */
-export function routeCapabilities({
-  file,
-  team,
-  templates,
-  text,
-}: ConfigSource): readonly string[] {
+export function routeCapabilities(source: ConfigSource): readonly string[] {
+  const capabilities = known.get(source) ?? findCapabilities(source);
+  known.set(source, capabilities);
+  return capabilities;
+}
+
+function findCapabilities({ file, team, templates, text }: ConfigSource): readonly string[] {
   const found = new Set(["alertmanager.yml", ...(team === undefined ? [] : ["teams"])]);
   const visit = (value: ConfigValue, prefix: string): void => {
     if (value.kind === "list") for (const item of value.list()) visit(item, prefix);

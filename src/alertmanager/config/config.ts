@@ -3,7 +3,7 @@
 import { encodeJson } from "#lib/formats/json.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
 import type { InhibitRule } from "../inhibition.ts";
-import { CONFIG_LENGTH_MAX, ROUTED_HANDLERS_MAX } from "../limits.ts";
+import { CONFIG_LENGTH_MAX, ROUTED_HANDLERS_MAX, TEAM_CONFIGS_MAX } from "../limits.ts";
 import { allRoutes, type Route } from "../routes.ts";
 import type { ConfigSource } from "../source.ts";
 import { handlersOf, type RoutedSpec } from "./handlers.ts";
@@ -81,6 +81,9 @@ export function readConfig(source: ConfigSource): AlertmanagerConfig {
 /** An edit of one file does not parse the others again. */
 const parsed = new WeakMap<ConfigSource, AlertmanagerConfig>();
 
+/** By team. The report of an apply has its own copy of every team's source. */
+const newest = new Map<string | undefined, WeakRef<AlertmanagerConfig>>();
+
 /** Each step of an apply has its own copy of the source, and an invalid file fails in each. */
 let last:
   | { readonly source: ConfigSource; readonly result: AlertmanagerConfig | ConfigError }
@@ -90,10 +93,15 @@ let last:
 export function configOf(source: ConfigSource): AlertmanagerConfig {
   const known = parsed.get(source);
   if (known !== undefined) return known;
+  const ofTeam = newest.get(source.team)?.deref();
+  if (ofTeam !== undefined && isSameSource(ofTeam.source, source))
+    last = { source, result: ofTeam };
   if (last === undefined || !isSameSource(last.source, source))
     last = { source, result: tryRead(source) };
   if (last.result instanceof ConfigError) throw last.result;
   parsed.set(source, last.result);
+  if (newest.size > TEAM_CONFIGS_MAX) newest.clear();
+  newest.set(source.team, new WeakRef(last.result));
   return last.result;
 }
 

@@ -14,8 +14,20 @@ import type { RotaTarget } from "./rotas.ts";
 
 type Tree = Pick<AlertmanagerConfig, "inhibitRules" | "receivers" | "rotas" | "route">;
 
-function teamMatcher(value: string, isRegex = false): LabelMatcher {
-  return new LabelMatcher({ name: matcherNameOf(TEAM_LABEL), value, isRegex, isEqual: true });
+function teamMatcher(value: string): LabelMatcher {
+  return new LabelMatcher({
+    name: matcherNameOf(TEAM_LABEL),
+    value,
+    isRegex: false,
+    isEqual: true,
+  });
+}
+
+/** The expression is only shown. Compiling it after each edit would fill the regex cache. */
+function anyTeamMatcher(teams: readonly string[]): LabelMatcher {
+  const [names, value] = [new Set(teams), teams.join("|")];
+  const matcher = { name: matcherNameOf(TEAM_LABEL), value, isRegex: true, isEqual: true };
+  return new LabelMatcher(matcher, (team) => names.has(team));
 }
 
 /** Confines the routes and inhibition rules to the team's alerts, and prefixes its receivers. */
@@ -61,12 +73,12 @@ export function withTeams(
   const all = [...teams, main];
   const { routes } = main.route;
   const first = routes.findIndex(({ continues }) => !continues);
-  const names = teams.map(({ source }) => source.team).join("|");
+  const names = teams.flatMap(({ source }) => source.team ?? []);
   return {
     ...main,
     route: {
       ...main.route,
-      matchers: main.source === NO_MAIN_FILE ? [teamMatcher(names, true)] : [],
+      matchers: main.source === NO_MAIN_FILE ? [anyTeamMatcher(names)] : [],
       routes: routes.toSpliced(
         first < 0 ? routes.length : first,
         0,

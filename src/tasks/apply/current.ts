@@ -2,6 +2,7 @@
 
 import type { Definition } from "#definitions/definition.ts";
 import { DESCRIPTORS, KINDS, type Kind } from "#definitions/kinds/registry.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { DefinitionServices } from "./ports.ts";
 import type { Keys } from "./store.ts";
@@ -18,6 +19,12 @@ export function selectionOf(
   return (kind) => new Set(byKind.get(kind)?.map(({ key }) => key));
 }
 
+/**
+ * By stored row, until the next full garbage collection. Each apply reads all tasks, and evaluates
+ * the script of each definition that it has not seen yet.
+ */
+const recentTasks = new WeakMap<DefinitionServices, WeakRef<Map<string, Definition>>>();
+
 export async function readCurrent(
   services: DefinitionServices,
   select: Selection,
@@ -25,11 +32,18 @@ export async function readCurrent(
   const nowMs = services.clock.now().ms;
   const slice = new TimeSlice(services.clock);
   const found: Definition[] = [];
+  const tasks = recentTasks.get(services)?.deref() ?? new Map<string, Definition>();
+  recentTasks.set(services, new WeakRef(tasks));
+  const definitionOf = (kind: Kind, row: object): Definition | undefined => {
+    const definition = DESCRIPTORS[kind].actual({ ...row }, nowMs);
+    return definition && { ...definition, team: services.owners.teamOf(definition) };
+  };
   for (const kind of KINDS) {
     for (const row of STORES[kind].rows(select(kind), services)) {
-      const definition = row && DESCRIPTORS[kind].actual({ ...row }, nowMs);
-      if (definition !== undefined)
-        found.push({ ...definition, team: services.owners.teamOf(definition) });
+      const key = kind === "task" && row ? encodeJson(row) : "";
+      const definition = tasks.get(key) ?? (row && definitionOf(kind, row));
+      if (definition !== undefined) found.push(definition);
+      if (definition !== undefined && key !== "") tasks.set(key, definition);
       await slice.yieldIfDue();
     }
   }
