@@ -416,6 +416,8 @@ export const STATELESS_RECORD_KEPT_MS = HOUR_MS;
  * Building all messages of a storm at once takes seconds, and other owners would take over.
  */
 export const GROUPED_ALERTS_PER_SLICE = 500;
+/** The request of a smaller group costs about as much as this many alerts. */
+export const GROUP_REQUEST_WEIGHT = 32;
 
 /** The first cleanup after a start. With a whole interval, frequent restarts would prevent it. */
 export const FIRST_CLEANUP_MS = 60_000;

@@ -342,6 +342,10 @@ export class ActiveHandler {
     return this.#sending?.sender.omitted.problem(kind) ?? "";
   }
 
+  get needsSecrets(): boolean {
+    return this.#running?.opened.missingSecret !== undefined;
+  }
+
   async missingSecret(): Promise<string | undefined> {
     return await this.#running?.opened.missingSecret?.();
   }

@@ -73,7 +73,10 @@ export class HandlerRegistry {
   }
 
   all(): readonly ActiveHandler[] {
-    return [...this.#handlers.values()].flat();
+    const all: ActiveHandler[] = [];
+    // `flat` is several times slower, and each health check reads this list.
+    for (const handlers of this.#handlers.values()) for (const one of handlers) all.push(one);
+    return all;
   }
 
   find(topic: string, id: string): ActiveHandler | undefined {

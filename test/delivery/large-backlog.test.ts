@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { DELIVERY_LIMITS, GROUPED_ALERTS_PER_SLICE } from "#alert/limits.ts";
+import { DELIVERY_LIMITS, GROUP_REQUEST_WEIGHT, GROUPED_ALERTS_PER_SLICE } from "#alert/limits.ts";
 import { HandlerQueue } from "#delivery/handler-queue.ts";
 import { notificationOf } from "#delivery/notification.ts";
 import { PriorityQueue } from "#delivery/queue/priority.ts";
@@ -38,6 +38,18 @@ test.each([
   clock.after(0, () => order.push("other"));
   clock.advance(1);
   expect(order).toEqual(["a", "b", "other", "c", "d", "other", "e"]);
+});
+
+test("other work runs between the messages of many small groups", () => {
+  const queue = new ReceiverQueues(new VirtualClock(), DELIVERY_LIMITS.inFlightMax).of("receiver");
+  let started = 0;
+  for (let i = 0; i < DELIVERY_LIMITS.inFlightMax; i++)
+    queue.enter(CRITICAL, () => {
+      started++;
+      queue.end(queue.begin(1), { kind: "sent" });
+    });
+  queue.run();
+  expect(started).toBe(Math.ceil(GROUPED_ALERTS_PER_SLICE / GROUP_REQUEST_WEIGHT));
 });
 
 test("a queue releases the entries that it has started while others still wait", async () => {

@@ -31,6 +31,7 @@ import { Heartbeat } from "#health/heartbeat.ts";
 import { SelfMonitoring } from "#health/self-monitoring.ts";
 import type { Closers } from "#lib/closers.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { LoadStatus } from "#tasks/load/load-directory.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import type { Features } from "../features.ts";
@@ -130,7 +131,7 @@ function rotaSources({ alerting, oncall }: MonitoredComponents): RotaCheckDeps {
       oncall.directory.onChange(listener);
       alerting.alerts.handlers.onCall.onChange(listener);
     },
-    comingProblems: () => oncall.upcomingGaps(alerting.alerts.reports.handlerHealth()),
+    comingProblems: () => oncall.upcomingGaps(alerting.alerts.reports.handlerHealth(PEOPLE_TOPIC)),
   };
 }
 

@@ -6,7 +6,7 @@
  */
 
 import type { Level } from "#alert/level.ts";
-import { GROUPED_ALERTS_PER_SLICE, QUEUES_SWEEP_AT } from "#alert/limits.ts";
+import { GROUP_REQUEST_WEIGHT, GROUPED_ALERTS_PER_SLICE, QUEUES_SWEEP_AT } from "#alert/limits.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { ReceiverRate } from "#alert/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -40,7 +40,7 @@ export class ReceiverQueue {
    * number of alerts if the attempt is a group's message.
    */
   begin(groupedAlerts = 0): number {
-    this.#sliceAlerts += groupedAlerts;
+    if (groupedAlerts > 0) this.#sliceAlerts += Math.max(groupedAlerts, GROUP_REQUEST_WEIGHT);
     if (this.#isSliceFull) this.#clock.after(0, () => this.#nextSlice());
     const now = this.#clock.monoMs();
     this.#limiter.begin(now);

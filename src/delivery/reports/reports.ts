@@ -2,7 +2,7 @@
 
 import type { DisabledServices } from "#alert/disabled-services.ts";
 import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerKind, HandlerSpec } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
 import type { HandlerReport } from "#alert/handler-report.ts";
 import { type AlertTimeline, type HandlerEnd, timelineOf } from "#alert/history/timeline.ts";
@@ -99,9 +99,9 @@ export class Reports implements DeliveryReports {
     return countWaits([...queued, ...this.#deps.ordered.waits(topic, id), ...records]);
   }
 
-  handlerHealth(): readonly HandlerHealth[] {
-    const all = this.#context.registry.all();
-    return this.handlerReports().flatMap(({ topic, id, health, waiting }, i) => {
+  handlerHealth(of?: string): readonly HandlerHealth[] {
+    const all = of === undefined ? this.#context.registry.all() : this.#context.registry.of(of);
+    return this.handlerReports(of).flatMap(({ topic, id, health, waiting }, i) => {
       const { reason = "", identity } = all[i] ?? {};
       // There may be thousands of contact methods, so report only those that are failing.
       if (topic === PEOPLE_TOPIC && reason === "") return [];
@@ -146,9 +146,14 @@ export class Reports implements DeliveryReports {
   async unconfiguredHandlers(): Promise<readonly Omit<HandlerIssue, "waitedMs">[]> {
     const slice = new TimeSlice(this.#context.clock);
     const found: Omit<HandlerIssue, "waitedMs">[] = [];
-    for (const handler of [...this.#context.registry.all()]) {
+    const disabled = new Map<HandlerKind, string | undefined>();
+    for (const handler of this.#context.registry.all()) {
       const { identity, checked } = handler;
-      const [section] = checked ? this.#deps.disabledServices.of([checked.kind]) : [];
+      if (checked === undefined) continue;
+      const { kind } = checked;
+      if (!disabled.has(kind)) disabled.set(kind, this.#deps.disabledServices.of([kind])[0]);
+      const section = disabled.get(kind);
+      if (section === undefined && !handler.needsSecrets) continue;
       const reason = section ? `[${section}] is not enabled` : await handler.missingSecret();
       if (reason !== undefined) found.push({ topic: identity.topic, id: identity.id, reason });
       await slice.yieldIfDue();
@@ -244,6 +249,7 @@ export class Reports implements DeliveryReports {
 
   /** Returns one entry per handler and one with the totals, for `debug/vars`. */
   statistics(isWanted = (_name: string) => true): readonly AlertStatistic[] {
+    if (!isWanted("alert_delivery") && !isWanted("alert_handlers")) return this.#deps.counts.all();
     const { deferred, owed, unreachable } = deferredCounts(this.#context, this.#deps);
     const values = {
       early_events_dropped: this.#deps.earlyDropped(),
@@ -259,7 +265,7 @@ export class Reports implements DeliveryReports {
     };
     const whole = { name: "alert_delivery", tags: {}, values };
     const off = new Set(this.#deps.disabledServices.kinds(this.#deps.kinds.kinds()));
-    const all = isWanted("alert_handlers") ? this.handlerReports() : [];
+    const all = this.handlerReports();
     const idle = new Set(all.filter((report) => isIdleContact(report) && !off.has(report.kind)));
     const handlers = all
       .filter((report) => idle.size <= IDLE_CONTACT_METRICS_MAX || !idle.has(report))
