@@ -84,10 +84,13 @@ export function isInOrder(event: Omit<AlertEvent, "topic">, state: Position | un
   return !isLater(state.time, event.time) && isSameEvent(event, state);
 }
 
-/** Tells other members where this one would place the event. */
-export function outcomeOf({ isReordered, wasInOrder }: HeldEvent): Outcome {
+/**
+ * Tells other members where this one would place the event. A late point's event may be old even
+ * if it follows the topic's state here, because a peer can have a newer state.
+ */
+export function outcomeOf({ cause, isReordered, wasInOrder }: HeldEvent): Outcome {
   if (isReordered) return "held to reorder";
-  return wasInOrder ? "held" : "held as old";
+  return wasInOrder && cause !== "late point" ? "held" : "held as old";
 }
 
 export function checkOf({ proposal, points, cause, hash }: HeldEvent): Check {
@@ -102,7 +105,7 @@ export function checkOf({ proposal, points, cause, hash }: HeldEvent): Check {
 }
 
 export function claimOf(
-  { proposal, replica, cause, isOverwrite, isReordered }: HeldEvent,
+  { proposal, replica, cause, isOverwrite, isReordered, wasInOrder }: HeldEvent,
   wallMs: number,
 ): Claim {
   const { event, previousLevel, evaluatedMs, isRepair, isDeadman } = proposal;
@@ -119,6 +122,7 @@ export function claimOf(
     hasMemory: replica.hasMemory,
     isReordered,
     isOverwrite,
+    wasInOrder,
     absenceOf: isDeadman ? scope : undefined,
     hasWrongClock: replica.reason === "clock",
   };

@@ -219,7 +219,7 @@ export class HeldEvents {
       this.#schedule(Math.ceil(RESPONSE_WAIT_MS - waitedMs));
     if (waits) return false;
     // Delivery may ignore an old event, so no other member must leave its own to this one.
-    this.#finish(held, outcomeOf(held) === "held as old" ? "dropped" : "published");
+    this.#finish(held, held.isReordered || held.wasInOrder ? "published" : "dropped");
     proposal.accept(placementOf(held, members, this.#queue.of(proposal.event)));
     return true;
   }

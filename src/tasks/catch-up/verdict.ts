@@ -30,6 +30,7 @@ export interface Claim {
   readonly isReordered: boolean;
   /** See `HeldEvent`. */
   readonly isOverwrite: boolean;
+  readonly wasInOrder: boolean;
   /** What a `deadman` event is about. */
   readonly absenceOf: "group" | "all data" | undefined;
   readonly hasWrongClock: boolean;
@@ -68,12 +69,16 @@ export function verdictOf(claim: Claim, witness: Witness, isOverdue: boolean): V
   // If two members yielded to each other, nobody would publish the event.
   if (outcome === "dropped") return "counts";
   // Only one member may place the event. After a repeated point, each can find the other behind.
-  // A member that would not move the event may lack the alert's newest state, so it waits.
-  if (outcome === "held to reorder")
-    return isFirst || holdsEarlier || !claim.isReordered ? "queue" : "counts";
+  if (outcome === "held to reorder" && claim.isReordered)
+    return isFirst || holdsEarlier ? "queue" : "counts";
+  // Delivery may ignore an old event, so the member that moves it goes first.
   if (outcome === "held as old" && claim.isReordered) return "counts";
-  if (outcome !== "none")
-    return holdsEarlier || (knowsBetter && !claim.isReordered) ? "queue" : "counts";
+  if (outcome === "held to reorder" && (!claim.wasInOrder || claim.cause === "late point"))
+    return "queue";
+  if (outcome !== "none") {
+    const winsTie = standing !== "behind" && claim.isReordered;
+    return knowsBetter || winsTie || holdsEarlier ? "queue" : "counts";
+  }
   if (claim.isOverwrite) {
     // A witness that has evaluated the timestamp may have yet to get this point.
     const isExpected = witness.reach === "evaluated" && sharing !== "other";

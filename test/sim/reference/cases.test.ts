@@ -523,3 +523,18 @@ test.each([20.57, 20.6, 20.7])(
     expect(received(play)).toEqual(["CRITICAL 4"]);
   },
 );
+
+test.each([0, 1])(
+  "an incident is sent at once if member %i gets its two writes swapped",
+  (late) => {
+    const script = `${STREAM}|alert().crit(lambda: "v" > 1).critReset(lambda: "v" < 1)`;
+    const plan = planOf(script, { gets: (_member, _host, second) => second < 10 || second > 19 });
+    const play = new Play(plan).runUntil(19.7);
+    const line = (second) => `m,host=a v=${second < 17 ? 2 : 0} ${EPOCH_MS + 1_000 * second}\n`;
+    const writes = [10, 15].map((from) => [0, 1, 2, 3, 4].map((i) => line(from + i)).join(""));
+    for (const member of [0, 1])
+      for (const text of member === late ? writes.toReversed() : writes) play.write(member, text);
+    expect(received(play.runUntil(23))).toEqual(["CRITICAL 10", "OK 17"]);
+    expect(received(play.runUntil(40))).toEqual(["CRITICAL 10", "OK 17"]);
+  },
+);

@@ -35,7 +35,7 @@ export type Coverage = Static<typeof Coverage>;
 
 const Evidence = Type.Object({
   coverage: Coverage,
-  /** An event that is `held as old` precedes the topic's state, and its member will not move it. */
+  /** An event that is `held as old` may precede the topic's state, and its member will not move it. */
   outcome: oneOf(["none", "held", "held to reorder", "held as old", "published", "dropped"]),
   /** The time of a held event of the alert that would be published first. */
   earlierMs: nullable(Type.Number()),
