@@ -43,13 +43,14 @@ export async function takeScreenshots(): Promise<readonly string[]> {
     });
     await page.goto(`${daemon.url}/`);
     await page.getByText("Anna paged").first().waitFor();
+    await page.getByText("1 member").waitFor();
     const first = await save(page, "alerts");
     await page.setViewportSize({ width: WIDTH, height: 765 });
     await page.goto(`${daemon.url}/#editor?id=cpu`);
     await page.getByText("this rule would have fired").first().waitFor();
     await page.locator(".result [role=status]:empty").waitFor({ state: "attached" });
     const second = await save(page, "editor");
-    await page.setViewportSize({ width: WIDTH, height: 590 });
+    await page.setViewportSize({ width: WIDTH, height: 604 });
     await page.goto(`${daemon.url}/#routes`);
     await page.getByRole("button", { name: "New route" }).click();
     await page.getByLabel("Matchers").fill("alertname=disk, host=~db.*");
@@ -57,7 +58,7 @@ export async function takeScreenshots(): Promise<readonly string[]> {
     await page.getByText("disk (1): chat → pager").waitFor();
     const third = await save(page, "routes");
     await page.goto("about:blank");
-    await page.setViewportSize({ width: 632, height: 610 });
+    await page.setViewportSize({ width: 632, height: 632 });
     await page.setContent(email());
     return [first, second, third, await save(page, "notification")];
   } finally {
@@ -71,6 +72,8 @@ async function save(page: Page, name: string): Promise<string> {
   // The list does not update under the pointer, and changes are animated.
   await page.mouse.move(0, 0);
   await page.waitForTimeout(1_000);
+  // A busy machine can cause this banner.
+  await page.getByText("responding slowly").waitFor({ state: "hidden" });
   const session = await page.context().newCDPSession(page);
   const { data } = await session.send("Page.captureScreenshot", {
     format: "webp",
