@@ -100,7 +100,7 @@ export class Replica {
   /** Records the points that the comparison with other members has found missing. */
   refresh(nowMs: number, hasWrongClock: boolean): void {
     const { input, task } = this;
-    if (this.status === "caught up") this.isStarting = false;
+    if (this.status === "caught up" || this.status === "refilling") this.isStarting = false;
     const missedMs = input?.missedMs(nowMs) ?? this.accountedMs;
     if (missedMs > this.accountedMs) this.miss("points", missedMs);
     const isFailing =

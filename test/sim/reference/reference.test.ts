@@ -68,3 +68,7 @@ test.each([11, 13, 23])(
     expect(orderDifferences("outage", seed)).toEqual([]);
   },
 );
+
+test("a task that has found no state at its start does not take a worse one later", () => {
+  expect(differences(backlogPlan(302, 2))).toEqual([]);
+});
