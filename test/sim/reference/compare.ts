@@ -27,7 +27,8 @@ export function compare(plan: Plan, play = new Play(plan)): Difference[] {
     const [wanted = [], got = []] = [expected.get(key), actual.get(key)];
     const changes = changesOf(withoutRepeats(got, plan));
     const references = [wanted, once.get(key) ?? []].map(changesOf);
-    const lost = Math.min(...references.map((one) => countMissing(one, changes)));
+    // What looks like a repeat may be a level that has returned, so it counts as received.
+    const lost = Math.min(...references.map((one) => countMissing(one, changesOf(got))));
     const untrue = Math.min(...references.map((one) => countMissing(changes, one)));
     const isStuck = got.at(-1)?.level !== wanted.at(-1)?.level;
     const text = `${key}\n  expected ${timeline(wanted)}\n  received ${timeline(got)}`;
