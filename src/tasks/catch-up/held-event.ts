@@ -128,13 +128,7 @@ export function claimOf(
   };
 }
 
-/** `reachedMs` is the time of the alert's state in its topics. */
-export function witnessOf(
-  held: HeldEvent,
-  peer: PeerReplica,
-  self: MemberId,
-  reachedMs: number,
-): Witness {
+export function witnessOf(held: HeldEvent, peer: PeerReplica, self: MemberId): Witness {
   const { evidence, member, view } = peer;
   const { proposal, replica } = held;
   const earlierMs = evidence?.earlierMs ?? Number.NaN;
@@ -147,7 +141,7 @@ export function witnessOf(
     reach: reachOf(held, peer),
     // What the peer has made of an earlier point with this timestamp says nothing about this one.
     outcome: hasOnlyEarlierCopy(held, peer) && !isHeld ? "none" : outcome,
-    holdsEarlier: earlierMs < proposal.event.time.ms && reachedMs < earlierMs,
+    holdsEarlier: earlierMs < proposal.event.time.ms,
     view: view ?? undefined,
   };
 }

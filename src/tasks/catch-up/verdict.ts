@@ -46,7 +46,7 @@ export interface Witness {
   readonly reach: Exclude<Coverage["reach"], "unknown">;
   /** What the witness has done with the same event. */
   readonly outcome: Outcome;
-  /** True if the witness holds an earlier event of the alert, which the topic does not have yet. */
+  /** True if the witness holds an event of the alert with an earlier timestamp. */
   readonly holdsEarlier: boolean;
   /** Absent if it gets no data for the alert's group. */
   readonly view: AlertView | undefined;

@@ -55,6 +55,23 @@ test.each([12, 14, 15, 18, 22, 44, 45, 64, 70, 93, 97])(
   },
 );
 
+test.each([
+  ["clocks", 162, 2],
+  ["clocks", 246, 3],
+  ["clocks", 254, 3],
+  ["overwrites", 160, 2],
+  ["overwrites", 230, 2],
+])(
+  "an event waits for a peer's earlier one that is older than the topic: %s %i",
+  (name, seed, members) => {
+    expect(differences(ORDER_PLANS[name](seed, members))).toEqual([]);
+  },
+);
+
+test.each([90, 283])("a level that returns during a partition is sent with seed %i", (seed) => {
+  expect(orderDifferences("overwrites", seed)).toEqual([]);
+});
+
 test.each([1, 2, 7, 81, 105])(
   "batches that arrive twice hide or add no level with seed %i",
   (seed) => {
