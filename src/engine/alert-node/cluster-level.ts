@@ -5,7 +5,7 @@
  * data is repaired by its next evaluation.
  */
 
-import type { EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -99,7 +99,7 @@ export class ClusterLevel implements ReplicatedAlerts {
     if (known.movedFrom !== undefined || id !== events.idIn(group, series.tags(), name)) return;
     const state = topics.followedState(id);
     // A member that merely lags will get to the point that caused the state.
-    if (state !== undefined && !isLater(at, state.time)) return;
+    if (state !== undefined && !isLater(at, dataTimeOf(state))) return;
     known.outdatedId = undefined;
     known.isOverruled = false;
     if (state !== undefined && !isOfGroup(group, state.tags)) return;

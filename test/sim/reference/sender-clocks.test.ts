@@ -30,7 +30,7 @@ class Fleet {
   }
 
   /** Writes one point per second. The point `+10` is critical at second 10, and `-10` is OK. */
-  write(points) {
+  write(points, targets = [0, 1, 2]) {
     const [{ sim }, random] = [this.#site, this.#random];
     for (const point of points.split(" ")) {
       const [code, second] = [Number(point[0] === "+"), Number(point.slice(1))];
@@ -38,7 +38,7 @@ class Fleet {
         const line = `m,host=${host} code=${code} ${this.#zeroS + second}`;
         const write = { ...DBRP, precision: "s", body: new TextEncoder().encode(line) };
         const [startMs, jitterMs] = [random.below(500), [1, 3, 10, 60, 400][random.below(5)]];
-        for (const member of sim.members) {
+        for (const member of targets.map((i) => sim.members[i])) {
           sim.clock.after(startMs + random.float() * jitterMs, () =>
             member.run(() => void serverOf(member).engine.write(write)),
           );
@@ -106,6 +106,12 @@ describe.each([
     const fleet = new Fleet(script).stream(150, "-+-").stream(0, "-");
     fleet.restart(...groups).stream(40, "+-+-+-+-");
     expect(fleet.histories()).toEqual(["+-".repeat(5)]);
+  });
+
+  test("resolves an alert that only one member has raised after a clock was set back", () => {
+    const fleet = new Fleet(script).write("+3600 -3601 -1 -2 -3").write("+4", [0]).wait(10);
+    fleet.write(Array.from({ length: 20 }, (_, i) => `-${15 + i}`).join(" "), [1, 2]);
+    expect(fleet.histories()).toEqual(["+-+-"]);
   });
 
   // A single server repeats the incident. A cluster may recognize the replay.
