@@ -297,6 +297,8 @@ export interface SnapshotStore {
 export interface SaveOptions {
   /** True if the task keeps running. `load` may then return the old snapshot until this is stored. */
   readonly isGradual: boolean;
+  /** Runs one step of a gradual save, and then pauses to leave time for other work. */
+  readonly throttle?: (step: () => Promise<void>) => Promise<void>;
   /** Returns a small snapshot for the releases that cannot read a large one. */
   fallback(): TaskSnapshot;
 }

@@ -71,6 +71,27 @@ test("a deletion during a save leaves no snapshot", async () => {
   expect(snapshots.load("a")).toBeUndefined();
 });
 
+test("tasks are saved one after another", async () => {
+  const t = new TestEngine({
+    snapshots: new StoredSnapshots(new MemoryStore()),
+    snapshotIntervalMs: INTERVAL_MS,
+  });
+  for (const id of ["a", "b", "c"]) t.start(id, SCRIPT);
+  await write(t, 1);
+  const begun = [];
+  const unfinished = [];
+  for (const { state } of t.engine.replicas.tasks()) {
+    const begin = state.beginSnapshot.bind(state);
+    state.beginSnapshot = (...args) => {
+      unfinished.push(begun.filter(({ writer }) => !writer.hasAllGroups).length);
+      begun.push(begin(...args));
+      return begun.at(-1);
+    };
+  }
+  t.clock.advance(INTERVAL_MS + 1_000);
+  expect(unfinished).toEqual([0, 0, 0]);
+});
+
 test("the pieces of a value add up to its JSON", () => {
   const long = fc
     .tuple(fc.jsonValue({ maxDepth: 1 }), fc.nat(2_500))

@@ -4,6 +4,7 @@
  *
  * A snapshot shows a task between two messages, so it is consistent. The groups of a large task are
  * saved in slices while it keeps running, and slow tasks are saved less often (`SNAPSHOT_TIME_SHARE`).
+ * Tasks are saved one after another, with a pause after each step, so that writes do not pile up.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -13,6 +14,7 @@ import type { EngineServices, SnapshotStore } from "../ports.ts";
 import type { Task } from "../runtime/task.ts";
 import { QueueLog } from "./queue-log.ts";
 import { SNAPSHOT_VERSION, type TaskSnapshot } from "./snapshot.ts";
+import type { OpenSnapshot } from "./task-state.ts";
 
 export interface SnapshotKeeperOptions {
   readonly services: EngineServices;
@@ -21,8 +23,6 @@ export interface SnapshotKeeperOptions {
   /** With 0, tasks are saved only when they stop. */
   readonly intervalMs: number;
 }
-
-import type { OpenSnapshot } from "./task-state.ts";
 
 type Occasion = "running" | "stop" | "shutdown";
 
@@ -125,7 +125,7 @@ export class SnapshotKeeper {
   #afterSlice(task: Task, save: Save, sliceStartMs: number, occasion: Occasion): void {
     const { clock } = this.#services;
     if (save.writer.hasAllGroups) this.#write(task, this.#finish(task, save), occasion);
-    else clock.after(0, () => this.#nextSlice(task, save));
+    else clock.after(this.#pauseMs(sliceStartMs), () => this.#nextSlice(task, save));
     save.tookMs += clock.monoMs() - sliceStartMs;
     this.#notBefore.set(task.id, save.startMs + save.tookMs / SNAPSHOT_TIME_SHARE);
     if (save.writer.hasAllGroups && save.isRepeated)
@@ -214,16 +214,33 @@ export class SnapshotKeeper {
     });
   }
 
-  /** Saves tasks for one time slice. */
-  #saveNext(): void {
+  /** Saves tasks for one time slice, or waits while the groups of `previous` are being saved. */
+  #saveNext(previous?: Task): void {
     const { clock } = this.#services;
     const startMs = clock.monoMs();
-    for (let task = this.#due.pop(); task !== undefined; task = this.#due.pop()) {
+    let task = previous;
+    const isBusy = (): boolean => task !== undefined && this.#open.has(task);
+    while (!isBusy() && clock.monoMs() - startMs < SLICE_MS) {
+      task = this.#due.pop();
+      if (task === undefined) return;
       this.#saveSoon(task);
-      if (clock.monoMs() - startMs >= SLICE_MS) break;
     }
-    const pauseMs = SNAPSHOT_PAUSE_FACTOR * Math.floor(clock.monoMs() - startMs);
-    if (this.#due.length > 0) clock.after(pauseMs, () => this.#saveNext());
+    const pauseMs = Math.max(this.#pauseMs(startMs), isBusy() ? SLICE_MS : 0);
+    if (this.#due.length > 0) clock.after(pauseMs, () => this.#saveNext(task));
+  }
+
+  /** The pause after a step that began at `startMs`. */
+  #pauseMs(startMs: number): number {
+    return SNAPSHOT_PAUSE_FACTOR * Math.floor(this.#services.clock.monoMs() - startMs);
+  }
+
+  async #throttle(step: () => Promise<void>): Promise<void> {
+    const { clock } = this.#services;
+    const startMs = clock.monoMs();
+    const done = step();
+    const pauseMs = this.#pauseMs(startMs);
+    await done;
+    if (pauseMs > 0) await new Promise<void>((resume) => clock.after(pauseMs, resume));
   }
 
   #saveSoon(task: Task): void {
@@ -235,6 +252,7 @@ export class SnapshotKeeper {
   #write(task: Task, snapshot: TaskSnapshot, occasion: Occasion): void {
     const written = (this.#store as SnapshotStore).save(task.id, snapshot, {
       isGradual: occasion === "running",
+      throttle: (step) => this.#throttle(step),
       fallback: () =>
         occasion === "shutdown" ? task.state.firingGroups(snapshot) : task.state.alertNames(),
     });

@@ -53,7 +53,7 @@ export class StoredSnapshots implements SnapshotStore {
     if (this.#stored.get(task) === hash) return;
     const ahead = options?.isGradual ? this.#segments.unstored(segments) : [];
     if (ahead.length > 0) {
-      await this.#writeAhead(task, ahead);
+      await this.#writeAhead(task, ahead, options?.throttle);
       if (this.#writing.get(task) !== ahead) return;
       this.#writing.delete(task);
     }
@@ -92,11 +92,16 @@ export class StoredSnapshots implements SnapshotStore {
     await this.#segments.commit(task, remove(nodeSnapshots, task), []);
   }
 
-  async #writeAhead(task: string, segments: readonly Segment[]): Promise<void> {
+  async #writeAhead(
+    task: string,
+    segments: readonly Segment[],
+    throttle: SaveOptions["throttle"] = (step) => step(),
+  ): Promise<void> {
     this.#writing.set(task, segments);
     for (const segment of segments) {
       const written = this.#lastWrite.then(async () => {
-        if (this.#writing.get(task) === segments) await this.#segments.writeAhead(task, segment);
+        if (this.#writing.get(task) === segments)
+          await throttle(() => this.#segments.writeAhead(task, segment));
       });
       this.#lastWrite = written.catch(() => {});
       await written;
