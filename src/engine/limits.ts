@@ -34,6 +34,8 @@ export const RUN_POINTS_MAX = 512;
 export const RUN_TASKS_MAX = 128;
 /** The target duration of a run. See batch-size.ts. */
 export const RUN_MS = 2;
+/** A point that raises hundreds of alerts can take this long. */
+export const LONG_RUN_MS = 50;
 
 /** The number of recent points whose tags, fields and texts are shared between events. */
 export const SHARED_EVENT_POINTS = 16;

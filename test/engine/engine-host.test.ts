@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { BACKLOG_WRITES_MAX, SLICE_CHECK_LINES, SLICE_MS } from "#engine/limits.ts";
+import { BACKLOG_WRITES_MAX, LONG_RUN_MS, SLICE_CHECK_LINES, SLICE_MS } from "#engine/limits.ts";
 import { defineNode } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import type { WriteOutcome } from "#engine/ports.ts";
@@ -171,6 +171,24 @@ describe("writing", () => {
     await new Promise((resolve) => setImmediate(resolve));
     // A few may still be referenced from the stack.
     expect(collected).toBeGreaterThan(150);
+  });
+
+  test("a very long run is followed by an iteration for its alerts alone", () => {
+    const clock = new BusyClock();
+    const t = new TestEngine({ otherClock: clock });
+    t.start("a", "stream|from()|alert().info(lambda: TRUE).topic('t')");
+    const publish = t.alerts.publish.bind(t.alerts);
+    t.alerts.publish = (...event) => {
+      for (let ms = 0; ms < LONG_RUN_MS; ms++) clock.monoMs();
+      publish(...event);
+    };
+    void t.write(lines(100));
+    const raised = [];
+    for (let turn = 0; turn < 8; turn++) {
+      raised.push(t.alerts.events.splice(0).length > 0);
+      clock.turn();
+    }
+    expect(raised.slice(raised.indexOf(true)).slice(0, 4)).toEqual([true, false, true, false]);
   });
 
   test.each([

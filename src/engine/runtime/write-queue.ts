@@ -26,6 +26,7 @@ import {
   GATHER_MS,
   JOB_SLICES_MAX,
   JOINED_WRITE_BYTES_MAX,
+  LONG_RUN_MS,
   LOOPBACK_ROUNDS_AWAITED,
   RUN_POINTS_MAX,
   SLICE_CHECK_LINES,
@@ -298,7 +299,10 @@ export class WriteQueue {
     const end = this.#master.fork.runEnd(points, first, limit);
     const start = clock.monoMs();
     this.#master.pushRun(points, first, end, parsed);
-    if (end > first) this.#run.took(end - first, clock.monoMs() - start);
+    const tookMs = clock.monoMs() - start;
+    if (end > first) this.#run.took(end - first, tookMs);
+    // Storing and routing the alerts of such a run takes as long again, in the next iteration.
+    if (tookMs > LONG_RUN_MS) this.skipSlice();
     return end;
   }
 
