@@ -29,7 +29,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
     "starts up to twelve members; test/e2e/bench.test.ts runs it with --full-size",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
   "./scripts/bench scale": "needs Alertmanager, and takes many minutes",
-  "./scripts/bench --only fleet --scale 5": "takes minutes",
+  "./scripts/bench --only fleet --scale 2": "takes minutes",
   "./scripts/bench --only sql-rules": "takes minutes, and needs PostgreSQL",
   "./scripts/bench rules": "takes minutes and two gigabytes",
   "./scripts/bench teams": "takes minutes",

@@ -9,7 +9,9 @@ import { ALL_LINES, FLUSH_SECONDS, flushesAt, HOURLY_LINES } from "./agents.ts";
 import { AgentConnection } from "./connection.ts";
 import { fleetRules } from "./rules.ts";
 
-const HOSTS = 1_000;
+const HOSTS = 5_000;
+/** A trial run with fewer hosts sends at the rate of this many, and so ends sooner. */
+const PACED_HOSTS_MIN = 1_000;
 /** In flushes per host. The measured ones take two snapshot intervals. */
 const [HISTORY, WARM, MEASURED] = [360, 3, 12];
 const FIRST_SECOND = 1_700_000_000;
@@ -76,8 +78,7 @@ async function fleet(scale: number): Promise<Figures> {
   await daemon.restart();
   const bodies = bodiesOf(hosts, HISTORY, WARM + MEASURED);
   const agents = Array.from({ length: hosts }, () => new AgentConnection(writeUrl(daemon)));
-  // A trial run with fewer hosts keeps the rate of requests, and so ends sooner.
-  const gapMs = (1000 * FLUSH_SECONDS) / Math.max(hosts, HOSTS);
+  const gapMs = (1000 * FLUSH_SECONDS) / Math.max(hosts, PACED_HOSTS_MIN);
   const warm = await play(agents, bodies.slice(0, WARM * hosts), gapMs);
   daemon.resetPeak();
   const [startMs, cpu, written] = [performance.now(), daemon.cpuSeconds(), writtenMB(daemon.pid)];
@@ -101,7 +102,7 @@ async function fleet(scale: number): Promise<Figures> {
 
 export const FLEET_BENCH: Measurement = {
   name: "fleet",
-  what: "1,000 Telegraf agents in real time, times --scale, and 36 tasks with windows of up to an hour",
+  what: "5,000 Telegraf agents in real time, and 36 tasks with windows of up to an hour",
   targets: { "% on the main thread": 50, "points lost": 0 },
   run: fleet,
 };
