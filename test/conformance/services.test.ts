@@ -276,14 +276,14 @@ describe("destinations", () => {
     },
   );
 
-  test("a Webex handler's own space replaces the person in the configuration", async () => {
+  test("the person in Webex's configuration is notified instead of any space", async () => {
     const webex = { ...places.services.section("webex"), "to-person-email": "anna@example.com" };
     for (const options of [{ "room-id": "own" }, {}])
       await handlers.send(
         handlers.open("webex", options, { ...places.services, section: () => webex }),
       );
     expect(await received()).toEqual([
-      expect.stringContaining('{"roomId":"own",'),
+      expect.stringContaining('{"toPersonEmail":"anna@example.com",'),
       expect.stringContaining('{"toPersonEmail":"anna@example.com",'),
     ]);
   });

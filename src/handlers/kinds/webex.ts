@@ -48,14 +48,9 @@ export const webex = defineService({
     }),
   },
   reachesPeople: true,
-  open: ({ given, http }) =>
+  open: ({ http }) =>
     http(CONTRACT, ({ values, render, delivery, event, message }) => {
-      // The handler's own space replaces the section's person.
-      const isOwnRoom = Boolean(given["room-id"]) && !given["to-person-email"];
-      const [roomId, toPersonEmail] = [
-        render("room-id"),
-        isOwnRoom ? "" : render("to-person-email"),
-      ];
+      const [roomId, toPersonEmail] = [render("room-id"), render("to-person-email")];
       if (roomId === "" && toPersonEmail === "") {
         return rejected("Webex: neither room-id nor to-person-email is given");
       }
