@@ -217,7 +217,9 @@ export class AlertTopics {
    */
   savedState(id: string): EventState | undefined {
     const own = this.#own === "" ? undefined : this.#alerts.lastState(this.#own, id);
-    return own !== undefined && this.isMissingInNamed(id, own.level) ? own : this.lastState(id);
+    if (own === undefined || !this.isMissingInNamed(id, own.level)) return this.lastState(id);
+    const named = this.#alerts.lastState(this.#named, id);
+    return named !== undefined && this.#isFromPeer(named, own) ? this.lastState(id) : own;
   }
 
   /**
