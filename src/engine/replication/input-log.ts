@@ -313,8 +313,28 @@ export class InputLog implements ForkTarget {
       tally.olderRun = undefined;
       return LATE;
     }
-    if (isSkipped) return NEUTRAL_LATE;
+    if (isSkipped) {
+      // A donor that was ahead of this member may have had the overwrite too.
+      const isNew =
+        tally.received === tally.copied && this.#isOverwrite(tally, time, digest, nowMs);
+      if (!isNew) return NEUTRAL_LATE;
+      tally.copied = Number.NEGATIVE_INFINITY;
+    }
     return this.#isNew(tally, time, digest) ? LATE : REPEATED;
+  }
+
+  /** True if an earlier write had this timestamp, and only with other values. */
+  #isOverwrite({ position: last }: Tally, time: number, digest: number, nowMs: number): boolean {
+    let [position, isFound] = [last, false];
+    for (let left = REPEAT_STEPS_MAX; left > 0 && position >= this.end - this.#size; left--) {
+      const at = this.#offset(position);
+      if (this.#entries[at + 1] === time) {
+        if (this.#entries[at + DIGEST] === digest) return false;
+        isFound ||= nowMs - (this.#entries[at + ARRIVED] as number) >= SAME_WRITE_MS;
+      }
+      position = this.#entries[at + PREVIOUS] as number;
+    }
+    return isFound;
   }
 
   /** Returns true if the sender goes on from an older timestamp, as it does after a clock change. */

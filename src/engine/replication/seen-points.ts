@@ -26,8 +26,8 @@ export class SeenPoints {
     const series = seriesIdOf(point.series);
     const last = this.#lastTimes.get(series);
     if (last === undefined) return this.#included.has(point);
-    // The tally starts again when the sender's clock is set back.
-    const isIncluded = timeOf(point) <= last && (this.#tallies.get(series)?.newest ?? last) >= last;
+    // The tally forgets the copy when the sender overwrites a point, or its clock is set back.
+    const isIncluded = timeOf(point) <= last && (this.#tallies.get(series)?.copied ?? last) >= last;
     if (isIncluded) this.#included.add(point);
     else this.#lastTimes.delete(series);
     return isIncluded;
