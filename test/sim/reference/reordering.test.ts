@@ -1,10 +1,11 @@
 /** After an outage, InfluxDB forwards the agents' batches to each member in another order. */
 
 import { expect, test } from "bun:test";
+import { levelName } from "#alert/level.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { seeds } from "#test/support/seeds.ts";
 import { timeline } from "./compare.ts";
-import { HOSTS, randomPlan } from "./plan.ts";
+import { HOSTS, randomPlan, STREAM } from "./plan.ts";
 import { EPOCH_MS, Play } from "./play.ts";
 
 const [DOWN, SPLIT, UP, END] = [20, 32, 40, 75];
@@ -47,4 +48,23 @@ test.each(seeds(3, 100))("each history is that of one member's order with seed %
     .filter((key) => levelsOf(actual.get(key)) !== levelsOf(expected.get(key)))
     .map((key) => [key, ...[expected, actual].map((all) => timeline(all.get(key) ?? []))]);
   expect(wrong).toEqual([]);
+});
+
+test("a late point resolves no alert if a peer with fewer points of other series had it in order", () => {
+  const valueAt = (host, second) => (host === "a" && second > 20 ? 2 : 0);
+  const play = new Play({
+    seed: 1,
+    members: 2,
+    redundancy: 0,
+    seconds: 0,
+    valueAt,
+    // As with `sigma`, the state of `count` depends on all series.
+    tasks: [{ id: "t", script: `${STREAM}|alert().crit(lambda: count() > 0 AND "v" > 1)` }],
+    faults: [],
+    gets: (member, host, second) =>
+      member === 0 ? host === "a" || second < 18 || second > 20 : host !== "a" || second !== 20,
+  });
+  play.runUntil(22).write(1, `m,host=a v=0 ${EPOCH_MS + 20_000}\n`);
+  const history = play.runUntil(40).histories().get("t a");
+  expect(history.map(({ level }) => levelName(level))).toEqual(["CRITICAL"]);
 });
