@@ -39,6 +39,8 @@ export class ComparedInput {
   /** The log position up to which `#awaited` was searched. */
   #searched = 0;
   #missedMs = NEVER;
+  /** The last sample that has not arrived in time, unless another one has arrived since. */
+  #overdue: Sample | undefined;
   /** When peers got the first and the last point since anything arrived here. */
   #silence: { readonly fromMs: number; toMs: number } | undefined;
 
@@ -113,8 +115,21 @@ export class ComparedInput {
     }
     for (const sample of decided) {
       if (this.#showsNewDeficit(sample, nowMs)) this.#miss(sample.arrivedMs);
-      if (this.#isExpected(sample)) this.#miss(sample.arrivedMs);
+      if (sample.isFound === true) this.#overdue = undefined;
+      if (!this.#isExpected(sample)) continue;
+      this.#overdue = sample;
+      this.#miss(sample.arrivedMs);
     }
+  }
+
+  /** While this member works off a backlog, returns when the peers got its newest points. */
+  get backlogSinceMs(): number | undefined {
+    const overdue = this.#overdue;
+    const tally = overdue && this.log.tallies.get(overdue.series);
+    if (overdue === undefined || tally === undefined) return undefined;
+    const isComing = tally.arrivedMs > overdue.arrivedMs && tally.newest === tally.highest;
+    const lagMs = overdue.time - tally.newest;
+    return isComing && lagMs > 0 ? overdue.arrivedMs - lagMs : undefined;
   }
 
   /**
@@ -122,11 +137,11 @@ export class ComparedInput {
    * the losses are old, it is more important that the members agree again.
    */
   declines(series: readonly Newest[], nowMs: number): boolean {
-    // The backlog of a member that lags would be skipped, and may have points that the peer has lost.
+    // If this member lags, its backlog would be skipped. If the peer lags, its state lacks the backlog.
     const lagging = series.filter(({ series: id, time }) => {
       const own = this.log.tallies.get(id);
       if (own === undefined || nowMs - own.arrivedMs > this.#delayMs) return false;
-      return time - own.newest > this.#delayMs;
+      return time - own.newest > this.#delayMs || own.newest - own.step - time > this.#delayMs;
     });
     const lags = lagging.length > series.length / 2;
     if (!lags && !series.some((one) => this.#leadOf(one) < 0)) return false;

@@ -141,6 +141,13 @@ export class Replica {
     return this.isSilent(nowMs) ? { fromMs: this.gap.fromMs, toMs: nowMs } : this.gap;
   }
 
+  /** The gap that peers compare with theirs. A state lacks the backlog that has yet to arrive. */
+  reportedGap(nowMs: number): Gap {
+    const sinceMs = this.input?.backlogSinceMs;
+    if (sinceMs === undefined) return this.gap;
+    return { fromMs: Math.min(this.gap.fromMs, sinceMs), toMs: nowMs };
+  }
+
   /** Members are assumed to query equal databases. */
   sharingWith(member: MemberId): Sharing {
     return this.input?.sharingWith(member) ?? "same";

@@ -180,7 +180,7 @@ export class Replicas {
       return {
         ...(evidence && { evidence }),
         version: task.version,
-        gap: relativeTo(nowMs, replica.gap),
+        gap: relativeTo(nowMs, replica.reportedGap(nowMs)),
         status,
         isSilent: replica.isSilent(nowMs),
         lastTime: replica.input?.log.last?.time ?? 0,
