@@ -238,6 +238,8 @@ export interface AlertPort {
   publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
   /** Returns true if other members must be asked before the event is published. */
   hold?(propose: () => Proposal): boolean;
+  /** See `TaskObserver`. */
+  setBackFrom?(task: string, series: Series): number | undefined;
   /** Records an event from a reprocessed point. It was already sent, so no handler is notified. */
   repeated?(event: AlertEvent, scope: "cluster" | "local"): void;
   /** Records an inhibited event, so that users can see why they were not notified. */

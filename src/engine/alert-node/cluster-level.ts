@@ -8,10 +8,10 @@
 import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
-import type { Clock } from "#lib/clock.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Series } from "#model/series.ts";
+import type { NodeContext } from "../node.ts";
 import type { BatchBegin } from "../receiver.ts";
 import type { AlertKey, AlertView, ReplicatedAlerts } from "../replication/ports.ts";
 import type { AbsentSeries } from "./absent-series.ts";
@@ -28,7 +28,7 @@ interface ClusterLevelDeps {
   readonly events: AlertEvents;
   readonly groups: AlertGroups;
   readonly absent: AbsentSeries | undefined;
-  readonly clock: Clock;
+  readonly context: Pick<NodeContext, "services" | "task">;
 }
 
 export class ClusterLevel implements ReplicatedAlerts {
@@ -65,7 +65,7 @@ export class ClusterLevel implements ReplicatedAlerts {
   }
 
   stateChanged(key: AlertKey, state: EventState): void {
-    const { absent, clock, groups, options, topics } = this.#deps;
+    const { absent, context, groups, options, topics } = this.#deps;
     // With these options, the topic is not meant to have the node's level.
     if (options.flapping !== undefined || options.noRecoveries) return;
     if (key.topic !== topics.followed) return;
@@ -77,7 +77,7 @@ export class ClusterLevel implements ReplicatedAlerts {
     } else if (current === FRESH ? state.level !== OK : isNews(state, current)) {
       const known = current === FRESH ? groups.begin(group) : current;
       known.outdatedId = key.id;
-      known.outdatedMs = clock.now().ms;
+      known.outdatedMs = context.services.clock.now().ms;
       absent?.restore(known, state);
     }
   }
@@ -88,7 +88,7 @@ export class ClusterLevel implements ReplicatedAlerts {
    */
   predatesState({ outdatedMs }: AlertGroup, { askedMs = Number.NaN }: BatchBegin): boolean {
     // The second comparison fails once the clock has been set back.
-    return askedMs <= outdatedMs && outdatedMs <= this.#deps.clock.now().ms;
+    return askedMs <= outdatedMs && outdatedMs <= this.#deps.context.services.clock.now().ms;
   }
 
   /** Takes over the cluster's level. Call it before an evaluation if `outdatedId` is set. */
@@ -98,8 +98,7 @@ export class ClusterLevel implements ReplicatedAlerts {
     if (known.heldEvents > 0) return;
     if (known.movedFrom !== undefined || id !== events.idIn(group, series.tags(), name)) return;
     const state = topics.followedState(id);
-    // A member that merely lags will get to the point that caused the state.
-    if (state !== undefined && !isLater(at, dataTimeOf(state))) return;
+    if (state !== undefined && this.#isYetToCome(dataTimeOf(state), series, at)) return;
     known.outdatedId = undefined;
     known.isOverruled = false;
     if (state !== undefined && !isOfGroup(group, state.tags)) return;
@@ -107,6 +106,14 @@ export class ClusterLevel implements ReplicatedAlerts {
     known.id = id;
     known.idSeries = series;
     known.follow(state, isOverruled);
+  }
+
+  /** True if this member merely lags, and will get to the point that has caused a state. */
+  #isYetToCome(cause: Time, series: Series, at: Time): boolean {
+    if (isLater(at, cause)) return false;
+    const { services, task } = this.#deps.context;
+    const setBackMs = services.alerts.setBackFrom?.(task.id, series) ?? Number.NEGATIVE_INFINITY;
+    return setBackMs <= at.ms || cause.ms < setBackMs;
   }
 
   #find(key: AlertKey): Group | undefined {

@@ -9,9 +9,11 @@ import { isAway } from "#cluster/placement/task-placement.ts";
 import { serve } from "#cluster/rpc/typed-calls.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { Proposal, TaskObserver } from "#engine/replication/ports.ts";
+import { seriesIdOf } from "#engine/replication/series-tallies.ts";
 import type { Task } from "#engine/runtime/task.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import type { Series } from "#model/series.ts";
 import { checkTasks } from "./calls/check-tasks.ts";
 import { fetchTaskState } from "./calls/fetch-task-state.ts";
 import { reportOverruled } from "./calls/report-overruled.ts";
@@ -206,7 +208,7 @@ export class CatchUp implements TaskObserver {
 
   started(task: Task): void {
     const { clock, engine } = this.#deps;
-    if (engine.isPartitioned(task)) return;
+    if (this.#isClosed || engine.isPartitioned(task)) return;
     const nowMs = clock.monoMs();
     const savedMs = nowMs - (clock.now().ms - (task.state.savedUntilMs ?? ALWAYS_MS));
     const toMs = Math.max(task.startedMs, this.#joinedMs);
@@ -247,6 +249,10 @@ export class CatchUp implements TaskObserver {
     this.#held.add(proposal, replica, pointsBehind(proposal, replica, isFromPoint), isFromPoint);
     if (replica.lacksState) this.#schedule(0);
     return true;
+  }
+
+  setBackFrom(task: string, series: Series): number | undefined {
+    return this.#replicas.get(task)?.input?.log.tallies.get(seriesIdOf(series))?.setBackFrom;
   }
 
   settled(): Promise<void> | undefined {
@@ -305,7 +311,8 @@ export class CatchUp implements TaskObserver {
   }
 
   #deactivate(): void {
-    this.#deps.engine.observer = undefined;
+    // A task without an observer does not record up to when its last snapshot is complete.
+    if (!this.#isClosed) this.#deps.engine.observer = undefined;
     this.#cancelTick();
     this.#held.release();
     for (const replica of this.#replicas.all()) {

@@ -36,7 +36,8 @@ export interface HeldEvent {
   readonly reachedTime: number;
   /** When the first point's timestamp had arrived before, if it has recurred. */
   readonly earlierCopyMs: number | undefined;
-  readonly isReordered: boolean;
+  /** See `event-order.ts`. It becomes true if the topic overtakes the event while it is held. */
+  isReordered: boolean;
   /**
    * True if this member has raised the previous level for the same timestamp. Members compare
    * timestamps, so their evidence cannot tell the two points apart, and the event counts.
@@ -66,7 +67,7 @@ export function hashOf({ taskName, topic, id, time, level, tags }: AlertEvent): 
   return hash52([taskName, topic, id, time.ms, time.ns, level, ...Object.values(tags)].join("\0"));
 }
 
-type Position = Pick<EventState, "time" | "dataTime" | "level" | "tags">;
+export type Position = Pick<EventState, "time" | "dataTime" | "level" | "tags">;
 
 export function hasSameTags({ tags }: Pick<AlertEvent, "tags">, other: Position): boolean {
   const others = other.tags ?? tags;
@@ -179,8 +180,10 @@ function reachOf(held: HeldEvent, peer: PeerReplica): Witness["reach"] {
 }
 
 /** True if the peer's series was further than this member's when the event was raised. */
-function wasBeyond({ reachedTime, responses }: HeldEvent, { member }: PeerReplica): boolean {
-  return (responses.get(member)?.firstPosition ?? Number.POSITIVE_INFINITY) > reachedTime;
+function wasBeyond({ cause, reachedTime, responses }: HeldEvent, peer: PeerReplica): boolean {
+  // A peer without data has not seen whether the sender's clock was set back.
+  if (peer.isSilent && cause === "late point") return false;
+  return (responses.get(peer.member)?.firstPosition ?? Number.POSITIVE_INFINITY) > reachedTime;
 }
 
 /** True if the peer has gone on from where this member was, so that the point is not on its way. */
@@ -222,7 +225,8 @@ function standingOf(held: HeldEvent, peer: PeerReplica): Witness["standing"] {
   const [{ lead }, reach] = [evidence.coverage, reachOf(held, peer)];
   if (!replica.hasMemory) {
     // Without state, a peer knows better only if it has had the point earlier.
-    const isEarlier = reach !== "pending" && reach !== "inherited" && copyOf(held, peer) !== "same";
+    const isEarlier =
+      (reach === "evaluated" || reach === "passed") && copyOf(held, peer) !== "same";
     if (cause === "late point" && isEarlier) return "ahead";
     return peer.isSilent ? "behind" : "equal";
   }

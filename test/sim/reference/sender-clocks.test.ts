@@ -114,6 +114,12 @@ describe.each([
     expect(fleet.histories()).toEqual(["+-+-"]);
   });
 
+  test("resolves an alert that only one member has raised before a clock was set back", () => {
+    const fleet = new Fleet(script).write("-3600 -3601").write("+3602", [0]).wait(10);
+    fleet.write(Array.from({ length: 20 }, (_, i) => `-${15 + i}`).join(" "), [1, 2]);
+    expect(fleet.histories()).toEqual(["+-"]);
+  });
+
   // A single server repeats the incident. A cluster may recognize the replay.
   test.each([
     ["one member is no owner", 2, []],
