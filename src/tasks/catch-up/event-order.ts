@@ -18,7 +18,14 @@ import type { AlertPort } from "#engine/ports.ts";
 import type { LoggedPoint } from "#engine/replication/input-log.ts";
 import type { Placement, Publication } from "#engine/replication/ports.ts";
 import { hasSteppedBack, isOvertaken } from "./evidence.ts";
-import { type HeldEvent, hashOf, hasSameTags, isInOrder, isSameEvent } from "./held-event.ts";
+import {
+  type HeldEvent,
+  hashOf,
+  hasSameTags,
+  isInOrder,
+  isSameEvent,
+  type Position,
+} from "./held-event.ts";
 import type { HeldQueue } from "./held-queue.ts";
 import type { Peers } from "./peers.ts";
 import type { Replica } from "./replica.ts";
@@ -53,6 +60,17 @@ export function orderOf(
   };
 }
 
+/** True if the topic has got a state since the event was raised, which the event must follow. */
+export function isOvertakenInTopic(
+  { cause, proposal }: HeldEvent,
+  topics: OrderDeps["topics"],
+): boolean {
+  const { event } = proposal;
+  const state = topics.lastState(event.topic, event.id);
+  if (cause === "clock" || state === undefined || isInOrder(event, state)) return false;
+  return arrivedAfter(proposal, state, cause === "late point");
+}
+
 /**
  * Call it when the event counts. `members` are the ones that were asked about it, and `later` has
  * the alert's events that are still held.
@@ -82,25 +100,33 @@ function hasMovedOn(
   );
 }
 
-/**
- * True if one server would send the event after the alert's last one, although it is not newer.
- * Otherwise an older event only shows that this member lags.
- */
+/** True if the event is not newer than the alert's last one, but must be placed after it. */
 function followsLastEvent(
   { queue, topics }: OrderDeps,
-  { event, evaluatedMs }: Publication,
+  proposal: Publication,
   isLate: boolean,
 ): boolean {
-  if (event.dataTime !== undefined) return false;
+  const { event } = proposal;
   const previous = queue.lastOf(event);
   return [topics.lastState(event.topic, event.id), previous?.proposal.event].some((last) => {
     if (last === undefined) return false;
     // A topic that has this very event may lack what other members have moved after it.
     const isNext = isLate ? isLater(event.time, last.time) : isInOrder(event, last);
-    if (isNext && previous?.isReordered !== true) return false;
-    const isBeyond = evaluatedMs > dataTimeOf(last).ms;
-    return isLate || isBeyond || !hasSameTags(event, last);
+    return (!isNext || previous?.isReordered === true) && arrivedAfter(proposal, last, isLate);
   });
+}
+
+/**
+ * True if one server would send the event after `last`, although it is not newer. Otherwise an older
+ * event only shows that this member lags.
+ */
+function arrivedAfter(
+  { event, evaluatedMs }: Publication,
+  last: Position,
+  isLate: boolean,
+): boolean {
+  if (event.dataTime !== undefined) return false;
+  return isLate || evaluatedMs > dataTimeOf(last).ms || !hasSameTags(event, last);
 }
 
 function overwritesLevel(

@@ -7,7 +7,7 @@ import type { LoggedPoint } from "#engine/replication/input-log.ts";
 import type { AlertKey, Publication } from "#engine/replication/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { EventStatus } from "./calls/check-tasks.ts";
-import { orderOf, placementOf } from "./event-order.ts";
+import { isOvertakenInTopic, orderOf, placementOf } from "./event-order.ts";
 import { hasSteppedBack, highestOf, isOvertaken } from "./evidence.ts";
 import type { GapRepairDeps } from "./gap-repair.ts";
 import { HeldChecks } from "./held-checks.ts";
@@ -57,9 +57,9 @@ export class HeldEvents {
     this.#running = new RunningTime(deps.clock, 2 * RECHECK_MS);
   }
 
-  /** True if the event must wait behind an earlier one of its alert. */
+  /** True if an earlier event of the alert is held here, or may be held by a peer. */
   hasEarlier(event: AlertEvent): boolean {
-    return this.#queue.lastOf(event) !== undefined;
+    return this.#queue.lastOf(event) !== undefined || this.#queue.wasAskedAboutOther(event);
   }
 
   /** Records an event that is published without asking. */
@@ -170,13 +170,19 @@ export class HeldEvents {
     nowMs: number,
     runningMs: number,
   ): boolean {
-    const { clock, delayMs, peers, syncTopics } = this.#deps;
+    const { clock, delayMs, peers, syncTopics, topics } = this.#deps;
     const { proposal, replica, responses } = held;
     // Each member's sequencer has the overwritten event, and gives this one the same position.
     if (held.isOverwrite && !held.isReordered) {
       this.#finish(held, "published");
       proposal.accept((event) => event);
       return true;
+    }
+    if (!held.isReordered && peers.haveEvidence && isOvertakenInTopic(held, topics)) {
+      // The responses do not show which member places the event.
+      held.isReordered = true;
+      responses.clear();
+      [held.sinceMs, held.runningSinceMs] = [nowMs, runningMs];
     }
     const waitedMs = nowMs - held.sinceMs;
     const claim = claimOf(held, clock.now().ms);
@@ -196,7 +202,7 @@ export class HeldEvents {
       if (peer === undefined || !members.includes(peer.member)) continue;
       const witness = witnessOf(held, peer, peers.self);
       // A member that responds, and is about to get better data, is worth a longer wait.
-      const responds = nowMs - peer.atMs < RESPONSE_WAIT_MS;
+      const responds = Math.min(nowMs - peer.atMs, ranMs) < RESPONSE_WAIT_MS;
       const isBetter = witness.standing === "ahead" || held.cause === "late point";
       const isAwaited = responds && isBetter && witness.reach === "pending";
       const waitMs = isAwaited && witness.sharing === "same" ? delayMs : RESPONSE_WAIT_MS;

@@ -5,6 +5,7 @@ import type { AlertPort } from "#engine/ports.ts";
 import type { AlertKey, Publication } from "#engine/replication/ports.ts";
 import type { EventStatus } from "./calls/check-tasks.ts";
 import { alertKeyOf, type HeldEvent, hashOf, outcomeOf } from "./held-event.ts";
+import { OUTCOMES_MAX } from "./limits.ts";
 import { type Decided, Outcomes } from "./outcomes.ts";
 
 export class HeldQueue {
@@ -13,6 +14,8 @@ export class HeldQueue {
   readonly #held = new Set<HeldEvent>();
   readonly #byAlert = new Map<string, HeldEvent[]>();
   readonly #byHash = new Map<number, HeldEvent>();
+  /** By alert, the hash of the first event that only a peer has raised since the last one here. */
+  readonly #askedAbout = new Map<string, number>();
 
   constructor(topics: Pick<AlertPort, "lastState">) {
     this.#topics = topics;
@@ -41,8 +44,15 @@ export class HeldQueue {
     return this.#byHash.get(hash);
   }
 
+  /** True if a peer has asked about another event of the alert, which it may still hold. */
+  wasAskedAboutOther(event: AlertEvent): boolean {
+    const hash = this.#askedAbout.size === 0 ? undefined : this.#askedAbout.get(alertKeyOf(event));
+    return hash !== undefined && hash !== hashOf(event);
+  }
+
   add(held: HeldEvent): void {
     const key = alertKeyOf(held.proposal.event);
+    this.#askedAbout.delete(key);
     const queue = this.#byAlert.get(key) ?? [];
     queue.push(held);
     this.#held.add(held);
@@ -64,6 +74,7 @@ export class HeldQueue {
 
   /** Records an event that is published without asking. */
   pass(event: AlertEvent): void {
+    if (this.#askedAbout.size > 0) this.#askedAbout.delete(alertKeyOf(event));
     this.outcomes.set(hashOf(event), { outcome: "published", stateMs: this.#stateMs(event) });
   }
 
@@ -73,7 +84,9 @@ export class HeldQueue {
     const oldest = this.#byAlert.get(alertKeyOf(alert))?.[0];
     if (held === undefined) {
       const [earlierMs, stateMs] = [oldest?.proposal.event.time.ms ?? null, this.#stateMs(alert)];
-      return { outcome: "none", earlierMs, stateMs, ...this.outcomes.get(hash) };
+      const decided = this.outcomes.get(hash);
+      if (decided === undefined) this.#recordQuestion(alertKeyOf(alert), hash);
+      return { outcome: "none", earlierMs, stateMs, ...decided };
     }
     const earlierMs = held === oldest ? null : (held.previousMs ?? null);
     // The member waits until both of its topics have come as far, so both count here too.
@@ -86,6 +99,11 @@ export class HeldQueue {
   reachedMs({ event: { topic, id }, inline }: Publication): number {
     const times = [topic, inline || topic].map((one) => this.#stateMs({ topic: one, id }));
     return Math.min(...times.map((ms) => ms ?? Number.NEGATIVE_INFINITY));
+  }
+
+  #recordQuestion(key: string, hash: number): void {
+    if (this.#askedAbout.size >= OUTCOMES_MAX) this.#askedAbout.clear();
+    if (!this.#askedAbout.has(key)) this.#askedAbout.set(key, hash);
   }
 
   #stateMs({ topic, id }: Pick<AlertKey, "topic" | "id">): number | null {

@@ -89,3 +89,26 @@ test.each([11, 13, 23])(
 test("a task that has found no state at its start does not take a worse one later", () => {
   expect(differences(backlogPlan(302, 2))).toEqual([]);
 });
+
+test("a restarted member keeps its state if its peer is working off a backlog", () => {
+  expect(differences(backlogPlan(306, 2))).toEqual([]);
+});
+
+test("a restarted member does not repeat the level that a peer has sent meanwhile", () => {
+  const play = new Play(ORDER_PLANS.overwrites(228, 2));
+  const history = play.runUntil(30).histories().get("threshold b");
+  const levels = history.map(({ level }) => level);
+  expect(levels.filter((level, i) => level === levels[i - 1])).toEqual([]);
+});
+
+test.each([237, 254])("an event waits for one that a peer has asked about with seed %i", (seed) => {
+  expect(differences(ORDER_PLANS.overwrites(seed, 2))).toEqual([]);
+});
+
+test("a member that has just copied a state evaluates an overwrite of its last point", () => {
+  expect(differences(ORDER_PLANS.overwrites(77, 2))).toEqual([]);
+});
+
+test("a member that was paused does not take its peer for unresponsive", () => {
+  expect(differences(ORDER_PLANS.twice(99, 3))).toEqual([]);
+});
