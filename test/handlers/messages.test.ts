@@ -79,6 +79,7 @@ test("a title names what is affected without a host label", () => {
     "Critical: Lag on 2 proxies in fra",
     "Critical: Lag in fra",
   ]);
+  expect(titleOf("name", "backup")).toBe("Critical: Lag on backup in fra");
 });
 
 test("the throughput of a deadman's switch is not shown", () => {

@@ -21,7 +21,7 @@ export function headlineOf(alerts: readonly Named[], groupLabels: Labels = {}): 
   const target = known ?? distinguishingLabel(alerts);
   const targets = target === undefined ? [] : valuesOf(alerts, target);
   // The value of an unknown label needs its name, as in `queue orders`.
-  const one = known ? targets[0] : `${target} ${targets[0]}`;
+  const one = known || target === "name" ? targets[0] : `${target} ${targets[0]}`;
   const on = targets.length === 1 ? one : pluralize(targets.length, target ?? "", pluralOf(target));
   const shared = sharedLabels(alerts);
   const location = LOCATIONS.find((name) => shared.has(name));
