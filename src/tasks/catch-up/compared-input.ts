@@ -88,6 +88,11 @@ export class ComparedInput {
     return toMs > sinceMs && nowMs - fromMs > SILENT_AFTER_MS;
   }
 
+  /** When peers got the first point since the last one arrived here. */
+  get silentSinceMs(): number | undefined {
+    return this.#silence?.fromMs;
+  }
+
   /** For how long peers have kept getting points since the last one arrived here. */
   get silentForMs(): number {
     return this.#silence === undefined ? 0 : this.#silence.toMs - this.#silence.fromMs;
@@ -137,7 +142,7 @@ export class ComparedInput {
    * the losses are old, it is more important that the members agree again.
    */
   declines(series: readonly Newest[], nowMs: number): boolean {
-    // If this member lags, its backlog would be skipped. If the peer lags, its state lacks the backlog.
+    // This member's backlog would be skipped, and the peer's backlog is missing from its state.
     const lagging = series.filter(({ series: id, time }) => {
       const own = this.log.tallies.get(id);
       if (own === undefined || nowMs - own.arrivedMs > this.#delayMs) return false;

@@ -97,7 +97,7 @@ function compareMarks(marks: readonly Mark[], replica: Replica, nowMs: number): 
       ({ arrivedMs } = own);
       const isCopied = replica.hasMemory && own.score === null;
       reach = isCopied || arrivedMs <= replica.task.startedMs ? "inherited" : "evaluated";
-      // The event may exist only because the caller got its point late. Other series cannot outweigh that.
+      // The event may exist only because its point was late, whatever the other series show.
       if (isLate && !own.isLate) break;
     } else if (tally.newest > time && !isLate && tally.arrivedMs < arrivedMs - GAP_MARGIN_MS) {
       // A series of the group has stopped on the other member, so its score cannot show the loss.

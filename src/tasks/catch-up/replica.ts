@@ -141,9 +141,9 @@ export class Replica {
     return this.isSilent(nowMs) ? { fromMs: this.gap.fromMs, toMs: nowMs } : this.gap;
   }
 
-  /** The gap that peers compare with theirs. A state lacks the backlog that has yet to arrive. */
+  /** The gap that peers compare with theirs. It includes the points that may yet arrive. */
   reportedGap(nowMs: number): Gap {
-    const sinceMs = this.input?.backlogSinceMs;
+    const sinceMs = this.isSilent(nowMs) ? this.input?.silentSinceMs : this.input?.backlogSinceMs;
     if (sinceMs === undefined) return this.gap;
     return { fromMs: Math.min(this.gap.fromMs, sinceMs), toMs: nowMs };
   }

@@ -112,3 +112,10 @@ test("a member that has just copied a state evaluates an overwrite of its last p
 test("a member that was paused does not take its peer for unresponsive", () => {
   expect(differences(ORDER_PLANS.twice(99, 3))).toEqual([]);
 });
+
+test.each([
+  [47, 3],
+  [48, 2],
+])("a peer without data does not overrule a restarted member with seed %i", (seed, members) => {
+  expect(differences(backlogPlan(seed, members))).toEqual([]);
+});
