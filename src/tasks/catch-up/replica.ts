@@ -166,6 +166,9 @@ export class Replica {
 
   /** True if the peer's state is worth copying, even if that peer has lost points itself. */
   gainsFrom(peer: PeerReplica, nowMs: number): boolean {
+    // A backlog may yet bring the points that the peer has missed, and would be skipped.
+    const overlapsSilence = peer.gap.toMs > (this.input?.silentSinceMs ?? nowMs);
+    if (!this.isStarting && this.isSilent(nowMs) && overlapsSilence) return false;
     if (this.standingOf(peer, nowMs, this.gap) === "ahead") return true;
     const isRecent = this.gap.toMs > nowMs - this.memoryMs;
     return this.isStarting && isRecent && peer.hasInput && this.prefers(peer.gap, nowMs);
