@@ -2,7 +2,6 @@
 
 import type { AlertRoute, AlertRoutes, RoutesQuery } from "#api/alert-routes.ts";
 import { recipientOutcome, recipientReason } from "#api/recipient-text.ts";
-import { formatGoDuration, parseGoDuration } from "#lib/duration.ts";
 import { type Parsed, positional, string } from "../arguments/definitions.ts";
 import { type Command, type CommandContext, command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
@@ -112,15 +111,8 @@ function recipientLines({ recipients = [] }: AlertRoutes): string[] {
         ? `Rota ${one.handler}`
         : `Handler ${one.handler} of ${one.topic} (${one.kind})`;
       const reason = recipientReason(one);
-      const outcome = recipientOutcome(one, withMinutes);
-      return [`${name}: ${outcome}`, ...(reason === "" ? [] : [`  ${reason}`])];
+      return [`${name}: ${recipientOutcome(one)}`, ...(reason === "" ? [] : [`  ${reason}`])];
     });
-}
-
-/** Turns `902s` into `15m2s`. */
-function withMinutes(delay: string): string {
-  const duration = /^\d+s$/.test(delay) ? parseGoDuration(delay) : undefined;
-  return duration === undefined ? delay : formatGoDuration(duration);
 }
 
 function mutingLines({ "inhibited-by": source, "silenced-by": ids }: AlertRoutes): string[] {
