@@ -5,7 +5,15 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
 /** Oldest first. Each has a folder beside this file. */
-export const RELEASED = ["0ee3ea4", "d366eeb", "f2cf52c", "cec9cc8", "cd546f5", "d4dcae1"];
+export const RELEASED = [
+  "0ee3ea4",
+  "d366eeb",
+  "f2cf52c",
+  "cec9cc8",
+  "cd546f5",
+  "d4dcae1",
+  "da2b886",
+];
 
 /** Builds a release from the repository's history, once per checkout. */
 export async function binaryOf(release: string): Promise<string> {
