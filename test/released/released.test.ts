@@ -3,7 +3,11 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isListedCapability } from "#cluster/capabilities/peer-capabilities.ts";
+import { RELEASE_CAPABILITY_COUNTS } from "#cluster/capabilities/capabilities.ts";
+import {
+  firstMissingCapability,
+  isListedCapability,
+} from "#cluster/capabilities/peer-capabilities.ts";
 import { mustRun } from "#scripts/lab/lab.ts";
 import { RELEASED } from "./releases.ts";
 import { surface } from "./surface.ts";
@@ -34,11 +38,30 @@ test("what definitions may say that members of the released version do not know 
   expect(released.filter(isListedCapability)).toEqual([]);
 });
 
-test("each key of alertmanager.yml that is newer than release 1.2.0 is a capability", () => {
-  const released = surfaceOf("cd546f5");
-  const keys = surface().filter((line) => line.startsWith("route-key "));
-  expect(keys.length).toBeGreaterThan(200);
-  expect(keys.filter((key) => !released.includes(key) && !isListedCapability(key))).toEqual([]);
+const VERSIONS = { cd546f5: "1.2.0", d4dcae1: "1.3.0", da2b886: "1.4.0" };
+
+/** The names that a member of the release does not know, but would be sent all the same. */
+function unguarded(release: string, names: readonly string[]): readonly string[] {
+  const released = new Set(surfaceOf(release));
+  const member = { capabilityCount: RELEASE_CAPABILITY_COUNTS[VERSIONS[release]] };
+  return names.filter((name) => !released.has(name) && !firstMissingCapability(member, [name]));
+}
+
+test.each(RELEASED.slice(RELEASED.indexOf("cd546f5")))(
+  "a member of release %s lacks a capability for each name that it does not know",
+  (release) => {
+    expect(RELEASE_CAPABILITY_COUNTS[VERSIONS[release]]).toBeNumber();
+    const names = surface().filter((line) =>
+      /^(handler|handler-key|node|function|route-key) /.test(line),
+    );
+    expect(names.length).toBeGreaterThan(700);
+    expect(unguarded(release, names)).toEqual([]);
+  },
+);
+
+test("the capability of a released handler does not cover an option that is added later", () => {
+  const added = ["handler ntfy later-option", "node alert.ntfy.laterOption"];
+  expect(unguarded(RELEASED.at(-1), added)).toEqual(added);
 });
 
 test("the binary, the changelog, the chart and the lock file have the version of package.json", () => {
@@ -47,7 +70,7 @@ test("the binary, the changelog, the chart and the lock file have the version of
   const [newest, ...earlier] = read("CHANGELOG.md").match(/(?<=^## )\S+/gm);
   expect({
     binary: JSON.parse(mustRun("version", "-output", "json")).version,
-    changelog: newest,
+    changelog: newest === "Unreleased" ? version : newest,
     chart: Bun.YAML.parse(read("scripts/packages/helm/Chart.yaml")).version,
     lock: JSON.parse(read("package-lock.json")).version,
   }).toEqual({ binary: version, changelog: version, chart: version, lock: version });

@@ -7,8 +7,9 @@
  * `node METHOD.PROPERTY` or `function NAME`, or any other that a `required-capabilities.ts`
  * produces. A list counts as one entry.
  *
- * An entry also covers its children: `handler KIND` includes all options of that kind. The tests in
- * `test/released/` report features that have no entry yet.
+ * An entry also covers its children: `handler KIND` includes the options that the kind had when it
+ * was released. An option that is added later needs its own entry. The tests in `test/released/`
+ * report features that have none.
  */
 export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "handler alertmanager",
@@ -104,6 +105,7 @@ export const CAPABILITY_COUNT_WITH_ZONES = 23;
 
 /** The number of entries of each release that runs `alertmanager.yml`, newest first. */
 export const RELEASE_CAPABILITY_COUNTS = {
+  "1.4.0": CAPABILITIES.indexOf("node querySQL") + 2,
   "1.3.0": CAPABILITIES.indexOf("external labels") + 1,
   "1.2.0": CAPABILITIES.indexOf("long silences") + 2,
   "1.1.0": CAPABILITIES.indexOf("event keys") + 1,
