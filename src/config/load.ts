@@ -27,7 +27,7 @@ import {
   type ReadConfig,
   readConfigText,
 } from "./read-file.ts";
-import { RECOMMENDED, sectionsText } from "./recommended.ts";
+import { impliedSettings, sectionsText } from "./recommended.ts";
 import { isDisabled, type Section, sectionProblems } from "./section.ts";
 import { resolveDataPaths, rootPaths } from "./sections/data-paths.ts";
 import { globals } from "./sections/globals.ts";
@@ -80,10 +80,10 @@ const DECLARED: { readonly globals: Section; readonly sections: readonly Section
 };
 
 /** Loads and validates the configuration. Throws `ConfigError`, with one line per error. */
-export function loadConfig(options: LoadOptions, isRecommended = false): LoadedConfig {
+export function loadConfig(options: LoadOptions, impliedText = ""): LoadedConfig {
   const { file, environment = {} } = options;
   const draft = defaultDraft(DECLARED.globals, DECLARED.sections);
-  if (isRecommended) readConfigText(draft, { path: "", text: sectionsText(RECOMMENDED) }, DECLARED);
+  if (impliedText !== "") readConfigText(draft, { path: "", text: impliedText }, DECLARED);
   const read = file === undefined ? NOTHING_READ : readConfigText(draft, file, DECLARED);
   const isSet = (section: string, key: string): boolean =>
     read.hasKey(section, key) || hasVariable(environment, section, key);
@@ -97,8 +97,8 @@ export function loadConfig(options: LoadOptions, isRecommended = false): LoadedC
   }
   const environmentErrors = applyEnvironment(draft, environment, DECLARED);
   // The file or the environment selects the defaults that they are then applied to.
-  if (!isRecommended && Object(draft.get(""))["defaults"] === "1.4")
-    return loadConfig(options, true);
+  const selected = sectionsText(impliedSettings(Object(draft.get(""))["defaults"]));
+  if (selected !== impliedText) return loadConfig(options, selected);
   applyFlags(draft, options.flags ?? {});
   const moved = resolveDataPaths(draft, { isSet, exists: options.exists ?? (() => false) });
   const isOn = ({ section, index }: DisabledElementError): boolean =>

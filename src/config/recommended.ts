@@ -1,14 +1,16 @@
 /**
  * The settings that a new installation should have. They cannot be the built-in defaults, because an
- * upgrade must not change behaviour. `init` writes them out, and `defaults = "1.4"` implies them.
+ * upgrade must not change behaviour. `init` writes them out, and the key `defaults` implies them.
  */
 
 import { RULE_DEFAULTS } from "./sections/prometheus-rules.ts";
 
 const SEVERITIES = [...RULE_DEFAULTS["critical-severities"], "P1", "sev1", "urgent"];
 
-/** The lines of each section. A later release adds its settings under a new value of `defaults`. */
-export const RECOMMENDED = {
+/** The TOML lines of each section. */
+type Sections = Readonly<Record<string, string>>;
+
+const SINCE_1_4: Sections = {
   http: `  # A write with an invalid line loses only that line.
   partial-writes = true
 `,
@@ -38,10 +40,32 @@ export const RECOMMENDED = {
   # Values of the severity label that make an alert from Prometheus CRITICAL.
   critical-severities = [${SEVERITIES.map((one) => JSON.stringify(one)).join(", ")}]
 `,
-} as const;
+};
+
+const SINCE_1_5: Sections = {};
+
+/** The settings that each value of `defaults` adds to those before it. Released entries never change. */
+const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
+  ["1.4", SINCE_1_4],
+  ["1.5", SINCE_1_5],
+];
+
+/** Returns the settings that a value of `defaults` implies. */
+export function impliedSettings(defaults: unknown): Sections {
+  const implied: Record<string, string> = {};
+  const count = ADDED.findIndex(([value]) => value === defaults) + 1;
+  for (const [, sections] of ADDED.slice(0, count)) {
+    for (const [name, lines] of Object.entries(sections))
+      implied[name] = (implied[name] ?? "") + lines;
+  }
+  return implied;
+}
+
+/** The settings that `init` writes. */
+export const RECOMMENDED: Sections = impliedSettings(ADDED.at(-1)?.[0]);
 
 /** Returns these sections as TOML. */
-export function sectionsText(sections: Readonly<Record<string, string>>): string {
+export function sectionsText(sections: Sections): string {
   return Object.entries(sections)
     .map(([name, lines]) => `\n[${name}]\n${lines}`)
     .join("");

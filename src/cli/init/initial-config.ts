@@ -80,7 +80,7 @@ function http({ isShared }: Answers): string {
 
 function recommendedHttp({ isNewInstallation }: Answers): string {
   if (isNewInstallation !== true) return "";
-  return `${RECOMMENDED.http}  # Notifications link to this URL, for example to acknowledge an alert. A change needs a restart.
+  return `${RECOMMENDED["http"]}  # Notifications link to this URL, for example to acknowledge an alert. A change needs a restart.
   # public-url = "https://kapacitor.example.com"
 `;
 }
@@ -118,7 +118,7 @@ function secretDirs({ alertmanager }: Answers): string {
 function recommended(answers: Answers): string {
   if (answers.isNewInstallation !== true) return "";
   const { http: _, ...others } = RECOMMENDED;
-  return sectionsText({ ...others, alert: others.alert + secretDirs(answers) });
+  return sectionsText({ ...others, alert: others["alert"] + secretDirs(answers) });
 }
 
 function receiver({ receiver }: Answers): string {

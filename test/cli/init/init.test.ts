@@ -260,7 +260,7 @@ describe("the file", () => {
   });
 });
 
-test("defaults = 1.4 gives a packaged file the settings of init, and explicit keys still win", () => {
+test("defaults = 1.5 gives a packaged file the settings of init, and explicit keys still win", () => {
   const load = (text, environment = {}) => {
     const { defaults: _, ...config } = loadConfig({
       file: { path: "k.conf", text },
@@ -271,8 +271,33 @@ test("defaults = 1.4 gives a packaged file the settings of init, and explicit ke
   const packaged = initialConfig(PACKAGED);
   const written = load(initialConfig({ ...PACKAGED, isNewInstallation: true }));
   expect(load(packaged)).not.toEqual(written);
-  expect(load(`defaults = "1.4"\n\n${packaged}`)).toEqual(written);
-  expect(load(packaged, { KAPACITOR_DEFAULTS: "1.4" })).toEqual(written);
-  const { alert } = load(`defaults = "1.4"\n${packaged}\n[alert]\ntask-topics = false`);
+  expect(load(`defaults = "1.5"\n\n${packaged}`)).toEqual(written);
+  expect(load(packaged, { KAPACITOR_DEFAULTS: "1.5" })).toEqual(written);
+  const { alert } = load(`defaults = "1.5"\n${packaged}\n[alert]\ntask-topics = false`);
   expect([alert["task-topics"], alert["global-once"]]).toEqual([false, true]);
+});
+
+test("defaults = 1.4 implies only the settings of that release", () => {
+  const environment = { KAPACITOR_DATA_DIR: "/data" };
+  const load = (text) => loadConfig({ file: { path: "k.conf", text }, environment }).config;
+  const written = load(`
+[http]
+  partial-writes = true
+[alert]
+  global-once = true
+  task-redundancy = 3
+  subject-style = "summary"
+  charts = true
+  route-topics = ["*"]
+  task-topics = true
+  notify-all-health-alerts = true
+[task]
+  forget-silent = true
+[cluster]
+  share-by-default = true
+[prometheus-rules]
+  all-documents = true
+  critical-severities = ${JSON.stringify([...load("")["prometheus-rules"]["critical-severities"], "P1", "sev1", "urgent"])}
+`);
+  expect(load('defaults = "1.4"')).toEqual({ ...written, defaults: "1.4" });
 });
