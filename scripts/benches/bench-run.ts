@@ -28,6 +28,7 @@ import { LOAD_BENCHES } from "./bench-load.ts";
 import { OVERLOAD_BENCHES } from "./bench-overload.ts";
 import { PAGE_BENCHES } from "./bench-pages.ts";
 import { SQL_BENCHES } from "./bench-sql.ts";
+import { WRITER_BENCHES } from "./bench-writers.ts";
 import { CAPACITY_BENCHES } from "./capacity/bench-capacity.ts";
 import { FLEET_BENCH } from "./fleet/bench-fleet.ts";
 import { CHURN_BENCH } from "./scale/bench-churn.ts";
@@ -40,6 +41,7 @@ const USUAL_BENCHES: readonly Measurement[] = [
   ...DATABASE_BENCHES,
   ...SQL_BENCHES,
   ...LATENCY_BENCHES,
+  ...WRITER_BENCHES,
   ...LIFECYCLE_BENCHES,
   ...OVERLOAD_BENCHES,
   ...PAGE_BENCHES,

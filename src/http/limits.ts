@@ -47,10 +47,10 @@ export const WRITES_IN_FLIGHT_BYTES_MAX = 256 * 1024 * 1024;
 /** What a write counts for besides its body. */
 export const WRITE_OVERHEAD_BYTES = 4 * 1024;
 
-/** A connection is periodic if it pauses this long between writes. See periodic-senders.ts. */
+/** A sender is periodic if it pauses this long between writes. See periodic-senders.ts. */
 export const PERIODIC_PAUSE_MS_MIN = 500;
 export const PERIODIC_PAUSE_MS_MAX = 2 * 60_000;
-/** At least this many recent connections are remembered. The writes of others do not wait. */
+/** At least this many recent senders are remembered. The writes of others do not wait. */
 export const PERIODIC_SENDERS_MAX = 100_000;
 /** At a lower rate, few writes would find another one to be processed with. */
 export const GATHERED_WRITES_PER_SECOND_MIN = 20;

@@ -87,11 +87,6 @@ class ConnectionPeer implements Peer {
     return addressOf(this.#server.requestIP(this.#request)) ?? "-";
   }
 
-  get connection(): string | undefined {
-    const client = this.#server.requestIP(this.#request);
-    return client === null ? undefined : `${client.port} ${client.address}`;
-  }
-
   get isLocal(): boolean {
     return /^(127\.|::1$)/.test(addressOf(this.#server.requestIP(this.#request)) ?? "");
   }

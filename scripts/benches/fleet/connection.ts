@@ -9,9 +9,15 @@ export class AgentConnection {
   #last: Promise<unknown> = Promise.resolve();
   #respond: (status: number) => void = () => {};
 
-  constructor(url: URL) {
+  /** Each agent has its own loopback address, because the server tells senders apart by address. */
+  constructor(url: URL, agent: number) {
     this.#url = url;
-    this.#socket = connect(Number(url.port), url.hostname).setNoDelay();
+    const localAddress = `127.1.${Math.floor(agent / 250)}.${1 + (agent % 250)}`;
+    this.#socket = connect({
+      port: Number(url.port),
+      host: url.hostname,
+      localAddress,
+    }).setNoDelay();
     this.#socket.on("data", (bytes: Buffer) => {
       const status = /^HTTP\/1\.1 (\d+)/.exec(bytes.toString("latin1", 0, 12))?.[1];
       if (status !== undefined) this.#respond(Number(status));

@@ -16,8 +16,6 @@ import { belowRoot, type RequestPath } from "./request-path.ts";
 export interface Peer {
   /** Address of the client, for logs and rate limits. Trusted proxies are looked through. */
   readonly address: string;
-  /** Identifies the TCP connection, if there is one. */
-  readonly connection?: string | undefined;
   /** The client is on this machine. */
   readonly isLocal: boolean;
   /** Whether the connection comes from one of `trusted-proxies`. Absent if that list is empty. */

@@ -31,10 +31,6 @@ export class ForwardedPeer implements Peer {
     return address;
   }
 
-  get connection(): string | undefined {
-    return this.#direct.connection;
-  }
-
   get isLocal(): boolean {
     return this.#direct.isLocal;
   }

@@ -2,8 +2,11 @@
  * Decides which writes may wait a moment for others, because writes are cheaper in a batch.
  *
  * A client that sends its next write as soon as it has the response would be slowed down by the
- * wait. So only connections that pause between writes, as agents do, wait, and only while there are
+ * wait. So only senders that pause between writes, as agents do, wait, and only while there are
  * enough of them to form batches.
+ *
+ * A sender is an address. Each connection of a client that reconnects or uses a pool looks periodic
+ * by itself. Agents behind one address therefore do not wait, which only costs some CPU time.
  */
 
 import {
@@ -16,7 +19,7 @@ import {
 const SECOND_MS = 1_000;
 
 export class PeriodicSenders {
-  /** The time of each connection's last write, in two generations, so that closed ones expire. */
+  /** The time of each sender's last write, in two generations, so that silent senders expire. */
   #recent = new Map<string, number>();
   #older = new Map<string, number>();
   #generationEndMs = 0;
@@ -25,15 +28,15 @@ export class PeriodicSenders {
   #secondStartMs = 0;
   #wereMany = false;
 
-  /** Records a write on the connection, and returns true if it may wait. */
-  record(connection: string, nowMs: number): boolean {
-    const lastMs = this.#recent.get(connection) ?? this.#older.get(connection) ?? nowMs;
+  /** Records a write from the address, and returns true if it may wait. */
+  record(address: string, nowMs: number): boolean {
+    const lastMs = this.#recent.get(address) ?? this.#older.get(address) ?? nowMs;
     if (nowMs >= this.#generationEndMs || this.#recent.size >= PERIODIC_SENDERS_MAX) {
       this.#older = this.#recent;
       this.#recent = new Map();
       this.#generationEndMs = nowMs + PERIODIC_PAUSE_MS_MAX;
     }
-    this.#recent.set(connection, nowMs);
+    this.#recent.set(address, nowMs);
     if (nowMs - lastMs < PERIODIC_PAUSE_MS_MIN) return false;
     const seconds = (nowMs - this.#secondStartMs) / SECOND_MS;
     if (seconds >= 1) {

@@ -108,9 +108,7 @@ export async function handleWrite(
     }
     const { db, rp, precision } = target(call, services, body);
     authorizeWrite(call.user, db);
-    const { connection } = call.peer;
-    const mayWait =
-      connection !== undefined && active.senders.record(connection, services.clock.monoMs());
+    const mayWait = active.senders.record(call.sender(), services.clock.monoMs());
     const chunk = isLines
       ? { db, rp, mayWait, precision, body, keepsGood }
       : { db, rp, mayWait, ...written };
