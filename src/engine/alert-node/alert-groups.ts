@@ -167,8 +167,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         };
         restore(periods, (known, row) => this.#inhibiting?.loadPeriods(known, row));
         restore(warming, (known, row) => this.#warmUp?.load(known, row, from));
-        restore(split, (known, [results = ""]) => {
-          known.lines = AlertLines.load(results);
+        for (const known of loaded) if (!known.isInherited) known.lines = AlertLines.single();
+        restore(split, (known, row) => {
+          // An inherited level is newer than the timestamp that the snapshot has left open.
+          known.lines = AlertLines.load(known.isInherited ? row.slice(0, 1) : row, from);
         });
         this.#earlier.take([...earlierNames, before], names);
         const isUnchanged = names.every((name, i) => name === before[i]);
@@ -225,7 +227,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   #saveSplit(out: SnapshotWriter): readonly (readonly string[])[] {
     return [...this.allocated].flatMap(({ group, lines }) =>
       lines?.isSplit === true && this.needs(group)
-        ? [[String(out.group(group)), lines.save()]]
+        ? [[String(out.group(group)), ...lines.save(out)]]
         : [],
     );
   }

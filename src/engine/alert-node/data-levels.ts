@@ -9,6 +9,7 @@ import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import type { NodeContext } from "../node.ts";
 import { detached, SeriesLines } from "../points/series-lines.ts";
+import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { Fault, SeriesFaults } from "../status/series-faults.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
@@ -30,15 +31,26 @@ export class AlertLines extends SeriesLines {
   /** The line of the current timestamp that is evaluated if no line has all fields. */
   held: Point | undefined = undefined;
 
-  /** Serializes the results of a split series, with one character for each condition. */
-  save(): string {
-    return Array.from(this.results ?? [], (holds) => (holds === undefined ? "-" : +holds)).join("");
+  /** Serializes a split series: one character for each condition's result, and the open timestamp. */
+  save(out: SnapshotWriter): readonly string[] {
+    const results = Array.from(this.results ?? [], (holds) => (holds === undefined ? "-" : +holds));
+    const held = this.held === undefined ? [] : [JSON.stringify(out.point(this.held))];
+    return [results.join(""), this.position.join(), ...held];
   }
 
-  static load(saved: string): AlertLines {
+  static load([results = "", position, held]: readonly string[], from: SnapshotReader): AlertLines {
     const lines = new AlertLines();
     lines.isSplit = true;
-    lines.results = Array.from(saved, (holds) => (holds === "-" ? undefined : holds === "1"));
+    lines.results = Array.from(results, (holds) => (holds === "-" ? undefined : holds === "1"));
+    if (position !== undefined) lines.resume(position.split(",").map(Number));
+    if (held !== undefined) lines.held = from.point(JSON.parse(held));
+    return lines;
+  }
+
+  /** The lines of a series that is known not to be split. */
+  static single(): AlertLines {
+    const lines = new AlertLines();
+    lines.resume([]);
     return lines;
   }
 }
@@ -70,7 +82,13 @@ export class DataLevels {
     const { lines } = known;
     const { held } = lines;
     const missing = lines.add(point, lacking);
-    if (missing === 0 || held === undefined) return undefined;
+    if (held === undefined) return undefined;
+    if (!lines.isSplit && isLoneLine(held, point, known)) {
+      lines.held = undefined;
+      const line = detached(held);
+      return this.reading(known, this.#evaluator.levelOf(line, known.evaluated), line);
+    }
+    if (missing === 0) return undefined;
     lines.held = undefined;
     lines.results ??= [];
     const line = detached(held);
@@ -197,4 +215,9 @@ function momentsOf(points: readonly Point[], evaluator: LevelEvaluator): readonl
     const read = lines.filter((line) => evaluator.reads(line));
     return [read.length > 0 ? read : lines.slice(0, 1)];
   });
+}
+
+/** True if `next` shows that an inherited alert has held a line that was alone at its timestamp. */
+function isLoneLine(held: Point, next: Point, known: AlertGroup): boolean {
+  return known.isInherited && held.timeMs > known.lastMs && next.timeMs > held.timeMs;
 }

@@ -20,6 +20,8 @@ export class SeriesLines {
   isSplit = false;
   /** True during the first timestamp, whose earlier lines may have gone unseen. */
   isFirst = true;
+  /** True if the last line lacked something, and had an earlier line's series and timestamp. */
+  isRepeat = false;
   /** True once a line has lacked something. */
   hasLacked = false;
   #ms = Number.NaN;
@@ -49,6 +51,7 @@ export class SeriesLines {
     if (lacking === 0) this.#completeMs = timeMs;
     else this.hasLacked = true;
     this.#lacking &= lacking;
+    this.isRepeat = false;
     if (this.hasLacked) this.#compare(point, lacking);
     const recent = this.#recent;
     const at = this.#next;
@@ -60,11 +63,27 @@ export class SeriesLines {
     return missing;
   }
 
+  /** The current timestamp, and what all of its lines have lacked. */
+  get position(): readonly number[] {
+    return [this.#ms, this.#ns, this.#lacking];
+  }
+
+  /** Continues from a saved `position`, so that the next timestamp does not count as the first. */
+  resume([ms = Number.NEGATIVE_INFINITY, ns = 0, lacking = 0]: readonly number[]): void {
+    this.isFirst = false;
+    this.hasLacked = this.isSplit;
+    this.#ms = ms;
+    this.#ns = ns;
+    this.#lacking = lacking;
+    if (lacking === 0) this.#completeMs = ms;
+  }
+
   /** A line that was sent twice has the same mask, so it does not make the series split. */
   #compare({ series, timeMs, timeNs }: Point, lacking: number): void {
     const recent = this.#recent;
     for (let at = 0; at < recent.length; at += LINE_SLOTS) {
       if (recent[at + 1] !== timeMs || recent[at + 2] !== timeNs || recent[at] !== series) continue;
+      this.isRepeat = lacking !== 0;
       if (recent[at + 3] !== lacking) this.isSplit = true;
       this.#lacking &= recent[at + 3] as number;
     }

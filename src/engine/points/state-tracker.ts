@@ -15,7 +15,7 @@ import { GroupLambda } from "../groups/group-lambdas.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { NodeContext } from "../node.ts";
 import { type BatchBegin, ImmediateNode } from "../receiver.ts";
-import { savedList, savedNumber } from "../snapshots/snapshot.ts";
+import { type StateCodec, savedList, savedNumber } from "../snapshots/snapshot.ts";
 import { InputFaults } from "../status/input-faults.ts";
 import { faultOf } from "../status/series-faults.ts";
 import { FieldWriter } from "./field-writer.ts";
@@ -38,6 +38,23 @@ class GuardedLines extends SeriesLines {
   skipped: Point | undefined = undefined;
 }
 
+/** A restart must know whether a series is split, to evaluate its next line at once or to wait. */
+const LINES_CODEC: StateCodec<GuardedLines> = {
+  save({ isSplit, position, skipped }, out) {
+    const held = skipped === undefined ? [] : [out.point(skipped)];
+    return [isSplit ? position : [], ...held];
+  },
+  load(saved, _group, from) {
+    const [position = [], skipped] = savedList(saved);
+    const lines = new GuardedLines();
+    const numbers = savedList(position).map(savedNumber);
+    lines.isSplit = numbers.length > 0;
+    if (lines.isSplit) lines.resume(numbers);
+    if (skipped !== undefined) lines.skipped = from.point(skipped);
+    return lines;
+  },
+};
+
 export class StateTracker<S> extends ImmediateNode {
   readonly #options: StateTrackerOptions<S>;
   readonly #context: NodeContext;
@@ -46,7 +63,7 @@ export class StateTracker<S> extends ImmediateNode {
   readonly #writer: FieldWriter;
   readonly #faults: InputFaults;
   /** Set if the predicate uses `isPresent`, which does not fail on a line without the field. */
-  readonly #lines: WeakMap<Group, GuardedLines> | undefined;
+  readonly #lines: GroupState<GuardedLines> | undefined;
 
   constructor(options: StateTrackerOptions<S>, context: NodeContext) {
     super(context.out);
@@ -59,7 +76,8 @@ export class StateTracker<S> extends ImmediateNode {
     this.#predicate = new GroupLambda(options.predicate, context);
     this.#writer = new FieldWriter(options.as, options.type);
     this.#faults = new InputFaults(context);
-    if (expressionKey(options.predicate).includes("isPresent")) this.#lines = new WeakMap();
+    if (expressionKey(options.predicate).includes("isPresent"))
+      this.#lines = context.groupState(LINES_CODEC);
   }
 
   override point(group: Group, point: Point): void {
@@ -80,6 +98,7 @@ export class StateTracker<S> extends ImmediateNode {
 
   override endBatch(group: Group): void {
     const lines = this.#lines?.get(group);
+    if (lines?.isSplit === false) this.#trackSkipped(group, lines);
     if (lines !== undefined) lines.skipped = undefined;
     this.out.endBatch(group);
     this.#faults.endBatch(group);
@@ -88,6 +107,7 @@ export class StateTracker<S> extends ImmediateNode {
   override deleteGroup(group: Group): void {
     this.#states.delete(group);
     this.#predicate.delete(group);
+    this.#lines?.delete(group);
     this.out.deleteGroup(group);
   }
 
@@ -97,18 +117,26 @@ export class StateTracker<S> extends ImmediateNode {
    */
   #isOtherLine(group: Group, point: Point): boolean {
     if (this.#lines === undefined) return false;
-    const lines = this.#lines.get(group) ?? new GuardedLines();
-    const isNew = lines.isFirst && this.#states.get(group) === undefined;
-    this.#lines.set(group, lines);
+    const known = this.#lines.get(group);
+    const lines = known ?? this.#lines.set(group, new GuardedLines());
     const isBlank = this.#predicate.lambda.references.every((name) => point.shape.slot(name) < 0);
-    if (lines.add(point, isBlank ? 1 : 0) !== 0 && lines.skipped !== undefined) {
-      const tracked = this.#track(group, detached(lines.skipped));
-      if (tracked !== undefined && this.#context.input === "stream") this.out.point(group, tracked);
-      else if (tracked !== undefined) this.out.batchPoint(group, tracked);
-    }
-    const isSkipped = isBlank && (lines.isSplit || (lines.isFirst && !isNew));
+    const isMissing = lines.add(point, isBlank ? 1 : 0) !== 0;
+    if (isMissing || !(lines.isSplit || lines.isRepeat)) this.#trackSkipped(group, lines);
+    if (lines.isRepeat && lines.isFirst && !lines.isSplit) return true;
+    // A batch, or a snapshot of an earlier release, has a state before anything is known of its lines.
+    const mayBeSplit = known === undefined && this.#states.get(group) !== undefined;
+    const isSkipped = isBlank && (lines.isSplit || mayBeSplit);
     lines.skipped = isSkipped ? point : undefined;
     return isSkipped;
+  }
+
+  #trackSkipped(group: Group, lines: GuardedLines): void {
+    const { skipped } = lines;
+    lines.skipped = undefined;
+    const tracked = skipped && this.#track(group, detached(skipped));
+    if (tracked === undefined) return;
+    if (this.#context.input === "stream") this.out.point(group, tracked);
+    else this.out.batchPoint(group, tracked);
   }
 
   #track(group: Group, point: Point): Point | undefined {

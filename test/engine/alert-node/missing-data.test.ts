@@ -292,3 +292,75 @@ test("an alert that was pending in the snapshot and fired before a kill resolves
   await third.write(linesOf([["load=1"]], 4).join(""));
   expect([levels(second), levels(third)]).toEqual([["CRITICAL 30"], ["OK 40"]]);
 });
+
+describe.each([
+  `stateCount(lambda: isPresent("error"))|alert().crit(lambda: "state_count" >= 2)`,
+  `stateDuration(lambda: isPresent("error"))|alert().crit(lambda: "state_duration" >= 10.0)`,
+  `alert().crit(lambda: isPresent("error"))`,
+  `alert().crit(lambda: "error" > 0).missingData('resolve')`,
+])("%s", (nodes) => {
+  const script = `${FROM}|${nodes}.stateChangesOnly().topic('x')`;
+  const failures = [true, true, false, true, true, false, false, true];
+
+  /** Returns the events so far after each line. */
+  async function progress(lines, restartAt, edit = (_snapshots) => {}) {
+    const snapshots = new Snapshots();
+    let t = new TestEngine({ snapshots });
+    t.start("t", script);
+    let earlier = [];
+    const seen = [];
+    for (const [i, line] of lines.entries()) {
+      if (i === restartAt) {
+        await t.engine.close();
+        edit(snapshots);
+        const { states } = t.alerts;
+        earlier = levels(t);
+        t = new TestEngine({ snapshots });
+        for (const [key, state] of states) t.alerts.states.set(key, state);
+        t.start("t", script);
+      }
+      await t.write(line);
+      seen.push([...earlier, ...levels(t)].join());
+    }
+    return seen;
+  }
+
+  const single = linesOf(failures.map((fails) => [fails ? "up=1,error=1" : "up=1"]));
+  const split = (lines) => linesOf(failures.map((fails) => (fails ? lines : ["up=1"])));
+
+  test.each([
+    ["one line", single],
+    ["the field on its first line", split(["error=1", "up=1"])],
+    ["the field on its last line", split(["up=1", "error=1"])],
+  ])("sends the same events across a restart for a series with %s", async (_, lines) => {
+    const steady = await progress(lines, -1);
+    expect(steady.at(-1)).toContain("OK 30");
+    const timeOf = (at) => lines[at].split(" ")[2];
+    for (let at = 2; at < lines.length; at++) {
+      // An alert node saves nothing of a series that is OK, so it misses the earlier lines.
+      if (nodes.startsWith("alert") && timeOf(at) === timeOf(at - 1)) continue;
+      expect(await progress(lines, at), `restart before line ${at}`).toEqual(steady);
+    }
+  });
+
+  test("loses no point after a snapshot that does not say whether the series is split", async () => {
+    const withoutLines = ({ texts }) => {
+      const snapshot = JSON.parse(texts.get("t"));
+      for (const state of snapshot.states) state?.groups.splice(2);
+      texts.set("t", JSON.stringify(snapshot));
+    };
+    const steady = await progress(single, -1);
+    expect((await progress(single, 2, withoutLines)).at(-1)).toBe(steady.at(-1));
+  });
+
+  test("loses no point after a restart without a snapshot", async () => {
+    const events = await progress(single, 2, ({ texts }) => texts.clear());
+    expect(events.at(-1)).toContain("OK 30");
+  });
+});
+
+test("a guarded stateCount counts the first point of its first window", async () => {
+  const script = `${FROM}|window().periodCount(2).everyCount(2)|stateCount(lambda: !isPresent("ok"))
+    |alert().crit(lambda: "state_count" >= 2).topic('x')`;
+  expect(await eventsOf(script, [["up=1"], ["up=1"]])).toEqual(["CRITICAL 20"]);
+});
