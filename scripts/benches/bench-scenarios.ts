@@ -44,6 +44,7 @@ export interface Scenario {
 }
 
 const CPU = "stream|from().measurement('cpu')";
+const IS_LOG_ERROR = `"message" =~ /(?i)(error|exception).{0,100}(timeout|refused)/`;
 const MIXED = ["cpu", "mem", "disk", "net", "http_access"] as const;
 const MEAN_OF = {
   cpu: "usage_user",
@@ -238,6 +239,29 @@ export const SCENARIOS: readonly Scenario[] = [
     collected: (written) => ({ window3: written.each, mean4: closed(10, written) }),
     alerts: () => 0,
     targets: { "points/CPU-s": 188_000, "MiB peak": 300 },
+  },
+  {
+    name: "logs",
+    what: "a regular expression on log lines, in a stream and in windows of 12,000 lines",
+    data: { measurements: ["log"], hosts: 1_000, points: 240_000 },
+    scripts: () => [
+      `stream|from().measurement('log')|where(lambda: ${IS_LOG_ERROR})
+        |window().periodCount(1200).everyCount(1200)|count('message')`,
+      `stream|from().measurement('log')|window().periodCount(12000).everyCount(12000)
+        |where(lambda: ${IS_LOG_ERROR})|count('message')`,
+    ],
+    collected: ({ each }) => ({ from1: each }),
+    targets: { "points/CPU-s": 150_000 },
+  },
+  {
+    name: "forecast",
+    what: "holtWinters with a season of 168, on two seasons of one host",
+    data: cpu(1, 1_008),
+    scripts: () => [
+      `${CPU}|window().periodCount(336).everyCount(336)|holtWinters('usage_user', 1, 168, 1s)
+        |httpOut('forecast')`,
+    ],
+    collected: ({ each }) => ({ http_out4: Math.floor(each / 336) }),
   },
   storm("storm-1", 1, "", 13_000),
   storm("storm-1000", 1_000, ".groupBy('host')", 12_000),

@@ -12,6 +12,7 @@ const LONG = Array.from({ length: 10_000 }, (_, i) =>
   String(i / 100 + ((i * 7919) % 9973) / 1.0007e6),
 );
 const REGIONS = ["us-east", "us-west", "eu-west", "ap-south"];
+const STACK_TRACE = "at com.example.shop.Orders.place(Orders.java:42) ".repeat(40);
 const FIRST_SECOND = 1_700_000_000;
 
 type Line = (host: number, round: number, random: SeededRandom) => string;
@@ -47,6 +48,10 @@ const LINES: Readonly<Record<string, Line>> = {
     `agent="Mozilla/5.0 (X11; Linux x86_64) Gecko/20100101",bytes=${r.below(1e5)}i,` +
     `client_ip="10.1.${r.below(256)}.${r.below(256)}",path="/api/v1/items?tag=\\"new\\"",` +
     `resp_ms=${long(r)},slow=${r.below(2) === 0 ? "true" : "false"}`,
+  /** One line in ten is an error, with a stack trace of about 2 kB. */
+  log: (host, _, r) =>
+    `log,${hostTags(host)} message="GET /api/v1/items/${r.below(1e6)} ` +
+    `${r.below(10) === 0 ? `${STACK_TRACE} Exception: connection refused` : "served in 12 ms"}"`,
   tiny: (host, _, r) => `tiny,host=host-${host} v=${r.below(1e4) / 100}`,
   /** `seq` numbers the points from 0, in the order in which they are generated. */
   event: (host, n) => `event,host=host-${host} seq=${n}i`,

@@ -116,14 +116,13 @@ export class Edge implements NodeInput {
     if (this.#groups !== undefined) {
       for (let i = 0; i < count; i++) this.#groups.add(groups[i] as Group, 1);
     }
-    const before = work.beginRun(count);
+    const wasInRun = work.beginRun();
     try {
       this.#to.points(groups, points, count);
     } catch (error) {
-      this.#rethrow(error);
-      reportSkippedWork(this.#into);
+      throw this.#failure(error);
     } finally {
-      work.endRun(before);
+      this.#endRun(wasInRun);
     }
   }
 
@@ -135,14 +134,13 @@ export class Edge implements NodeInput {
     this.#collected += count;
     if (this.#ticks !== undefined) group.seen = this.#ticks.now;
     if (this.#groups !== undefined) this.#groups.add(group, count);
-    const before = work.beginRun(count);
+    const wasInRun = work.beginRun();
     try {
       sendRun(this.#to, group, points, count);
     } catch (error) {
-      this.#rethrow(error);
-      reportSkippedWork(this.#into);
+      throw this.#failure(error);
     } finally {
-      work.endRun(before);
+      this.#endRun(wasInRun);
     }
   }
 
@@ -314,6 +312,10 @@ export class Edge implements NodeInput {
   #leave(): void {
     if (work.isExhausted) this.#markBroken();
     if (work.leave()) reportSkippedWork(this.#into);
+  }
+
+  #endRun(wasInRun: boolean): void {
+    for (let skipped = work.endRun(wasInRun); skipped > 0; skipped--) reportSkippedWork(this.#into);
   }
 
   #markBroken(): void {

@@ -34,6 +34,7 @@ import { dotOfTask } from "./runtime/dot.ts";
 import { engineAlerts } from "./runtime/engine-alerts.ts";
 import type { ForkTarget } from "./runtime/fork.ts";
 import { SeriesCleanup } from "./runtime/series-cleanup.ts";
+import { SkippedWork } from "./runtime/skipped-work.ts";
 import { type EdgeCount, edgeCountsOf, nodeErrorsOf, RateMeter, statsOf } from "./runtime/stats.ts";
 import type { TaskBatch } from "./runtime/task.ts";
 import { TaskMaster, type TaskMasterOptions } from "./runtime/task-master.ts";
@@ -61,7 +62,7 @@ const CLOSED: StartOutcome = { kind: "refused", error: "the server is shutting d
 export class InProcessEngine implements EngineHost, PartitionedEngine {
   readonly rules: StatusReader;
   readonly #services: EngineServices;
-  readonly #skips = new Map<string, number>();
+  readonly #skips: SkippedWork;
   readonly #master: TaskMaster;
   readonly #writes: WriteQueue;
   readonly #cleanup: SeriesCleanup;
@@ -72,11 +73,12 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   constructor(services: EngineServices, table: SeriesTable, options: EngineOptions) {
     const engine = { master: () => this.#master, writes: () => this.#writes };
     const alerts = engineAlerts(services.alerts, engine, options.isReplay === true);
+    this.#skips = new SkippedWork(services.clock, (id) => this.#master.get(id)?.definition);
     this.#services = {
       isOffline: options.isReplay === true,
       ...services,
       alerts,
-      skippedWork: (task) => void this.#skips.set(task, services.clock.monoMs()),
+      skippedWork: (task) => this.#skips.record(task),
     };
     this.#master = new TaskMaster(
       {
@@ -270,12 +272,17 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   }
 
   failure(task: string): string {
+    return this.nodeFailure(task) || this.#skips.failure(task);
+  }
+
+  /** The current failure of one of the task's nodes, prefixed with the node's name, or "". */
+  nodeFailure(task: string): string {
     const running = this.#master.get(task);
     return running === undefined ? "" : failureOf(running);
   }
 
   *failingTasks(): Generator<string> {
-    for (const task of this.#master.tasks()) if (failureOf(task) !== "") yield task.id;
+    for (const { id } of this.#master.tasks()) if (this.failure(id) !== "") yield id;
   }
 
   failedSource(task: string): string | undefined {
@@ -338,10 +345,9 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     });
   }
 
-  /** When each running task last skipped an evaluation at the work limit, in monotonic ms. */
-  skippedWork(): ReadonlyMap<string, number> {
-    for (const id of this.#skips.keys()) if (!this.isRunning(id)) this.#skips.delete(id);
-    return this.#skips;
+  /** The running tasks that have recently skipped an evaluation at the work limit. */
+  skippedWork(): readonly string[] {
+    return this.#skips.tasks();
   }
 
   /** See `WriteQueue.futurePoint`. */

@@ -174,7 +174,7 @@ export interface EngineHost {
   readonly rules: RuleStatuses;
   /** Returns the cumulative counters of all running tasks. */
   works(): Iterable<TaskWork>;
-  /** The current failure of a running task, prefixed with the node's name, or "". */
+  /** The current failure of a running task, which includes skipped evaluations, or "". */
   failure(task: string): string;
   /** The running tasks that have a `failure`. */
   failingTasks(): Iterable<string>;
@@ -330,7 +330,7 @@ export interface EngineServices extends IoPorts {
   /** Called after a task has been stopped by a fatal error in a node. */
   taskFailed(task: string, error: string): void;
   /** A task has skipped an evaluation at the limit of `lib/work-meter.ts`. */
-  skippedWork?(task: string): void;
+  skippedWork?(task: RunningTask): void;
   /** A task is about to be started. */
   taskStarting?(): void;
   /** Called with the size of each accepted write. */

@@ -6,6 +6,7 @@
  * object. The calls for one batch are never interleaved with other messages.
  */
 
+import { WorkLimitError, work } from "#lib/work-meter.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { BatchFold, FoldedBatch } from "./batches/batch-fold.ts";
@@ -122,7 +123,23 @@ export function sendRun(
   count: number,
 ): void {
   if (to.run !== undefined) to.run(group, points, count);
-  else for (let i = 0; i < count; i++) to.point(group, points[i] as Point);
+  else for (let i = 0; i < count; i++) sendPointOfRun(to, group, points[i] as Point);
+}
+
+/** Sends a point of a run with its own budget of work, so that skipping it affects no other point. */
+export function sendPointOfRun(to: NodeInput, group: Group, point: Point): void {
+  if (!work.isInRun) {
+    to.point(group, point);
+    return;
+  }
+  if (!work.enter(0)) return;
+  try {
+    to.point(group, point);
+  } catch (error) {
+    if (!(error instanceof WorkLimitError)) throw error;
+  } finally {
+    work.leavePoint();
+  }
 }
 
 /** The earliest time at which a `progress` call matters, in ms, or −∞ if unknown. */
@@ -136,7 +153,7 @@ export class TerminalNode implements NodeInput {
   point(_group: Group, _point: Point): void {}
 
   points(groups: readonly Group[], points: readonly Point[], count: number): void {
-    for (let i = 0; i < count; i++) this.point(groups[i] as Group, points[i] as Point);
+    for (let i = 0; i < count; i++) sendPointOfRun(this, groups[i] as Group, points[i] as Point);
   }
 
   beginBatch(_group: Group, _begin: BatchBegin): void {}
@@ -168,11 +185,11 @@ export class ForwardingNode implements NodeInput {
   }
 
   points(groups: readonly Group[], points: readonly Point[], count: number): void {
-    for (let i = 0; i < count; i++) this.point(groups[i] as Group, points[i] as Point);
+    for (let i = 0; i < count; i++) sendPointOfRun(this, groups[i] as Group, points[i] as Point);
   }
 
   run(group: Group, points: readonly Point[], count: number): void {
-    for (let i = 0; i < count; i++) this.point(group, points[i] as Point);
+    for (let i = 0; i < count; i++) sendPointOfRun(this, group, points[i] as Point);
   }
 
   beginBatch(group: Group, begin: BatchBegin): void {
@@ -276,7 +293,7 @@ export class FanOut implements NodeInput {
   }
 
   points(groups: readonly Group[], points: readonly Point[], count: number): void {
-    for (let i = 0; i < count; i++) this.point(groups[i] as Group, points[i] as Point);
+    for (let i = 0; i < count; i++) sendPointOfRun(this, groups[i] as Group, points[i] as Point);
   }
 
   beginBatch(group: Group, begin: BatchBegin): void {

@@ -2,15 +2,16 @@
  * Bounds the work that one point or batch causes in a task, so that no script blocks the process.
  *
  * Nodes, functions and templates can multiply each other's cost, so they share one count. It is a
- * count and not a time, so that all members skip the same evaluations. A task runs synchronously, so
- * one meter serves the whole process. Outside a task, nothing is limited.
+ * count and not a time, so that a busy machine skips nothing. Each point of a run has its own
+ * budget. A task runs synchronously, so one meter serves the whole process. Outside a task, nothing
+ * is limited.
  */
 
 import { WORK_STEPS_MAX } from "./limits.ts";
 
 const UNLIMITED = Number.POSITIVE_INFINITY;
 /** String operations handle about this many characters in one step. */
-const CHARACTERS_PER_STEP = 8;
+const CHARACTERS_PER_STEP = 16;
 /** Shorter strings cost no more than the call. */
 const LONG_STRING = 1_024;
 
@@ -26,20 +27,24 @@ class WorkMeter {
   #left = UNLIMITED;
   /** The number of messages that are being processed inside one another. */
   #depth = 0;
-  /** What was left when the outermost message began. */
-  #outer = UNLIMITED;
+  /** True during a run of points. Its conditions are evaluated outside any message. */
+  #isInRun = false;
+  /** The points of the current run whose skipping has not been reported. */
+  #skippedInRun = 0;
 
   get isExhausted(): boolean {
     return this.#left < 0;
   }
 
+  get isInRun(): boolean {
+    return this.#isInRun;
+  }
+
   /** Begins a message. The outermost one gets a full budget. If this returns true, call `leave`. */
   enter(steps: number): boolean {
-    if (this.#left < 0) return false;
-    if (this.#depth++ === 0) {
-      this.#outer = this.#left;
-      this.#left = WORK_STEPS_MAX;
-    }
+    if (this.#depth === 0) this.#left = WORK_STEPS_MAX;
+    else if (this.#left < 0) return false;
+    this.#depth++;
     this.#left -= steps;
     return true;
   }
@@ -48,20 +53,35 @@ class WorkMeter {
   leave(): boolean {
     if (--this.#depth > 0) return false;
     const isExceeded = this.#left < 0;
-    // The rest of a run is skipped too, because each of its points could take as long.
-    if (!isExceeded || this.#outer === UNLIMITED) this.#left = this.#outer;
+    this.#left = this.#isInRun ? WORK_STEPS_MAX : UNLIMITED;
     return isExceeded;
   }
 
-  /** Begins a run of points, whose messages each get their own budget. Pass the result to `endRun`. */
-  beginRun(points: number): number {
-    const before = this.#left;
-    this.#left = this.#depth === 0 && before >= 0 ? WORK_STEPS_MAX : before - points;
-    return before;
+  /** Like `leave`, for a point of a run. `endRun` counts the point if it was skipped. */
+  leavePoint(): void {
+    if (this.leave()) this.#skippedInRun++;
   }
 
-  endRun(before: number): void {
-    if (this.#depth === 0) this.#left = before;
+  /** Begins a run of points, or passes it on to the next node. Give the result to `endRun`. */
+  beginRun(): boolean {
+    const wasInRun = this.#isInRun;
+    this.#isInRun = true;
+    this.renew();
+    return wasInRun;
+  }
+
+  /** Gives a full budget to a condition that is evaluated for a point of a run. */
+  renew(): void {
+    if (this.#isInRun && this.#depth === 0) this.#left = WORK_STEPS_MAX;
+  }
+
+  /** Returns the number of points that were skipped. */
+  endRun(wasInRun: boolean): number {
+    const skipped = this.#skippedInRun;
+    this.#skippedInRun = 0;
+    this.#isInRun = wasInRun;
+    if (this.#depth === 0) this.#left = wasInRun ? WORK_STEPS_MAX : UNLIMITED;
+    return skipped;
   }
 
   /** Counts work that has been done. */
@@ -80,14 +100,19 @@ class WorkMeter {
     if (length > LONG_STRING) this.spend(length / CHARACTERS_PER_STEP);
   }
 
+  /** Throws `WorkLimitError` at the limit, so that it is not mistaken for an error of the script. */
+  throwIfExhausted(): void {
+    if (this.#left < 0) throw new WorkLimitError();
+  }
+
   /** Runs code that a task calls, but that must not be cut short, such as the delivery of an event. */
   unlimited(run: () => void): void {
-    const [left, depth, outer] = [this.#left, this.#depth, this.#outer];
-    [this.#left, this.#depth] = [UNLIMITED, 0];
+    const [left, depth, isInRun] = [this.#left, this.#depth, this.#isInRun];
+    [this.#left, this.#depth, this.#isInRun] = [UNLIMITED, 0, false];
     try {
       run();
     } finally {
-      [this.#left, this.#depth, this.#outer] = [left, depth, outer];
+      [this.#left, this.#depth, this.#isInRun] = [left, depth, isInRun];
     }
   }
 }

@@ -1,6 +1,6 @@
 /** A script that needs too much work skips that evaluation, and other tasks go on. */
 
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { TestEngine } from "#test/support/engine.ts";
@@ -63,17 +63,20 @@ test.each(Object.entries(CASES))(
     );
     const levels = () => site.alerts.events.map(({ id, level }) => `${id} ${levelName(level)}`);
     await site.write(cheap.join("\n"));
-    expect([levels(), site.engine.skippedWork().size]).toEqual([["a CRITICAL"], 0]);
+    expect([levels(), site.engine.skippedWork()]).toEqual([["a CRITICAL"], []]);
 
     await site.write([...costly, "o v=1 90000000"].join("\n"));
     expect(levels()).toEqual(["a CRITICAL", "o CRITICAL"]);
     expect(site.failed).toEqual([]);
     expect(site.errors()[0]).toContain("skipped an evaluation: one point or batch needs more than");
-    const issues = (laterMs) =>
-      skippedWorkIssues(site.engine.skippedWork(), site.clock.monoMs() + laterMs).map(
-        ({ name }) => name,
-      );
-    expect([issues(0), issues(3_600_000)]).toEqual([["heavy:skipped"], []]);
+    const reports = () => [
+      skippedWorkIssues(site.engine.skippedWork()).map(({ name }) => name),
+      [...site.engine.failingTasks()],
+    ];
+    expect(reports()).toEqual([["heavy:skipped"], ["heavy"]]);
+    expect(site.engine.failure("heavy")).toStartWith("skipped an evaluation");
+    site.clock.advance(3_600_000);
+    expect(reports()).toEqual([[], []]);
   },
 );
 
@@ -83,6 +86,63 @@ test("a task evaluates the next write after it has skipped a point", async () =>
   site.start("heavy", script);
   for (const lines of [cheap, costly, ['m s="b" 3']]) await site.write(lines.join("\n"));
   expect(site.alerts.events.map(({ level }) => levelName(level))).toEqual(["CRITICAL", "OK"]);
+});
+
+const doubled = (times) => range(times).reduce((inner) => `(${inner} + ${inner})`, '"s"');
+const HUGE = `strHasPrefix(${doubled(10)}, '')`;
+
+test.each([
+  ["from", `${FROM}.where(lambda: ${HUGE})${ALERT}`],
+  ["where", `${FROM}.groupBy('h')|where(lambda: ${HUGE})${ALERT}`],
+  ["eval", `${FROM}|eval(lambda: float(${HUGE})).as('v')${ALERT}`],
+  ["alert", `${FROM}|alert().id('a').crit(lambda: ${HUGE}).topic('t')`],
+])("a point that is skipped in %s affects no other point of its write", async (_, script) => {
+  const site = new TestEngine();
+  site.start("heavy", script);
+  // The first run is timed point by point.
+  await site.write('m v=1,s="" 0');
+  await site.write(
+    ["", "a".repeat(100_000), "", ""].map((s, i) => `m v=1,s="${s}" ${i + 1}`).join("\n"),
+  );
+  expect(site.alerts.events.map(({ time }) => time.ns)).toEqual([0, 1, 3, 4]);
+  expect([site.engine.skippedWork(), site.failed]).toEqual([["heavy"], []]);
+});
+
+test("an edited task is not shown as failing", async () => {
+  const site = new TestEngine();
+  site.start("heavy", CASES.concatenation.script);
+  await site.write(CASES.concatenation.costly[0]);
+  expect(site.engine.failure("heavy")).not.toBe("");
+  await site.engine.replace("heavy", () => site.start("heavy", `${FROM}${ALERT}`));
+  expect([site.engine.isRunning("heavy"), site.engine.failure("heavy")]).toEqual([true, ""]);
+});
+
+describe("a large but legitimate script is evaluated completely", () => {
+  const MATCH = `where(lambda: "s" =~ /(?i)(error|exception).{0,100}(timeout|refused)/)`;
+  const logs = (count, length) =>
+    range(count).map((i) => `m v=1,s="${"-".repeat(length)}${i % 10 ? "" : "ERROR timeout"}" ${i}`);
+  const eventsOf = async (script, lines) => {
+    const site = new TestEngine();
+    site.start("t", script);
+    await site.write(lines.join("\n"));
+    expect([site.errors(), site.engine.skippedWork()]).toEqual([[], []]);
+    return site.alerts.events;
+  };
+
+  test("a regular expression on a window of 12,000 log lines", async () => {
+    const script = `${FROM}|window().periodCount(12000).everyCount(12000)|${MATCH}|count('s').as('v')${ALERT}`;
+    const events = await eventsOf(script, logs(12_000, 220));
+    expect(events.map(({ fields }) => fields.v)).toEqual([1200]);
+  });
+
+  test("a regular expression on a stream of stack traces", async () => {
+    expect(await eventsOf(`${FROM}|${MATCH}${ALERT}`, logs(600, 8_000))).toHaveLength(60);
+  });
+
+  test("points that exceed the limit only together", async () => {
+    const script = `${FROM}|where(lambda: strHasPrefix(${doubled(10)}, '-'))${ALERT}`;
+    expect(await eventsOf(script, logs(40, 10_000))).toHaveLength(40);
+  });
 });
 
 test("a template that works on long strings is replaced by a plain text", async () => {

@@ -85,6 +85,8 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     canListOnly: () => unsupported(cluster, ["listed health alerts"]) === undefined,
     lasting: [
       (nowMs) => tasks.check(nowMs),
+      // Not opt-in, because it stands in for alerts that a release without the limit would send.
+      () => skippedWorkIssues(parts.engine.engine.skippedWork()),
       (nowMs) => {
         const symptoms = [...inputs.check(nowMs), ...noData(nowMs)];
         const cause = silentMemberIssues(parts.tasks.catchUp.silentInputs(), localMember(cluster));
@@ -109,7 +111,6 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"]),
     ],
     optIn: [
-      (nowMs) => skippedWorkIssues(parts.engine.engine.skippedWork(), nowMs),
       () => omissionIssues(alerting.alerts.reports, "detail"),
       (nowMs) => futurePointIssues(parts.engine.engine.futurePoint(), nowMs),
       () => idleGroupIssues(parts.engine.engine.keptIdleGroups(), localMember(cluster)),
@@ -196,7 +197,7 @@ function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
         // A Prometheus that is down has one alert of its own, instead of one per rule.
         const source = host.failedSource(task);
         const isExplained = source !== undefined && engine.outside.prometheus.isSuspect(source);
-        return isExplained ? "" : host.failure(task);
+        return isExplained ? "" : host.nodeFailure(task);
       },
       ingress: () => host.ingress(),
       failing: () => tasks.tasks.failing(ISSUES_MAX),

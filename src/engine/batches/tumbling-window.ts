@@ -13,7 +13,7 @@ import { addDuration, type Time, truncateTime } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { NodeContext } from "../node.ts";
-import { ForwardingNode } from "../receiver.ts";
+import { ForwardingNode, sendPointOfRun } from "../receiver.ts";
 import type { BufferedPoints } from "../runtime/task-budget.ts";
 import { type SnapshotReader, savedList, savedNumber, savedText } from "../snapshots/snapshot.ts";
 import { TimedState } from "../time/timed-state.ts";
@@ -85,7 +85,7 @@ export class TumblingWindow extends ForwardingNode {
   }
 
   override points(groups: readonly Group[], points: readonly Point[], count: number): void {
-    for (let i = 0; i < count; i++) this.point(groups[i] as Group, points[i] as Point);
+    for (let i = 0; i < count; i++) sendPointOfRun(this, groups[i] as Group, points[i] as Point);
   }
 
   readonly wantsProgress = true;

@@ -6,6 +6,7 @@
  * clock or random numbers is not shared. The lambda itself caches results that depend only on tags.
  */
 
+import { work } from "#lib/work-meter.ts";
 import type { Point } from "#model/point.ts";
 import type { LambdaServices } from "#tick/functions/spec.ts";
 import { compileLambda, type Lambda } from "#tick/lambda/lambda.ts";
@@ -274,6 +275,8 @@ class SharedFilter implements PointFilter {
       this.#results[runIndex] = holds ? HOLDS : HOLDS_NOT;
       return holds;
     } catch (error) {
+      // The work limit is not cached, because another task has its own budget for the point.
+      work.throwIfExhausted();
       this.#results[runIndex] = FAILS;
       this.#errors[runIndex] = error;
       throw error;

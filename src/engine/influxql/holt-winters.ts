@@ -23,6 +23,8 @@ const GRID_MAX = 100_000;
 const FORECASTS_MAX = 100_000;
 /** The search ends when the standard deviation of the simplex's errors is below this value. */
 const EPSILON = 1e-4;
+/** The values of a curve that are computed in one step of `lib/work-meter.ts`. */
+const VALUES_PER_STEP = 8;
 const GUESSES: readonly number[] = [0.3, 0.7];
 
 interface Settings {
@@ -90,7 +92,8 @@ class Forecaster implements Collector {
     const grid = this.#grid();
     if (grid === undefined || grid.length < 2) return [];
     const parameters = fit(grid, season >= 2 ? season : 0);
-    const { curve } = draw(parameters, first.value, grid.length + horizon);
+    const curve = Array.from({ length: grid.length + horizon }, () => 0);
+    draw(parameters, first.value, curve);
     const values = withFit ? curve : curve.slice(grid.length);
     const from = withFit ? first.nanos : last.nanos + BigInt(interval);
     return values.flatMap((value, i) => {
@@ -123,9 +126,11 @@ class Forecaster implements Collector {
 
 /** α, β, γ, φ, level and trend, followed by one factor per position in the season. */
 type Parameters = readonly number[];
+const FACTORS_AT = 6;
 
 function fit(grid: readonly number[], season: number): Parameters {
   work.spend(season ** 2);
+  const curve = grid.slice();
   const start = firstGuess(grid, season);
   let best: Vertex | undefined;
   for (const alpha of GUESSES) {
@@ -133,7 +138,7 @@ function fit(grid: readonly number[], season: number): Parameters {
       for (const gamma of GUESSES) {
         for (const phi of GUESSES) {
           const guess = [alpha, beta, gamma, phi, ...start];
-          const found = minimize((p) => squaredError(p, grid), guess, EPSILON);
+          const found = minimize((p) => squaredError(p, grid, curve), guess, EPSILON);
           if (best === undefined || found.value < best.value) best = found;
         }
       }
@@ -160,43 +165,45 @@ function firstGuess(grid: readonly number[], season: number): readonly number[] 
 }
 
 /** Returns the squared error of a curve, with the parameters as `draw` has adjusted them. */
-function squaredError(p: Parameters, grid: readonly number[]): Vertex {
-  // Each step of the search also visits every parameter of every vertex.
-  work.spend(grid.length / 2 + p.length ** 2 / 16);
-  const { curve, left } = draw(p, grid[0] as number, grid.length);
+function squaredError(p: Parameters, grid: readonly number[], curve: number[]): Vertex {
+  const at = draw(p, grid[0] as number, curve);
   let value = 0;
-  grid.forEach((seen, i) => {
-    if (Number.isNaN(seen)) return;
+  for (let i = 0; i < grid.length; i++) {
+    const seen = grid[i] as number;
+    if (Number.isNaN(seen)) continue;
     const drawn = curve[i] as number;
     value += Number.isNaN(drawn) ? Number.POSITIVE_INFINITY : (drawn - seen) ** 2;
-  });
-  return { at: left, value };
+  }
+  return { at, value };
 }
 
-/** Returns the curve, and the parameters after clamping and after updating the seasonal factors. */
-function draw(
-  p: Parameters,
-  first: number,
-  length: number,
-): { readonly curve: readonly number[]; readonly left: Parameters } {
-  const smoothing = p.slice(0, 4).map((x) => Math.min(1, Math.max(0, x)));
-  const [alpha = 0, beta = 0, gamma = 0, phi = 0] = smoothing;
-  const [start = 0, slope = 0, ...factors] = p.slice(4);
-  const season = factors.length;
-  const curve = [first];
-  let [value, level, trend, reach] = [first, start, slope, phi];
-  for (let i = 1; i < length; i++) {
-    const place = season === 0 ? 0 : (2 * i - 2) % season;
-    const factor = factors[place] ?? 1;
-    const ahead = season === 0 ? 1 : (factors[(3 * i - 2) % season] as number);
+/** Fills the curve. Returns the parameters after clamping and after updating the seasonal factors. */
+function draw(p: Parameters, first: number, curve: number[]): Parameters {
+  work.spend((curve.length + p.length) / VALUES_PER_STEP);
+  const left = p.slice();
+  for (let i = 0; i < 4; i++) left[i] = Math.min(1, Math.max(0, p[i] as number));
+  const [alpha = 0, beta = 0, gamma = 0, phi = 0, start = 0, slope = 0] = left;
+  const season = p.length - FACTORS_AT;
+  curve[0] = first;
+  let value = first;
+  let level = start;
+  let trend = slope;
+  let reach = phi;
+  let power = phi;
+  for (let i = 1; i < curve.length; i++) {
+    const place = season === 0 ? 0 : FACTORS_AT + ((2 * i - 2) % season);
+    const factor = season === 0 ? 1 : (left[place] as number);
+    const ahead = season === 0 ? 1 : (left[FACTORS_AT + ((3 * i - 2) % season)] as number);
     const expected = level + phi * trend;
     const risen = alpha * (value / factor) + (1 - alpha) * expected;
     trend = beta * (risen - level) + (1 - beta) * phi * trend;
     level = risen;
-    if (season > 0) factors[place] = gamma * (value / expected) + (1 - gamma) * factor;
+    if (season > 0) left[place] = gamma * (value / expected) + (1 - gamma) * factor;
     value = (level + reach * trend) * ahead;
-    reach += phi ** i;
-    curve.push(value);
+    // Powers are slow. They stay 1, or shrink until they are too small to change the sum.
+    if (phi !== 1 && reach + power !== reach) power = phi ** i;
+    reach += power;
+    curve[i] = value;
   }
-  return { curve, left: [...smoothing, start, slope, ...factors] };
+  return left;
 }

@@ -8,6 +8,8 @@
  * usual coefficients.
  */
 
+import { work } from "#lib/work-meter.ts";
+
 /** A point of the simplex and its function value. */
 export interface Vertex {
   readonly at: readonly number[];
@@ -16,6 +18,8 @@ export interface Vertex {
 
 /** Maximum number of iterations, after which the best point so far is returned. */
 const STEPS_MAX = 1_000;
+/** The coordinates that are summed or moved in one step of `lib/work-meter.ts`. */
+const COORDINATES_PER_STEP = 128;
 const REFLECT = 1;
 const EXPAND = 2;
 const CONTRACT = 0.5;
@@ -52,11 +56,7 @@ function improve(simplex: Vertex[], objective: (at: readonly number[]) => Vertex
     least,
   );
   const worst = simplex[most] as Vertex;
-  const centre = worst.at.map((_, i) => {
-    let sum = 0;
-    for (const vertex of simplex) if (vertex !== worst) sum += vertex.at[i] as number;
-    return sum / worst.at.length;
-  });
+  const centre = centreWithout(worst, simplex);
   /** Returns the point on the line from the centre through `to`, at `scale` times the distance. */
   const towards = (to: readonly number[], scale: number): Vertex =>
     objective(centre.map((c, i) => c + scale * ((to[i] as number) - c)));
@@ -76,13 +76,28 @@ function improve(simplex: Vertex[], objective: (at: readonly number[]) => Vertex
     simplex[most] = contracted;
     return;
   }
+  work.spend(simplex.length ** 2 / COORDINATES_PER_STEP);
   const best = (simplex[least] as Vertex).at;
   simplex.forEach(({ at, value }, i) => {
     if (i === least) return;
-    const closer = at.map((x, j) => (best[j] as number) + (x - (best[j] as number)) / 2);
+    const closer = at.slice();
+    for (let j = 0; j < closer.length; j++)
+      closer[j] = (best[j] as number) + ((at[j] as number) - (best[j] as number)) / 2;
     simplex[i] = { at: closer, value };
   });
   for (const i of [most, next]) simplex[i] = objective((simplex[i] as Vertex).at);
+}
+
+function centreWithout(worst: Vertex, simplex: readonly Vertex[]): readonly number[] {
+  const n = worst.at.length;
+  work.spend(n ** 2 / COORDINATES_PER_STEP);
+  const centre = worst.at.slice().fill(0);
+  for (const { at } of simplex) {
+    if (at === worst.at) continue;
+    for (let i = 0; i < n; i++) centre[i] = (centre[i] as number) + (at[i] as number);
+  }
+  for (let i = 0; i < n; i++) centre[i] = (centre[i] as number) / n;
+  return centre;
 }
 
 function valueAt(simplex: readonly Vertex[], i: number): number {

@@ -200,7 +200,7 @@ class Combine extends ForwardingNode {
         `refusing to perform combination as total combinations ${total} exceeds max combinations ${this.#options.max}`,
       );
     }
-    // All combinations share one budget, also when the point has arrived in a run.
+    // All combinations share one budget, also when the task's end releases them.
     if (!work.enter(total * k * COMBINED_POINT_STEPS)) return;
     try {
       const chosen = Array.from({ length: k }, (_, i) => i);

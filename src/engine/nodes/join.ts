@@ -16,7 +16,7 @@ import { Calls, strings } from "../calls.ts";
 import { type JoinFill, JoinGroups, type JoinOptions } from "../join/join-groups.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { list, method, value } from "../properties.ts";
-import type { BatchBegin, NodeInput } from "../receiver.ts";
+import { type BatchBegin, type NodeInput, sendPointOfRun } from "../receiver.ts";
 
 export const join = defineNode<JoinOptions>({
   method: "join",
@@ -145,7 +145,7 @@ class Input implements NodeInput {
   }
 
   points(groups: readonly Group[], points: readonly Point[], count: number): void {
-    for (let i = 0; i < count; i++) this.point(groups[i] as Group, points[i] as Point);
+    for (let i = 0; i < count; i++) sendPointOfRun(this, groups[i] as Group, points[i] as Point);
   }
 
   beginBatch(_group: Group, begin: BatchBegin): void {

@@ -18,7 +18,7 @@ import { SeriesMemo } from "../groups/series-memo.ts";
 import { BUFFERED_MESSAGES_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { value } from "../properties.ts";
-import type { BatchBegin, NodeInput } from "../receiver.ts";
+import { type BatchBegin, type NodeInput, sendPointOfRun } from "../receiver.ts";
 import type { BufferedPoints } from "../runtime/task-budget.ts";
 import {
   type ItemCodec,
@@ -337,7 +337,7 @@ class Input implements NodeInput {
   }
 
   points(groups: readonly Group[], points: readonly Point[], count: number): void {
-    for (let i = 0; i < count; i++) this.point(groups[i] as Group, points[i] as Point);
+    for (let i = 0; i < count; i++) sendPointOfRun(this, groups[i] as Group, points[i] as Point);
   }
 
   beginBatch(_group: Group, begin: BatchBegin): void {

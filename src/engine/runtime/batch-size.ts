@@ -6,14 +6,14 @@
  * as many points as fit into `RUN_MS`, but at most twice as many as the previous run.
  */
 
-import { RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "../limits.ts";
+import { LONG_RUN_MS, RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "../limits.ts";
 
 export class RunLength {
   #points = RUN_POINTS_MIN;
   /** The points that would have fit at the speed of the previous run. */
   #fitted = 0;
 
-  /** Points of the next run, `RUN_POINTS_MIN` … `RUN_POINTS_MAX`. */
+  /** Points of the next run, at most `RUN_POINTS_MAX`. */
   get points(): number {
     return this.#points;
   }
@@ -21,8 +21,10 @@ export class RunLength {
   /** Records that a run of `points` points, at least 1, took `ms`. */
   took(points: number, ms: number): void {
     const fitting = Math.floor((RUN_MS * points) / ms);
+    // A run is not interrupted, so points that each take long are pushed one at a time.
+    const least = ms / points > LONG_RUN_MS ? 1 : RUN_POINTS_MIN;
     // One slow run, such as one that has raised many alerts, says little about the next.
-    const expected = Math.max(fitting, this.#fitted, RUN_POINTS_MIN);
+    const expected = Math.max(fitting, this.#fitted, least);
     this.#points = Math.min(expected, 2 * this.#points, RUN_POINTS_MAX);
     this.#fitted = fitting;
   }

@@ -2,7 +2,7 @@
 
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { WorkLimitError, work } from "#lib/work-meter.ts";
+import { work } from "#lib/work-meter.ts";
 import type { Group, GroupId } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import { lacks } from "../points/series-lines.ts";
@@ -32,7 +32,7 @@ function missingField(name: string): Fault {
  * limit, because a skipped evaluation must change no state.
  */
 export function faultOf(error: unknown, point: Point, names: readonly string[]): Fault {
-  if (work.isExhausted) throw new WorkLimitError();
+  work.throwIfExhausted();
   const absent = names.find((name) => lacks(point, name));
   return absent === undefined
     ? { state: "failing", reason: errorMessage(error) }

@@ -15,14 +15,34 @@ const pure = { mayFail: false, pure: true } as const;
 const signature: typeof plainSignature = (params, result, call) => {
   const plain = call as unknown as (...args: readonly unknown[]) => unknown;
   const metered = (a: unknown, b: unknown, c: unknown, d: unknown): unknown => {
-    // A search compares the second string at each position of the first, at worst.
-    work.spendOnText(lengthOf(a) * (1 + lengthOf(b) / 256) + lengthOf(b));
+    work.spendOnText(lengthOf(a) + searchLength(lengthOf(a), lengthOf(b)));
     const value = plain(a, b, c, d);
     work.spendOnText(lengthOf(value));
     return value;
   };
   return plainSignature(params, result, metered as unknown as typeof call);
 };
+
+/** Like `signature`, for a function that only searches, which is much faster than copying. */
+function search(find: (s: string, part: string) => boolean): ReturnType<typeof plainSignature> {
+  return plainSignature(["string", "string"], "boolean", (s, part) => {
+    work.spendOnText(searchLength(s.length, part.length));
+    return find(s, part);
+  });
+}
+
+/** Like `search`, for a function that compares only one end of the string. */
+function comparison(test: (s: string, part: string) => boolean): ReturnType<typeof plainSignature> {
+  return plainSignature(["string", "string"], "boolean", (s, part) => {
+    work.spendOnText(Math.min(s.length, part.length));
+    return test(s, part);
+  });
+}
+
+/** The work of a search, in copied characters. A long part may be compared at each position. */
+function searchLength(text: number, part: number): number {
+  return text * Math.max(1 / 8, part / 256) + part;
+}
 
 function lengthOf(value: unknown): number {
   return typeof value === "string" ? value.length : 0;
@@ -34,7 +54,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
     doc: "TRUE when the first string contains the second.",
     examples: [{ expression: "strContains('chicken', 'ick')", result: "true" }],
     ...pure,
-    signatures: [signature(["string", "string"], "boolean", (s, part) => s.includes(part))],
+    signatures: [search((s, part) => s.includes(part))],
   },
   {
     name: "strContainsAny",
@@ -50,14 +70,14 @@ export const stringFunctions: readonly FunctionSpec[] = [
     doc: "TRUE when the first string begins with the second.",
     examples: [{ expression: "strHasPrefix('cpu0', 'cpu')", result: "true" }],
     ...pure,
-    signatures: [signature(["string", "string"], "boolean", (s, part) => s.startsWith(part))],
+    signatures: [comparison((s, part) => s.startsWith(part))],
   },
   {
     name: "strHasSuffix",
     doc: "TRUE when the first string ends with the second.",
     examples: [{ expression: "strHasSuffix('cpu0', '0')", result: "true" }],
     ...pure,
-    signatures: [signature(["string", "string"], "boolean", (s, part) => s.endsWith(part))],
+    signatures: [comparison((s, part) => s.endsWith(part))],
   },
   {
     name: "strCount",

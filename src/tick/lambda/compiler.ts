@@ -10,6 +10,7 @@
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { add, mul, neg, sub, toFloat } from "#lib/int64.ts";
+import { work } from "#lib/work-meter.ts";
 import { builtins } from "../functions/builtins.ts";
 import { SHARED_TEXT_MAX, SHARED_TEXTS_MAX } from "../limits.ts";
 import type { Binary, Call, Expression, LambdaExpression, Unary } from "../syntax/ast.ts";
@@ -126,10 +127,12 @@ const TOOLS = {
     try {
       return run();
     } catch (error) {
+      work.throwIfExhausted();
       throw new LambdaError(argumentProblem(index, errorMessage(error)));
     }
   },
   callError(name: string, error: unknown): LambdaError {
+    work.throwIfExhausted();
     return new LambdaError(callProblem(name, errorMessage(error)));
   },
 };

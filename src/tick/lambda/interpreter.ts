@@ -7,6 +7,7 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { work } from "#lib/work-meter.ts";
 import type { CallContext, FunctionSpec } from "../functions/spec.ts";
 import type { Binary, Call, Expression, LambdaExpression, Unary } from "../syntax/ast.ts";
 import { applyBinary, negate } from "./operations.ts";
@@ -142,6 +143,7 @@ class Walker {
           : signature.call(this.#context, ...values);
       return this.#typed(signature.result, value);
     } catch (error) {
+      work.throwIfExhausted();
       throw new LambdaError(callProblem(node.name, errorMessage(error)));
     }
   }
@@ -150,6 +152,7 @@ class Walker {
     try {
       return this.run(node);
     } catch (error) {
+      work.throwIfExhausted();
       throw new LambdaError(argumentProblem(index, errorMessage(error)));
     }
   }

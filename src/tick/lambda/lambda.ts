@@ -7,6 +7,7 @@
  */
 
 import { hash52 } from "#lib/hash.ts";
+import { work } from "#lib/work-meter.ts";
 import type { Point } from "#model/point.ts";
 import type { Shape } from "#model/shape.ts";
 import { builtins } from "../functions/builtins.ts";
@@ -145,6 +146,7 @@ export class Lambda {
    * not a boolean.
    */
   test(point: Point, state: LambdaState, extra?: ExtraScope): boolean {
+    work.renew();
     const bound = this.#boundFor(point, state, extra);
     if (bound.predicateError !== undefined) {
       if (bound.resultType === "missing") bound.run(point, state, extra);
@@ -179,7 +181,8 @@ export class Lambda {
         if (bound.runAll !== undefined) i = bound.runAll(points, i, end, state, results);
         else results[runIndex] = bound.run(point, state, undefined) === true ? 1 : 2;
       } catch {
-        // Return the failing point. The caller tests it individually to get the error.
+        // Return the failing point. The caller tests it individually to get the error, or with
+        // a budget of its own if the run has used up the shared one.
         while (results[(points[i] as Point).runIndex] !== 0) i++;
         return i;
       }

@@ -9,10 +9,16 @@ import type { RE2JS } from "re2js";
 import { errorMessage } from "#lib/errors.ts";
 import { work } from "#lib/work-meter.ts";
 import { REGEX_LENGTH_MAX, REGEXES_MAX } from "../limits.ts";
+import { metered } from "./metered-regex.ts";
 import { simpleRegex } from "./simple-regex.ts";
 
 /** The work of finding one more match. See `lib/work-meter.ts`. */
 const MATCH_STEPS = 20;
+/**
+ * The built-in engine cannot be metered, and at worst compares the whole pattern at each position.
+ * It runs only if the pattern or the text has at most this length.
+ */
+const UNMETERED_LENGTH_MAX = 128;
 
 export class Regex {
   readonly pattern: string;
@@ -38,9 +44,9 @@ export class Regex {
 
   /** True when the pattern matches anywhere in the text. */
   test(text: string): boolean {
-    if (this.#simple === undefined) return this.#re2For(text).test(text);
-    work.spendOnText((text.length * this.pattern.length) / 16);
-    return this.#simple.test(text);
+    work.spendOnText(text.length);
+    const isShort = Math.min(text.length, this.pattern.length) <= UNMETERED_LENGTH_MAX;
+    return this.#simple !== undefined && isShort ? this.#simple.test(text) : this.#re2().test(text);
   }
 
   /**
@@ -48,7 +54,8 @@ export class Regex {
    * and `$$` is a dollar sign. Names match greedily, and unknown groups are empty.
    */
   replaceAll(text: string, replacement: string): string {
-    const matcher = this.#re2For(text).matcher(text);
+    work.spendOnText(text.length);
+    const matcher = this.#re2().matcher(text);
     const parts = parseReplacement(replacement);
     const names = this.#re2().namedGroups();
     let out = "";
@@ -70,13 +77,6 @@ export class Regex {
       const index = /^\d+$/.test(name) ? Number(name) : (known[name] ?? -1);
       return index < 0 || index > matcher.groupCount() ? "" : (matcher.group(index) ?? "");
     }
-  }
-
-  /** At worst, each character visits each instruction of the program. */
-  #re2For(text: string): RE2JS {
-    const re2 = this.#re2();
-    work.spendOnText(text.length * re2.programSize());
-    return re2;
   }
 
   #re2(): RE2JS {
@@ -123,5 +123,5 @@ function parseReplacement(template: string): readonly ReplacementPart[] {
 
 /** The library is loaded lazily, because most patterns are simple enough to do without it. */
 function compileRe2(pattern: string): RE2JS {
-  return (require("re2js") as typeof import("re2js")).RE2JS.compile(pattern);
+  return metered((require("re2js") as typeof import("re2js")).RE2JS.compile(pattern));
 }

@@ -9,6 +9,7 @@
 import type { Cancel } from "#lib/clock.ts";
 import { assert } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import { WorkLimitError } from "#lib/work-meter.ts";
 import type { Group, GroupId } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Result, Row } from "#model/result.ts";
@@ -319,6 +320,7 @@ export class RunningNode implements NodeContext {
   }
 
   error(message: string, error: unknown, fields = NO_FIELDS): void {
+    if (error instanceof WorkLimitError) this.services.skippedWork?.(this.task);
     const isQuiet = this.definition.calls.some(({ name }) => name === "quiet");
     if (isQuiet && this.spec.quietErrors === "uncounted") return;
     this.#openJournal.error(message, error, fields, isQuiet);
