@@ -1,7 +1,7 @@
 /** Runs grow and shrink with what points cost, and stay between their bounds. */
 
 import { describe, expect, test } from "bun:test";
-import { RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "#engine/limits.ts";
+import { LONG_RUN_MS, RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "#engine/limits.ts";
 import { RunLength } from "#engine/runtime/batch-size.ts";
 
 /** The length of a run after `runs` runs whose points cost `ms` each. */
@@ -26,7 +26,8 @@ describe("the length of runs", () => {
     [RUN_MS / (RUN_POINTS_MIN + 1), RUN_POINTS_MIN + 1],
     [RUN_MS / RUN_POINTS_MIN, RUN_POINTS_MIN],
     [RUN_MS, RUN_POINTS_MIN],
-    [RUN_MS * 1_000, RUN_POINTS_MIN],
+    [LONG_RUN_MS / 2, RUN_POINTS_MIN],
+    [LONG_RUN_MS * 2, 1],
   ])("fits the time of a run when a point costs %p ms", (ms, points) => {
     expect(after(20, ms)).toBe(points);
   });

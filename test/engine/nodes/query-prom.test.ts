@@ -276,6 +276,6 @@ test("a series that was skipped at the work limit does not count as missing", as
     (await world.answers(giving(...series))).map(([, level]) => level);
   expect(await levels(of("a"))).toEqual([CRITICAL]);
   expect(await levels(of("a", 2))).toEqual([]);
-  expect(world.t.engine.skippedWork().size).toBe(1);
+  expect(world.t.engine.skippedWork()).toHaveLength(1);
   expect(await levels()).toEqual([OK]);
 });
