@@ -28,7 +28,7 @@ export interface HistoryEvent
   extends Pick<AlertEvent, "topic" | "id" | "level" | "message" | "tags" | "name" | "taskName"> {
   /** For an event in an inline topic: the script's named topic, which gets the same event. */
   readonly shownIn?: string;
-  /** The ordering time: the data timestamp, or slightly later for a late point. */
+  /** The position in the history: the data timestamp, or later if that keeps the order. */
   readonly time: Time;
   /** The data time that notifications contain. */
   readonly dataTime: Time;
@@ -276,6 +276,17 @@ export function historyKey(of: Pick<EndOf, "topic" | "id" | "level" | "dataTime"
 
 /** A position in the history, which is valid on all members. */
 export type HistoryPosition = Pick<HistoryEvent, "time" | "topic" | "id" | "level">;
+
+/**
+ * When an event took effect. An event that all members derive, such as the recovery of a posted
+ * alert, has a `time` just after its predecessor's, however much later it happened.
+ */
+export function effectiveTime({
+  time,
+  dataTime = time,
+}: Pick<AlertEvent, "time" | "dataTime">): Time {
+  return compareTime(dataTime.ms, dataTime.ns, time.ms, time.ns) > 0 ? dataTime : time;
+}
 
 /** Sorts newest first. */
 export function comparePositions(a: HistoryPosition, b: HistoryPosition): number {

@@ -16,10 +16,11 @@ import type { Time } from "#lib/time.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { Acknowledgement } from "../acks/acknowledgement.ts";
 import type { AlertEvent } from "../event.ts";
+import { isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
 import { HISTORY_RECOVERED_MAX } from "../limits.ts";
 import type { TracedEvent, TraceStep } from "../trace.ts";
-import { fieldsOf, type HistoryEntry, outcomeOf } from "./entry.ts";
+import { effectiveTime, fieldsOf, type HistoryEntry, outcomeOf } from "./entry.ts";
 
 export interface RecorderDeps {
   readonly clock: Clock;
@@ -33,17 +34,23 @@ const NO_OUTCOMES: readonly string[] = [];
 /** An alert's last change of level, and each handler's last outcome for it. */
 class Change {
   readonly level: Level;
+  /** The position in the history, and whether it is later than the event's `time`. */
   readonly time: Time;
+  readonly isMoved: boolean;
   readonly dataTime: Time;
   /** When the event was accepted, in wall-clock ms. */
   readonly atMs: number;
   /** Alternating handler IDs and outcomes. A `Map` for every alert would use twice the memory. */
   #outcomes = NO_OUTCOMES;
 
-  constructor(level: Level, { time, dataTime = time }: TracedEvent, atMs: number) {
+  constructor(level: Level, event: TracedEvent, atMs: number, previous?: Change) {
+    const time = effectiveTime(event);
+    // The previous change may have got its time from a clock that is ahead of the data.
+    const isOvertaken = previous?.isMoved === true && !isLater(time, previous.time);
     this.level = level;
-    this.time = time;
-    this.dataTime = dataTime;
+    this.time = isOvertaken ? { ms: previous.time.ms + 1, ns: previous.time.ns } : time;
+    this.isMoved = this.time !== event.time;
+    this.dataTime = event.dataTime ?? event.time;
     this.atMs = atMs;
   }
 
@@ -80,14 +87,16 @@ export class HistoryRecorder {
    * already recorded.
    */
   recordEvent(event: AlertEvent, previousLevel: Level): void {
-    const { topic, id, level, time, dataTime = time } = event;
+    const { topic, id, level } = event;
     if (event.resendTo !== undefined) return;
     if (level === previousLevel) {
       // Record the first repeat after a restart, so that its outcomes have an event to attach to.
       if (level === OK || this.#find(topic, id)?.level === level) return;
     }
     const atMs = this.#deps.clock.now().ms;
-    this.#remember(topic, id, new Change(level, event, atMs));
+    const change = new Change(level, event, atMs, this.#find(topic, id));
+    this.#remember(topic, id, change);
+    const { time, dataTime } = change;
     const { message, tags, name, taskName, duration } = event;
     this.#deps.add({
       kind: "event",

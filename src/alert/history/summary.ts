@@ -14,7 +14,7 @@ import {
   splitIntoIncidents,
 } from "../incident-groups.ts";
 import { type Level, OK } from "../level.ts";
-import type { HistoryEvent } from "./entry.ts";
+import { effectiveTime, type HistoryEvent } from "./entry.ts";
 
 export interface SummaryOptions {
   /** The time range in ms. The start is inclusive and the end exclusive. */
@@ -115,7 +115,9 @@ export class HistorySummarizer {
     this.#tracks.set(key, track);
     if (level === OK) {
       const ended = { hasEnded: true, hasBegun: false, worst: previousLevel, message: "" };
-      Object.assign(track, { endMs: time.ms, ...ended });
+      // Releases before 1.5.0 stored the recovery of a posted alert at the alert's start.
+      const endMs = Math.min(effectiveTime(event).ms, track.endMs);
+      Object.assign(track, { endMs, ...ended });
       if (taskName !== "") track.taskName = taskName;
       return;
     }

@@ -280,7 +280,7 @@ export class ReceivedAlerts {
       this.#fireAgain(post, last, lease);
     else if (isNextIncident(post, last)) {
       const why = "The sender has reported a new incident, without a recovery of this one.";
-      this.#fire(post, this.#resolve(last, last.time.ms + 1, why), true);
+      this.#fire(post, this.#resolve(last, (post.alert.starts ?? now).ms - 1, why), true);
     } else this.#repeat(post, last);
   }
 

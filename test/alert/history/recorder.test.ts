@@ -219,3 +219,17 @@ test("who took an alert stands with the level that it had, once, with the last c
     ],
   ]);
 });
+
+test("a recovery that is ordered right after its alert is found at the time that it happened", async () => {
+  const { raise, history, clock } = world();
+  const at = (ms: number) => ({ ms, ns: 0 });
+  await raise(CRITICAL, { time: at(1_000) });
+  await raise(OK, { time: at(1_001), dataTime: at(9_000) });
+  // The clock of this sender is behind the one that dated the recovery.
+  await raise(CRITICAL, { time: at(8_000) });
+  await raise(OK, { time: at(8_500) });
+  const levels = async (range: object) =>
+    (await read(history, clock, range)).events.toReversed().map(({ level }) => level);
+  expect(await levels({ untilMs: 5_000 })).toEqual([CRITICAL]);
+  expect(await levels({ sinceMs: 5_000 })).toEqual([OK, CRITICAL, OK]);
+});

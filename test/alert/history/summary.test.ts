@@ -142,3 +142,9 @@ test("posted alerts are counted by rule, and those that fire together are one in
     rules: [{ rule: "HostDown", alerts: 3, incidents: 2 }],
   });
 });
+
+test("a recovery that a release has stored at its alert's start counts when it happened", () => {
+  const recovery = change(11, CRITICAL, OK, { dataTime: { ms: 70, ns: 0 } });
+  const summary = summaryOf(change(10, OK, CRITICAL), recovery);
+  expect(summary).toMatchObject({ meanRecoveryMs: 60, events: [{ firingMs: 60 }] });
+});
