@@ -15,6 +15,7 @@ import {
   statSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { markRestored } from "#health/doctor/restored-settings.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
 import { findCorruption } from "#storage/copy/integrity-check.ts";
@@ -82,6 +83,7 @@ async function readBack(path: string): Promise<Omit<Restored, "database">> {
   const store = SqliteStore.open(path, STORED_KINDS, systemClock, silentLog);
   try {
     await forgetCluster(store);
+    await markRestored(store);
     const shared = store.table(taskDefinitions).entries();
     return {
       tasks: store.table(taskKind).count(),

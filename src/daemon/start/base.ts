@@ -19,6 +19,11 @@ import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
 import { GROUP_KINDS } from "#delivery/routes/group-tables.ts";
 import { ARCHIVE_KINDS } from "#delivery/topics/resolved-archive.ts";
 import { backupTimes } from "#health/doctor/production.ts";
+import {
+  backupSettings,
+  markRestored,
+  watchRestoredSettings,
+} from "#health/doctor/restored-settings.ts";
 import { heldAlerts } from "#ingest/posted-alerts/held-alerts.ts";
 import { alertSenders } from "#ingest/posted-alerts/senders.ts";
 import { spooledWrites } from "#ingest/subscriptions/write-spool.ts";
@@ -95,6 +100,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   heldEvents,
   spooledWrites,
   backupTimes,
+  backupSettings,
   ...DEFINITION_KINDS,
 ] as readonly AnyTableCodec[];
 
@@ -108,8 +114,9 @@ export async function openBase(
   const identity = Identity.open(file.data_dir, random);
   const store = openStore(file, run, identity);
   closers.push(() => store.close());
-  if (identity.isNew) await forgetCluster(store);
+  if (identity.isNew) await Promise.all([forgetCluster(store), markRestored(store)]);
   const overrides = new ConfigService({ config: file, store, clock, log });
+  watchRestoredSettings(store, overrides, log.with({ service: "storage" }));
   const config = overrides.current();
   setLocalZone(machineZone(process.env["TZ"]));
   return { run, log, identity, store, config, overrides, server: serverNames(config, identity) };

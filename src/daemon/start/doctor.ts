@@ -13,6 +13,7 @@ import { inventoryOf } from "#health/doctor/local-inventory.ts";
 import { pingApi } from "#health/doctor/ping-api.ts";
 import { setupInventory } from "#health/doctor/production.ts";
 import type { ClusterDoctor, Problem } from "#health/doctor/report.ts";
+import { changedSinceBackup } from "#health/doctor/restored-settings.ts";
 import { userInventory } from "#health/doctor/user-findings.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { sqlChecks } from "../adapters/sql-queries.ts";
@@ -74,6 +75,7 @@ function inventory(parts: DoctorParts): Inventory {
   const { config } = base;
   return {
     users: userInventory(users, config.http["auth-enabled"]),
+    changedSinceBackup: changedSinceBackup(base.store, base.overrides.current()),
     setup: setupInventory({
       config: base.overrides.current(),
       store: base.store,

@@ -10,6 +10,7 @@ import { listOf, Marker, mapOf, Text } from "#lib/decoder.ts";
 import { few } from "./few.ts";
 import { SetupInventory } from "./production.ts";
 import type { Problem } from "./report.ts";
+import { restoredProblems } from "./restored-settings.ts";
 import { UserInventory, userProblems } from "./user-findings.ts";
 
 const Names = listOf(Text, INVENTORY_MAX);
@@ -68,6 +69,8 @@ export const Inventory = Type.Object({
   users: Type.Optional(UserInventory),
   /** Older releases omit this. */
   setup: Type.Optional(SetupInventory),
+  /** The paging settings that differ from those of a restored backup. Older releases omit this. */
+  changedSinceBackup: Type.Optional(Names),
   /** The missing setting that prevents acknowledging by keypress in a phone call. */
   keyless: Type.Optional(Text),
 });
@@ -94,6 +97,9 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
     ...missing(members, "handler", ({ handlers }) => handlers, HANDLER_HINT),
     ...missing(members, "section", ({ sections }) => Object.keys(sections), SECTION_HINT),
     ...differing(members, "section", ({ sections }) => sections, SECTION_SAME_HINT),
+    ...members.flatMap(({ name, inventory }) =>
+      restoredProblems(name, inventory.changedSinceBackup),
+    ),
     ...sharingProblems(members),
     ...userProblems(members),
     ...(members.some(({ inventory }) => inventory.oneReceiver === true) ? [ONE_RECEIVER] : []),

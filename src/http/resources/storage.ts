@@ -1,13 +1,14 @@
 /** `/storage`: backups, and upstream's list of stores. */
 
 import { recordBackup } from "#health/doctor/production.ts";
+import { recordSettings } from "#health/doctor/restored-settings.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { link } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-const route = routesUsing<Services<"storage">>();
+const route = routesUsing<Services<"config" | "storage">>();
 
 /** Upstream's store names. Here they are all in one database file. */
 const STORES: readonly string[] = [
@@ -25,14 +26,16 @@ const UNKNOWN_ACTION = `${INVALID}unknown StorageAction `;
 
 export const storage = [
   route("GET /storage/backup", async (_call, services) => {
-    const { store, clock, log } = services;
-    const copy = await store.backup();
-    await recordBackup(store, clock.now().ms).catch((error: unknown) => {
-      log.warn("failed to store the time of a backup", {
+    const { store, clock, config, log } = services;
+    // A database that rejects writes can still be copied.
+    const warn = (what: string) => (error: unknown) =>
+      log.warn(`failed to store the ${what} of a backup`, {
         service: "storage",
         err: errorMessage(error),
       });
-    });
+    await recordSettings(store, config.current()).catch(warn("settings"));
+    const copy = await store.backup();
+    await recordBackup(store, clock.now().ms).catch(warn("time"));
     return new Response(copy, {
       headers: {
         "Content-Type": "application/octet-stream",

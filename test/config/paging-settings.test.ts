@@ -1,0 +1,60 @@
+import { expect, test } from "bun:test";
+import { loadConfig } from "#config/load.ts";
+import { changedSettings, pagingSettings } from "#config/paging-settings.ts";
+import { RECOMMENDED, sectionsText } from "#config/recommended.ts";
+
+const settingsOf = (text: string) =>
+  pagingSettings(
+    loadConfig({ file: { path: "k.conf", text: `data_dir = "/data"\n${text}` } }).config,
+  );
+const changes = (backup: string, now: string) =>
+  changedSettings(settingsOf(backup), settingsOf(now));
+
+const SERVICES = `[slack]
+enabled = true
+global = true
+url = "https://hooks.test/hunter2"
+channel = "#ops"
+[[httppost]]
+endpoint = "pager"
+url = "https://user:hunter2@pager.test/hunter2"
+headers = { X-Key = "hunter2" }
+[heartbeat]
+url = "https://beat.test/hunter2"
+`;
+
+test("every recommended setting is named when it is missing", () => {
+  const text = sectionsText(RECOMMENDED);
+  const keys = [...text.matchAll(/^ +([\w-]+) = /gm)].map(([, key]) => key);
+  const found = changes(text, "");
+  expect(found.map((one) => one.split(" ")[1]).sort()).toEqual(keys.sort());
+  expect(found).toContain('[alert] route-topics = [] (was ["*"])');
+});
+
+test("the same settings do not differ, however they are written and wherever the server runs", () => {
+  const moved = 'defaults = "1.5"\nhostname = "new"\n[http]\nbind-address = ":1234"\n';
+  expect(changes(sectionsText(RECOMMENDED) + SERVICES, moved + SERVICES)).toEqual([]);
+});
+
+test("missing and added services are named, and no secret is recorded", () => {
+  expect(JSON.stringify(settingsOf(SERVICES))).not.toContain("hunter2");
+  expect(changes(SERVICES, "").toSorted()).toEqual([
+    '[heartbeat] url = "" (was "(a secret)")',
+    "[httppost] pager is not enabled (was enabled)",
+    "[slack] is not enabled (was enabled)",
+  ]);
+  expect(changes("", SERVICES)).toContain("[slack] is enabled (was not enabled)");
+});
+
+test("a service that notifies somebody else is named by its keys", () => {
+  const edited = SERVICES.replace("#ops", "#dev").replace("global = true", "");
+  expect(changes(SERVICES, edited).toSorted()).toEqual([
+    "[slack] channel has changed",
+    "[slack] global = false (was true)",
+  ]);
+});
+
+test("settings that only one release records are not compared", () => {
+  const older = { "[alert]": { gone: "true" } };
+  expect(changedSettings(older, settingsOf(sectionsText(RECOMMENDED)))).toEqual([]);
+});
