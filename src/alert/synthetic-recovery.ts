@@ -14,9 +14,12 @@ export interface Ending {
   readonly at: Time;
   /** A sentence for the details of the recovery. */
   readonly why: string;
+  /** No receiver gets the recovery, even if the alert fired without `.noRecoveries()`. */
+  readonly isSilent?: boolean;
 }
 
-export function recoveryOf(topic: string, state: EventState, { at, why }: Ending): AlertEvent {
+export function recoveryOf(topic: string, state: EventState, ending: Ending): AlertEvent {
+  const { at, why, isSilent = false } = ending;
   const { time: last, tags = {}, name = "" } = state;
   // The recovery must be newer than the last event, even if the data source's clock is ahead.
   const isLater = compareTime(at.ms, at.ns, last.ms, last.ns) > 0;
@@ -27,7 +30,7 @@ export function recoveryOf(topic: string, state: EventState, { at, why }: Ending
   return {
     ...eventOf(topic, known),
     level: OK,
-    recoverable: noRecoveries !== true,
+    recoverable: !(noRecoveries || isSilent),
     time,
     message: messageWithLevel(state, OK),
     details: why,
@@ -45,7 +48,7 @@ export function sharedRecoveryOf(topic: string, state: EventState, ending: Endin
   return { ...event, time: { ms: state.time.ms + 1, ns: state.time.ns }, dataTime: event.time };
 }
 
-/** True for a synthetic recovery that changes the topic's state but that no receiver may get. */
+/** True for a recovery that changes the topic's state but that no receiver may get. */
 export function isSilentRecovery(event: AlertEvent): boolean {
   return event.level === OK && hasNoRecoveries(event);
 }

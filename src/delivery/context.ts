@@ -51,13 +51,20 @@ export interface OtherOwners {
   refresh(): Promise<void>;
   /** True if an acting regular owner of the topic takes a turn for each alert of a group. */
   hasLegacyOwner(topic: string): boolean;
+  /** False while a member would send the recovery of an alert with `.noRecoveries()` to a route. */
+  omitSilentRecoveries(): boolean;
 }
 
-export const NO_OTHERS: OtherOwners = { refresh: async () => {}, hasLegacyOwner: () => false };
+export const NO_OTHERS: OtherOwners = {
+  refresh: async () => {},
+  hasLegacyOwner: () => false,
+  omitSilentRecoveries: () => true,
+};
 
 /** The routes and inhibition rules of `alertmanager.yml`. See `routes/`. */
 export interface Routing {
   readonly turns?: GroupTurns;
+  readonly hasRoutes: boolean;
   isRouted(topic: string): boolean;
   /** Attaches the rotas that the alert is routed to. See `RotaAttachments`. */
   attachRotas(topic: string, alert: Routable): void;
@@ -78,6 +85,7 @@ export interface Routing {
 }
 
 export const NO_ROUTING: Routing = {
+  hasRoutes: false,
   isRouted: () => false,
   attachRotas() {},
   attachHandler() {},

@@ -120,7 +120,8 @@ export class HandlerRouter {
   #getsTurn(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
     if (handler.external && isSilentRecovery(event)) {
       const record = handler.log.records.get(event.id);
-      if (record !== undefined) this.#observe(record, handler, event, false);
+      const waits = record && event.endedOf === undefined && this.#deps.updater.isUnsent(record);
+      if (record !== undefined && !waits) this.#observe(record, handler, event, false);
       return false;
     }
     if (handler.escalation !== undefined) return this.#escalates(handler, event, previousLevel);

@@ -6,7 +6,7 @@ import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { revised } from "#alert/revision.ts";
-import { messageWithLevel } from "#alert/synthetic-recovery.ts";
+import { isSilentRecovery, messageWithLevel } from "#alert/synthetic-recovery.ts";
 import type { Time } from "#lib/time.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
@@ -186,7 +186,7 @@ export class RecordSituation implements Situation {
   }
 
   get isGroupStale(): boolean {
-    return this.handler.groups?.isStale(this.record) === true;
+    return this.handler.groups?.isStale(this.record) === true && !isSilentRecovery(this.event);
   }
 
   get hasAckToForward(): boolean {

@@ -250,6 +250,8 @@ export interface AlertPort {
   revise?(topic: string, revision: Revision): void;
   /** True if the topic has no events, which lets callers skip rendering an ID for a lookup. */
   isBlank(topic: string): boolean;
+  /** True if the topic's alerts reach routes, and all members omit the message of a silent recovery. */
+  takesSilentRecoveries?(topic: string): boolean;
   /** The alerts of a topic that have at least this level. */
   statesOf?(topic: string, minLevel: Level): readonly EventState[];
   /** Last state of an ID in a topic, for restoring an alert node. */

@@ -96,6 +96,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "short links",
   "node querySQL",
   ["route-key route.teams", "secrets from the environment"],
+  "silent recoveries",
 ];
 
 /**

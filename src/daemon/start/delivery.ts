@@ -13,7 +13,7 @@ import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import type { Statistic } from "#http/services.ts";
 import type { Member } from "../member.ts";
-import { isKnownToAll } from "../member.ts";
+import { isKnownToAll, unsupported } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
 
 export interface Delivery {
@@ -61,6 +61,7 @@ export function openDelivery(member: Member, { alerts }: Alerting): Delivery {
   alerts.setOthers({ knownUntil: () => topicSync.knownUntil() });
   alerts.setOtherOwners({
     refresh: () => topicSync.refresh(),
+    omitSilentRecoveries: () => unsupported(member, ["silent recoveries"]) === undefined,
     hasLegacyOwner(topic) {
       const { acting, home } = ownership.owners(topic);
       const owners = member.membership

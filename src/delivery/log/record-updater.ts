@@ -88,10 +88,23 @@ export class RecordUpdater {
     return escalation !== undefined && match(event, OK).kind === "matches";
   }
 
+  /**
+   * True while a firing notification is on its way. A silent recovery waits for it, because no
+   * recovery message would tell the receiver that anything has happened.
+   */
+  isUnsent(record: LogRecord): boolean {
+    const { clock, inhibition, ownership, silences } = this.#context;
+    const { event, log, pending } = record;
+    if (event === undefined || event.level === OK || record.latest.level === OK) return false;
+    if (pending === "no" && !ownership.isSending(event, log.id)) return false;
+    return silences.covering(event, clock.now()) === undefined && !inhibition.inhibits(event);
+  }
+
   /** Returns the alert's state in the topic if the record has missed the event behind it. */
   missedState(record: LogRecord): EventState | undefined {
     const state = this.#context.topics.event(record.topic, record.id);
     if (state === undefined) return undefined;
+    if (state.level === OK && state.noRecoveries && this.isUnsent(record)) return undefined;
     const { level, time } = record.latest;
     if (state.level !== level) return isLater(time, state.time) ? undefined : state;
     // The outcome of a request is unknown, and no event is left to retry.

@@ -27,6 +27,8 @@ export interface GroupedAlert extends AlertInstance {
   isFiring: boolean;
   /** When this member saw the alert fire or resolve. */
   changedMs: number;
+  /** With `.noRecoveries()`: the last firing state, and when this member saw the alert fire. */
+  lastFiring?: { readonly state: EventState; readonly sinceMs: number };
   groups: readonly AlertGroup[];
   labels: Labels;
   /** The groups that the alert was sent to with other labels, and that still need its recovery. */
@@ -129,7 +131,7 @@ export class AlertGroups {
     const [first] = groups;
     if (first === undefined || tags === undefined) return false;
 
-    const alert = known ?? {
+    const alert: GroupedAlert = known ?? {
       key,
       topic,
       id,
@@ -145,6 +147,7 @@ export class AlertGroups {
       known?.isFiring !== isFiring || (sinceMs === undefined && state.expiry?.isAfterHold === true);
     const nowMs = clock.now().ms;
     if (isChange) alert.changedMs = sinceMs ?? nowMs;
+    if (isFiring && state.noRecoveries) alert.lastFiring = { state, sinceMs: alert.changedMs };
     alert.isFiring = isFiring;
     alert.labels = tags;
     alert.formerLabels = formerLabels;

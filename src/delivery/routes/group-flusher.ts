@@ -20,7 +20,7 @@ import type { DeliveryContext } from "../context.ts";
 import { MUTED_RECOVERY, NEVER_NOTIFIED, stopped } from "../explain.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import { UNSURE } from "./group-entry.ts";
-import { type GroupPlan, type GroupTarget, planOf } from "./group-plan.ts";
+import { type GroupPlan, type GroupTarget, NO_RECOVERIES, planOf } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import { leaveToLegacyOwner } from "./legacy-records.ts";
 import type { RouteGroups } from "./route-groups.ts";
@@ -227,7 +227,8 @@ export class GroupFlusher {
   #traceUnsent({ handler, record }: GroupTarget, { others }: GroupPlan): void {
     const unsent = handler.routed?.groups?.sendsResolved ? NEVER_NOTIFIED : NOT_WANTED;
     for (const { alert, isNews, mutedBy, state } of others) {
-      const step = alert.isFiring ? mutedBy : mutedBy ? MUTED_RECOVERY : unsent;
+      const step =
+        alert.isFiring || mutedBy === NO_RECOVERIES ? mutedBy : mutedBy ? MUTED_RECOVERY : unsent;
       if (isNews && step !== undefined)
         this.#routeGroups.trace({ alert, state }, record.handler, step);
     }

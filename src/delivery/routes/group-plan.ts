@@ -2,6 +2,7 @@
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
 import { INHIBITOR_PREFIX, OFF_HOURS_PREFIX } from "#alert/trace-reasons.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
@@ -42,6 +43,9 @@ export interface GroupPlan {
   /** See `Delivery`. */
   readonly reopens?: boolean;
 }
+
+/** Mutes the recovery of an alert for good. */
+export const NO_RECOVERIES = stopped("match", "the script has .noRecoveries()");
 
 /** Returns the function that tells why an alert of the group is muted now. */
 export function mutingOf(
@@ -143,21 +147,40 @@ export function alertsOf(context: DeliveryContext, { group, record }: GroupTarge
   const whyMuted = mutingOf(context, group);
   const isAlone = context.ownership.isAlone();
   const planned: PlannedAlert[] = [];
-  for (const alert of group.alerts) {
-    const state = context.topics.event(alert.topic, alert.id);
-    if (state === undefined) continue;
-    const flags = entry.alerts.get(alert.hash) ?? 0;
+  for (const current of group.alerts) {
+    const latest = context.topics.event(current.topic, current.id);
+    if (latest === undefined) continue;
+    const flags = entry.alerts.get(current.hash) ?? 0;
+    // A member that was away sees changes that the others have long reported.
+    const isFresh =
+      current.changedMs > coveredMs && (isAlone || dataTimeOf(latest).ms >= entry.sentMs);
+    // An incident that gets no recovery message is sent as firing, even if it is already over.
+    const { lastFiring } = current;
+    const isUnsent =
+      isSilent(latest) &&
+      isFresh &&
+      flags !== FIRING &&
+      lastFiring &&
+      lastFiring.sinceMs > coveredMs;
+    const alert = isUnsent ? { ...current, isFiring: true } : current;
+    const state = isUnsent ? lastFiring.state : latest;
     const isOutdated =
       (alert.level ?? state.level) !== state.level || alert.formerLabels?.has(group);
     if (isOutdated && !isOpen(flags)) continue;
-    // A member that was away sees changes that the others have long reported.
-    const isFresh =
-      alert.changedMs > coveredMs && (isAlone || dataTimeOf(state).ms >= entry.sentMs);
     if (!alert.isFiring && !isFresh && !isOpen(flags)) continue;
     const isNews = alert.isFiring ? isNewFiring(state, flags, isFresh) : flags !== RESOLVED;
-    planned.push({ alert, state, isNews, mutedBy: whyMuted(alert, state) });
+    planned.push({
+      alert,
+      state,
+      isNews,
+      mutedBy: isSilent(state) ? NO_RECOVERIES : whyMuted(alert, state),
+    });
   }
   return planned;
+}
+
+function isSilent({ level, noRecoveries }: EventState): boolean {
+  return level === OK && noRecoveries === true;
 }
 
 /** As in Alertmanager, an alert that returns before the receiver got its recovery is not new. */
@@ -168,12 +191,15 @@ function isNewFiring({ expiry, incident }: EventState, flags: number, isFresh: b
 
 /** Returns the alert's new flags if its recovery is dropped, or if it has returned after that. */
 function flagsWithoutMessage(
-  { alert, isNews }: PlannedAlert,
+  { alert, isNews, mutedBy }: PlannedAlert,
   entry: GroupEntry,
 ): number | undefined {
   const flags = entry.alerts.get(alert.hash);
   if (alert.isFiring) return !isNews && flags !== FIRING ? FIRING : undefined;
-  return isOpen(flags) ? (flags === FIRING ? FIRING | DROPPED : DROPPED) : undefined;
+  if (!isOpen(flags)) return undefined;
+  // Only the message is omitted, so the alert is new when it returns.
+  if (mutedBy === NO_RECOVERIES) return RESOLVED;
+  return flags === FIRING ? FIRING | DROPPED : DROPPED;
 }
 
 /**

@@ -112,6 +112,10 @@ export class RoutedHandlers implements Routing {
     });
   }
 
+  get hasRoutes(): boolean {
+    return this.#sources.size > 0;
+  }
+
   get isOwner(): boolean {
     return this.#deps.context.ownership.isOwner(RULES_TOPIC);
   }

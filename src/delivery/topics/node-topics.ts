@@ -75,6 +75,18 @@ export class NodeTopics {
     );
   }
 
+  takesSilentRecoveries(topic: string): boolean {
+    const { others, registry, routing } = this.#context;
+    if (!routing.hasRoutes) return false;
+    // The loop also visits the topics that it adds.
+    const reached = new Set([topic]);
+    for (const one of reached) {
+      if (routing.isRouted(one)) return others.omitSilentRecoveries();
+      for (const { passesTo } of registry.of(one)) for (const next of passesTo) reached.add(next);
+    }
+    return false;
+  }
+
   statesOf(topic: string, minLevel: Level): readonly EventState[] {
     return this.#context.topics.events(topic, minLevel) ?? [];
   }

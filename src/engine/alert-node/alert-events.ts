@@ -173,10 +173,11 @@ export class AlertEvents {
    * Resolves the alert of a group that cannot receive data any more, because the grouping changed.
    */
   resolveGroup({ id, movedFrom = [] }: AlertGroup, at: Time): void {
-    if (this.#options.noRecoveries) return;
+    if (!this.#topics.takeRecoveries(movedFrom)) return;
     const why = `The task ${this.#context.task.id} groups its data by other tags now.`;
     const topics = new Set([...movedFrom, ...this.#topics.names]);
-    for (const topic of topics) this.#topics.end(topic, id, { at, why });
+    const isSilent = this.#options.noRecoveries;
+    for (const topic of topics) this.#topics.end(topic, id, { at, why, isSilent });
   }
 
   #idAs([id = ""]: AlertNames, { group, name, series }: Named): string {
@@ -216,7 +217,7 @@ export class AlertEvents {
     // Check this first, because `lastState` syncs the two topics without notifying their handlers.
     known.isInlineNotified = this.#topics.isMissingInNamed(id, known.level);
     known.publishedLevel = known.isInlineNotified ? OK : (this.#topics.lastState(id)?.level ?? OK);
-    if (this.#options.noRecoveries) return;
+    if (!this.#topics.takeRecoveries(movedFrom)) return;
     const [named, own] = this.#topics.names;
     const task = `The task ${this.#context.task.id}`;
     const called = id === before ? "sends this alert" : `calls this alert ${id} and sends it`;
@@ -225,9 +226,10 @@ export class AlertEvents {
       named + own === "" ? `${task} notifies nobody any more.` : `${task} ${called} ${to} now.`;
     // Include the inline topic, which may have the alert if handlers were added to the node.
     const topics = [...new Set([...movedFrom, ...this.#topics.names])];
+    const ending = { at, why, isSilent: this.#options.noRecoveries };
     const ended = topics.filter(
       (topic) =>
-        (id !== before || !this.#topics.has(topic)) && this.#topics.end(topic, before, { at, why }),
+        (id !== before || !this.#topics.has(topic)) && this.#topics.end(topic, before, ending),
     );
     if (id === before) known.behind = ended;
   }
@@ -355,9 +357,11 @@ export class AlertEvents {
       return messageField === "" ? "" : this.#message(subject, what);
     }
     const message = this.#message(subject, what);
-    this.#logTriggered(subject, message, what);
-    this.#counters.alerts_triggered++;
-    this.#counters[LEVEL_COUNTERS[level]]++;
+    if (level !== OK || !this.#options.noRecoveries) {
+      this.#logTriggered(subject, message, what);
+      this.#counters.alerts_triggered++;
+      this.#counters[LEVEL_COUNTERS[level]]++;
+    }
     if (!this.#topics.isEmpty) {
       const details = what.missing ? escapeHtml(message) : this.#texts.details(subject, message);
       const event = this.#event(subject, what, { message, details });
@@ -397,7 +401,8 @@ export class AlertEvents {
         : state.level === event.level &&
           isLater(time, state.time) &&
           isOfGroup(known.group, state.tags);
-    const isOnlyChange = cause !== "level" && event.recoverable;
+    // With `.noRecoveries()`, the topic may still have the level of an earlier incident.
+    const isOnlyChange = cause === "repair" || (cause === "change" && event.recoverable);
     return {
       event: { ...event, topic: this.#topics.shown },
       inline: this.#topics.names[1],

@@ -25,6 +25,7 @@ export class AlertTopics {
   readonly #named: string;
   /** The inline topic's name, even if the node has no handlers. */
   readonly #ownName: string;
+  readonly #noRecoveries: boolean;
 
   /** Opens the inline topic if the node has or had handlers, and closes it when the task stops. */
   constructor(options: AlertOptions, context: NodeContext, hasHandlers: boolean) {
@@ -37,6 +38,7 @@ export class AlertTopics {
     this.#alerts = alerts;
     this.#own = own;
     this.#named = options.topic;
+    this.#noRecoveries = options.noRecoveries;
     context.onStop(() => alerts.taskStopped?.(task.id));
     context.onStop(() => {
       if (hasHandlers || !alerts.isBlank(this.#ownName)) alerts.closeInline(this.#ownName);
@@ -53,6 +55,14 @@ export class AlertTopics {
 
   has(topic: string): boolean {
     return topic === this.#named || topic === this.#own;
+  }
+
+  /** False if the topics keep the last level of a resolved alert. See `silent-recoveries.ts`. */
+  takeRecoveries(formerTopics: readonly string[] = []): boolean {
+    if (!this.#noRecoveries) return true;
+    return [this.#named, ...formerTopics].some(
+      (topic) => topic !== "" && this.#alerts.takesSilentRecoveries?.(topic),
+    );
   }
 
   /**

@@ -44,12 +44,17 @@ export class ClusterLevel implements ReplicatedAlerts {
   }
 
   get hasOutdatedAlerts(): boolean {
-    const { groups, options, topics } = this.#deps;
-    if (options.flapping !== undefined || options.noRecoveries) return false;
+    const { groups, topics } = this.#deps;
+    if (!this.#sharesLevel) return false;
     const isResolved = ({ id, name = "", tags = {} }: EventState): boolean =>
       topics.openIn(topics.shown, id) === undefined ||
       this.view({ topic: topics.followed, id, name, tags })?.level === OK;
     return groups.hasMoved || topics.open().own.some(isResolved);
+  }
+
+  /** False if the topic is not meant to have the node's level. */
+  get #sharesLevel(): boolean {
+    return this.#deps.options.flapping === undefined && this.#deps.topics.takeRecoveries();
   }
 
   hasTopic(topic: string): boolean {
@@ -65,10 +70,8 @@ export class ClusterLevel implements ReplicatedAlerts {
   }
 
   stateChanged(key: AlertKey, state: EventState): void {
-    const { absent, context, groups, options, topics } = this.#deps;
-    // With these options, the topic is not meant to have the node's level.
-    if (options.flapping !== undefined || options.noRecoveries) return;
-    if (key.topic !== topics.followed) return;
+    const { absent, context, groups, topics } = this.#deps;
+    if (key.topic !== topics.followed || !this.#sharesLevel) return;
     const group = this.#find(key);
     const current = group && groups.get(group);
     if (group === undefined || current === undefined) {

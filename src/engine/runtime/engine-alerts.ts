@@ -35,6 +35,7 @@ export function engineAlerts(alerts: AlertPort, engine: EngineParts, isReplay: b
       if (!isReplay) alerts.revise?.(topic, revision);
     },
     isBlank: (topic) => alerts.isBlank(topic),
+    takesSilentRecoveries: (topic) => alerts.takesSilentRecoveries?.(topic) === true,
     statesOf: (topic, minLevel) => alerts.statesOf?.(topic, minLevel) ?? [],
     lastState: (topic, id) => alerts.lastState(topic, id),
     deletedState: (topic, id) => alerts.deletedState?.(topic, id),

@@ -17,6 +17,7 @@ import { type Level, OK } from "#alert/level.ts";
 import { option, optionsSchema } from "#alert/option-schema.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { alertPageUrl } from "#alert/page-url.ts";
+import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { DurationNs } from "#lib/int64.ts";
@@ -79,6 +80,7 @@ class AggregateHandler implements Handler {
   }
 
   async send({ event }: Delivery): Promise<Outcome> {
+    if (isSilentRecovery(event)) return SENT;
     if (event.hops >= PUBLISH_HOPS_MAX) {
       return {
         kind: "rejected",

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
+import { NO_OTHERS } from "#delivery/context.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { sized } from "#test/support/full.ts";
 import { RoutedCluster } from "./routed-cluster.ts";
@@ -332,7 +333,7 @@ test("a recovery is sent after an outage in which thousands of other alerts have
 
 test("groups are left to an owner of release 1.1.0, and their recoveries are sent once it is gone", () => {
   const site = new RoutedCluster(1, file());
-  const others = { refresh: async () => {}, hasLegacyOwner: () => site.nowMs < 30_000 };
+  const others = { ...NO_OTHERS, hasLegacyOwner: () => site.nowMs < 30_000 };
   site.call(async ({ alerts }) => alerts.setOtherOwners(others));
   site.fire(a);
   site.at(20).resolve(a);

@@ -14,6 +14,7 @@ import { Suspension } from "#delivery/ownership/suspension.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { BatchSource } from "#engine/io-ports.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
+import { publish } from "#handlers/kinds/publish.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -91,7 +92,7 @@ export class Server implements Program {
       suspension,
       leave: () => membership.leave(() => registry.handOver("leaving")),
       canConnect: deps.canConnect ?? (async () => true),
-      handlerKinds: [receivers.kindFor(member, clock), oncall],
+      handlerKinds: [receivers.kindFor(member, clock), oncall, publish],
       deliveryLimits: { ...DELIVERY_LIMITS, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS },
       functions: { nodes: new Map(), infos: new Map() },
       io: { ...new OfflinePorts(false), ...(deps.queries && { queries: deps.queries(clock) }) },

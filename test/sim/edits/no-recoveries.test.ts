@@ -1,0 +1,142 @@
+/** Through routes, `.noRecoveries()` omits the recovery message and nothing else. */
+
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { serverOf } from "../histories/sim-cluster.ts";
+import { ROUTES, Site } from "./site.ts";
+
+const ALERT = `|alert().id('{{ index .Tags "host" }}').stateChangesOnly().noRecoveries()`;
+const BARE = `stream|from().measurement('m').groupBy('host')${ALERT}.crit(lambda: "code" > 0)`;
+const QUERY = `batch|queryProm('v > 0').every(2s).align()${ALERT}.crit(lambda: "value" > 0)`;
+const REMINDING = ROUTES.replace("group_interval: 5s", "$&, repeat_interval: 20s");
+
+function play(site: Site, code: number, seconds = 12): void {
+  site.codes["a"] = code;
+  site.feed(seconds, Math.min(seconds, 2));
+}
+
+const levelsIn = (site: Site, topic: string) => [
+  ...new Set(site.sim.ready().map((one) => serverOf(one).alerts.topics.event(topic, "a")?.level)),
+];
+
+describe.each([1, 3])("on %i members", (members) => {
+  test.each(["no restart", "stop", "kill"])("each incident is sent once, with %s", (how) => {
+    const site = new Site(members);
+    site.createTask({ script: `${BARE}.topic('web').hook('inline')` });
+    for (const code of [1, 0, 1, 0]) {
+      play(site, code);
+      if (how !== "no restart") site.restart(site.sim.members, how);
+    }
+    play(site, 0);
+    const receivers = ["route", "ben", "anna", "inline", "plain", "grouped", "escalated"];
+    expect(site.histories()).toEqual(Object.fromEntries(receivers.map((to) => [to, "++"])));
+    expect(site.errors).toEqual([]);
+  });
+
+  test.each(["accept", "fail"])("a spike is sent, if receivers first %s", (how) => {
+    const site = new Site(members);
+    site.createTask({ script: `${BARE}.topic('web').hook('inline')` });
+    const receivers = ["route", "inline", "plain", "grouped"];
+    for (let spike = 0; spike < 2; spike++) {
+      if (how === "fail") for (const to of receivers) site.mute.add(to);
+      play(site, 1, 0.01);
+      play(site, 0, how === "fail" ? 4 : 0.01);
+      site.mute.clear();
+      if (how === "fail") site.received.clear();
+      play(site, 0, 30);
+      expect(site.histories()).toMatchObject(Object.fromEntries(receivers.map((to) => [to, "+"])));
+      if (how === "accept") expect(site.histories()).toMatchObject({ anna: "+", ben: "+" });
+      site.received.clear();
+    }
+  });
+
+  test("a recovery that is still waiting for its group at a kill is not sent", () => {
+    const site = new Site(members);
+    site.createTask({ script: BARE });
+    play(site, 1);
+    play(site, 0, 1);
+    site.restart(site.sim.members, "kill");
+    play(site, 0);
+    play(site, 1);
+    expect(site.histories()).toEqual({ route: "++", ben: "++" });
+  });
+
+  test.each([
+    ["stream", BARE],
+    ["query", QUERY],
+  ])("the reminders of a %s stop at the recovery", (_, script) => {
+    const site = new Site(members);
+    site.routes(REMINDING);
+    site.createTask({ script });
+    play(site, 1, 40);
+    play(site, 0, 60);
+    expect(site.histories()["route"]).toBe("++");
+  });
+
+  test("a message about another alert of the group leaves the recovery out", () => {
+    const site = new Site(members);
+    site.createTask({ script: BARE });
+    play(site, 1);
+    site.codes["b"] = 1;
+    play(site, 0);
+    expect(site.histories()["route"]).toBe("+ +");
+  });
+
+  test("an alert that a handler publishes to a routed topic is sent for each incident", () => {
+    const site = new Site(members);
+    const spec = { id: "on", topic: "raw", match: "", kind: "publish" };
+    site.call(({ tasks }) =>
+      tasks.handlers.create({ ...spec, options: { topics: ["web"] } }, true),
+    );
+    site.createTask({ script: `${BARE}.topic('raw')` });
+    for (const code of [1, 0, 1]) play(site, code);
+    expect(site.histories()["route"]).toBe("++");
+  });
+
+  test("an edit of the alert's ID ends the reminders of the old one", () => {
+    const site = new Site(members);
+    site.createTask({ script: `${BARE}.topic('web')` });
+    play(site, 1);
+    site.task({ script: `${BARE.replace(".id('", ".id('new-")}.topic('web')` });
+    play(site, 1);
+    expect(levelsIn(site, "web")).toEqual([OK]);
+    expect(Object.values(site.histories()).join()).not.toContain("-");
+  });
+
+  test("without routes the topic keeps the last level, and routes that come later end it", () => {
+    const site = new Site(members);
+    site.call(({ cluster }) => cluster.routes.delete());
+    site.createTask({ script: BARE });
+    for (const code of [1, 0]) play(site, code);
+    expect(levelsIn(site, "task.web")).toEqual([CRITICAL]);
+    site.routes(ROUTES);
+    play(site, 0);
+    expect(levelsIn(site, "task.web")).toEqual([OK]);
+    site.received.clear();
+    play(site, 1);
+    expect(site.histories()).toEqual({ route: "+", ben: "+" });
+  });
+});
+
+test("a topic that is not routed keeps the last level", () => {
+  const site = new Site(1);
+  site.createTask({ script: `${BARE}.topic('other')` });
+  for (const code of [1, 0]) play(site, code);
+  expect(levelsIn(site, "other")).toEqual([CRITICAL]);
+});
+
+test("members that missed the incident's points resolve it", () => {
+  const site = new Site(3);
+  const [first, ...others] = site.sim.members;
+  site.createTask({ script: BARE });
+  play(site, 0);
+  for (const member of others) site.unfed.add(member);
+  play(site, 1);
+  site.unfed.clear();
+  site.unfed.add(first);
+  play(site, 0);
+  expect(levelsIn(site, "task.web")).toEqual([OK]);
+  site.unfed.clear();
+  play(site, 1);
+  expect(site.histories()).toEqual({ route: "++", ben: "++" });
+});
