@@ -445,7 +445,7 @@ export interface HandlerIssue {
   readonly id: string;
   /** See `ActiveHandler.reason`. */
   readonly reason: string;
-  /** The age of the oldest event that has not been sent, ms. */
+  /** The age of the oldest notification that is queued, or has failed and will be retried, in ms. */
   readonly waitedMs: number;
 }
 

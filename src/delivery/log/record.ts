@@ -41,7 +41,8 @@ export interface Progress {
   submitted: Time;
   /** When the record was first found to be behind the topic's state. Monotonic, ms. */
   behindSince: number | undefined;
-  retry: (Retry & { isRefused: boolean }) | undefined;
+  /** `firstFailedAt` is monotonic, in ms. */
+  retry: (Retry & { isRefused: boolean; readonly firstFailedAt: number }) | undefined;
 }
 
 /** The tags of a record that was created from a completion, before its alert was known. */

@@ -4,6 +4,7 @@ import { RULES_TOPIC } from "#alert/event.ts";
 import type { PlannedStep } from "#alert/history/timeline.ts";
 import { OK } from "#alert/level.ts";
 import type { Waiting } from "#alert/waits.ts";
+import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../due.ts";
@@ -55,6 +56,27 @@ export function deferredCounts(
     }
   }
   return { deferred, owed, unreachable, retried, inGroups };
+}
+
+/**
+ * Returns the age of each handler's oldest failed notification, by `handlerKey`. Between its attempts,
+ * such a notification is not in the handler's queue. Shift reminders are no alerts, and do not count.
+ */
+export function failureAges(
+  { routing }: DeliveryContext,
+  { ordered, reconciler }: Pick<DeliveryComponents, "ordered" | "reconciler">,
+): ReadonlyMap<string, number> {
+  const ages = new Map<string, number>();
+  const inGroups = routing.turns?.reports.failed() ?? [];
+  for (const { ageMs, handler, topic } of [
+    ...reconciler.retries.failed(),
+    ...ordered.failed(),
+    ...inGroups,
+  ]) {
+    const key = handlerKey(topic, handler);
+    if (topic !== PEOPLE_TOPIC) ages.set(key, Math.max(ageMs, ages.get(key) ?? 0));
+  }
+  return ages;
 }
 
 /** Yields the current reason from `due` for each waiting record of a handler. */

@@ -25,7 +25,7 @@ import { handlerKey } from "../retry/receiver-backoff.ts";
 import { testHandler } from "./handler-tests.ts";
 import type { KindCounts } from "./kind-counts.ts";
 import { recipientsOf } from "./recipients.ts";
-import { deferredCounts, plannedOf, waitsOf } from "./record-reports.ts";
+import { deferredCounts, failureAges, plannedOf, waitsOf } from "./record-reports.ts";
 
 /** Counters in the shape of `debug/vars`. */
 export interface AlertStatistic {
@@ -130,7 +130,9 @@ export class Reports implements DeliveryReports {
   }
 
   *handlerIssues(waitedMs: number): Generator<HandlerIssue> {
-    for (const { identity, reason, waitedMs: waited } of this.#context.registry.all()) {
+    const failed = failureAges(this.#context, this.#deps);
+    for (const { identity, reason, waitedMs: queuedMs } of this.#context.registry.all()) {
+      const waited = Math.max(queuedMs, failed.get(handlerKey(identity.topic, identity.id)) ?? 0);
       if (reason === "" && waited <= waitedMs) continue;
       yield { topic: identity.topic, id: identity.id, reason, waitedMs: waited };
     }

@@ -25,6 +25,7 @@ import type { Explanation } from "../explain.ts";
 import { type InFlightState, isInFlight, markInFlight } from "./in-flight-deadline.ts";
 import { PersistentEventTable } from "./persistent-event-table.ts";
 import {
+  type FailedNotification,
   isSuspect,
   ReceiverBackoff,
   type Retry,
@@ -139,6 +140,14 @@ export class OrderedRetryQueue {
         key: troubleKey(entry.event.topic, entry.handler),
         isSending: this.#isInFlight(entry),
       };
+    }
+  }
+
+  *failed(): Iterable<FailedNotification> {
+    const nowMs = this.#deps.clock.now().ms;
+    for (const [first] of this.#queues.values()) {
+      if (first === undefined || first.tries === 0 || first.obstacle === "silenced") continue;
+      yield { topic: first.event.topic, handler: first.handler, ageMs: nowMs - first.since };
     }
   }
 

@@ -23,6 +23,14 @@ export interface Retry {
   failedAt: number;
 }
 
+/** A notification that has failed and is still due, so it will be retried. */
+export interface FailedNotification {
+  readonly topic: string;
+  readonly handler: string;
+  /** The time since it first failed. */
+  readonly ageMs: number;
+}
+
 interface Backoff {
   pauseMs: number;
   /** Monotonic, ms. */

@@ -3,13 +3,21 @@
 import type { Clock } from "#lib/clock.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import type { LogRecord } from "../log/record.ts";
-import { handlerKey, isSuspect, ReceiverBackoff, type Retry } from "./receiver-backoff.ts";
+import {
+  type FailedNotification,
+  handlerKey,
+  isSuspect,
+  ReceiverBackoff,
+  type Retry,
+} from "./receiver-backoff.ts";
 
 export class RetryScheduler {
+  readonly #clock: Clock;
   readonly #backoff: ReceiverBackoff;
   readonly #records = new Set<LogRecord>();
 
   constructor(clock: Clock) {
+    this.#clock = clock;
     this.#backoff = new ReceiverBackoff(clock);
   }
 
@@ -24,10 +32,25 @@ export class RetryScheduler {
   /** `isRefused`: the receiver rejected this event, and may accept others. */
   recordFailure(record: LogRecord, isRefused: boolean): void {
     const { log, progress } = record;
-    progress.retry ??= { event: log, handler: log.id, tries: 0, failedAt: 0, isRefused };
+    progress.retry ??= {
+      event: log,
+      handler: log.id,
+      tries: 0,
+      failedAt: 0,
+      isRefused,
+      firstFailedAt: this.#clock.monoMs(),
+    };
     progress.retry.isRefused = isRefused;
     this.#backoff.recordFailure(progress.retry);
     this.#records.add(record);
+  }
+
+  *failed(): Iterable<FailedNotification> {
+    const now = this.#clock.monoMs();
+    for (const { knownProgress, log } of this.#records) {
+      const retry = knownProgress?.retry;
+      if (retry) yield { topic: log.topic, handler: log.id, ageMs: now - retry.firstFailedAt };
+    }
   }
 
   recordSuccess(record: LogRecord): void {

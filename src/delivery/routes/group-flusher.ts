@@ -122,6 +122,8 @@ export class GroupFlusher {
       return;
     }
     record.failure = end === "failed" || end === "refused" ? end : undefined;
+    if (record.failure) record.firstFailedAt ??= this.#context.clock.monoMs();
+    else if (isDone) record.firstFailedAt = undefined;
     const pauseMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** record.attempts++);
     // The sender has found nothing due, so one of the two members is out of date.
     if (isDone) void this.#context.others.refresh();
@@ -238,6 +240,7 @@ export class GroupFlusher {
     this.#cancelRetry(record);
     record.attempts = 0;
     record.failure = undefined;
+    record.firstFailedAt = undefined;
     record.entryAtRequest = undefined;
   }
 

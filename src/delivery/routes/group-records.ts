@@ -27,6 +27,8 @@ export class GroupRecord {
   /** The number of turns in a row that failed or changed nothing. */
   attempts = 0;
   failure: "failed" | "refused" | undefined;
+  /** When the first turn failed for what is due now. */
+  firstFailedAt: number | undefined;
   /** When another member's entry last changed the record. */
   learnedAt = Number.NEGATIVE_INFINITY;
   /** True if this member has made a request that the regular owners may not know of. */

@@ -3,6 +3,7 @@
 import { RULES_TOPIC } from "#alert/event.ts";
 import type { Waiting } from "#alert/waits.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { FailedNotification } from "../retry/receiver-backoff.ts";
 import { FIRING, type GroupEntry } from "./group-entry.ts";
 import type { GroupFlusher } from "./group-flusher.ts";
 import { type GroupTarget, planOf } from "./group-plan.ts";
@@ -35,6 +36,15 @@ export class GroupReports {
     return [...this.#routeGroups.groups.all()]
       .flatMap((group) => (group.isQuiet ? [] : this.#routeGroups.targetsOf(group)))
       .flatMap((target) => this.#waitsOf(target));
+  }
+
+  *failed(): Iterable<FailedNotification> {
+    const { clock, ownership } = this.#context;
+    if (!ownership.isHomeOwner(RULES_TOPIC)) return;
+    for (const { firstFailedAt, handler } of this.#routeGroups.records.all()) {
+      if (firstFailedAt === undefined) continue;
+      yield { topic: RULES_TOPIC, handler, ageMs: clock.monoMs() - firstFailedAt };
+    }
   }
 
   /** Returns when the handler last sent a firing alert, in Unix ms. */
