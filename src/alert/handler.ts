@@ -110,6 +110,12 @@ export interface Handler {
    * send because the configuration may change. Absent or empty for files and programs.
    */
   receiver?(): string;
+  /**
+   * Names the part of the receiver that has its own rate limit, such as a channel, and so its own
+   * queue. It is read once for each notification. Call `preview` only if a template decides, because
+   * it builds the message.
+   */
+  lane?(preview: () => Delivery | undefined): string;
   /** A URL on the receiver's host, with which a member can test its network. */
   url?(): string;
   /**

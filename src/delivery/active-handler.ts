@@ -264,7 +264,7 @@ export class ActiveHandler {
     const [groups, queue] = [this.groups, this.#queue];
     if (!queue?.isWaiting(notification) && !groups?.isWaiting(notification)) return undefined;
     const dueMs = groups?.dueMs(notification);
-    return dueMs === undefined ? this.rate() : { pausedMs: 0, gapMs: 0, dueMs };
+    return dueMs === undefined ? this.rate(notification) : { pausedMs: 0, gapMs: 0, dueMs };
   }
 
   /** Yields the reason and the remaining time, in ms, for each waiting notification. */
@@ -276,9 +276,9 @@ export class ActiveHandler {
     for (const nextMs of groups?.dues() ?? []) yield { reason: "group", nextMs };
   }
 
-  /** Returns the receiver's current rate limit. */
-  rate(): ReceiverRate {
-    const queue = this.#started?.queue.receiverQueue;
+  /** Returns the receiver's current rate limit, by default for the oldest notification. */
+  rate(notification?: Notification): ReceiverRate {
+    const queue = this.#started?.queue.receiverQueueOf(notification);
     if (queue?.isThrottled !== true) return { pausedMs: 0, gapMs: 0 };
     return { pausedMs: queue.pausedMs(), gapMs: queue.measuredGapMs };
   }

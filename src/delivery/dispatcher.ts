@@ -100,6 +100,10 @@ class Send implements Notification {
     return this.#dispatcher.deliveryOf(this);
   }
 
+  preview(): Delivery {
+    return { event: this.event, previousLevel: OK };
+  }
+
   begun({ event }: Delivery): void {
     this.#dispatcher.begun(this, event.parts === undefined ? undefined : event.level);
   }

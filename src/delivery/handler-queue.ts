@@ -32,6 +32,8 @@ export interface HandlerQueueDeps {
 interface Job {
   readonly notification: Notification;
   readonly cameAt: number;
+  /** See `Handler.lane`. */
+  readonly lane: string;
   /** The entry in the receiver queue. Only the first job of each alert has one. */
   position: { readonly receiverQueue: ReceiverQueue; readonly entry: QueueEntry } | undefined;
   /** Set while the request is in flight. */
@@ -89,6 +91,7 @@ export class HandlerQueue {
     const job: Job = {
       notification,
       cameAt: this.#deps.clock.monoMs(),
+      lane: this.#deps.handler.lane?.(() => notification.preview()) ?? "",
       position: undefined,
       attempt: undefined,
       isCancelled: false,
@@ -120,11 +123,22 @@ export class HandlerQueue {
     return [...this.#jobs.values()].filter(({ attempt }) => attempt === undefined);
   }
 
-  /** The receiver queue for the current configuration. */
+  /** The receiver queue of the oldest notification. A handler without templates has no other. */
   get receiverQueue(): ReceiverQueue {
+    const [oldest] = this.#jobs.values();
+    return this.#queueOf(oldest?.lane ?? this.#deps.handler.lane?.(() => undefined) ?? "");
+  }
+
+  receiverQueueOf(notification: Notification | undefined): ReceiverQueue {
+    const job = notification && this.#jobs.get(notification);
+    return job === undefined ? this.receiverQueue : this.#queueOf(job.lane);
+  }
+
+  /** Returns the receiver queue for the current configuration. */
+  #queueOf(lane: string): ReceiverQueue {
     const { handler, limits, receiverQueues } = this.#deps;
     const name = handler.receiver?.() ?? "";
-    if (name !== "") return receiverQueues.of(name);
+    if (name !== "") return receiverQueues.of(lane === "" ? name : `${name}\n${lane}`);
     this.#ownQueue ??= receiverQueues.own(limits.inFlightMax);
     return this.#ownQueue;
   }
@@ -188,7 +202,7 @@ export class HandlerQueue {
     const { position } = job;
     if (position !== undefined && position.entry.level >= level) return;
     if (position !== undefined) position.entry.isOver = true;
-    const { receiverQueue } = this;
+    const receiverQueue = this.#queueOf(job.lane);
     job.position = {
       receiverQueue,
       entry: receiverQueue.enter(level, () => this.#start(job), number),
@@ -200,7 +214,7 @@ export class HandlerQueue {
   #start(job: Job): void {
     const { notification, position } = job;
     job.position = undefined;
-    const { receiverQueue } = this;
+    const receiverQueue = this.#queueOf(job.lane);
     if (position?.receiverQueue !== receiverQueue) {
       // The receiver has changed since the job was queued.
       this.#enter(job, notification.level);
@@ -268,11 +282,11 @@ export class HandlerQueue {
    * True if the outcome counts as throttling. A receiver that has accepted nothing for too long
    * counts as failing instead.
    */
-  #isPutOff({ cameAt }: Job, outcome: Exclude<Outcome, { kind: "sent" }>): boolean {
+  #isPutOff({ cameAt, lane }: Job, outcome: Exclude<Outcome, { kind: "sent" }>): boolean {
     if (outcome.kind === "rejected" || outcome.kind === "failed") return false;
     if (outcome.kind === "retry" && (outcome.afterMs ?? 0) <= 0) return false;
     const { clock, limits } = this.#deps;
-    return Math.min(clock.monoMs() - cameAt, this.receiverQueue.refusingMs()) < limits.ageMaxMs;
+    return Math.min(clock.monoMs() - cameAt, this.#queueOf(lane).refusingMs()) < limits.ageMaxMs;
   }
 
   #end(job: Job, outcome: Outcome, why: EndReason): void {

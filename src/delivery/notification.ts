@@ -17,6 +17,8 @@ export interface Notification {
   place?: NotificationGroup | Digest | undefined;
   /** Builds the message from the current state. Returns `undefined` if nothing is due any more. */
   delivery(): Delivery | undefined;
+  /** Like `delivery`, but approximate and without side effects. See `Handler.lane`. */
+  preview(): Delivery | undefined;
   /** Called immediately before each request, with the message that it carries. */
   begun?(delivery: Delivery): void;
   /** Called when the receiver has throttled a request, and the notification is queued again. */
@@ -31,5 +33,5 @@ export type EndReason = "sent" | "failed" | "dropped" | "left out";
 /** A notification with a fixed message. */
 export function notificationOf(delivery: Delivery, ended: Notification["ended"]): Notification {
   const { id, level } = delivery.event;
-  return { id, level, delivery: () => delivery, ended };
+  return { id, level, delivery: () => delivery, preview: () => delivery, ended };
 }

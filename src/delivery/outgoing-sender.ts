@@ -103,6 +103,10 @@ export class OutgoingSender implements Handler {
     return this.#deps.opened.receiver?.() ?? "";
   }
 
+  lane(preview: () => Delivery | undefined): string {
+    return this.#deps.opened.lane?.(preview) ?? "";
+  }
+
   close(): void | Promise<void> {
     return this.#deps.opened.close?.();
   }

@@ -7,7 +7,7 @@
 
 import type { TProperties } from "@sinclair/typebox";
 import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
-import type { Given } from "#alert/option-schema.ts";
+import { type Given, inherited } from "#alert/option-schema.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
@@ -241,10 +241,37 @@ export function requestOf(
   };
 }
 
+/**
+ * Returns the `Handler.lane` of a service that limits requests by the value of one option. `laneOf`
+ * gets that value, with its template rendered.
+ */
+export function laneByOption(
+  services: HandlerServices,
+  kind: Pick<ServiceKind, "section" | "given">,
+  name: string,
+  laneOf: (value: string, section: SectionReader) => string,
+): NonNullable<Handler["lane"]> {
+  return (preview) => {
+    const section = elementOf(services, kind);
+    if ("kind" in section) return "";
+    const text = String(kind.given[name] || section.text(name));
+    const delivery = text.includes("{{") ? preview() : undefined;
+    if (delivery === undefined) return laneOf(text, section);
+    const declared = { [name]: inherited.text("", { template: true }) };
+    try {
+      const { render } = optionValues(declared, { [name]: text }, section, delivery);
+      return laneOf(render(name), section);
+    } catch {
+      // The attempt reports the template's error.
+      return "";
+    }
+  };
+}
+
 /** The section element to use, or the outcome if it is missing or disabled. */
 function elementOf(
   services: HandlerServices,
-  { section, given }: ServiceKind,
+  { section, given }: Pick<ServiceKind, "section" | "given">,
 ): SectionReader | Exclude<Outcome, { readonly kind: "sent" }> {
   const workspace = String(given["workspace"] ?? "");
   const found = namedElement(sectionElements(services, section), "workspace", workspace);

@@ -188,7 +188,13 @@ test("an event with nothing to send ends without an attempt", async () => {
   const b = new Bench({ inFlightMax: 1 });
   b.tell("a1");
   const ended = (_: Outcome, why: string): unknown => b.ends.push(why);
-  b.queue.enqueue({ id: "b", level: CRITICAL, delivery: () => undefined, ended });
+  b.queue.enqueue({
+    id: "b",
+    level: CRITICAL,
+    delivery: () => undefined,
+    preview: () => undefined,
+    ended,
+  });
   b.tell("c3");
   await b.end(0, SENT);
   expect(b.ends).toEqual(["a1:sent", "left out"]);

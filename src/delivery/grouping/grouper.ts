@@ -296,6 +296,7 @@ export class Grouper {
       ...message,
       id: message.group.id,
       delivery: () => this.#compose(digest),
+      preview: () => digest.parts.values().next().value?.preview(),
       begun(delivery) {
         for (const part of digest.parts) part.begun?.(delivery);
       },

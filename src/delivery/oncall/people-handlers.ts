@@ -186,6 +186,7 @@ function shiftNotificationKind(kind: HandlerKind): HandlerKind {
         send,
         rendersMessage: handler.rendersMessage === true,
         receiver: () => handler.receiver?.() ?? "",
+        lane: (preview) => handler.lane?.(preview) ?? "",
         close: () => handler.close?.(),
       };
     },

@@ -1,7 +1,8 @@
 /**
  * The queue for one receiver, shared by all handlers that send to it.
  *
- * Receivers limit requests per account, so these handlers share one rate limit (`rate-limiter.ts`).
+ * Receivers limit requests per account, or per lane within it, such as a channel. These handlers
+ * therefore share one rate limit (`rate-limiter.ts`).
  * `priority.ts` decides the order. A handler without a receiver key has its own queue.
  */
 

@@ -65,7 +65,7 @@ export class GroupSend implements Notification {
 
   /** See `EventSink.waitOf`. */
   get wait(): ReceiverRate | undefined {
-    return this.#handler ? undefined : (this.#queuedAt?.rate() ?? { pausedMs: 0, gapMs: 0 });
+    return this.#handler ? undefined : (this.#queuedAt?.rate(this) ?? { pausedMs: 0, gapMs: 0 });
   }
 
   cancel(): void {
@@ -102,6 +102,15 @@ export class GroupSend implements Notification {
     routeGroups.records.save(record, "request");
     const { messageId } = record.inFlight;
     return { ...delivery, messageId, reopens: plan.reopens === true };
+  }
+
+  preview(): Delivery | undefined {
+    const target = this.#deps.routeGroups.targetOf(this.#record);
+    const addresses = target?.handler.addresses;
+    if (target === undefined || addresses === undefined) return undefined;
+    const { reason = "", sent } = planOf(this.#deps.context, target);
+    if (sent.length === 0) return undefined;
+    return groupDelivery(target.group, sent, reason, { ...this.#deps, addresses });
   }
 
   throttled(): void {

@@ -145,7 +145,25 @@ export function open(options: Options, services: HandlerServices): Handler {
       }
     });
 
+  const lane: NonNullable<Handler["lane"]> = (preview) => {
+    if (sender.lane === undefined) return "";
+    const { key, nameOf = String } = sender.lane;
+    const delivery = key.source.includes("{{") ? preview() : undefined;
+    if (delivery === undefined) return nameOf(key.source);
+    const group = groupOf(delivery.event, services.server.publicUrl ?? "");
+    const now = services.clock.now();
+    try {
+      return nameOf(
+        new Attempt({ delivery, group, templates, files: new Map(), now }).strictText(key),
+      );
+    } catch {
+      // The attempt reports the template's error.
+      return "";
+    }
+  };
+
   return {
+    lane,
     rendersMessage: sender.rendersMessage === true && style !== "alertmanager",
     updatesMessages: sender.updatesMessages === true,
     missingSecret: () => readFiles().then(() => undefined, errorMessage),

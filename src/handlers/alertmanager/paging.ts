@@ -36,6 +36,8 @@ export function pagerduty(config: ConfigOf<"pagerduty">): Sender {
   return httpSender(config, {
     kind: isV1 ? "pagerduty" : "pagerduty2",
     account: [url, key],
+    // PagerDuty limits each integration key, which may be a template.
+    lane: key && "source" in key ? { key } : undefined,
     rules: isV1 ? CONTRACT_V1 : CONTRACT_V2,
     build(attempt) {
       const { delivery, incidentKey, isFiring } = attempt;

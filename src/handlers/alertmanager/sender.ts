@@ -2,6 +2,7 @@
 
 import type { HandlerServices } from "#alert/handler.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { TemplateText } from "#alertmanager/receivers/fields.ts";
 import type { HttpConfig } from "#alertmanager/receivers/http-config.ts";
 import { withTimeout } from "#clients/http.ts";
 import { permanentError } from "#clients/send-error.ts";
@@ -23,6 +24,8 @@ export interface Sender {
   readonly account: readonly unknown[];
   /** Further values that identify the recipient within the account. */
   readonly destination?: readonly unknown[];
+  /** The key whose value names the `Handler.lane`, and how to normalize that value. */
+  readonly lane?: { readonly key: TemplateText; nameOf?(value: string): string } | undefined;
   /** See `Handler`. */
   readonly rendersMessage?: boolean;
   /** See `Handler`. */

@@ -13,7 +13,7 @@ import {
   stateUpdate,
   withButtons,
 } from "../chat/slack-message.ts";
-import { CONTRACT, describedAttachment, mentionText } from "../kinds/slack.ts";
+import { CONTRACT, channelLane, describedAttachment, mentionText } from "../kinds/slack.ts";
 import { sectionElements } from "../options/section-reader.ts";
 import { afterSuccess, withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
@@ -25,10 +25,13 @@ const TITLE_MAX = 1_024;
 
 export function slack(config: Config): Sender {
   const { api_url, app_url, app_token } = config;
+  const { authorization, bearer_token } = config.http_config;
+  const token = app_token ?? authorization ?? bearer_token;
   return httpSender(config, {
     kind: "slack",
     account: [api_url, app_token],
     destination: [config.channel],
+    lane: token && { key: config.channel, nameOf: channelLane },
     rules: CONTRACT,
     build(attempt, services) {
       const url = api_url === undefined ? app_url : checkedUrl("api_url", attempt.value(api_url));

@@ -5,7 +5,7 @@ import { inherited } from "#alert/option-schema.ts";
 import { fittingBody } from "#lib/formats/truncate.ts";
 import { jsonBytes, renderText, SLACK } from "../message/text.ts";
 import { defineService } from "../service.ts";
-import { type Contract, jsonBody, rejected } from "../service-handler.ts";
+import { type Contract, jsonBody, laneByOption, rejected } from "../service-handler.ts";
 import { escapeValues, type Markup, mentionsOf, withMentions } from "../text/markup.ts";
 import { shortKey } from "../text/short-key.ts";
 
@@ -53,8 +53,15 @@ export const googlechat = defineService({
     }),
   },
   reachesPeople: true,
-  open: ({ http }) =>
-    http(CONTRACT, ({ render, delivery, event, message }) => {
+  open: ({ given, services, http }) => ({
+    // Google Chat limits each space, which the path names.
+    lane: laneByOption(
+      services,
+      { section: "googlechat", given },
+      "url",
+      (url) => URL.parse(url)?.pathname ?? "",
+    ),
+    ...http(CONTRACT, ({ render, delivery, event, message }) => {
       const url = URL.parse(render("url"));
       if (url === null) return rejected("Google Chat: invalid url");
       // Without this parameter, the thread key is ignored.
@@ -70,4 +77,5 @@ export const googlechat = defineService({
         ),
       };
     }),
+  }),
 });

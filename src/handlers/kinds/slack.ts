@@ -20,7 +20,7 @@ import { FIRST_MESSAGES_MAX } from "../limits.ts";
 import { LEVEL_COLORS } from "../message/email.ts";
 import { renderText, SLACK, SLACK_MARKUP } from "../message/text.ts";
 import { defineService } from "../service.ts";
-import { afterSuccess, type Contract } from "../service-handler.ts";
+import { afterSuccess, type Contract, laneByOption } from "../service-handler.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
 import { escapeValues, mentionsOf, withMentions } from "../text/markup.ts";
 
@@ -112,9 +112,10 @@ export const slack = defineService({
   hasAckButton: true,
   isPush: () => true,
   test: { order: ["workspace", "channel", "message", "level"] },
-  open({ given, services: { person }, http }) {
+  open({ given, services, http }) {
+    const { person } = services;
     const firstMessages = new FirstMessages();
-    return http(CONTRACT, ({ values, delivery, event, section }) => {
+    const handler = http(CONTRACT, ({ values, delivery, event, section }) => {
       const to = { url: values.url || WEB_API, token: values.token, channel: values.channel };
       const textOf = (described: Message | undefined): string =>
         described
@@ -154,8 +155,20 @@ export const slack = defineService({
         return [updateRequest(to, first, { ...first, text: "", attachments })];
       });
     });
+    const lane = laneByOption(
+      services,
+      { section: "slack", given },
+      "channel",
+      (channel, section) => (section.text("token") === "" ? "" : channelLane(channel)),
+    );
+    return { ...handler, lane };
   },
 });
+
+/** The Web API accepts one message a second in each channel. A webhook has one limit for all. */
+export function channelLane(channel: string): string {
+  return channel.replace(/^#/, "").toLowerCase();
+}
 
 /**
  * Returns the `text` of a message. Only a mention there notifies people. A locked phone then shows

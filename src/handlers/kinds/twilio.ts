@@ -122,7 +122,7 @@ export const twilio = defineService({
   },
   open({ given, services, http }) {
     const isCall = firstText(given.call) !== "";
-    return http(CONTRACT, ({ values, section, event: original, message }) => {
+    const handler = http(CONTRACT, ({ values, section, event: original, message }) => {
       const event = message ? { ...original, message: phoneText(message) } : original;
       const number = values.call || values.text;
       const problem = numberProblem("to", number);
@@ -150,6 +150,14 @@ export const twilio = defineService({
       };
       return requestOf(section, "Calls", form);
     });
+    return {
+      ...handler,
+      // Calls and text messages have separate queues at Twilio, and either can be full.
+      lane(preview) {
+        const event = isCall ? preview()?.event : undefined;
+        return isCall && (event === undefined || needsAnswer(event)) ? "calls" : "";
+      },
+    };
   },
 });
 
