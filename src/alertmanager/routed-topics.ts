@@ -11,6 +11,8 @@ export type Routable = Labelled;
 
 export class RoutedTopics {
   readonly patterns: readonly string[];
+  /** The inline topics of replays. Their names do not tell them from named topics. */
+  readonly ofReplays = new Set<string>();
   readonly #globs: readonly ((topic: string) => boolean)[];
   readonly #reserved: readonly string[];
   readonly #isTaskWithoutTeam: (id: string) => boolean;
@@ -58,7 +60,7 @@ export class RoutedTopics {
   /** Only the members that run a task have the alerts of its inline topics. */
   #selects(topic: string): boolean {
     if (!this.#globs.some((matches) => matches(topic))) return false;
-    return !isInlineTopicId(topic) && !this.#reserved.includes(topic);
+    return !isInlineTopicId(topic) && !this.ofReplays.has(topic) && !this.#reserved.includes(topic);
   }
 }
 

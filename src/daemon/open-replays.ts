@@ -6,13 +6,17 @@
  * failed.
  */
 
+import type { RoutedTopics } from "#alertmanager/routed-topics.ts";
+import type { AlertService } from "#delivery/alert-service.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
+import type { StartOutcome, TaskDefinition } from "#engine/ports.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { AlertCharts } from "#tasks/backtest/alert-charts.ts";
 import { BacktestService } from "#tasks/backtest/backtest-service.ts";
 import { RecordingService } from "#tasks/recordings/recording-service.ts";
+import type { ReplayBacklog } from "#tasks/replays/replay-drains.ts";
 import { ReplayService } from "#tasks/replays/replay-service.ts";
 import { ReplayedAlerts } from "#tasks/replays/replayed-alerts.ts";
 import { backtestProcess } from "./process/backtest-process.ts";
@@ -25,15 +29,44 @@ export interface ReplayServicesDeps {
   readonly log: Log;
   readonly engine: Engine;
   readonly tasks: Tasks;
+  readonly alerts: Pick<AlertService, "deferredIn" | "pendingIn">;
+  readonly routedTopics: RoutedTopics;
 }
 
-/** Restores the live alerts whose state a replay has replaced. */
+/** Restores the live alerts whose state a replay has replaced, and keeps its inline topics unrouted. */
 class ReplayingEngine extends InProcessEngine {
   readonly #alerts: ReplayedAlerts;
+  readonly #deps: ReplayServicesDeps;
 
-  constructor(alerts: ReplayedAlerts, ...engine: ConstructorParameters<typeof InProcessEngine>) {
+  constructor(
+    alerts: ReplayedAlerts,
+    deps: ReplayServicesDeps,
+    ...engine: ConstructorParameters<typeof InProcessEngine>
+  ) {
     super(...engine);
     this.#alerts = alerts;
+    this.#deps = deps;
+  }
+
+  override start(task: TaskDefinition): StartOutcome {
+    const outcome = super.start(task);
+    for (const topic of this.#alerts.inlineTopics) this.#deps.routedTopics.ofReplays.add(topic);
+    return outcome;
+  }
+
+  backlog(): ReplayBacklog {
+    const { alerts } = this.#deps;
+    const topics = [...this.#alerts.inlineTopics];
+    return {
+      queued: topics.reduce((sum, topic) => sum + alerts.pendingIn(topic), 0),
+      deferred: topics.reduce((sum, topic) => sum + alerts.deferredIn(topic), 0),
+    };
+  }
+
+  async closeHandlers(deleteTopics: () => Promise<void>): Promise<void> {
+    this.#alerts.closeHandlers();
+    await deleteTopics();
+    for (const topic of this.#alerts.inlineTopics) this.#deps.routedTopics.ofReplays.delete(topic);
   }
 
   override async close(): Promise<void> {
@@ -65,6 +98,7 @@ export async function openReplays(deps: ReplayServicesDeps, closers: Closers) {
       );
       return new ReplayingEngine(
         alerts,
+        deps,
         {
           ...services,
           alerts,

@@ -117,7 +117,17 @@ export async function wire(
   const listenersOpened = tasks.catchUp.awaitListeners();
   await startTasks(features);
   subscribing.spool.recover();
-  const replaying = await openReplays({ log, dir: config.replay.dir, engine, tasks }, closers);
+  const replaying = await openReplays(
+    {
+      log,
+      dir: config.replay.dir,
+      engine,
+      tasks,
+      alerts: features.alerting.alerts,
+      routedTopics: features.routes.topics,
+    },
+    closers,
+  );
   features.alerting.charts.source = replaying.charts;
   recallAlerts(base, features.alerting);
 

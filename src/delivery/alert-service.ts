@@ -351,6 +351,11 @@ export class AlertService {
     this.#silences.setSuspended(isSuspended);
   }
 
+  /** See `Ownership.pending`. */
+  pendingIn(topic: string): number {
+    return this.#ownership.pending(topic);
+  }
+
   /** The number of the topic's notifications that have to wait. */
   deferredIn(topic: string): number {
     const waiting = [...this.#records.deferred, ...this.#components.ordered.events()];

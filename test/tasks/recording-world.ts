@@ -161,6 +161,8 @@ export class RecordingWorld {
         return engine.stop(task);
       },
       close: () => engine.close(),
+      backlog: () => ({ queued: 0, deferred: 0 }),
+      closeHandlers: (deleteTopics) => deleteTopics(),
     };
   }
 }

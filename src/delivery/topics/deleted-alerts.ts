@@ -13,6 +13,7 @@ import { type TopicEvent, topicEventKey } from "#alert/tables/topic-events.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { HandlerLog } from "../log/handler-log.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { Reconciler } from "../reconciler.ts";
 
@@ -97,7 +98,10 @@ export class DeletedAlerts {
   #hasHandlers(topic: string): boolean {
     const { records, registry, routing } = this.#context;
     if (isInlineTopicId(topic)) return registry.of(topic).length > 0;
-    return routing.isRouted(topic) || Iterator.from(records.of(topic)).some(() => true);
+    // The topic of a replay has a script's handlers too, and these never return once they are closed.
+    const mayReturn = ({ handler, previous }: HandlerLog): boolean =>
+      handler !== undefined || previous === undefined || previous.identity.spec !== undefined;
+    return routing.isRouted(topic) || Iterator.from(records.of(topic)).some(mayReturn);
   }
 
   #recordsOf(topic: string, id: string): readonly LogRecord[] {

@@ -18,6 +18,9 @@ export const RECORDING_BACKLOG_CHARS_MAX = 64 * 1024 * 1024;
 /** Bytes of recorded lines that a replay reads at a time. */
 export const REPLAY_BODY_BYTES = 64 * 1024;
 
+/** How long a finished replay retries its notifications while none of them is accepted. */
+export const REPLAY_RETRY_MS = 60_000;
+
 /** How long a replay works before it yields to the event loop. */
 export const REPLAY_SLICE_MS = 5;
 

@@ -39,6 +39,7 @@ import { failed, invalid, notFound } from "../task-error.ts";
 import type { TaskService } from "../task-service.ts";
 import { type Page, type StoredTask, stamp } from "../task-store.ts";
 import { openData, type ReplayData } from "./replay-data.ts";
+import { type ReplayBacklog, ReplayDrains } from "./replay-drains.ts";
 
 /** An engine for one replay. */
 export interface ReplayEngine {
@@ -59,6 +60,10 @@ export interface ReplayEngine {
   endpoint(task: string, endpoint: string): Result | undefined;
   stop(task: string): Promise<void>;
   close(): Promise<void>;
+  /** What the handlers of the script have yet to send. They keep running after `close`. */
+  backlog(): ReplayBacklog;
+  /** Closes the handlers of the script, and then calls `deleteTopics`. */
+  closeHandlers(deleteTopics: () => Promise<void>): Promise<void>;
 }
 
 /**
@@ -116,9 +121,11 @@ export class ReplayService {
   readonly #deps: ReplayDeps;
   readonly #jobs = new RunningJobs("replays", REPLAYS_RUNNING_MAX);
   readonly #running = new Map<string, RunningReplay>();
+  readonly #drains: ReplayDrains;
 
   constructor(services: ReplayDeps) {
     this.#deps = services;
+    this.#drains = new ReplayDrains(services.clock, services.log);
   }
 
   /** Marks replays that were running at shutdown as failed. Rejects if the store fails. */
@@ -132,7 +139,7 @@ export class ReplayService {
 
   /** Aborts the running replays, which are stored as failed. */
   async close(): Promise<void> {
-    await this.#jobs.endAll(SHUTDOWN_ERROR);
+    await Promise.all([this.#jobs.endAll(SHUTDOWN_ERROR), this.#drains.close()]);
   }
 
   get(id: string): StoredReplay | undefined {
@@ -284,6 +291,7 @@ export class ReplayService {
     },
   ): Promise<TaskStats> {
     const { clock, replayEngine } = this.#deps;
+    await this.#drains.finished(replay.id);
     const died = new AbortController();
     const engine = replayEngine(replay.id, (_task, error) => {
       died.abort(new Error(`task run: ${error}`));
@@ -305,7 +313,11 @@ export class ReplayService {
     } finally {
       this.#running.delete(replay.id);
       await engine.close();
-      await deleteInlineTopics(this.#deps.topics, { engine: replay.id, task: run.task.id });
+      const owner = { engine: replay.id, task: run.task.id };
+      await this.#drains.start(replay.id, {
+        backlog: () => engine.backlog(),
+        finish: () => engine.closeHandlers(() => deleteInlineTopics(this.#deps.topics, owner)),
+      });
     }
   }
 

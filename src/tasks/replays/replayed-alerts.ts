@@ -15,6 +15,8 @@ interface Raised {
 }
 
 export class ReplayedAlerts implements AlertPort {
+  /** The inline topics that the replay has opened. */
+  readonly inlineTopics = new Set<string>();
   readonly #alerts: AlertPort;
   readonly #replay: string;
   readonly #isDisabled: (task: string) => boolean;
@@ -52,6 +54,7 @@ export class ReplayedAlerts implements AlertPort {
   }
 
   openInline(...opened: Parameters<AlertPort["openInline"]>): void {
+    this.inlineTopics.add(opened[0]);
     this.#alerts.openInline(...opened);
   }
 
@@ -59,8 +62,11 @@ export class ReplayedAlerts implements AlertPort {
     return this.#alerts.globals(...handlers);
   }
 
-  closeInline(topic: string): void {
-    this.#alerts.closeInline(topic);
+  /** The handlers outlive the task, until `closeHandlers`. See `replay-drains.ts`. */
+  closeInline(): void {}
+
+  closeHandlers(): void {
+    for (const topic of this.inlineTopics) this.#alerts.closeInline(topic);
   }
 
   settled(): Promise<void> {
