@@ -224,6 +224,33 @@ test.each([
   expect((await world.run("apply DIR/db")).code).toBe(0);
 });
 
+test.each([
+  ["kapacitor-helm.yaml", "replicaCount: 3\nimage: {tag: latest}"],
+  ["kapacitor-test.yaml", "team: db\nsteps: [lint]"],
+  ["kapacitor-teams.txt", "The db team owns these rules."],
+  ["kapacitor-temp.yml", ""],
+  ["alert-manager.yaml", "route: {enabled: true}\nconfig:\n  receivers: []"],
+  ["alertmanagers.yml", "- targets: [localhost:9093]"],
+  ["alertmanager", "\x7fELF\0\0"],
+])("another tool's file %s is ignored", async (name, content) => {
+  await using world = await DefinitionWorld.clustered();
+  world.write({ "people/eva.yaml": "zone: UTC", [name]: content });
+  for (const command of ["vet -strict-all", "apply -strict-all", "diff", "export"])
+    expect(await world.run(`${command} DIR`)).toMatchObject({ code: 0, err: "" });
+});
+
+test.each([
+  ["kapacitor-helm.yaml", '{"team": "db"}'],
+  ["alert-manager.yml", "route: {receiver: a\nreceivers: [{name: a}]"],
+])(
+  "%s is an error if it has the content of a special file, valid or not",
+  async (name, content) => {
+    await using world = await DefinitionWorld.clustered();
+    world.write({ [name]: content });
+    expect((await world.run("apply DIR")).err).toContain(`${name} would be ignored`);
+  },
+);
+
 test("people whose IDs look like numbers or booleans can be in a rota", async () => {
   await using world = await DefinitionWorld.clustered();
   const people = ["e1", "e2", "no", "007"];
