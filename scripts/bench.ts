@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { scriptArguments } from "./arguments.ts";
+import { benchEffects } from "./benches/bench-effects.ts";
 import { restartRounds } from "./benches/bench-restart.ts";
 import { benchRules, RULES_ARGUMENTS } from "./benches/bench-rules.ts";
 import { benchRun, listBenches, RUN_ARGUMENTS } from "./benches/bench-run.ts";
@@ -77,6 +78,8 @@ scriptArguments({
       "cluster sizes of real members for gossip, or none; the size of the clusters of scale (1)",
     "--simulated": "cluster sizes to simulate for gossip, or none",
     "--no-busy": "gossip without the twenty seconds of busy cores",
+    effects:
+      "CPU of a diff that changes all rules, with and without an inhibition; a number: so many (5000)",
     failover:
       "duplicate and late notifications with and without faults, and what a member costs; a text: only such rows",
     restart: "from start to the first /ping with 1,000 tasks and 100,000 topic events stored",
@@ -99,6 +102,7 @@ const args = process.argv.slice(first === verb ? 3 : 2);
 const VERBS = [
   "capacity",
   "churn",
+  "effects",
   "failover",
   "gossip",
   "list",
@@ -114,7 +118,7 @@ const VERBS = [
 ];
 if (!VERBS.includes(verb)) {
   console.error(
-    "say which: ./scripts/bench [run], scale, churn, capacity, placement, soak, failover, gossip, restart, rules, startup, teams, traffic or list",
+    "say which: ./scripts/bench [run], scale, churn, capacity, placement, soak, effects, failover, gossip, restart, rules, startup, teams, traffic or list",
   );
   process.exit(2);
 }
@@ -134,6 +138,10 @@ if (verb === "soak") process.exit((await benchSoak(args)) === 0 ? 0 : 1);
 if (verb === "gossip") process.exit((await benchGossip(gossipBench(args))) === 0 ? 0 : 1);
 if (verb === "failover") {
   await benchFailover(args[0]);
+  process.exit();
+}
+if (verb === "effects") {
+  await benchEffects(Number(args[0] ?? 5_000));
   process.exit();
 }
 if (verb === "rules") {

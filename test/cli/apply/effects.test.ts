@@ -155,6 +155,31 @@ test("a take-over is reported to end inhibitions, and is not if the rule moves w
   expect(advisoriesOf(await world.run("diff -take-over DIR/web"))).toEqual([]);
 });
 
+test("an ended inhibition names only the rules whose alerts stop matching it", async () => {
+  const inhibition =
+    "inhibit_rules: [{source_matchers: [role = cause], target_matchers: [role =~ effect.*], equal: [host]}]";
+  const tasks = (roles) =>
+    Object.fromEntries(
+      Object.entries(roles).map(([id, role]) => [
+        `main/tasks/${id}.tick`,
+        rule("", `|default().tag('role', '${role}')`),
+      ]),
+    );
+  await using world = await applied({
+    "main/alertmanager.yml": routes([], inhibition),
+    ...tasks({ a: "cause", b: "cause", x: "effect", y: "effect", z: "effect" }),
+  });
+  const ended = async (roles) => {
+    world.write(tasks(roles));
+    return advisoriesOf(await world.run("diff DIR/main")).map(
+      (text) => text.split(", although")[0],
+    );
+  };
+  expect(await ended({ x: "effect2" })).toEqual([]);
+  expect(await ended({ y: "other" })).toEqual(["a, b no longer inhibits y"]);
+  expect(await ended({ y: "effect", b: "other" })).toEqual(["b no longer inhibits x, y, z"]);
+});
+
 test("a missing rota is reported once, however many receivers use it", async () => {
   const paging = (rota) =>
     `route: {receiver: a, routes: [{matchers: [x = y], receiver: b}]}\nreceivers:\n- {name: a, rota_configs: [{rota: ${rota}, group: true}]}\n- {name: b, rota_configs: [{rota: ${rota}, group: true}]}`;

@@ -8,6 +8,7 @@ import { InhibitionIndex, type InhibitRule } from "#alertmanager/inhibition.ts";
 import { matchesAll } from "#alertmanager/matchers.ts";
 import { idOf } from "#definitions/definition.ts";
 import { TEAM_LABEL } from "#lib/teams.ts";
+import type { TimeSlice } from "#lib/yield.ts";
 import { labelOf } from "#matchers/names.ts";
 import { operatorOf } from "#matchers/syntax.ts";
 import type { DefinitionServices } from "../ports.ts";
@@ -74,27 +75,76 @@ export async function endedInhibitions(
       0,
       known.length || 1,
     );
-    const moved = targets.filter(({ was, will }) => will !== was);
-    const ended: (readonly [Side, Side])[] = [];
-    await slice.each(sources, (source) => {
-      for (const target of source.will === source.was ? moved : targets) {
-        if (target.will === undefined || !inhibits(rule, source.was, target.was)) continue;
-        if (!source.will || !inhibits(rule, source.will, target.will)) ended.push([source, target]);
-      }
-    });
-    if (ended.length === 0) continue;
-    const [by, of] = [0, 1].map((at) => formatNames(ended.map((pair) => pair[at]?.name ?? "")));
-    const team = ended.find(([{ was, will }]) => will?.team && will.team !== was.team)?.[0].will
+    const ended = await endedSides(rule, sources, targets, slice);
+    if (ended.sources.length === 0) continue;
+    const [by, of] = [ended.sources, ended.targets].map((sides) =>
+      formatNames(sides.map(({ name }) => name)),
+    );
+    const team = ended.sources.find(({ was, will }) => will?.team && will.team !== was.team)?.will
       ?.team;
     const hint = team
       ? `; a team's rule inhibits others only with team="${team}" in source_matchers`
       : "";
     effects.push({
-      isStated: ended.every(([{ will }]) => will === undefined),
+      isStated: ended.sources.every(({ will }) => will === undefined),
       text: `${by} no longer inhibits ${of}, although ${named} remains${hint}`,
     });
   }
   return [...effects, ...endedCategories(samples)];
+}
+
+/**
+ * Returns the sources and targets between which an inhibition ends. Sides that the rule cannot tell
+ * apart are compared once, so the number of comparisons does not grow with the number of alerts.
+ */
+async function endedSides(
+  rule: InhibitRule,
+  sources: readonly Side[],
+  targets: readonly Side[],
+  slice: TimeSlice,
+): Promise<{ readonly sources: readonly Side[]; readonly targets: readonly Side[] }> {
+  const teams = new Set(
+    [...sources, ...targets].flatMap(({ was, will }) => [was.team, will?.team]),
+  );
+  const classesOf = (sides: readonly Side[]) => {
+    const all = sides.map((side) => {
+      const [was, will] = [side.was, side.will].map((one) => traitsOf(rule, one, teams));
+      return { side, key: `${was} ${will}`, isMoved: was !== will };
+    });
+    return { all, distinct: [...new Map(all.map((one) => [one.key, one])).values()] };
+  };
+  const [from, to] = [classesOf(sources), classesOf(targets)];
+  const moved = to.distinct.filter(({ isMoved }) => isMoved);
+  const [endedFrom, endedTo] = [new Set<string>(), new Set<string>()];
+  await slice.each(from.distinct, ({ isMoved, key, side: source }) => {
+    for (const { key: targetKey, side: target } of isMoved ? to.distinct : moved) {
+      if (target.will === undefined || !inhibits(rule, source.was, target.was)) continue;
+      if (source.will && inhibits(rule, source.will, target.will)) continue;
+      endedFrom.add(key);
+      endedTo.add(targetKey);
+    }
+  });
+  return {
+    sources: from.all.flatMap(({ key, side }) => (endedFrom.has(key) ? side : [])),
+    targets: to.all.flatMap(({ key, side }) => (endedTo.has(key) ? side : [])),
+  };
+}
+
+/** Describes all that `inhibits` depends on. `teams` are those that own one of the rules. */
+function traitsOf(
+  { equal, source, target }: InhibitRule,
+  party: Party | undefined,
+  teams: ReadonlySet<string | undefined>,
+): string {
+  if (party?.labels === undefined) return party === undefined ? "not raised" : "not routed";
+  const { labels, team } = party;
+  const teamLabel = labels[TEAM_LABEL];
+  return JSON.stringify([
+    [...source, ...target].map((matcher) => matcher.matches(labels)),
+    equal.map((name) => Boolean(labels[name])),
+    teams.has(teamLabel) ? teamLabel : undefined,
+    team,
+  ]);
 }
 
 function inhibits(rule: InhibitRule, source: Party, target: Party): boolean {
@@ -116,18 +166,29 @@ function inhibits(rule: InhibitRule, source: Party, target: Party): boolean {
 function endedCategories(samples: readonly Sample[]): readonly Effect[] {
   const ofRules = samples.filter(({ before }) => before.alert.id === "");
   const byCategory = Map.groupBy(ofRules, ({ before }) => before.target?.category ?? "");
+  const changesTeam = ({ after, before }: Sample): boolean =>
+    after !== undefined && after.target?.team !== before.target?.team;
+  // Many rules can inhibit one category, and its members are examined once for all of them.
+  const cache = new Map<string, { readonly names: string; readonly hasMoved: boolean }>();
+  const releasedFrom = (category: string, now: readonly string[]) => {
+    const key = JSON.stringify([category, now]);
+    const known = cache.get(key);
+    if (known !== undefined) return known;
+    const ended = (byCategory.get(category) ?? []).filter(
+      ({ after }) => after !== undefined && !now.includes(after.target?.category ?? ""),
+    );
+    const released = { names: formatNames(ended.map(nameOf)), hasMoved: ended.some(changesTeam) };
+    cache.set(key, released);
+    return released;
+  };
   const effects = ofRules.flatMap((source) =>
     (source.before.target?.inhibits ?? []).flatMap((category) => {
       const now = source.after?.target?.inhibits ?? [];
-      const ended = (byCategory.get(category) ?? []).filter(
-        ({ after }) => after !== undefined && !now.includes(after.target?.category ?? ""),
-      );
-      if (ended.length === 0) return [];
-      const movesTeam = [source, ...ended].some(
-        ({ after, before }) => after && after.target?.team !== before.target?.team,
-      );
+      const { hasMoved, names } = releasedFrom(category, now);
+      if (names === "") return [];
+      const movesTeam = hasMoved || changesTeam(source);
       const why = movesTeam ? ": .inhibit() works only within one team" : "";
-      const text = `${nameOf(source)} no longer inhibits ${formatNames(ended.map(nameOf))}${why}`;
+      const text = `${nameOf(source)} no longer inhibits ${names}${why}`;
       return { text, isStated: now.length === 0 && !movesTeam };
     }),
   );
