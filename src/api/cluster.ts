@@ -84,6 +84,9 @@ export const DoctorReport = named("DoctorReport", {
   checks: list(PathCheck),
   clocks: list(object({ ...path, "offset-ms": number(), "error-ms": number() })),
   problems: list(ClusterProblem),
+  notes: optional(
+    list(ClusterProblem, "The health alerts that are only listed. They do not affect ok."),
+  ),
   open: optional(list(string(), "The members that listen on the network without authentication.")),
   production: optional(
     list(

@@ -62,15 +62,17 @@ test.each([1, 3])("without the key, %i members list the alert and send nothing",
   const { raise, resolve, firing } = start(members);
   expect(raise(false)).toEqual([]);
   const findings = healthFindings(firing().map((state) => ({ topic: "kapacitor", state })));
-  expect(findings.map(({ problem }) => problem)).toEqual(["3 series fail"]);
+  expect(findings).toMatchObject({ problems: [], notes: [{ problem: "3 series fail" }] });
   expect(resolve()).toEqual([]);
   expect(firing()).toEqual([]);
 });
 
 test("setting the key sends an alert that was only listed, and later its recovery", () => {
-  const { raise, resolve } = start(1);
+  const { raise, resolve, firing } = start(1);
   raise(false);
   expect(raise(true)).toEqual(["anna firing", "handler firing", "route firing"]);
+  const findings = healthFindings(firing().map((state) => ({ topic: "kapacitor", state })));
+  expect(findings).toMatchObject({ problems: [{ problem: "3 series fail" }], notes: [] });
   expect(resolve()).toEqual(["anna OK", "handler OK", "route OK"]);
 });
 

@@ -23,7 +23,8 @@ such as full disks, unreachable receivers and failing tasks. Each member audits 
 every receiver is up to date.
 
 Prints one line per problem, with the fix. Exit codes: 0 no problems, 1 problems found. Notes do not affect the exit
-code. They describe things that may be intentional, such as a task that exists on only some members.
+code. They describe things that may be intentional, such as a task that exists on only some members, and health alerts
+that are only listed.
 
 The last line names the steps of the production guide that are left out. They do not affect the exit code either.`,
   json: "all checks and problems, as returned by GET /kapacitor/v1/cluster/doctor",
@@ -38,12 +39,13 @@ async function runDoctor(
 ): Promise<void> {
   if (rest.length > 0) throw new UsageError("doctor takes no arguments");
   const found = await context.api.call("GET /cluster/doctor");
-  const problems = found.problems;
-  const notes = problems.filter((problem) => INFORMATIONAL_CHECKS.has(problem.check));
-  const problemCount = problems.length - notes.length;
+  const problemCount = found.problems.filter(
+    ({ check }) => !INFORMATIONAL_CHECKS.has(check),
+  ).length;
+  const findings = [...found.problems, ...(found.notes ?? [])];
   report(context, found, [
-    summary(found, problemCount, notes.length),
-    ...table(problems),
+    summary(found, problemCount, findings.length - problemCount),
+    ...table(findings),
     ...deliveryLines(found.members),
     ...productionLines(found.production, production === true),
   ]);

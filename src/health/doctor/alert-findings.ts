@@ -16,8 +16,13 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
   return {
     async examine() {
       const [report, open] = await Promise.all([doctor.examine(), deps.openAlerts.all()]);
-      const found = [...healthFindings(open), ...(await orphanFindings(open, deps.orphans))];
-      return { ...report, problems: [...report.problems, ...found] };
+      const { notes, problems } = healthFindings(open);
+      const orphans = await orphanFindings(open, deps.orphans);
+      return {
+        ...report,
+        problems: [...report.problems, ...problems, ...orphans],
+        ...(notes.length > 0 && { notes }),
+      };
     },
   };
 }

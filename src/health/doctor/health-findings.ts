@@ -25,11 +25,21 @@ const HINT: Readonly<Record<string, string>> = {
   memory: "give it more memory, or set [task] groups-max",
 };
 
-export function healthFindings(open: readonly OpenAlert[]): readonly Problem[] {
+/** Alerts that are only listed become notes, because they must not fail a report either. */
+export function healthFindings(open: readonly OpenAlert[]): {
+  readonly problems: readonly Problem[];
+  readonly notes: readonly Problem[];
+} {
+  return {
+    problems: findingsOf(open.filter(({ state }) => state.level !== INFO)),
+    notes: findingsOf(open.filter(({ state }) => isListedOnly(state.tags))),
+  };
+}
+
+function findingsOf(open: readonly OpenAlert[]): readonly Problem[] {
   return open.flatMap(({ topic, state }) => {
     const kind = topic === HEALTH_TOPIC ? issueKindOf(state) : undefined;
     if (kind === undefined || (EXAMINED.has(kind) && state.id !== FUTURE_POINTS)) return [];
-    if (state.level === INFO && !isListedOnly(state.tags)) return [];
     const advice = HINT[kind] ?? "see the log, and kapacitor help self-monitoring";
     return { from: "all", to: "all", check: "alerting", problem: state.message, advice };
   });

@@ -127,6 +127,8 @@ export interface DoctorReport {
   readonly checks: readonly (PathCheck & { readonly from: MemberId })[];
   readonly clocks: readonly (ClockOffset & { readonly from: MemberId })[];
   readonly problems: readonly Problem[];
+  /** The health alerts that are only listed. */
+  readonly notes?: readonly Problem[];
   /** The steps of the production guide that are left out. `check` names the step. */
   readonly production?: readonly Problem[];
   /** The members that listen on the network without authentication. */

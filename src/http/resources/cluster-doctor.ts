@@ -17,11 +17,13 @@ export const clusterDoctor = [
       ...one,
       advice: reword(one.advice),
     });
-    const [problems, production] = [
-      report.problems.map(reworded),
-      report.production?.map(reworded),
-    ];
-    return reportJson({ ...report, problems, ...(production && { production }) });
+    const { notes, problems, production } = report;
+    return reportJson({
+      ...report,
+      problems: problems.map(reworded),
+      ...(notes && { notes: notes.map(reworded) }),
+      ...(production && { production: production.map(reworded) }),
+    });
   }),
 ];
 
@@ -32,6 +34,7 @@ function reportJson({
   checks,
   clocks,
   problems,
+  notes,
   production,
   open,
 }: DoctorReport): Sent<ReportJson> {
@@ -64,6 +67,7 @@ function reportJson({
       "error-ms": rounded(errorMs),
     })),
     problems,
+    notes,
     production,
     open,
   };

@@ -78,6 +78,11 @@ export function ClusterPage() {
             </span>
           </p>
         ))}
+        {report?.notes?.map((one) => (
+          <p class="aside" key={one.problem}>
+            <strong>{problemText(one)}</strong> {adviceText(one)}
+          </p>
+        ))}
       </div>
       <ol class="lines members-list">
         {members.map(({ id, status, ...member }) => (
