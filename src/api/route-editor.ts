@@ -112,6 +112,13 @@ export const endpoints = {
       text: string(),
       templates: list(object({ name: string(), text: string() })),
       digest: string("The SHA-256 of the text with its secrets."),
+      origin: optional(string("Identifies this cluster, if the text has no references that do.")),
+      known: optional(
+        list(
+          string(),
+          "The first 12 digits of the SHA-256 of each recently applied or exported file.",
+        ),
+      ),
     }),
     statuses: { 404: "There is no such file, or a member loads it." },
   },

@@ -1,18 +1,31 @@
 /** Finds the files that `export` writes for the routes. */
 
 import { existsSync, readFileSync } from "node:fs";
-import { isAbsolute, join } from "node:path";
+import { basename, isAbsolute, join } from "node:path";
+import { versionOf, withOrigin, withoutOrigin } from "#definitions/exported-routes.ts";
 import { ALERTMANAGER_FILES } from "#definitions/kinds/alertmanager.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { type ApiClient, ApiError } from "../api-client/api.ts";
 import { fileCall } from "../environment.ts";
 
-/** Returns the texts that differ, by relative path, or `undefined` if there are no routes to export. */
+export interface RouteFiles {
+  /** The files to write, by relative path. */
+  readonly texts: ReadonlyMap<string, string>;
+  /** The contents of the files that `texts` replaces, by a name that is unique to each. */
+  readonly copies: ReadonlyMap<string, string>;
+  /** Files with changes that the server has never seen. If there are any, nothing is written. */
+  readonly unapplied: readonly string[];
+}
+
+/**
+ * Returns `undefined` if there are no routes to export. With `isNamed`, the user has asked for the
+ * routes themselves, so they replace any file and can be applied to any cluster.
+ */
 export async function routeFiles(
   directory: string,
   api: ApiClient,
-  team: string | undefined,
-): Promise<ReadonlyMap<string, string> | undefined> {
+  { isNamed, team }: { readonly team: string | undefined; readonly isNamed: boolean },
+): Promise<RouteFiles | undefined> {
   const found = await api
     .find("GET /alerts/routes/export", { query: team === undefined ? {} : { team } })
     .catch((error: unknown) => {
@@ -27,14 +40,27 @@ export async function routeFiles(
       : undefined;
   };
   const name = ALERTMANAGER_FILES.find(local) ?? ALERTMANAGER_FILES[0];
+  const { digest, known = [], origin, templates, text } = found;
+  const own = local(name) ?? "";
   // A file that has the server's secrets itself is up to date.
-  const isCurrent = Bun.SHA256.hash(local(name) ?? "", "hex") === found.digest;
+  const isCurrent =
+    Bun.SHA256.hash(own, "hex") === digest || (!isNamed && withoutOrigin(own) === text);
   const isInside = (path: string): boolean => !isAbsolute(path) && !/(^|[/\\])\.|\\/.test(path);
-  const files = [
-    ...found.templates.filter((one) => isInside(one.name)),
-    ...(isCurrent ? [] : [{ name, text: found.text }]),
-  ];
-  return new Map(
-    files.flatMap((one) => (local(one.name) === one.text ? [] : [[one.name, one.text]])),
-  );
+  const differing = [
+    ...templates.filter((one) => isInside(one.name)),
+    ...(isCurrent ? [] : [{ name, text: origin && !isNamed ? withOrigin(text, origin) : text }]),
+  ]
+    .map((one) => ({ ...one, old: local(one.name) }))
+    .filter((one) => one.old !== one.text);
+  const replaced = differing.flatMap(({ name, old }) => (old ? { name, old } : []));
+  const unapplied = replaced.filter(({ old }) => !isNamed && !known.includes(versionOf(old)));
+  if (unapplied.length > 0)
+    return { texts: new Map(), copies: new Map(), unapplied: unapplied.map((one) => one.name) };
+  return {
+    texts: new Map(differing.map((one) => [one.name, one.text])),
+    copies: new Map(
+      replaced.map((one) => [`${basename(one.name)}.${versionOf(one.old)}`, one.old]),
+    ),
+    unapplied: [],
+  };
 }

@@ -100,6 +100,19 @@ export function writeFiles(directory: string, { texts, outdated }: FilePlan): vo
   }
 }
 
+export const COPIES_FOLDER = ".replaced";
+
+/** Copies may have secrets, so they are hidden from Git and other users. Throws `FileError`. */
+export function writeCopies(directory: string, copies: ReadonlyMap<string, string>): void {
+  if (copies.size === 0) return;
+  const folder = join(directory, COPIES_FOLDER);
+  fileCall(folder, () => {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    writeFileSync(join(folder, ".gitignore"), "*\n");
+    for (const [name, text] of copies) writeFileSync(join(folder, name), text, { mode: 0o600 });
+  });
+}
+
 /** If the file name had to be shortened, the full ID goes into the settings file. */
 function textsAt(path: string, { kind, key, texts }: Definition): Definition["texts"] {
   if (!isShortened(path) || !DESCRIPTORS[kind].folder?.scripts) return texts;

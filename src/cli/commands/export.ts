@@ -10,6 +10,7 @@ import { positional, string } from "../arguments/definitions.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
+import { printWarning } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 
 const ARGS = {
@@ -30,9 +31,13 @@ export const exportCommand: Command = command({
   name: "export",
   summary: "Write tasks, templates, topic handlers, silences, people, rotas and routes to files.",
   description: `Writes the server's definitions to the files that kapacitor apply reads. Handlers and people are written with their
-passwords and tokens. alertmanager.yml has references to its secrets, which only this server can resolve. Expired silences are skipped.
+passwords and tokens. Expired silences are skipped.
 
 Files that are up to date are not rewritten. Files whose definition is not on the server are listed and kept.
+
+alertmanager.yml has references to its secrets, and does not replace the routes of another cluster. A local file with changes
+that were never applied is kept. -only alertmanager lifts both protections, except that references work only in this cluster.
+Replaced route files are copied to the folder .replaced.
 
 To restore a deleted task:
   $ kapacitor export -backup kapacitor.backup -only tasks/cpu old
@@ -48,7 +53,9 @@ To restore a deleted task:
     const { definitionsOf } = await import("#definitions/actual.ts");
     const { readOwners, readServer } = await import("../apply/from-server.ts");
     const { filePaths } = await import("#definitions/plan.ts");
-    const { planFiles, writeFiles } = await import("../apply/write-files.ts");
+    const { COPIES_FOLDER, planFiles, writeCopies, writeFiles } = await import(
+      "../apply/write-files.ts"
+    );
     const { api, environment, dryRun } = context;
     const nowMs = environment.nowMs();
     const { teamOf } = await import("../apply/from-files.ts");
@@ -69,7 +76,7 @@ To restore a deleted task:
     const { routeFiles } = await import("../apply/export-routes.ts");
     const routes =
       backup === undefined && isSelected("alertmanager")
-        ? await routeFiles(directory, api, team)
+        ? await routeFiles(directory, api, { team, isNamed: /^alertmanager/.test(args.only ?? "") })
         : undefined;
     if (actual.length === 0 && all.length > 0 && routes === undefined) {
       throw new Error(`nothing in ${source} matches ${args.only}; omit -only to export everything`);
@@ -79,16 +86,26 @@ To restore a deleted task:
       team,
       api: backup === undefined ? api : undefined,
     });
-    const plan = { ...planned, texts: new Map([...planned.texts, ...(routes ?? [])]) };
+    const { copies = new Map<string, string>(), texts = [], unapplied = [] } = routes ?? {};
+    const plan = { ...planned, texts: new Map([...planned.texts, ...texts]) };
     const written = [...plan.texts.keys()];
     for (const path of written) dryRun?.would(`write ${path}`);
-    if (dryRun === undefined) writeFiles(directory, plan);
+    if (dryRun === undefined) {
+      writeCopies(directory, copies);
+      writeFiles(directory, plan);
+    }
+    if (unapplied.length > 0)
+      await printWarning(
+        environment,
+        `the routes are not exported, because changes in ${unapplied.join(", ")} were never applied to this server; compare with kapacitor diff, or replace them with -only alertmanager`,
+      );
     const left = plan.left.filter(isSelected);
     const rules = plan.rules.filter(isSelected);
     const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
     const teams = new Set(owners.flatMap((one) => one.team ?? []));
     report(context, { written, left }, [
       ...written.map((path) => `wrote ${path}`),
+      ...[...copies.keys()].map((name) => `saved the previous version as ${COPIES_FOLDER}/${name}`),
       ...left.map((path) => `kept ${path}: not found in ${source}`),
       ...rules.map((path) => `kept ${path}: ${source}'s task differs from the rule`),
       ...[...teams].sort().map((name) => `skipped team ${name}: export it with -team ${name}`),

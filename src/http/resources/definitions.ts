@@ -3,7 +3,7 @@
 import type { DesiredState } from "#api/definitions.ts";
 import { HandlerBody } from "#api/handlers.ts";
 import type { Definition } from "#definitions/definition.ts";
-import { text } from "#definitions/json.ts";
+import { record, text } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
 import { applyState, checkedSteps, planState } from "#tasks/apply/apply.ts";
@@ -105,6 +105,8 @@ export const definitions = [
       if (!isEdit) await uiEdits.forget([...declared, ...changes]).catch(() => {});
       else
         for (const one of changes) await uiEdits.record(one, call.user.name, transactions.services);
+      if (declared.some(({ kind }) => kind === "alertmanager"))
+        await rememberRoutes(call.body, services);
       for (const change of changes) {
         const entry = { user: call.user.name, action: "applyDefinitions", object: pathOf(change) };
         audit(services.log, call, { ...entry, more: { verb: plannedChange(change).change } });
@@ -136,6 +138,17 @@ async function withStoredSecrets(
   if (!state.definitions.some(({ kind }) => kind === "alertmanager")) return { state, skipped: [] };
   const { resolveState } = await import("../route-editor/stored-secrets.ts");
   return resolveState(state, services);
+}
+
+/** Takes the files as they were sent, with their references. */
+async function rememberRoutes({ definitions, team }: DesiredState, services: Uses): Promise<void> {
+  const { rememberVersions } = await import("../route-editor/known-versions.ts");
+  const texts = definitions
+    .flatMap(({ body, kind }) =>
+      kind === "alertmanager" ? [body, body["templates"] ?? []].flat() : [],
+    )
+    .map((file) => text(record(file), "text"));
+  await rememberVersions(team, texts, services);
 }
 
 /** The path under which the API serves the changed definition. */

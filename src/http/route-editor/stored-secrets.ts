@@ -13,12 +13,14 @@ import { ConfigError, parseConfig } from "#alertmanager/config/reader.ts";
 import { isReference, storedIdOf, storedReference } from "#alertmanager/secret-references.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
 import type { DesiredState } from "#api/definitions.ts";
+import { originOf, withoutOrigin } from "#definitions/exported-routes.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
 import { parseYamlSyntax } from "#lib/formats/yaml-syntax.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { badRequest, unknown } from "../errors.ts";
 import type { Services } from "../services.ts";
+import { rememberVersions } from "./known-versions.ts";
 import { isMark, leavesOf, markSecrets, movedSecret } from "./secret-addresses.ts";
 
 type Uses = Services<"definitions" | "routes">;
@@ -51,11 +53,20 @@ export async function exportFile(team: string | undefined, services: Uses) {
   const { random } = services;
   const key = table.list()[0] ?? { id: uuid4(random).slice(0, KEY_ID_LENGTH), key: uuid4(random) };
   if (table.size === 0) await (await table.put(key)).everywhere();
-  const { templates, text } = source;
-  return { text: withReferences(text, key), templates, digest: Bun.SHA256.hash(text, "hex") };
+  const { templates } = source;
+  const text = exportedText(source, key);
+  const texts = [text, source.text, ...templates.map((one) => one.text)];
+  return {
+    text,
+    templates,
+    digest: Bun.SHA256.hash(source.text, "hex"),
+    known: await rememberVersions(team, texts, services),
+    ...(referencesIn(text).length === 0 && { origin: key.id }),
+  };
 }
 
-function withReferences(source: string, key: ExportKey): string {
+function exportedText(stored: ConfigSource, key: ExportKey): string {
+  const source = withoutOrigin(stored.text);
   const { scalars, text } = secretScalars(source);
   // A URL without a path holds no secret, and shows where a credential goes.
   const isHidden = (value: string): boolean =>
@@ -111,25 +122,39 @@ export function resolveState(state: DesiredState, services: Uses) {
   const definitions = state.definitions.flatMap((declared) => {
     const { body, kind, path } = declared;
     const { text } = body;
-    const references = kind === "alertmanager" ? referencesIn(text) : [];
-    if (typeof text !== "string" || references.length === 0) return declared;
-    const own = references.flatMap(({ id }) => keys.get(id.slice(0, KEY_ID_LENGTH)) ?? []);
+    if (kind !== "alertmanager" || typeof text !== "string") return declared;
+    const references = referencesIn(text).map(({ id }) => id.slice(0, KEY_ID_LENGTH));
+    const origins = new Set(references.length > 0 ? references : [originOf(text) ?? []].flat());
+    if (origins.size === 0) return declared;
+    const own = [...origins].flatMap((id) => keys.get(id) ?? []);
     if (own.length === 0) {
-      skipped.push(
-        `${path} is not applied, because its secrets are stored on another server; replace each \${stored:…} with its secret`,
-      );
+      if (references.length === 0 && acceptsCopy(text, stored, services)) return declared;
+      const why =
+        references.length > 0
+          ? `its secrets are stored on another server; replace each \${stored:…} with its secret`
+          : `it was exported from another cluster; to use its routes here, remove its line "# Exported from cluster"`;
+      skipped.push(`${path} is not applied, because ${why}`);
       return [];
     }
-    const isUnchanged = [...new Set(own.map(({ id }) => id))].some((id) => {
-      const key = keys.get(id);
-      return stored && key && withReferences(stored.text, key) === text;
-    });
+    const isUnchanged = own.some(
+      (key) => stored && exportedText(stored, key) === withoutOrigin(text),
+    );
     const resolved = isUnchanged
       ? stored?.text
       : resolve({ file: path, text, templates: [] }, stored, keys.list());
     return { ...declared, body: { ...body, text: resolved } };
   });
   return { state: { ...state, definitions }, skipped };
+}
+
+/**
+ * True if another cluster's file takes no alert from this cluster's own receivers, as on a new
+ * server that is restored from an export. A team's routes take alerts from the main file.
+ */
+function acceptsCopy(text: string, stored: ConfigSource | undefined, services: Uses): boolean {
+  const displaced = stored ?? services.routes.sources.find(({ team }) => team === undefined);
+  if (displaced === undefined) return !services.transactions.services.globalKinds?.().length;
+  return originOf(displaced.text) === originOf(text) || displaced.text === withoutOrigin(text);
 }
 
 /** An invalid file has none, and is rejected by its validation. */

@@ -1,7 +1,7 @@
 /** `export` of routes, and the secrets that stay on the server. */
 
 import { expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { createApp } from "#http/app.ts";
 import { DefinitionWorld } from "./world.ts";
 
@@ -178,4 +178,107 @@ test("another server applies the rest of an export, and a team cannot use the ma
     err: expect.stringContaining("alertmanager.yml is not applied"),
   });
   expect((await world.run("apply -team web DIR/out")).err).toContain("no longer has this secret");
+});
+
+const UNAPPLIED = `${FILE}  - {name: db, webhook_configs: [{url: "https://db.example/hunter-5"}]}\n`;
+const ADD_ROUTE = { action: "add-route", path: [0], settings: { matchers: ["service=postgres"] } };
+
+const textOf = (world, path) => readFileSync(`${world.directory}/${path}`, "utf8");
+const copiesIn = (world, folder) =>
+  readdirSync(`${world.directory}/${folder}/.replaced`)
+    .sort()
+    .map((name) => textOf(world, `${folder}/.replaced/${name}`));
+
+test.each([
+  ["alertmanager.yml", UNAPPLIED],
+  ["alertmanager.yml", "route: {"],
+  ["texts/a.tmpl", '{{ define "a" }}b{{ end }}'],
+])("unapplied changes in %s are kept, and the rest is exported", async (path, text) => {
+  await using world = await exported();
+  world.write({ "other/people/eva.yaml": "zone: UTC", [`git/${path}`]: text });
+  await world.run("apply DIR/other");
+  expect(await world.edit(ADD_ROUTE)).toBe("");
+  for (const flags of ["", " -only *"])
+    expect(await world.run(`export DIR/git${flags}`)).toMatchObject({
+      code: 0,
+      err: expect.stringContaining(`changes in ${path} were never applied`),
+    });
+  expect(textOf(world, `git/${path}`)).toBe(text);
+  expect(textOf(world, "git/alertmanager.yml")).not.toContain("postgres");
+  expect(textOf(world, "git/people/eva.yaml")).toContain("UTC");
+});
+
+test("-only alertmanager replaces unapplied changes, and keeps a copy that Git ignores", async () => {
+  await using world = await exported();
+  world.write({ "git/alertmanager.yml": UNAPPLIED });
+  await world.run("export -dry-run -only alertmanager DIR/git");
+  expect(readdirSync(`${world.directory}/git`)).not.toContain(".replaced");
+  expect((await world.run("export -only alertmanager DIR/git")).out).toContain(".replaced/");
+  expect(textOf(world, "git/alertmanager.yml")).toBe(world.read());
+  expect(copiesIn(world, "git")).toEqual(["*\n", UNAPPLIED]);
+  expect(await world.run("apply -strict-all DIR/git")).toMatchObject({ code: 0, err: "" });
+});
+
+test("an edit in the web UI replaces a file that was applied, with secrets or references", async () => {
+  await using world = await exported();
+  world.change(
+    (text) => `${text}  - {name: db, webhook_configs: [{url: "https://db.example/a"}]}\n`,
+  );
+  await world.run("apply DIR/out");
+  expect(await world.edit(ADD_ROUTE)).toBe("");
+  for (const folder of ["git", "out"]) {
+    expect(await world.run(`export DIR/${folder}`)).toMatchObject({ code: 0, err: "" });
+    expect((await world.run(`diff DIR/${folder}`)).out).toBe("no differences\n");
+  }
+  expect(copiesIn(world, "git")).toContain(FILE);
+});
+
+const secretless = (name) => `route: {receiver: ${name}}\nreceivers: [{name: ${name}}]\n`;
+const receiversOf = (world) => [...(world.services.routes.config?.receivers.keys() ?? [])];
+
+async function serverWith(name) {
+  const world = DefinitionWorld.lone();
+  world.write({
+    "git/alertmanager.yml": secretless(name),
+    [`git/people/${name}.yaml`]: "zone: UTC",
+  });
+  expect(await world.run("apply DIR/git")).toMatchObject({ code: 0 });
+  return world;
+}
+
+test("an export without secrets leaves another cluster's routes alone, unless it names the routes", async () => {
+  await using staging = await serverWith("staging");
+  await using production = await serverWith("production");
+  const copy = `${staging.directory}/copy`;
+  await staging.run("export DIR/copy");
+  expect(await production.run(`apply -strict -prune -yes ${copy}`)).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("created person staging"),
+    err: expect.stringContaining("exported from another cluster"),
+  });
+  await production.run(`apply -team web ${copy}/alertmanager.yml`);
+  await staging.run(`export ${production.directory}/git`);
+  await production.run("apply DIR/git");
+  expect(receiversOf(production)).toEqual(["production"]);
+  await staging.run("export -only alertmanager DIR/copy");
+  await production.run(`apply ${copy}`);
+  expect(receiversOf(production)).toEqual(["staging"]);
+});
+
+test("an export without secrets can be edited and applied on its own cluster and on a new one", async () => {
+  await using old = await serverWith("ops");
+  await using restored = DefinitionWorld.lone();
+  await old.run("export DIR/copy");
+  expect((await old.run("diff DIR/copy")).out).toBe("no differences\n");
+  for (const name of ["ops", "renamed"]) {
+    old.write({
+      "copy/alertmanager.yml": textOf(old, "copy/alertmanager.yml").replaceAll("ops", name),
+    });
+    for (const world of [old, restored]) {
+      expect(await world.run(`apply ${old.directory}/copy`)).toMatchObject({ code: 0 });
+      expect(receiversOf(world)).toEqual([name]);
+      expect((await world.run(`diff ${old.directory}/copy`)).out).toBe("no differences\n");
+      expect((await world.run(`export ${old.directory}/copy`)).out).toEndWith("0 files written\n");
+    }
+  }
 });
