@@ -3,6 +3,7 @@
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { until } from "#test/support/until.ts";
 import { RELEASED } from "../releases.ts";
+import { PIPELINES } from "./pipelines.ts";
 import type { Scenario, Session } from "./session.ts";
 
 const START = 1_700_000_040;
@@ -242,6 +243,7 @@ export const CORPUS: Readonly<Record<string, Scenario>> = {
   rotas: { since: "f2cf52c", play: rotas },
   paging: { since: "f2cf52c", play: paging },
   routes: { since: "cec9cc8", play: routes },
+  ...PIPELINES,
 };
 
 export const releasesOf = ({ since }: Scenario) => RELEASED.slice(RELEASED.indexOf(since));

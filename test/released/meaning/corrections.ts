@@ -22,4 +22,23 @@ export const CORRECTIONS: readonly Correction[] = [
     releases: ["f2cf52c", "cec9cc8"],
     result: [["/anna", "db1 CRITICAL"]],
   },
+  ...[
+    // Files of other tools were refused, because their names resemble those of special files.
+    ...["kapacitor-helm.yaml", "kapacitor-test.yaml", "alertmanagers.yml"].flatMap((name) =>
+      ["vet", "apply -strict", "diff", "export"].map(
+        (run) => `unrelated files: ${run} beside ${name}`,
+      ),
+    ),
+    // `export` overwrote a receiver, and its file replaced the routes of another server.
+    "export to Git: receivers after an unapplied one",
+    "export to other servers: receivers of production",
+    // A health alert that is only listed counted as a problem.
+    "doctor: doctor after a point from the future",
+    "doctor: report after a point from the future",
+  ].map((key) => ({ key, releases: ["da2b886"], like: "d4dcae1" })),
+  // `export` left out the routes, so an edit was undone and a new server paged nobody.
+  ...[
+    "export to Git: receivers after an edit in the web UI",
+    "export to other servers: receivers of fresh",
+  ].map((key) => ({ key, releases: ["d4dcae1"], like: "da2b886" })),
 ];

@@ -58,6 +58,10 @@ export class Session {
     await Bun.write(join(this.#directory, path), text);
   }
 
+  read(path: string): Promise<string> {
+    return Bun.file(join(this.#directory, path)).text();
+  }
+
   /** Observes the exit code of a command, and returns its output. */
   async run(command: string, key = command): Promise<string> {
     const { exitCode, stdout } = await Bun.$`${[...this.#launch, BINARY, ...command.split(" ")]}`
