@@ -11,22 +11,20 @@ export type Routable = Labelled;
 
 export class RoutedTopics {
   readonly patterns: readonly string[];
-  /** The inline topics of replays. Their names do not tell them from named topics. */
-  readonly ofReplays = new Set<string>();
   readonly #globs: readonly ((topic: string) => boolean)[];
-  readonly #reserved: readonly string[];
+  readonly #isReserved: (topic: string) => boolean;
   readonly #isTaskWithoutTeam: (id: string) => boolean;
 
-  /** `patterns` is `[alert] route-topics`. No pattern selects a topic in `reserved`. */
+  /** `patterns` is `[alert] route-topics`. No pattern selects a reserved topic. */
   constructor(
     patterns: readonly string[],
-    reserved: readonly string[] = [],
+    isReserved = (_topic: string) => false,
     isTaskWithoutTeam = (_id: string) => false,
   ) {
     this.#isTaskWithoutTeam = isTaskWithoutTeam;
     this.patterns = patterns.filter(Boolean);
     this.#globs = this.patterns.map((pattern) => compileGlob(pattern));
-    this.#reserved = [PAGES_TOPIC, ...reserved];
+    this.#isReserved = (topic) => topic === PAGES_TOPIC || isReserved(topic);
   }
 
   get isConfigured(): boolean {
@@ -60,7 +58,7 @@ export class RoutedTopics {
   /** Only the members that run a task have the alerts of its inline topics. */
   #selects(topic: string): boolean {
     if (!this.#globs.some((matches) => matches(topic))) return false;
-    return !isInlineTopicId(topic) && !this.ofReplays.has(topic) && !this.#reserved.includes(topic);
+    return !isInlineTopicId(topic) && !this.#isReserved(topic);
   }
 }
 

@@ -6,7 +6,6 @@
  * failed.
  */
 
-import type { RoutedTopics } from "#alertmanager/routed-topics.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import type { StartOutcome, TaskDefinition } from "#engine/ports.ts";
@@ -29,11 +28,10 @@ export interface ReplayServicesDeps {
   readonly log: Log;
   readonly engine: Engine;
   readonly tasks: Tasks;
-  readonly alerts: Pick<AlertService, "deferredIn" | "pendingIn">;
-  readonly routedTopics: RoutedTopics;
+  readonly alerts: Pick<AlertService, "deferredIn" | "pendingIn" | "replayTopics">;
 }
 
-/** Restores the live alerts whose state a replay has replaced, and keeps its inline topics unrouted. */
+/** Restores the live alerts whose state a replay has replaced, and manages its inline topics. */
 class ReplayingEngine extends InProcessEngine {
   readonly #alerts: ReplayedAlerts;
   readonly #deps: ReplayServicesDeps;
@@ -50,7 +48,7 @@ class ReplayingEngine extends InProcessEngine {
 
   override start(task: TaskDefinition): StartOutcome {
     const outcome = super.start(task);
-    for (const topic of this.#alerts.inlineTopics) this.#deps.routedTopics.ofReplays.add(topic);
+    for (const topic of this.#alerts.inlineTopics) this.#deps.alerts.replayTopics.add(topic);
     return outcome;
   }
 
@@ -66,7 +64,7 @@ class ReplayingEngine extends InProcessEngine {
   async closeHandlers(deleteTopics: () => Promise<void>): Promise<void> {
     this.#alerts.closeHandlers();
     await deleteTopics();
-    for (const topic of this.#alerts.inlineTopics) this.#deps.routedTopics.ofReplays.delete(topic);
+    for (const topic of this.#alerts.inlineTopics) this.#deps.alerts.replayTopics.delete(topic);
   }
 
   override async close(): Promise<void> {

@@ -124,7 +124,6 @@ export async function wire(
       engine,
       tasks,
       alerts: features.alerting.alerts,
-      routedTopics: features.routes.topics,
     },
     closers,
   );

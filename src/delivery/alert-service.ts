@@ -93,6 +93,11 @@ export class AlertService {
   readonly handlers: HandlerManager;
   /** Sends people on call the messages that are not alerts, such as shift reminders. */
   readonly people: PeopleHandlers;
+  /**
+   * The inline topics of replays, whose names do not tell them from named topics. They are neither
+   * routed nor synced to other members.
+   */
+  readonly replayTopics = new Set<string>();
   readonly failures = new DeliveryFailures((failure) => this.#responses.undelivered(failure));
   readonly #options: AlertServiceOptions;
   readonly #kinds: HandlerKinds;

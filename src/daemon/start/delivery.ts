@@ -55,7 +55,8 @@ export function openDelivery(member: Member, { alerts }: Alerting): Delivery {
   const topicSync = new TopicSync({
     ...parts,
     states: alerts.topics,
-    isShared: (topic, member) => isShared(topic) || ownership.sharesInline(topic, member),
+    isShared: (topic, member) =>
+      isShared(topic) ? !alerts.replayTopics.has(topic) : ownership.sharesInline(topic, member),
   });
   registry.add(topicSync);
   alerts.setOthers({ knownUntil: () => topicSync.knownUntil() });

@@ -28,6 +28,7 @@ export function openRoutes(
     teamTable: member.shared.of(teamConfigs),
     log: member.log.with({ service: "alert" }),
     topicPatterns: member.settings.routeTopics,
+    replayTopics: alerts.replayTopics,
     isTaskWithoutTeam(id) {
       const task = member.store.table(taskKind).get(id);
       return task !== undefined && task.team === undefined;

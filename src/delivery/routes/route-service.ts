@@ -17,6 +17,8 @@ export interface RouteServiceDeps {
   readonly log: Log;
   /** `[alert] route-topics`. */
   readonly topicPatterns?: readonly string[];
+  /** See `AlertService`. */
+  readonly replayTopics?: ReadonlySet<string>;
   readonly isTaskWithoutTeam?: (id: string) => boolean;
   /** Called when the first configuration arrives, because most servers have none. */
   openHandlers(topics: RoutedTopics): RoutedHandlers;
@@ -41,7 +43,7 @@ export class RouteService {
     this.#deps = deps;
     this.topics = new RoutedTopics(
       deps.topicPatterns ?? [],
-      [PEOPLE_TOPIC],
+      (topic) => topic === PEOPLE_TOPIC || deps.replayTopics?.has(topic) === true,
       deps.isTaskWithoutTeam,
     );
     deps.table.onChange(() => this.#follow());

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, levelName, OK, WARNING } from "#alert/level.ts";
+import { event } from "#test/alert/support.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { RoutedCluster } from "./routed-cluster.ts";
 
@@ -35,6 +36,17 @@ describe.each([1, 3])("with %d members", (members) => {
       annotations: { summary: "h1 is CRITICAL" },
     });
     expect(resolved?.labels).toEqual(firing?.labels);
+  });
+
+  test("no member routes the inline topic of a replay", () => {
+    const site = start(file());
+    const topic = "p:cpu:alert2";
+    site.call(async ({ alerts, clock }) => {
+      alerts.replayTopics.add(topic);
+      alerts.publish(event({ topic, time: clock.now() }), "local");
+    });
+    site.raise("disk", "h1", CRITICAL);
+    expect(site.at(125).lines()).toEqual(["10 chat +disk"]);
   });
 
   test("a rule's alert keeps its external labels until its recovery is sent", () => {
