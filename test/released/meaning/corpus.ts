@@ -3,6 +3,7 @@
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { until } from "#test/support/until.ts";
 import { RELEASED } from "../releases.ts";
+import { HEAVY_USE } from "./heavy-use.ts";
 import { PIPELINES } from "./pipelines.ts";
 import type { Scenario, Session } from "./session.ts";
 
@@ -236,6 +237,7 @@ ${["default", "database", "pager"].map((name) => `  - {name: ${name}, webhook_co
 }
 
 export const CORPUS: Readonly<Record<string, Scenario>> = {
+  ...HEAVY_USE,
   commands: { since: "0ee3ea4", play: commands },
   nodes: { since: "0ee3ea4", play: nodes },
   alerts: { since: "0ee3ea4", play: alerts },

@@ -16,6 +16,13 @@ export const CORRECTIONS: readonly Correction[] = [
   { key: "rotas: nights", releases: ["f2cf52c"], like: "cec9cc8" },
   // A script could not create the same user on each member.
   { key: "users: user on member1", releases: ["cec9cc8"], like: "f2cf52c" },
+  // The work limit skipped ordinary scripts, and a restart lost a point without the field.
+  ...[
+    "large scripts: storm",
+    "large scripts: traces",
+    "large scripts: forecast",
+    "restart: a good run after a restart",
+  ].map((key) => ({ key, releases: ["da2b886"], like: "d4dcae1" })),
   // A person's webhook got the level INFO for a critical alert. The notice has the alert's level.
   {
     key: "paging: acknowledged by a colleague",
