@@ -21,7 +21,7 @@ import type { StateSummary } from "./topic-store.ts";
 import type { TraceEvaluation } from "./trace.ts";
 import type { Wait } from "./waits.ts";
 
-/** Decides which member sends each notification. Implemented in `delivery/ownership/`. */
+/** Decides which member sends each notification. Implemented in `ownership/`. */
 export interface Ownership {
   /**
    * Publishes an event raised on this member, without waiting. `local` events, such as those of

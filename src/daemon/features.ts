@@ -5,8 +5,8 @@
 
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
-import type { Suspension } from "#delivery/ownership/suspension.ts";
 import type { Closers } from "#lib/closers.ts";
+import type { Suspension } from "#ownership/suspension.ts";
 import type { Member } from "./member.ts";
 import { openAcks } from "./start/acks.ts";
 import type { AlertPorts } from "./start/alerting.ts";

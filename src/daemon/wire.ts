@@ -6,6 +6,7 @@
  */
 
 import { DELIVERY_LIMITS } from "#alert/limits.ts";
+import { LoadDirectory } from "#apply/load/load-directory.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import { SettingsChanges } from "#cluster/replication/settings-changes.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
@@ -18,20 +19,19 @@ import { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import { Readiness } from "#health/readiness.ts";
 import type { HttpServices } from "#http/services.ts";
 import { serverTls } from "#http/tls.ts";
+import { openPointInputs } from "#ingest/inputs/point-inputs.ts";
+import { openScrapers } from "#ingest/inputs/scrapers.ts";
+import { openUdpInputs } from "#ingest/inputs/udp-inputs.ts";
 import type { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { LoadDirectory } from "#tasks/load/load-directory.ts";
-import { ruleSettingsOf } from "#tasks/prometheus-rules/rule-settings.ts";
+import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { canConnect } from "./adapters/can-connect.ts";
 import { clusterStatistics } from "./cluster/cluster-statistics.ts";
 import { openCluster } from "./cluster/open-cluster.ts";
 import { changeOwnSettings } from "./cluster/own-settings.ts";
 import { logEndpointTemplates } from "./endpoint-templates.ts";
 import { openFeatures, startTasks } from "./features.ts";
-import { openPointInputs } from "./inputs/point-inputs.ts";
-import { openScrapers } from "./inputs/scrapers.ts";
-import { openUdpInputs } from "./inputs/udp-inputs.ts";
 import type { Member } from "./member.ts";
 import { openReplays } from "./open-replays.ts";
 import { watchDescriptors } from "./process/descriptors.ts";

@@ -1,7 +1,7 @@
 /**
  * Describes one kind of definition for `apply`, `diff`, `export`, `vet` and the load directory.
  *
- * Register a descriptor in `kinds/registry.ts`, and its store in `tasks/apply/stores/registry.ts`.
+ * Register a descriptor in `kinds/registry.ts`, and its store in `apply/stores/registry.ts`.
  */
 
 import type { EndpointKey } from "#api/endpoints.ts";

@@ -378,7 +378,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     return this.#meters.get(id)?.read(received) ?? 0;
   }
 
-  /** The running tasks, for `tasks/catch-up/`. */
+  /** The running tasks, for `catch-up/`. */
   get replicas(): Pick<TaskMaster, "inputs" | "isPartitioned" | "observer" | "tasks"> {
     return this.#master;
   }

@@ -5,11 +5,11 @@ import { HISTORY_PAGE_MAX } from "#alert/limits.ts";
 import { isListedOnly } from "#alert/listed-only.ts";
 import type { NotifiedChange } from "#api/definitions.ts";
 import type { RequestBody } from "#api/endpoints.ts";
+import { readCurrent, selectionOf } from "#apply/current.ts";
+import type { SampleAlert } from "#apply/effects/paging.ts";
+import type { Planned } from "#apply/effects/report.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { readCurrent, selectionOf } from "#tasks/apply/current.ts";
-import type { SampleAlert } from "#tasks/apply/effects/paging.ts";
-import type { Planned } from "#tasks/apply/effects/report.ts";
 import { findAlerts } from "./alert-list/find-alerts.ts";
 import type { Services } from "./services.ts";
 
@@ -25,7 +25,7 @@ export interface Effects {
 /** Call it before the plan is applied. Never rejects. */
 export async function effectsOf(plan: Planned, services: EffectServices): Promise<Effects> {
   try {
-    const { reportEffects } = await import("#tasks/apply/effects/report.ts");
+    const { reportEffects } = await import("#apply/effects/report.ts");
     const { effects, notified } = await reportEffects(plan, services.transactions.services, {
       alerts: () => recentAlerts(services),
       acks: () => services.acks.list(),

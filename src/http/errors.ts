@@ -9,8 +9,8 @@
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { type ApiErrorCode, ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
+import { TaskError } from "#lib/request-error.ts";
 import { StorageError } from "#storage/store.ts";
-import { TaskError } from "#tasks/task-error.ts";
 
 /**
  * `json`: indented. `compact`: one line. `text`: the message and a line feed. `coded`: InfluxDB 2's

@@ -1,8 +1,8 @@
 /** Advises of rotas that are paged once per alert, so that one outage floods a mailbox. */
 
 import { allRoutes } from "#alertmanager/routes.ts";
+import { sendersOf, validConfigOf } from "#apply/references.ts";
 import type { Definition } from "#definitions/definition.ts";
-import { sendersOf, validConfigOf } from "#tasks/apply/references.ts";
 import type { Subjects } from "./advisories.ts";
 
 const FLOOD = "once per alert, so an outage of 75 hosts can send 75 emails to one person";

@@ -1,7 +1,7 @@
 /** Advises of what handlers, contact methods and receivers will leave out of every notification. */
 
+import { sendersOf } from "#apply/references.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
-import { sendersOf } from "#tasks/apply/references.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import type { AdvisorServices, Subjects } from "./advisories.ts";

@@ -1,13 +1,13 @@
 /** Confines the callers who have the permission `team:NAME` but not `api`. */
 
 import type { BacktestBody } from "#api/backtests.ts";
+import type { Owned } from "#apply/owners.ts";
+import type { DefinitionServices } from "#apply/ports.ts";
+import { scriptLimitError, teamLimitErrors } from "#apply/team-limits.ts";
 import { isAllowed, isTeamPermission, type Principal } from "#auth/permissions.ts";
 import type { Change } from "#definitions/plan.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { errorMessage } from "#lib/errors.ts";
-import type { Owned } from "#tasks/apply/owners.ts";
-import type { DefinitionServices } from "#tasks/apply/ports.ts";
-import { scriptLimitError, teamLimitErrors } from "#tasks/apply/team-limits.ts";
 import { ApiError, badRequest } from "./errors.ts";
 import type { Services } from "./services.ts";
 

@@ -10,6 +10,7 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import { parseLevel } from "#alert/level.ts";
 import { topicEventKey, topicEvents } from "#alert/tables/topic-events.ts";
+import { loadKind } from "#apply/load/load-table.ts";
 import { collapse, type Permission } from "#auth/permissions.ts";
 import { userKind } from "#auth/records.ts";
 import type { MemberId } from "#cluster/ports.ts";
@@ -24,7 +25,6 @@ import { isRecord } from "#lib/is-record.ts";
 import { formatTime, parseTime, ZERO_TIME } from "#lib/time.ts";
 import { type BoltBucket, openBolt } from "#storage/bolt-file.ts";
 import { put, type Write } from "#storage/store.ts";
-import { loadKind } from "#tasks/load/load-table.ts";
 import { NEVER, type StoredTask, taskKind, templateKind } from "#tasks/task-store.ts";
 
 export interface Taken {

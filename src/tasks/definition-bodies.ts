@@ -8,10 +8,10 @@ import type { SilenceDraft } from "#alert/silences/silence.ts";
 import type { HandlerBody } from "#api/handlers.ts";
 import type { SilenceBody } from "#api/silences.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
+import { invalid, TaskError } from "#lib/request-error.ts";
 import { addDuration, parseTime, type Time } from "#lib/time.ts";
 import { matcherFromJson } from "#matchers/matcher.ts";
 import { isAllowedId } from "./ids.ts";
-import { invalid, TaskError } from "./task-error.ts";
 
 export function specOf(body: HandlerBody, topic: string): HandlerSpec {
   return {

@@ -6,10 +6,10 @@
 
 import { MISSING_DBRP } from "#lib/api-error-texts.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { invalid } from "#lib/request-error.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { ScriptResult, Var } from "#tick/environment.ts";
 import type { Language } from "./ports.ts";
-import { invalid } from "./task-error.ts";
 
 /** Evaluates a task's script, or throws an `invalid` `TaskError` with its first error. */
 export function checkScript(

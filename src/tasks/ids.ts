@@ -1,7 +1,7 @@
 /** Validates the IDs of tasks, templates, recordings, replays and handlers. */
 
+import { invalid } from "#lib/request-error.ts";
 import { ID_LENGTH_MAX } from "./limits.ts";
-import { invalid } from "./task-error.ts";
 
 const ALLOWED = /^[-._\p{L}0-9]+$/u;
 

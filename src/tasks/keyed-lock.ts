@@ -5,7 +5,7 @@
  * for the same task. Multiple keys are locked in sorted order to prevent deadlocks.
  */
 
-import { failed } from "./task-error.ts";
+import { failed } from "#lib/request-error.ts";
 
 /** Maximum requests waiting for one key. Further requests are rejected. */
 export const WAITERS_PER_KEY_MAX = 256;

@@ -13,11 +13,11 @@ import type { StatusQuery } from "#engine/status/rule-status.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
+import type { DeletedRules } from "#orphans/deleted-rules.ts";
+import type { DeletedTasks } from "#orphans/deleted-tasks.ts";
 import type { Store, Write } from "#storage/store.ts";
 import type { ScriptResult, TaskType, TeamGrants, Var } from "#tick/environment.ts";
 import type { SharedTasks } from "./cluster/shared-tasks.ts";
-import type { DeletedRules } from "./orphans/deleted-rules.ts";
-import type { DeletedTasks } from "./orphans/deleted-tasks.ts";
 import type { StoredSnapshots } from "./snapshots/stored-snapshots.ts";
 
 /** Vars as the API shows them: `{"type","value","description"}` by name. */

@@ -3,7 +3,7 @@
 import type { Static, TSchema } from "@sinclair/typebox";
 import { withSchemaNames } from "#lib/case-insensitive.ts";
 import { matches, schemaError } from "#lib/formats/schema-error.ts";
-import { invalid } from "./task-error.ts";
+import { invalid } from "#lib/request-error.ts";
 
 /**
  * Returns the validated input. Throws an `invalid` `TaskError` that starts with `invalid JSON` and

@@ -8,7 +8,7 @@
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { failed } from "./task-error.ts";
+import { failed } from "#lib/request-error.ts";
 
 interface Job {
   readonly stop: AbortController;

@@ -9,11 +9,11 @@
 import { TaskBody, TemplateBody } from "#api/tasks.ts";
 import { isTinyDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { invalid } from "#lib/request-error.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { TaskType, Var } from "#tick/environment.ts";
 import type { Language } from "./ports.ts";
 import { checked } from "./request-body.ts";
-import { invalid } from "./task-error.ts";
 
 export interface TaskChange {
   readonly id: string;

@@ -14,6 +14,7 @@ import type { StartOutcome, TaskDefinition, TaskStats } from "#engine/ports.ts";
 import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { failed, invalid, notFound, TaskError } from "#lib/request-error.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
@@ -25,14 +26,13 @@ import { taskKey } from "./cluster/shared-tasks.ts";
 import { checkScript, dbrpsOfChanged, dbrpsOfNew } from "./definition-check.ts";
 import type { DefinitionError } from "./definition-set.ts";
 import { checkId } from "./ids.ts";
+import { deleteInlineTopics } from "./inline-topics.ts";
 import { KeyedLock } from "./keyed-lock.ts";
-import { deleteInlineTopics } from "./orphans/inline-topics.ts";
 import type { Replicate, StartCheck, TaskServices } from "./ports.ts";
 import { untilStored } from "./running-jobs.ts";
 import { succeed } from "./succession.ts";
 import { type BatchOptions, TaskBatch, type TaskRows } from "./task-batch.ts";
 import type { TaskChange } from "./task-change.ts";
-import { failed, invalid, notFound, TaskError } from "./task-error.ts";
 import {
   NEVER,
   type Page,

@@ -8,6 +8,7 @@
 
 import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { failed, invalid, notFound } from "#lib/request-error.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
@@ -18,7 +19,6 @@ import { checkId } from "./ids.ts";
 import { KeyedLock } from "./keyed-lock.ts";
 import type { Replicate, TaskServices, VarsJson } from "./ports.ts";
 import type { TemplateChange } from "./task-change.ts";
-import { failed, invalid, notFound } from "./task-error.ts";
 import type { TaskService } from "./task-service.ts";
 import {
   type Page,

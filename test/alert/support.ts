@@ -11,17 +11,12 @@ import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { Completion, Ownership, SendResult } from "#alert/ports.ts";
 import type { TopicStore } from "#alert/topic-store.ts";
 import { AlertService } from "#delivery/alert-service.ts";
-import {
-  aggregatedEvents,
-  alertSteps,
-  deferredEvents,
-  reminders,
-} from "#delivery/ownership/tables.ts";
 import { StoredTopics } from "#delivery/topics/stored-topics.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type Log, type LogEntry, logTo, silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { compareTime, type Time } from "#lib/time.ts";
+import { aggregatedEvents, alertSteps, deferredEvents, reminders } from "#ownership/tables.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import type { PropertyCall } from "#tick/environment.ts";

@@ -7,7 +7,6 @@ import { stateOf } from "#alert/event.ts";
 import { decodeEntry, encodeEntry } from "#alert/history/entry.ts";
 import { LevelSchema, Tags } from "#alert/schemas.ts";
 import { topicEvents } from "#alert/tables/topic-events.ts";
-import { deliverAlerts, encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
 import { loadValue, savedList, savedNumber, savedTuple } from "#engine/snapshots/snapshot.ts";
 import {
   convert,
@@ -21,8 +20,9 @@ import {
   tuple,
 } from "#lib/decoder.ts";
 import { timeFromNanos } from "#lib/time.ts";
+import { deliverAlerts, encodeBatch } from "#ownership/calls/deliver-alerts.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
-import { sampleAlert } from "#test/delivery/ownership/sample-alert.ts";
+import { sampleAlert } from "#test/ownership/sample-alert.ts";
 
 /**
  * Prints the time of the best round. Rounds are short, so that some run without interruption. Each

@@ -7,8 +7,8 @@ import { createApp } from "#http/app.ts";
 import { listen } from "#http/server.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
+import { RecordingWorld, until } from "#test/replay/recording-world.ts";
 import { FakeQueries } from "#test/support/fake-ports.ts";
-import { RecordingWorld, until } from "#test/tasks/recording-world.ts";
 import { type Ran, runCli } from "./support.ts";
 
 const STREAM = "stream|from().measurement('cpu')|httpOut('out')";

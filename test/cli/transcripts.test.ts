@@ -24,8 +24,8 @@ import { createApp } from "#http/app.ts";
 import { listen } from "#http/server.ts";
 import type { HttpServices } from "#http/services.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
+import { RecordingWorld } from "#test/replay/recording-world.ts";
 import { FakeQueries } from "#test/support/fake-ports.ts";
-import { RecordingWorld } from "#test/tasks/recording-world.ts";
 import { definitionServices } from "./apply/world.ts";
 import { type Ran, runCli } from "./support.ts";
 

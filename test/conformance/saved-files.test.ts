@@ -7,6 +7,7 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { processEnvironment } from "#cli/environment.ts";
 import { readDirectory } from "#clients/sideload-files.ts";
 import { readConfigFile } from "#config/find-file.ts";
@@ -18,7 +19,6 @@ import { VirtualClock } from "#lib/clock.ts";
 import { readDefinition, readVars } from "#lib/formats/definition-file.ts";
 import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { SeriesTable } from "#model/series-table.ts";
-import { LoadDirectory } from "#tasks/load/load-directory.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
 import { formatScript } from "#tick/syntax/format.ts";
 

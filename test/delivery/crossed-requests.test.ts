@@ -6,9 +6,9 @@ import { NotificationGroup } from "#delivery/grouping/notification-group.ts";
 import { followsOf } from "#delivery/log/crossed-requests.ts";
 import { NotificationLog } from "#delivery/log/notification-log.ts";
 import { LogRecord } from "#delivery/log/record.ts";
-import { encodeLogEntry, readLogEntry } from "#delivery/ownership/protocol/log-entry.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
+import { encodeLogEntry, readLogEntry } from "#ownership/protocol/log-entry.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
 
 const at = (ms) => ({ ms, ns: 0 });

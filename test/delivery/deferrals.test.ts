@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
-import { DELAY_MS, FAILED, hang, SmallCluster } from "./ownership/small-cluster.ts";
+import { DELAY_MS, FAILED, hang, SmallCluster } from "#test/ownership/small-cluster.ts";
 
 const KEEP = [
   ["latest", [{ id: "h" }]],

@@ -6,10 +6,10 @@ import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { SWEEP_INTERVAL_MS } from "#alert/limits.ts";
 import { SENT } from "#alert/outcome.ts";
 import { notificationHandlers, notificationLog } from "#delivery/log/log-rows.ts";
-import { encodeLogEntry, readLogEntry } from "#delivery/ownership/protocol/log-entry.ts";
-import { alertSteps } from "#delivery/ownership/tables.ts";
 import { Reconciler } from "#delivery/reconciler.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { encodeLogEntry, readLogEntry } from "#ownership/protocol/log-entry.ts";
+import { alertSteps } from "#ownership/tables.ts";
 import { WRITE_DELAY_MS } from "#storage/limits.ts";
 import { remove } from "#storage/store.ts";
 import {

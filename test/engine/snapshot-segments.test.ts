@@ -1,6 +1,7 @@
 /** Tasks with many buffered points, whose snapshots have segments. */
 
 import { expect, test } from "bun:test";
+import { OutgoingTransfers } from "#catch-up/transfer-channel.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { QueueLog } from "#engine/snapshots/queue-log.ts";
 import { QueueReader } from "#engine/snapshots/queue-reader.ts";
@@ -10,7 +11,6 @@ import { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 import { internShape } from "#model/shape.ts";
 import { put, type Store, type Write } from "#storage/store.ts";
-import { OutgoingTransfers } from "#tasks/catch-up/transfer-channel.ts";
 import { nodeSnapshots, snapshotSegments } from "#tasks/snapshots/node-snapshots.ts";
 import { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
 import { TestEngine } from "#test/support/engine.ts";

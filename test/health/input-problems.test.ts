@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";
-import { openPointInputs, type PointInputDeps } from "#daemon/inputs/point-inputs.ts";
 import { systemClock } from "#daemon/process/system.ts";
+import { openPointInputs, type PointInputDeps } from "#ingest/inputs/point-inputs.ts";
 import { Closers } from "#lib/closers.ts";
 import { silentLog } from "#lib/log.ts";
 import { NOBODY_PORT } from "../support/nobody.ts";

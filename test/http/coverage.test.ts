@@ -57,7 +57,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["GET /cluster/owners/* 200", "a cluster's members to rank"],
   ["GET /cluster/tasks 200", "other members with tasks: resources/cluster-tasks.test.ts"],
   ["GET /cluster/tasks 400", "the same"],
-  ["GET /backtests/:name 200", "a backtest that runs: tasks/backtest/"],
+  ["GET /backtests/:name 200", "a backtest that runs: replay/backtest/"],
   ["GET /rotas/:id/calendar 403", "a read-only user: resources/deleted-users.test.ts"],
   ["POST /api/v2/alerts 503", "as many posts as may wait"],
   ["PUT /silences/plans/:id 503", "as many plans as there may be"],

@@ -10,8 +10,8 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { rmSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { RecordingWorld, until } from "#test/replay/recording-world.ts";
 import { FakeQueries } from "#test/support/fake-ports.ts";
-import { RecordingWorld, until } from "#test/tasks/recording-world.ts";
 import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 import {

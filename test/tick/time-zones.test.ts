@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { Point } from "#model/point.ts";
-import { edited, hoursEdit } from "#tasks/threshold-rules/add-for-clause.ts";
+import { edited, hoursEdit } from "#rules/threshold/add-for-clause.ts";
 import { compileLambda } from "#tick/lambda/lambda.ts";
 import type { LambdaValue } from "#tick/lambda/value.ts";
 import { parseExpression } from "#tick/syntax/parser.ts";

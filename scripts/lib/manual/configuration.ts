@@ -3,9 +3,9 @@
 import { type Field, type FieldShape, type Fields, valuesOf } from "#config/field.ts";
 import { declaredGlobals, declaredSections } from "#config/load.ts";
 import type { Section } from "#config/section.ts";
-import { DISCOVERY_SECTIONS } from "#daemon/inputs/discovery-sections.ts";
 import { liveKeys } from "#daemon/live-settings.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { DISCOVERY_SECTIONS } from "#ingest/inputs/discovery-sections.ts";
 import { formatGoDuration } from "#lib/duration.ts";
 import type { Int64 } from "#lib/int64.ts";
 import { keyDoc } from "./key-docs.ts";

@@ -1,7 +1,7 @@
 /** Formats a recipe of `docs/recipes/`: its script, and then a summary of its test. */
 
 import { existsSync, readFileSync } from "node:fs";
-import { type CaseFile, parseCase, type Section } from "#tasks/test-runner/case-file.ts";
+import { type CaseFile, parseCase, type Section } from "#replay/test-runner/case-file.ts";
 
 export function scriptText(name: string): string | undefined {
   const path = `docs/recipes/${name}.tick`;

@@ -4,7 +4,7 @@
  */
 
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
-import type { BacktestJob } from "#tasks/backtest/backtest-service.ts";
+import type { BacktestJob } from "#replay/backtest/backtest-service.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command.ts";
 

@@ -5,12 +5,12 @@
 
 import type { RequestContext } from "#clients/cloud/request.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
+import { kubernetesOf, swarmOf } from "#ingest/discovery/cloud-access.ts";
+import { discovererOf } from "#ingest/inputs/discoverers.ts";
+import { DISCOVERY_SECTIONS } from "#ingest/inputs/discovery-sections.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { discovererOf } from "../inputs/discoverers.ts";
-import { DISCOVERY_SECTIONS } from "../inputs/discovery-sections.ts";
-import { kubernetesOf, swarmOf } from "./cloud-access.ts";
-import { prometheusChecks } from "./prometheus-queries.ts";
-import { sqlChecks } from "./sql-queries.ts";
+import { prometheusChecks } from "#sources/prometheus-queries.ts";
+import { sqlChecks } from "#sources/sql-queries.ts";
 
 type Check = () => Promise<void>;
 

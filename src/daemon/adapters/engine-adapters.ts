@@ -48,14 +48,14 @@ import type { Random } from "#lib/random.ts";
 import { Semaphore } from "#lib/semaphore.ts";
 import { formatTime } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import type { RawQueries } from "#tasks/recordings/record-query.ts";
+import type { RawQueries } from "#replay/recordings/record-query.ts";
+import { type PrometheusOptions, PrometheusQueries } from "#sources/prometheus-queries.ts";
+import { SqlQueries } from "#sources/sql-queries.ts";
 import type { SharedDuties } from "../start/task-placement.ts";
 import { isBlocked } from "./cidrs.ts";
 import { HttpPosts } from "./http-posts.ts";
-import { type PrometheusOptions, PrometheusQueries } from "./prometheus-queries.ts";
 import { Scalers } from "./scalers.ts";
 import { sideloadDocument } from "./sideload-document.ts";
-import { SqlQueries } from "./sql-queries.ts";
 
 export interface EngineAdaptersOptions extends Pick<PrometheusOptions, "withholdsLabels"> {
   /** Returns the current configuration. A changed section is a new object. */

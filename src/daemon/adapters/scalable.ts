@@ -4,7 +4,7 @@ import { xmlAt, xmlTextAt } from "#clients/cloud/aws.ts";
 import type { RequestContext } from "#clients/cloud/request.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { ScaledResource } from "#engine/io-ports.ts";
-import { awsOf, kubernetesOf, swarmOf } from "./cloud-access.ts";
+import { awsOf, kubernetesOf, swarmOf } from "#ingest/discovery/cloud-access.ts";
 
 /** The operations that the API of each platform offers. */
 export interface Scalable {

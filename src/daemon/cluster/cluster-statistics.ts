@@ -3,8 +3,8 @@
 import type { ClusterView } from "#cluster/ports.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
-import type { EventStamps } from "#delivery/ownership/event-stamps.ts";
 import type { Statistic } from "#http/services.ts";
+import type { EventStamps } from "#ownership/event-stamps.ts";
 import type { OpenCluster } from "./open-cluster.ts";
 
 export function clusterStatistics(

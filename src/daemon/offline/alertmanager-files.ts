@@ -3,4 +3,4 @@
 export {
   type CheckedAlertmanagerFiles,
   checkAlertmanagerFiles,
-} from "#tasks/load/alertmanager-files.ts";
+} from "#apply/load/alertmanager-files.ts";

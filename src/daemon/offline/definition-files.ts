@@ -1,3 +1,3 @@
 /** Lets the command line read a directory of definitions as the server does. */
 
-export { diskSource } from "#tasks/load/disk-source.ts";
+export { diskSource } from "#apply/load/disk-source.ts";

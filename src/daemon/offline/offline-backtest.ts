@@ -5,8 +5,8 @@
 
 import type { BacktestReport } from "#api/backtests.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import { backtest } from "#tasks/backtest/backtest.ts";
-import { backtestCase } from "#tasks/backtest/backtest-case.ts";
+import { backtest } from "#replay/backtest/backtest.ts";
+import { backtestCase } from "#replay/backtest/backtest-case.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { varsFromJson } from "#tick/vars.ts";
 import { zoneOffsetMs } from "../process/machine-zone.ts";

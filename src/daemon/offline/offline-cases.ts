@@ -21,9 +21,9 @@ import {
   formatCase,
   parseCase,
   type Section,
-} from "#tasks/test-runner/case-file.ts";
-import type { OfflineDeps } from "#tasks/test-runner/offline-engine.ts";
-import { runCase } from "#tasks/test-runner/run-case.ts";
+} from "#replay/test-runner/case-file.ts";
+import type { OfflineDeps } from "#replay/test-runner/offline-engine.ts";
+import { runCase } from "#replay/test-runner/run-case.ts";
 import { offlineEnvironment } from "./offline.ts";
 
 /** The outcome of one case. */

@@ -7,11 +7,11 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import { HandlerKinds } from "#alert/handler-kinds.ts";
 import { tinyDuration } from "#alert/options.ts";
 import { readRecurringSilence } from "#alert/silences/recurring-silence.ts";
+import type { ValidationDeps } from "#apply/ports.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { silentLog } from "#lib/log.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
-import type { ValidationDeps } from "#tasks/apply/ports.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { SystemRandom, systemClock } from "../process/system.ts";
@@ -20,7 +20,7 @@ export {
   invalidDefinitions,
   offlineReferenceWarnings,
   offlineRouteAdvisories,
-} from "#tasks/apply/vet.ts";
+} from "#apply/vet.ts";
 
 export function emptyServer(environment: TickEnvironment): ValidationDeps {
   const [clock, random] = [systemClock, new SystemRandom()];

@@ -1,7 +1,7 @@
 /** The entry point of `kapacitor test -run`, which runs a script on recordings without a daemon. */
 
 import { type LinePrecision, PRECISION_NS } from "#model/line-protocol/format.ts";
-import { type RunReport, runRecording } from "#tasks/test-runner/run-recording.ts";
+import { type RunReport, runRecording } from "#replay/test-runner/run-recording.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { varsFromJson } from "#tick/vars.ts";
 import { offlineDeps } from "./offline-cases.ts";

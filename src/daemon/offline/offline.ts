@@ -49,4 +49,4 @@ function namedType({ name, provides }: NamedUdf): NodeType {
   };
 }
 
-export { offlineQueryWarnings } from "#tasks/lint/query-hints.ts";
+export { offlineQueryWarnings } from "#rules/lint/query-hints.ts";

@@ -9,8 +9,8 @@ import { Type } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
 import { jsonReader, Text } from "#lib/decoder.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import type { BacktestDeps, BacktestJob } from "#tasks/backtest/backtest-service.ts";
-import { BACKTEST_MEMORY_BYTES_MAX, REPORT_BYTES_MAX } from "#tasks/backtest/limits.ts";
+import type { BacktestDeps, BacktestJob } from "#replay/backtest/backtest-service.ts";
+import { BACKTEST_MEMORY_BYTES_MAX, REPORT_BYTES_MAX } from "#replay/backtest/limits.ts";
 import { thisProgram } from "./this-program.ts";
 
 /** The niceness of the child. At 19, it would starve next to a busy daemon. */

@@ -15,9 +15,9 @@ import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
 import { endPrograms } from "#handlers/programs.ts";
 import { AlertRates } from "#health/alert-rates.ts";
 import type { WatchedAlerts } from "#health/self-monitoring.ts";
-import type { ReceivedAlertsDeps } from "#ingest/posted-alerts/received-alerts.ts";
 import type { Closers } from "#lib/closers.ts";
 import { NOTIFICATION_MARK } from "#lib/http/http-headers.ts";
+import type { ReceivedAlertsDeps } from "#posted-alerts/received-alerts.ts";
 import { isBlocked } from "../adapters/cidrs.ts";
 import type { Base } from "./base.ts";
 

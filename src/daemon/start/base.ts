@@ -5,8 +5,11 @@
 
 import { existsSync, rmSync, statSync } from "node:fs";
 import { ALERT_KINDS } from "#alert/tables/registry.ts";
+import { intentKind } from "#apply/intents.ts";
+import { loadKind } from "#apply/load/load-table.ts";
 import { apiTokenKind, userKind } from "#auth/records.ts";
 import { subscriptionTokenKind } from "#auth/subscription-tokens.ts";
+import { heldEvents } from "#catch-up/held-journal.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { joinAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -14,8 +17,6 @@ import { ConfigService } from "#config/overrides/overrides.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { splitAddress } from "#config/sections/shared.ts";
 import { LOG_KINDS } from "#delivery/log/log-rows.ts";
-import { suspensionTable } from "#delivery/ownership/suspension.ts";
-import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
 import { GROUP_KINDS } from "#delivery/routes/group-tables.ts";
 import { ARCHIVE_KINDS } from "#delivery/topics/resolved-archive.ts";
 import { backupTimes } from "#health/doctor/production.ts";
@@ -24,23 +25,22 @@ import {
   markRestored,
   watchRestoredSettings,
 } from "#health/doctor/restored-settings.ts";
-import { heldAlerts } from "#ingest/posted-alerts/held-alerts.ts";
-import { alertSenders } from "#ingest/posted-alerts/senders.ts";
 import { spooledWrites } from "#ingest/subscriptions/write-spool.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import { setLocalZone } from "#lib/zones/time-zone.ts";
 import { readOriginal } from "#migration/bolt-import.ts";
+import { deletedRuleKind } from "#orphans/deleted-rules.ts";
+import { deletedTaskKind } from "#orphans/deleted-tasks.ts";
+import { suspensionTable } from "#ownership/suspension.ts";
+import { OWNERSHIP_KINDS } from "#ownership/tables.ts";
+import { heldAlerts } from "#posted-alerts/held-alerts.ts";
+import { alertSenders } from "#posted-alerts/senders.ts";
+import { RECORDING_KINDS } from "#replay/recordings/recording-store.ts";
 import { HOW_TO_RESTORE } from "#storage/damage.ts";
 import { KEPT_SUFFIX } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
-import { intentKind } from "#tasks/apply/intents.ts";
-import { heldEvents } from "#tasks/catch-up/held-journal.ts";
-import { loadKind } from "#tasks/load/load-table.ts";
-import { deletedRuleKind } from "#tasks/orphans/deleted-rules.ts";
-import { deletedTaskKind } from "#tasks/orphans/deleted-tasks.ts";
-import { RECORDING_KINDS } from "#tasks/recordings/recording-store.ts";
 import { nodeSnapshots, snapshotSegments } from "#tasks/snapshots/node-snapshots.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { forgetCluster } from "../cluster/new-member.ts";

@@ -1,9 +1,9 @@
 /** Opens the service that lets this member's tasks catch up with those of other members. */
 
+import { CatchUp } from "#catch-up/catch-up.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { Closers } from "#lib/closers.ts";
-import { CatchUp } from "#tasks/catch-up/catch-up.ts";
 import type { TaskRunners } from "#tasks/cluster/task-runners.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { MemberPorts } from "../features.ts";

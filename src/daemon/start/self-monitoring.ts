@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import { INFO } from "#alert/level.ts";
+import type { LoadStatus } from "#apply/load/load-directory.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import type { ClickListeners } from "#handlers/chat/click-listeners.ts";
@@ -29,13 +30,12 @@ import { TaskCheck } from "#health/checks/tasks.ts";
 import { ISSUES_MAX } from "#health/health-issue.ts";
 import { Heartbeat } from "#health/heartbeat.ts";
 import { SelfMonitoring } from "#health/self-monitoring.ts";
+import type { PointInputs } from "#ingest/inputs/point-inputs.ts";
 import type { Closers } from "#lib/closers.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
-import type { LoadStatus } from "#tasks/load/load-directory.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import type { Features } from "../features.ts";
-import type { PointInputs } from "../inputs/point-inputs.ts";
 import { unsupported } from "../member.ts";
 import { sourcePortOf } from "./alerting.ts";
 import type { Base } from "./base.ts";

@@ -1,7 +1,7 @@
 /** Opens the replication and the placement of cluster tasks. */
 
 import { LastRunTimes } from "#cluster/replication/last-run-times.ts";
-import type { Suspension } from "#delivery/ownership/suspension.ts";
+import type { Suspension } from "#ownership/suspension.ts";
 import { RETURN_DELAYS } from "#tasks/cluster/limits.ts";
 import { firstIdOf } from "#tasks/cluster/shared-tasks.ts";
 import { TaskReplication } from "#tasks/cluster/task-replication.ts";

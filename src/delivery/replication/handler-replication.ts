@@ -33,7 +33,7 @@ import { serve } from "#cluster/rpc/typed-calls.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import type { EventStamps } from "../ownership/event-stamps.ts";
+import type { EventStamps } from "#ownership/event-stamps.ts";
 import {
   encodeHandler,
   type HandlerDefinition,

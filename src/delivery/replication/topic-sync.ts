@@ -23,7 +23,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import type { EventStamps } from "../ownership/event-stamps.ts";
+import type { EventStamps } from "#ownership/event-stamps.ts";
 import { type DigestResponse, digestTopics } from "./calls/digest-topics.ts";
 import {
   encodeSyncTopicRequest,

@@ -7,9 +7,9 @@ import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { AggregateStore } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
 import type { DeferredEvent } from "#alert/ports.ts";
+import { aggregatedEvents } from "#ownership/tables.ts";
 import { put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
-import { aggregatedEvents } from "../ownership/tables.ts";
 
 export interface AggregateBufferDeps {
   readonly buffer: WriteBuffer;

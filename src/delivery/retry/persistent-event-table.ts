@@ -3,9 +3,9 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { DeferredEvent } from "#alert/ports.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
+import { deferredEvents } from "#ownership/tables.ts";
 import { put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
-import { deferredEvents } from "../ownership/tables.ts";
 
 export interface PersistentEventTableDeps {
   readonly clock: Clock;

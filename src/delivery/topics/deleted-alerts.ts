@@ -2,7 +2,7 @@
  * Keeps the alerts that were open at receivers when their topic was deleted, so that they still get
  * their recovery. They are in no list or group, and are neither repeated nor escalated.
  *
- * The alert's next state takes its place. If nothing will raise one, `tasks/orphans/deleted-topics.ts`
+ * The alert's next state takes its place. If nothing will raise one, `orphans/deleted-topics.ts`
  * does. Every member keeps its own copies, because all of them apply the deletion.
  */
 

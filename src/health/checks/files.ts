@@ -1,7 +1,7 @@
 /** The health check for the load directory: every file is loaded. */
 
 import { CRITICAL, INFO, WARNING } from "#alert/level.ts";
-import type { LoadStatus } from "#tasks/load/load-directory.ts";
+import type { LoadStatus } from "#apply/load/load-directory.ts";
 import type { HealthIssue } from "../health-issue.ts";
 
 /** One mistake can affect all files. The log lists the others. */

@@ -1,7 +1,7 @@
 /** Adds orphaned alerts and firing health alerts to the doctor's report. */
 
-import type { OpenAlert, OpenAlerts } from "#tasks/orphans/open-alerts.ts";
-import type { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import type { OpenAlert, OpenAlerts } from "#orphans/open-alerts.ts";
+import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import { few } from "./few.ts";
 import { healthFindings } from "./health-findings.ts";
 import type { ClusterDoctor, Problem } from "./report.ts";

@@ -6,7 +6,7 @@
 import { INFO } from "#alert/level.ts";
 import { isListedOnly } from "#alert/listed-only.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
-import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
+import type { OpenAlert } from "#orphans/open-alerts.ts";
 import { issueKindOf } from "../health-issue.ts";
 import type { Problem } from "./report.ts";
 

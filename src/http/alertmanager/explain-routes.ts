@@ -14,10 +14,10 @@ import { groupLabelsOf, matchRoutes, type Route } from "#alertmanager/routes.ts"
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { AlertRecipient, AlertRoute, AlertRoutes, RoutesQuery } from "#api/alert-routes.ts";
 import type { ScriptAlert } from "#api/scripts.ts";
-import { idOf } from "#ingest/posted-alerts/posted-alert.ts";
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
 import { TEAM_LABEL } from "#lib/teams.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
+import { idOf } from "#posted-alerts/posted-alert.ts";
 import { alertTargets } from "#tasks/alert-targets.ts";
 import { badRequest } from "../errors.ts";
 import type { Services } from "../services.ts";

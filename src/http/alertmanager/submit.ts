@@ -5,7 +5,7 @@ import {
   POSTED_ANNOTATIONS_MAX,
   POSTED_LABELS_LENGTH_MAX,
 } from "#ingest/limits.ts";
-import type { PostedAlert } from "#ingest/posted-alerts/posted-alert.ts";
+import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
 import { badRequest, overloaded } from "../errors.ts";
 import { authorizeWrite } from "../middleware/authenticate.ts";
 import type { RouteRequest } from "../route.ts";

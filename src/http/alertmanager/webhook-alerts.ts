@@ -1,9 +1,9 @@
 /** Converts the webhook bodies of Grafana, Uptime Kuma and scripts to posted alerts. */
 
 import { SEVERITIES, type WebhookBody } from "#api/alert-sources.ts";
-import type { PostedAlert } from "#ingest/posted-alerts/posted-alert.ts";
 import { redactUrl } from "#lib/http/redact-url.ts";
 import { isRecord } from "#lib/is-record.ts";
+import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
 import { badRequest } from "../errors.ts";
 import { parseApiTime } from "./time.ts";
 

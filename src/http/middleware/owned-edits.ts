@@ -1,11 +1,11 @@
 /** Warns when a request edits a definition that has an owner, and keeps the owners up to date. */
 
 import type { EndpointKey } from "#api/endpoints.ts";
+import { readCurrent, selectionOf } from "#apply/current.ts";
+import type { DefinitionServices } from "#apply/ports.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
 import type { Kind } from "#definitions/kinds/registry.ts";
 import { isRecord } from "#lib/is-record.ts";
-import { readCurrent, selectionOf } from "#tasks/apply/current.ts";
-import type { DefinitionServices } from "#tasks/apply/ports.ts";
 
 /** `PATCH /people/:id` is absent, because files do not undo time off and phone numbers. */
 const EDITS: Readonly<Record<Kind, readonly EndpointKey[]>> = {

@@ -15,16 +15,16 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { firstOf, type Interruption } from "#oncall/report/interruptions.ts";
 import { OFFICE_HOURS, officeHoursFor } from "#oncall/report/office-hours.ts";
 import { suggestDelay } from "#oncall/report/suggested-delay.ts";
-import { higherThreshold } from "#tasks/backtest/higher-threshold.ts";
-import type { StoredTask } from "#tasks/task-store.ts";
+import { higherThreshold } from "#replay/backtest/higher-threshold.ts";
 import {
   hoursEdit,
   type ScriptEdit,
   startText,
   waitEdit,
-} from "#tasks/threshold-rules/add-for-clause.ts";
-import { readRule } from "#tasks/threshold-rules/from-script.ts";
-import { ThresholdPositions } from "#tasks/threshold-rules/threshold-positions.ts";
+} from "#rules/threshold/add-for-clause.ts";
+import { readRule } from "#rules/threshold/from-script.ts";
+import { ThresholdPositions } from "#rules/threshold/threshold-positions.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
 import { NOISY_RULES_MAX } from "../limits.ts";
 import type { Services } from "../services.ts";
 

@@ -4,8 +4,8 @@
  */
 
 import type { PostedAlert as AlertBody } from "#api/writes.ts";
-import type { PostedAlert } from "#ingest/posted-alerts/posted-alert.ts";
 import { type Time, ZERO_TIME } from "#lib/time.ts";
+import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
 import { admitSender, submitAlerts } from "../alertmanager/submit.ts";
 import { parseApiTime } from "../alertmanager/time.ts";
 import { bodyOf } from "../middleware/validate.ts";

@@ -1,7 +1,7 @@
 /** `/backtests`: the alerts that a script would have raised on past data. An extension. */
 
 import type { EndpointKey, ResponseBody } from "#api/endpoints.ts";
-import type { BacktestOutput } from "#tasks/backtest/backtest-service.ts";
+import type { BacktestOutput } from "#replay/backtest/backtest-service.ts";
 import { unknown } from "../errors.ts";
 import { asJson, type JsonResponse, NO_COMPRESSION, textResponse } from "../response.ts";
 import { type Call, routesUsing } from "../route.ts";

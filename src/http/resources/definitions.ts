@@ -2,13 +2,13 @@
 
 import type { DesiredState } from "#api/definitions.ts";
 import { HandlerBody } from "#api/handlers.ts";
+import { applyState, checkedSteps, planState } from "#apply/apply.ts";
+import { readCurrent } from "#apply/current.ts";
+import { definitionErrors } from "#apply/validate.ts";
 import type { Definition } from "#definitions/definition.ts";
 import { record, text } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
-import { applyState, checkedSteps, planState } from "#tasks/apply/apply.ts";
-import { readCurrent } from "#tasks/apply/current.ts";
-import { definitionErrors } from "#tasks/apply/validate.ts";
 import { specOf } from "#tasks/definition-bodies.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";

@@ -4,7 +4,7 @@
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
-import { statusTagsOf } from "#tasks/threshold-rules/known-inputs.ts";
+import { statusTagsOf } from "#rules/threshold/known-inputs.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 

@@ -13,11 +13,11 @@ import type { PrometheusAlert as Alert, PrometheusRule, RuleGroup } from "#api/p
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
 import type { ActiveAlert, Evaluation } from "#engine/prometheus/rule-report.ts";
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
-import { isPosted } from "#ingest/posted-alerts/posted-alert.ts";
 import { SECOND } from "#lib/duration.ts";
 import { formatTime, ZERO_TIME } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import { ruleReportOf, usesPromql } from "#tasks/orphans/rule-reports.ts";
+import { ruleReportOf, usesPromql } from "#orphans/rule-reports.ts";
+import { isPosted } from "#posted-alerts/posted-alert.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { asJson, compactJsonResponse, jsonResponse, type Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";

@@ -5,8 +5,8 @@ import {
   parseBatchRequest,
   parseQueryRequest,
   parseStreamRequest,
-} from "#tasks/recordings/recording-request.ts";
-import type { StoredRecording } from "#tasks/recordings/recording-store.ts";
+} from "#replay/recordings/recording-request.ts";
+import type { StoredRecording } from "#replay/recordings/recording-store.ts";
 import { failure, required } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { jsonResponse, link, pathPart } from "../response.ts";

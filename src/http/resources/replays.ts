@@ -5,8 +5,8 @@ import {
   parseLiveBatchRequest,
   parseLiveQueryRequest,
   parseReplayRequest,
-} from "#tasks/recordings/recording-request.ts";
-import type { StoredReplay } from "#tasks/recordings/recording-store.ts";
+} from "#replay/recordings/recording-request.ts";
+import type { StoredReplay } from "#replay/recordings/recording-store.ts";
 import { required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { jsonResponse, link, pathPart, statsJson } from "../response.ts";

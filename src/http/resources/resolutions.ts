@@ -1,7 +1,7 @@
 /** `/alerts/ends`: manually resolves orphaned alerts. An extension. */
 
 import type { ResolveBody } from "#api/acks.ts";
-import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
+import type { OpenAlert } from "#orphans/open-alerts.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
 import { bodyOf } from "../middleware/validate.ts";

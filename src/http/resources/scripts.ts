@@ -1,8 +1,8 @@
 /** `/scripts`: diagnostics, formatting and completions for TICKscript editors. An extension. */
 
 import { errorMessage } from "#lib/errors.ts";
-import { dataAdvisories } from "#tasks/lint/data-advisories.ts";
-import { SeenData } from "#tasks/lint/seen-data.ts";
+import { dataAdvisories } from "#rules/lint/data-advisories.ts";
+import { SeenData } from "#rules/lint/seen-data.ts";
 import { effectsOfScript } from "../effects.ts";
 import { badRequest } from "../errors.ts";
 import { compactJsonResponse } from "../response.ts";

@@ -9,9 +9,9 @@
 import type { Task, TaskOutput, Vars } from "#api/tasks.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { isPlainNumber, sorted } from "#lib/formats/json.ts";
+import type { RunningReplay } from "#replay/replays/replay-service.ts";
 import type { ShownTask } from "#tasks/cluster/cluster-tasks.ts";
 import type { StartCheck, TaskMember } from "#tasks/ports.ts";
-import type { RunningReplay } from "#tasks/replays/replay-service.ts";
 import { taskChangeOf } from "#tasks/task-change.ts";
 import type { Inspection } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";

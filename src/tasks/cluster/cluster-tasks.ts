@@ -8,6 +8,8 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
+import type { Overruled } from "#catch-up/calls/report-overruled.ts";
+import type { CatchUp } from "#catch-up/catch-up.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { RuleStatus, StatusQuery } from "#engine/status/rule-status.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -15,11 +17,9 @@ import { jsonReader, mapOf, nullable, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
+import { failed } from "#lib/request-error.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import type { Overruled } from "../catch-up/calls/report-overruled.ts";
-import type { CatchUp } from "../catch-up/catch-up.ts";
 import type { LocalTasks, TaskMember, TaskQuery } from "../ports.ts";
-import { failed } from "../task-error.ts";
 import type { TaskService } from "../task-service.ts";
 import type { StoredTask } from "../task-store.ts";
 import type { TemplateService } from "../template-service.ts";

@@ -7,10 +7,10 @@
  * lock.
  */
 
+import { failed } from "#lib/request-error.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { put, remove } from "#storage/store.ts";
 import type { Replicate, StartCheck, TaskServices } from "../ports.ts";
-import { failed } from "../task-error.ts";
 import {
   type StoredTask,
   type StoredTemplate,

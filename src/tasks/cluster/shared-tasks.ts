@@ -10,10 +10,10 @@ import { Value } from "@sinclair/typebox/value";
 import { errorMessage } from "#lib/errors.ts";
 import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import type { Log } from "#lib/log.ts";
+import { failed, invalid, TaskError } from "#lib/request-error.ts";
 import { StorageError, type Write } from "#storage/store.ts";
 import type { Language, Replicate, SharedFields, SharedTable, TaskRunners } from "../ports.ts";
 import { capabilitiesOfScript } from "../required-capabilities.ts";
-import { failed, invalid, TaskError } from "../task-error.ts";
 import {
   type StoredTask,
   StoredTaskSchema,

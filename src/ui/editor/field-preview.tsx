@@ -1,8 +1,8 @@
 /** Charts a field's recent values with the rule form's threshold, and counts the series that would fire. */
 
 import type { ResponseBody } from "#api/endpoints.ts";
-import type { FormValues } from "#tasks/threshold-rules/form.ts";
-import { matchesFilter, parseFilter } from "#tasks/threshold-rules/tag-filter.ts";
+import type { FormValues } from "#rules/threshold/form.ts";
+import { matchesFilter, parseFilter } from "#rules/threshold/tag-filter.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { pluralize } from "../components/format.ts";

@@ -1,7 +1,7 @@
 /** The part of the rule form that decides who is notified, and with which text. */
 
-import type { LevelThreshold } from "#tasks/threshold-rules/rule.ts";
-import type { NotificationOptions } from "#tasks/threshold-rules/to-script.ts";
+import type { LevelThreshold } from "#rules/threshold/rule.ts";
+import type { NotificationOptions } from "#rules/threshold/to-script.ts";
 import { useKept } from "../components/use-kept.ts";
 import { SelectField, TextField } from "../routes/fields.tsx";
 import { parseLabels } from "../routes/labels.ts";

@@ -10,10 +10,10 @@ import {
   streamScriptOf,
   withField,
   withMeasurement,
-} from "#tasks/threshold-rules/form.ts";
-import { parseFilter } from "#tasks/threshold-rules/tag-filter.ts";
-import { writePromRule } from "#tasks/threshold-rules/to-prom-script.ts";
-import { EACH_SERIES, type MissingData } from "#tasks/threshold-rules/to-script.ts";
+} from "#rules/threshold/form.ts";
+import { parseFilter } from "#rules/threshold/tag-filter.ts";
+import { writePromRule } from "#rules/threshold/to-prom-script.ts";
+import { EACH_SERIES, type MissingData } from "#rules/threshold/to-script.ts";
 import { call } from "../api/api.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { escapeHidden } from "../components/name.tsx";

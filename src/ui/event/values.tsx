@@ -2,7 +2,7 @@
 
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import type { LevelThreshold } from "#tasks/threshold-rules/rule.ts";
+import type { LevelThreshold } from "#rules/threshold/rule.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 

@@ -1,7 +1,7 @@
 /** `apply`, `diff`, `vet`, `route` and the load directory with an `alertmanager.yml`. */
 
 import { expect, test } from "bun:test";
-import { LoadDirectory } from "#tasks/load/load-directory.ts";
+import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { DefinitionWorld } from "./world.ts";
 
 const FILE = `templates: ["templates/*.tmpl"]

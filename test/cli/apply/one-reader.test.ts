@@ -1,8 +1,8 @@
 /** `vet` and the load directory read the same files in the same way. */
 
 import { expect, test } from "bun:test";
+import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { logTo } from "#lib/log.ts";
-import { LoadDirectory } from "#tasks/load/load-directory.ts";
 import { DefinitionWorld } from "./world.ts";
 
 const handler = (id: string, path = "/a") =>

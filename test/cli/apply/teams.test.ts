@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { TEAM_CONFIGS_MAX } from "#alertmanager/limits.ts";
+import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { createApp } from "#http/app.ts";
-import { LoadDirectory } from "#tasks/load/load-directory.ts";
 import { DefinitionWorld } from "./world.ts";
 
 const RULE = 'dbrp "db"."rp"\nstream|from()|alert().crit(lambda: "v" > 1).topic(\'prometheus\')';

@@ -18,14 +18,14 @@ import type {
 } from "#cluster/calls/payloads/record-payloads.ts";
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
-import { encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
-import { encodeLogSyncResponse } from "#delivery/ownership/calls/pull-completions.ts";
 import { encodeHandler } from "#delivery/replication/calls/handler-payloads.ts";
 import { encodeReadResponse } from "#delivery/replication/calls/read-topics.ts";
 import {
   encodeSyncTopicRequest,
   encodeSyncTopicResponse,
 } from "#delivery/replication/calls/sync-topic.ts";
+import { encodeBatch } from "#ownership/calls/deliver-alerts.ts";
+import { encodeLogSyncResponse } from "#ownership/calls/pull-completions.ts";
 import { encodeTaskResponse } from "#tasks/cluster/calls/ask-tasks.ts";
 
 interface Sample {

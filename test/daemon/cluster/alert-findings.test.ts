@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import type { MemberId } from "#cluster/ports.ts";
 import { orphanFindings, withAlertFindings } from "#health/doctor/alert-findings.ts";
-import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
+import type { OpenAlert } from "#orphans/open-alerts.ts";
 
 function alert(id: string, task: string): OpenAlert {
   const time = { ms: 0, ns: 0 };

@@ -4,9 +4,9 @@
  */
 
 import { expect, test } from "bun:test";
-import { Suspension } from "#delivery/ownership/suspension.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
+import { Suspension } from "#ownership/suspension.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 
 function open(store = new MemoryStore()) {

@@ -8,14 +8,14 @@ import { CRITICAL, OK } from "#alert/level.ts";
 import { RecoveredEvents } from "#alert/recovered-events.ts";
 import { topicEvents } from "#alert/tables/topic-events.ts";
 import { TopicTable } from "#alert/topic-table.ts";
-import { EventStamps } from "#delivery/ownership/event-stamps.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { EventStamps } from "#ownership/event-stamps.ts";
 import { storedTopics } from "#test/alert/support.ts";
 import { type FakeMember, FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
-import { sampleAlert } from "#test/delivery/ownership/sample-alert.ts";
+import { sampleAlert } from "#test/ownership/sample-alert.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import { seeds } from "#test/support/seeds.ts";
 

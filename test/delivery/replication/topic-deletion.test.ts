@@ -4,15 +4,15 @@ import { describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { TopicTable } from "#alert/topic-table.ts";
-import { EventStamps } from "#delivery/ownership/event-stamps.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { EventStamps } from "#ownership/event-stamps.ts";
 import { storedTopics } from "#test/alert/support.ts";
 import { type FakeMember, FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
-import { sampleAlert } from "#test/delivery/ownership/sample-alert.ts";
+import { sampleAlert } from "#test/ownership/sample-alert.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 
 const NOW = 1_800_000_000_000;

@@ -2,10 +2,10 @@
 
 import { expect, test } from "bun:test";
 import { OK } from "#alert/level.ts";
-import { lateEvent } from "#delivery/ownership/dedup/resend-event.ts";
 import { OrderedRetryQueue } from "#delivery/retry/ordered-retry-queue.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
+import { lateEvent } from "#ownership/dedup/resend-event.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
 import { bench, event } from "../../alert/support.ts";
 

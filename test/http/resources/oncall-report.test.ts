@@ -7,7 +7,7 @@ import { expect, test } from "bun:test";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
-import { edited } from "#tasks/threshold-rules/add-for-clause.ts";
+import { edited } from "#rules/threshold/add-for-clause.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
 import { createApp } from "../support/checked-app.ts";

@@ -3,8 +3,8 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { Topics } from "#alert/ports.ts";
 import type { HttpServices } from "#http/services.ts";
-import { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
-import { OrphanedAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import { OpenAlerts } from "#orphans/open-alerts.ts";
+import { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import { readsOf } from "./lone-parts.ts";
 
 type Base = Pick<HttpServices, "tasks" | "language" | "clock"> & {

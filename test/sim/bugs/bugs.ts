@@ -105,7 +105,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   "no-pull-gate": {
     seed: ["alerts", 8],
     replacements: [
-      ["delivery/ownership/dispatch/send-queue-runner.ts", "return logSync.isShut ||", "return"],
+      ["ownership/dispatch/send-queue-runner.ts", "return logSync.isShut ||", "return"],
     ],
   },
   // Events are sent although a newer one of their ID was sent already.
@@ -113,7 +113,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
     seed: ["alerts", 12],
     replacements: [
       [
-        "delivery/ownership/dispatch/send-queue-runner.ts",
+        "ownership/dispatch/send-queue-runner.ts",
         'order === 0 ? sent : { reason: "superseded" }',
         "order === 0 ? sent : undefined",
       ],
@@ -122,15 +122,15 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   // Completions from other owners are ignored.
   "ignores-done": {
     seed: ["alerts", 3],
-    replacements: [["delivery/ownership/protocol/inbox.ts", "this.#done(from, message);", ""]],
+    replacements: [["ownership/protocol/inbox.ts", "this.#done(from, message);", ""]],
   },
   // A slow send is never announced to the waiting owners, not even in a log sync.
   "no-hold": {
     seed: ["alerts", 16],
     replacements: [
-      ["delivery/ownership/protocol/log-sync-server.ts", "this.#deps.dispatch.sends.holds()", "[]"],
+      ["ownership/protocol/log-sync-server.ts", "this.#deps.dispatch.sends.holds()", "[]"],
       [
-        "delivery/ownership/dispatch/sends.ts",
+        "ownership/dispatch/sends.ts",
         "sendHold(send: PendingSend): void {",
         "sendHold(send: PendingSend): void { return;",
       ],
@@ -141,7 +141,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
     seed: ["alerts", 36],
     replacements: [
       [
-        "delivery/ownership/protocol/outbox.ts",
+        "ownership/protocol/outbox.ts",
         '"batch_repeated");\n    if (rankings.isGone(to))',
         '"batch_repeated"); if (true)',
       ],
@@ -152,7 +152,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
     seed: ["alerts", 81],
     replacements: [
       [
-        "delivery/ownership/dedup/forward-suppression.ts",
+        "ownership/dedup/forward-suppression.ts",
         '"first_owner_missed");\n    }',
         '"first_owner_missed"); } return;',
       ],
@@ -163,7 +163,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
     seed: ["alerts", 47],
     replacements: [
       [
-        "delivery/ownership/dispatch/takeover-delay.ts",
+        "ownership/dispatch/takeover-delay.ts",
         "const renewed = this.#renewedAt(send) + rank",
         "return { at: Infinity, why }; const renewed = rank",
       ],
@@ -172,14 +172,14 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   // An older completion replaces a newer one.
   "older-completion-wins": {
     seed: ["alerts", 16],
-    replacements: [["delivery/ownership/pending/completions.ts", "if (isOlder) return false;", ""]],
+    replacements: [["ownership/pending/completions.ts", "if (isOlder) return false;", ""]],
   },
   // Producers that are not owners never drop their copies.
   "keeps-copies": {
     seed: ["alerts", 5],
     replacements: [
       [
-        "delivery/ownership/protocol/inbox.ts",
+        "ownership/protocol/inbox.ts",
         'if (pending.role === "watcher") {\n      addSent',
         "if (false) { addSent",
       ],
@@ -190,12 +190,12 @@ export const BUGS: Readonly<Record<string, Bug>> = {
     seed: ["alerts", 1],
     replacements: [
       [
-        "delivery/ownership/dispatch/takeover-delay.ts",
+        "ownership/dispatch/takeover-delay.ts",
         "if (rank === 0) return { at:",
         "return { at: received, why }; return { at:",
       ],
       [
-        "delivery/ownership/dispatch/send-queue-runner.ts",
+        "ownership/dispatch/send-queue-runner.ts",
         "pending.solo || takeoverDelay.isExcused(send)",
         "true",
       ],
@@ -205,27 +205,19 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   "no-stall": {
     seed: ["alerts", 8],
     replacements: [
-      [
-        "delivery/ownership/core-runner.ts",
-        "#checkStall(): void {",
-        "#checkStall(): void { return;",
-      ],
+      ["ownership/core-runner.ts", "#checkStall(): void {", "#checkStall(): void { return;"],
     ],
   },
   // An unresponsive member counts as gone immediately.
   "silence-is-gone": {
     replacements: [
-      ["delivery/ownership/components.ts", "new OwnerLiveness(delayMs)", "new OwnerLiveness(0)"],
+      ["ownership/components.ts", "new OwnerLiveness(delayMs)", "new OwnerLiveness(0)"],
     ],
   },
   // Completions are not sent to the member that would become the first owner.
   "forgets-heirs": {
     replacements: [
-      [
-        "delivery/ownership/protocol/outbox.ts",
-        "rankings.successorsOf(pending.event.topic, self)",
-        "[]",
-      ],
+      ["ownership/protocol/outbox.ts", "rankings.successorsOf(pending.event.topic, self)", "[]"],
     ],
   },
   // The ranking ignores failure domains.

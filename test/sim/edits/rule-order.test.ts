@@ -1,11 +1,11 @@
 /** Edits of a rule file whose rules have one name, and are numbered in the order of the file. */
 
 import { describe, expect, test } from "bun:test";
+import { planState } from "#apply/apply.ts";
+import { executeSteps } from "#apply/execute.ts";
+import { stepsOf } from "#apply/steps.ts";
 import { rulePath } from "#definitions/rule-origin.ts";
-import { planState } from "#tasks/apply/apply.ts";
-import { executeSteps } from "#tasks/apply/execute.ts";
-import { stepsOf } from "#tasks/apply/steps.ts";
-import { ruleTasksOf } from "#tasks/prometheus-rules/rule-tasks.ts";
+import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
 import { RESTARTS } from "./play.ts";
 import { Site } from "./site.ts";
 

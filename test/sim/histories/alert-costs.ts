@@ -1,9 +1,9 @@
 /** A simulated cluster with one cluster task and one handler, which counts what its members do. */
 
+import { sampleInputs } from "#catch-up/calls/sample-inputs.ts";
 import { decodeRpcFrame } from "#cluster/rpc/codec.ts";
 import { FRAME_PREFIX, FrameSplitter, RPC_FRAMES } from "#cluster/transport/frame.ts";
 import { silentLog } from "#lib/log.ts";
-import { sampleInputs } from "#tasks/catch-up/calls/sample-inputs.ts";
 import { DBRP } from "./definitions.ts";
 import { Receivers } from "./receivers.ts";
 import { SimCluster, serverOf } from "./sim-cluster.ts";

@@ -6,7 +6,7 @@
  * the product.
  */
 
-import { HOLDS_PER_DELAY } from "#delivery/ownership/limits.ts";
+import { HOLDS_PER_DELAY } from "#ownership/limits.ts";
 import { DATA_TIME } from "../faults/alert-plan.ts";
 import type { Fault, FaultKind } from "../faults/plan.ts";
 import type { Send } from "../world/endpoints.ts";

@@ -1,7 +1,7 @@
 /** With more than three owners, the distant ones send keys, and the first owner relays copies. */
 
 import { describe, expect, test } from "bun:test";
-import { DIRECT_OWNERS } from "#delivery/ownership/limits.ts";
+import { DIRECT_OWNERS } from "#ownership/limits.ts";
 import { Crew, told, twice } from "./crew.ts";
 
 const MEMBERS = 7;

@@ -1,7 +1,7 @@
 /** The first owner informs the others about events that all members raise. The others send no copies until it falls silent. */
 
 import { describe, expect, test } from "bun:test";
-import { FORWARD_WAIT_MS, FORWARDS_AFTER_MISS } from "#delivery/ownership/limits.ts";
+import { FORWARD_WAIT_MS, FORWARDS_AFTER_MISS } from "#ownership/limits.ts";
 import { Crew, type Send, told } from "./crew.ts";
 
 /** From raising to sending where nothing waits: the way to the owner and back, ms. */

@@ -1,7 +1,7 @@
 /** A restarted member has missed points, so its first events must not overtake the others'. */
 
 import { expect, test } from "bun:test";
-import { STARTUP_WAIT_MS, STARTUP_WINDOW_MS } from "#delivery/ownership/limits.ts";
+import { STARTUP_WAIT_MS, STARTUP_WINDOW_MS } from "#ownership/limits.ts";
 import { Crew, eventOf } from "./crew.ts";
 
 const RAISED_MS = 10_000;

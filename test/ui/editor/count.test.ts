@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { BacktestReport } from "#api/backtests.ts";
 import { backtestOffline } from "#daemon/offline/offline-backtest.ts";
-import { writeRule } from "#tasks/threshold-rules/to-script.ts";
+import { writeRule } from "#rules/threshold/to-script.ts";
+import { anyRule } from "#test/rules/threshold/any-rule.ts";
 import fc from "#test/support/fc.ts";
-import { anyRule } from "#test/tasks/threshold-rules/any-rule.ts";
 import {
   countNotifications,
   evaluateLocally,

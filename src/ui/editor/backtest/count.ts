@@ -5,7 +5,7 @@
 
 import { type LevelName, levelName, OK } from "#alert/level.ts";
 import type { BacktestAlert, BacktestReport, BacktestSeries } from "#api/backtests.ts";
-import { RuleEvaluator } from "#tasks/threshold-rules/rule.ts";
+import { RuleEvaluator } from "#rules/threshold/rule.ts";
 
 /** An interval in which a group was firing. */
 export interface Span {

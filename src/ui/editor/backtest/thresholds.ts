@@ -6,7 +6,7 @@ import {
   type NumberPosition,
   OPERATOR_WORDS,
   type Threshold,
-} from "#tasks/threshold-rules/rule.ts";
+} from "#rules/threshold/rule.ts";
 import type { LiveNumbers } from "../script/live-numbers.ts";
 import { formatUnit } from "./format-unit.ts";
 

@@ -1,0 +1,227 @@
+/** Plans and applies a desired state: read, plan, validate, commit. */
+
+import { ConfigSource } from "#alertmanager/source.ts";
+import type { DesiredState } from "#api/definitions.ts";
+import type { Definition } from "#definitions/definition.ts";
+import { type DesiredDefinition, Duplicates, desiredOf } from "#definitions/desired.ts";
+import { errorIn } from "#definitions/directory-source.ts";
+import { KINDS, type Kind } from "#definitions/kinds/registry.ts";
+import {
+  type Change,
+  type PlanOptions,
+  planInSteps,
+  planOptionsOf,
+  removedRuleWarnings,
+} from "#definitions/plan.ts";
+import { keepRuleIds } from "#definitions/rule-ids.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { invalid, TaskError } from "#lib/request-error.ts";
+import { teamNameError } from "#lib/teams.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import { checked } from "#tasks/request-body.ts";
+import { readCurrent, selectionOf } from "./current.ts";
+import type { Origin } from "./intents.ts";
+import type { DefinitionServices } from "./ports.ts";
+import { referenceWarnings } from "./references.ts";
+import { type Step, stepsOf } from "./steps.ts";
+import type { Transactions } from "./transactions.ts";
+import { validateSteps } from "./validate.ts";
+
+export interface StatePlan {
+  readonly changes: readonly Change[];
+  /** All declared definitions, including those that do not change. */
+  readonly declared: readonly Definition[];
+  readonly warnings: readonly string[];
+  /** Those of the warnings that need no correction. */
+  readonly notes: readonly string[];
+}
+
+/** Throws a `TaskError` that lists the definitions that are unreadable, or have another owner. */
+export async function planState(
+  state: DesiredState,
+  services: DefinitionServices,
+): Promise<StatePlan> {
+  const { team } = state;
+  const teamError =
+    team === undefined ? undefined : (teamNameError(team) ?? services.owners.unsupported);
+  if (teamError !== undefined) throw invalid(teamError);
+  const read = await readDesired(state, services);
+  const options = planOptionsOf({ cluster: services.sharesByDefault === true, ...state });
+  const hasRules = state.prune?.includes("rule") === true || read.some(({ isRule }) => isRule);
+  const named = selectionOf(read);
+  const isNeeded = (kind: Kind): boolean =>
+    kind === "template" ||
+    kind === "silence" ||
+    state.prune?.includes(kind) === true ||
+    state.delete?.some((one) => one.startsWith(`${kind} `)) === true ||
+    (kind === "task" && hasRules);
+  const current = await readCurrent(services, (kind) => (isNeeded(kind) ? "all" : named(kind)));
+  // Silences have no names, so an equal one of another owner is no conflict.
+  const actual = current.filter((one) => one.kind !== "silence" || one.team === team);
+  const desired = keepRuleIds(read, actual);
+  const declared: Definition[] = [];
+  const visit = (one: Definition): void => void declared.push(one);
+  const changes = await planChanges(desired, actual, { ...options, visit }, services);
+  checkOwners(changes, actual, state, services);
+  const notes = [
+    ...differencesOf(changes, services),
+    ...declared.flatMap(({ warning }) => warning ?? []),
+  ];
+  const warnings = [
+    ...removedRuleWarnings(desired, actual, options),
+    ...changes.flatMap(
+      (one) => (services.owners.fileOf(one) && services.owners.undoWarning(one)) ?? [],
+    ),
+    ...(await referenceWarnings(
+      declared,
+      (id) => willHaveRota(id, changes, services),
+      services.oncall,
+    )),
+  ];
+  return { changes, declared, warnings: [...warnings, ...notes], notes };
+}
+
+function willHaveRota(
+  id: string,
+  changes: readonly Change[],
+  { oncall }: DefinitionServices,
+): boolean {
+  const change = changes.find(({ kind, key }) => kind === "rota" && key === id);
+  return change ? change.after !== undefined : oncall.rotas().some((rota) => rota.id === id);
+}
+
+function checkOwners(
+  changes: readonly Change[],
+  actual: readonly Definition[],
+  state: DesiredState,
+  { owners }: DefinitionServices,
+): void {
+  const deleted = new Set(state.delete);
+  const belongs = ({ kind, name, team }: Definition): string =>
+    `${kind} ${name} ${team === undefined ? "exists without a team" : `belongs to team ${team}`}`;
+  // Every owner's alertmanager.yml has the same name.
+  const errors = actual
+    .filter(({ kind }) => kind !== "alertmanager")
+    .filter(({ kind, name, team }) => team !== state.team && deleted.has(`${kind} ${name}`))
+    .map(belongs);
+  for (const change of changes) {
+    const { kind, name, before } = change;
+    if (before !== undefined && before.team === state.team) continue;
+    const file = state.team === undefined ? undefined : owners.fileOf(change);
+    if (file !== undefined)
+      errors.push(
+        `${kind} ${name} is loaded from ${file}; rename yours, or remove that file first`,
+      );
+    else if (before !== undefined && state["take-over"] !== true)
+      errors.push(`${belongs(before)}; rename yours, or use -take-over`);
+  }
+  if (errors.length > 0) throw new TaskError("changed", errors.join("\n"));
+}
+
+/** Lists the differences from Alertmanager that a new or changed `alertmanager.yml` introduces. */
+export function differencesOf(
+  changes: readonly Change[],
+  { routes }: DefinitionServices,
+): readonly string[] {
+  const change = changes.find(({ kind }) => kind === "alertmanager");
+  const [before = [], after = []] = [change?.before, change?.after].map(
+    (version) => version && routes.differences(checked(ConfigSource, version.body)),
+  );
+  return after.filter((difference) => !before.includes(difference));
+}
+
+async function readDesired(
+  { definitions, prune = [], team }: DesiredState,
+  { clock }: DefinitionServices,
+): Promise<readonly DesiredDefinition[]> {
+  const all: DesiredDefinition[] = [];
+  const duplicates = new Duplicates();
+  const slice = new TimeSlice(clock);
+  const errors = prune
+    .filter((name) => ![...KINDS, "rule"].includes(name))
+    .map((name) => `prune: unknown kind ${JSON.stringify(name)}`);
+  for (const declared of definitions) {
+    try {
+      const desired = desiredOf(declared, clock.now().ms, team);
+      const duplicate = desired && duplicates.add(desired, declared.path);
+      if (duplicate !== undefined) errors.push(duplicate);
+      if (desired !== undefined) all.push(desired);
+    } catch (error) {
+      errors.push(errorIn(declared.path, errorMessage(error)).message);
+    }
+    await slice.yieldIfDue();
+  }
+  if (errors.length > 0) throw invalid(errors.join("\n"));
+  return all;
+}
+
+/** Runs the planner without blocking the event loop. */
+export async function planChanges(
+  desired: readonly DesiredDefinition[],
+  actual: readonly Definition[],
+  options: PlanOptions,
+  { clock }: DefinitionServices,
+): Promise<readonly Change[]> {
+  const slice = new TimeSlice(clock);
+  const planning = planInSteps(desired, actual, options);
+  for (;;) {
+    const step = planning.next();
+    if (step.done === true) return step.value;
+    await slice.yieldIfDue();
+  }
+}
+
+/** Returns the steps of valid changes. Throws an `invalid` `TaskError` that lists all errors. */
+export async function checkedSteps(
+  changes: readonly Change[],
+  services: DefinitionServices,
+): Promise<readonly Step[]> {
+  const steps = stepsOf(changes, services, services.sharesByDefault === true);
+  await validateSteps(steps, services);
+  return steps;
+}
+
+export interface Requester {
+  readonly origin: Origin;
+  /** Throws to reject the plan. */
+  authorize?(plan: StatePlan): Promise<void>;
+}
+
+/** Throws `TaskError`, `StorageError`. */
+export function applyState(
+  state: DesiredState,
+  transactions: Pick<Transactions, "services" | "exclusively" | "commit">,
+  { authorize, origin }: Requester,
+): Promise<StatePlan> {
+  const { services } = transactions;
+  return transactions.exclusively(async () => {
+    const plan = await planState(state, services);
+    await authorize?.(plan);
+    const { changes, warnings } = plan;
+    if (changes.length === 0) return plan;
+    checkDeletions(changes, state["confirmed-deletions"]);
+    const behind = await transactions.commit(await checkedSteps(changes, services), origin);
+    const late = behind.map(
+      (member) => `${member} has not confirmed the change, and gets it later`,
+    );
+    await services.owners.forgetSilences((id) => services.silences.get(id) !== undefined);
+    return { ...plan, warnings: [...warnings, ...late] };
+  });
+}
+
+function checkDeletions(
+  changes: readonly Change[],
+  confirmed: readonly string[] | undefined,
+): void {
+  if (confirmed === undefined) return;
+  const allowed = new Set(confirmed);
+  const deleted = changes.flatMap(({ kind, name, after }) =>
+    after === undefined ? `${kind} ${name}` : [],
+  );
+  const other = deleted.find((one) => !allowed.has(one));
+  if (other === undefined) return;
+  throw new TaskError(
+    "changed",
+    `${other} would be deleted without confirmation, so nothing was changed`,
+  );
+}

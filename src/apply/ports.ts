@@ -1,0 +1,51 @@
+/** The services whose definitions `apply` and the load directory change. */
+
+import type { HandlerDefinitions, SilenceDefinitions } from "#alert/ports.ts";
+import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
+import type { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
+import type { RouteService } from "#delivery/routes/route-service.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
+import type { SetDeps } from "#tasks/definition-set.ts";
+import type { TaskServices } from "#tasks/ports.ts";
+import type { TaskService } from "#tasks/task-service.ts";
+import type { TemplateService } from "#tasks/template-service.ts";
+import type { Owners } from "./owners.ts";
+
+export interface DefinitionServices
+  extends Pick<
+    TaskServices,
+    "store" | "language" | "clock" | "random" | "log" | "shared" | "sharesByDefault" | "queryError"
+  > {
+  /** For a kind of definition that is a shared record, and needs no service of its own. */
+  readonly records: Pick<SharedRecords, "of">;
+  readonly owners: Owners;
+  /** `[alert] task-topics`. */
+  readonly hasTaskTopics?: boolean;
+  /** The kinds of the receivers with `global = true`. */
+  globalKinds?(): readonly string[];
+  readonly tasks: TaskService;
+  readonly templates: TemplateService;
+  readonly handlers: HandlerDefinitions;
+  readonly silences: SilenceDefinitions;
+  readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
+  readonly oncall: OncallService;
+  readonly routes: Pick<
+    RouteService,
+    | "source"
+    | "sources"
+    | "topics"
+    | "config"
+    | "check"
+    | "save"
+    | "delete"
+    | "differences"
+    | "waitsForUpgrade"
+  >;
+}
+
+export interface ValidationDeps extends SetDeps {
+  readonly handlers: Pick<DefinitionServices["handlers"], "get" | "check">;
+  readonly plans: Pick<DefinitionServices["plans"], "check">;
+  readonly oncall: Pick<DefinitionServices["oncall"], "check">;
+  readonly routes: Pick<RouteService, "check">;
+}

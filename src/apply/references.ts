@@ -1,0 +1,108 @@
+/** Finds the references of definitions that lead nowhere. */
+
+import type { HandlerSpec } from "#alert/handler.ts";
+import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
+import { ConfigSource } from "#alertmanager/source.ts";
+import type { Definition } from "#definitions/definition.ts";
+import { isRecord } from "#lib/is-record.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
+import { checked } from "#tasks/request-body.ts";
+
+type Declared = Pick<Definition, "kind" | "name" | "body">;
+
+/** Anything that sends: a handler, a contact method, or an integration of a receiver. */
+export interface Sender extends Pick<HandlerSpec, "kind"> {
+  /** Its position, for messages. */
+  readonly where: string;
+  /** Names are in lower case, because handlers ignore their case. */
+  readonly options: readonly (readonly [name: string, value: unknown])[];
+  /** The files that an integration reads. */
+  readonly files: readonly string[];
+}
+
+/** An invalid definition has none, and is rejected by its validation. */
+export async function sendersOf({ kind, name, body }: Declared): Promise<readonly Sender[]> {
+  const senderOf = (
+    given: Readonly<Record<string, unknown>>,
+    where: string,
+    files: readonly string[] = [],
+  ): Sender => ({
+    kind: String(given["kind"]),
+    options: Object.entries(given["options"] ?? {}).map(([key, value]) => [
+      key.toLowerCase(),
+      value,
+    ]),
+    where,
+    files,
+  });
+  if (kind !== "alertmanager") {
+    const all = kind === "handler" ? [body] : [body["ways"], body["announce"]].flat();
+    return all.filter(isRecord).map((one) => senderOf(one, `${kind} ${name}`));
+  }
+  const config = await validConfigOf(body);
+  if (config === undefined) return [];
+  const { receivers, rotas, source } = config;
+  return [...receivers.values()].flatMap((receiver) => [
+    ...receiver.integrations.map((one) =>
+      senderOf({ ...one }, `${source.file}:${one.line}`, one.files),
+    ),
+    ...(rotas.get(receiver.name) ?? []).map((one) =>
+      senderOf({ ...one }, `${source.file}:${one.line}`),
+    ),
+  ]);
+}
+
+export function optionValues({ options }: Sender, wanted: string): readonly unknown[] {
+  return options.filter(([name]) => name === wanted).map(([, value]) => value);
+}
+
+export async function referenceWarnings(
+  declared: readonly Declared[],
+  hasRota: (id: string) => boolean,
+  oncall: Pick<OncallService, "unconfiguredMethods">,
+): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  /** Where each missing rota is used. */
+  const missing = new Map<string, Set<string>>();
+  for (const definition of declared) {
+    for (const sender of await sendersOf(definition)) {
+      const rotas = sender.kind === "oncall" ? optionValues(sender, "rota").map(String) : [];
+      for (const rota of rotas.filter((id) => !hasRota(id)))
+        missing.set(rota, (missing.get(rota) ?? new Set<string>()).add(sender.where));
+    }
+    if (definition.kind === "alertmanager") warnings.push(...(await fallbackWarnings(definition)));
+    for (const why of definition.kind === "person"
+      ? oncall.unconfiguredMethods(definition.body)
+      : [])
+      warnings.push(`person ${definition.name}: ${why}`);
+  }
+  const ofRotas = [...missing].map(
+    ([rota, places]) => `${[...places].join(", ")}: there is no rota ${rota}, so nobody is paged`,
+  );
+  return [...ofRotas, ...warnings];
+}
+
+/** Checks only `RECEIVER/NAME`, because other forms name a topic's handler or a team's receiver. */
+async function fallbackWarnings({ body }: Declared): Promise<readonly string[]> {
+  const config = await validConfigOf(body);
+  if (config === undefined) return [];
+  const { handlers, source } = config;
+  const ids = new Set(handlers.map(({ spec }) => spec.id));
+  return handlers.flatMap(({ line, spec }) => {
+    const id = spec.kind === "oncall" ? spec.options?.["otherwise"] : undefined;
+    if (typeof id !== "string" || ids.has(id)) return [];
+    if (source.team === undefined && id.split("/").length !== 2) return [];
+    return `${source.file}:${line}: the fallback ${id} does not exist, or no route uses its receiver`;
+  });
+}
+
+export async function validConfigOf(
+  body: Declared["body"],
+): Promise<AlertmanagerConfig | undefined> {
+  const { configOf } = await import("#alertmanager/config/config.ts");
+  try {
+    return configOf(checked(ConfigSource, body));
+  } catch {
+    return undefined;
+  }
+}

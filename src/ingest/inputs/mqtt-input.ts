@@ -1,0 +1,127 @@
+/** The `[[mqtt-input]]` listener, which turns MQTT messages into points. */
+
+import { MqttSubscription } from "#clients/mqtt-subscription.ts";
+import type { MqttInputConfig } from "#config/sections/inputs.ts";
+import type { PartitionedEngine } from "#engine/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import { Batches } from "../batches.ts";
+import { type InputProblem, InputProblems } from "../input-problems.ts";
+import { MQTT_MESSAGE_BYTES_MAX, MQTT_WRITE_BYTES } from "../limits.ts";
+import { type Message, messageWriter } from "../messages/message-chunks.ts";
+import { messageFormat } from "../messages/message-format.ts";
+
+/** The batch size, the maximum number of pending batches, and the batch timeout in ms. */
+const [MESSAGES, PENDING, WAIT_MS] = [1_000, 10, 100];
+
+export interface MqttInputDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly rp: string;
+  readonly engine: PartitionedEngine;
+  /** The default client ID. */
+  readonly clientId: string;
+}
+
+export class MqttInput {
+  readonly #section: MqttInputConfig;
+  readonly #deps: MqttInputDeps;
+  readonly #subscription: MqttSubscription;
+  readonly #messages: Batches<Message>;
+  /** `undefined` until the first attempt has ended. */
+  #isConnected: boolean | undefined;
+  readonly #problems = new InputProblems();
+  readonly #counters = { messages: 0, messages_too_large: 0, connected: 0 };
+
+  constructor(section: MqttInputConfig, deps: MqttInputDeps) {
+    const { url, username, password, topics, qos, database: db } = section;
+    const { clock, log, rp, engine } = deps;
+    this.#section = section;
+    this.#deps = deps;
+    const write = messageWriter(engine, messageFormat(section));
+    this.#messages = new Batches({
+      clock,
+      log,
+      size: MESSAGES,
+      pending: PENDING,
+      timeoutMs: WAIT_MS,
+      bytes: MQTT_WRITE_BYTES,
+      bytesOf: ({ value }) => value.length,
+      write: (messages) => write(messages, { db, rp }),
+    });
+    this.#subscription = new MqttSubscription({
+      settings: {
+        url,
+        username,
+        password,
+        clientId: section["client-id"] || deps.clientId,
+        tls: {
+          ca: section["ssl-ca"],
+          cert: section["ssl-cert"],
+          key: section["ssl-key"],
+          insecureSkipVerify: section["insecure-skip-verify"],
+        },
+      },
+      clock,
+      topics,
+      messageBytesMax: MQTT_MESSAGE_BYTES_MAX,
+      qos: qos === "0" ? 0 : 1,
+      take: (topic, value) => this.#take(topic, value),
+      tooLarge: (topic, bytes) => this.#tooLarge(topic, bytes),
+      state: (problem) => this.#reportStatus(problem),
+      refused: (topic, problem) => this.#reportTopic(topic, problem),
+    });
+  }
+
+  async open(): Promise<number> {
+    await this.#subscription.open();
+    return 0;
+  }
+
+  async close(): Promise<void> {
+    await this.#subscription.close();
+    await this.#messages.close();
+  }
+
+  problems(): readonly InputProblem[] {
+    return this.#problems.list();
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return { ...this.#messages.counters, ...this.#counters };
+  }
+
+  async #take(topic: string, value: Uint8Array): Promise<void> {
+    this.#counters.messages++;
+    this.#messages.add({ topic, value, timeMs: this.#deps.clock.now().ms });
+    await this.#messages.capacity();
+  }
+
+  /**
+   * Logs only the first oversized message, because senders tend to repeat them. All are counted.
+   */
+  #tooLarge(topic: string, bytes: number): void {
+    if (this.#counters.messages_too_large++ > 0) return;
+    const err = `its size of ${bytes} bytes exceeds the limit of ${MQTT_MESSAGE_BYTES_MAX}`;
+    this.#deps.log.warn("message rejected; further rejections are only counted", { topic, err });
+  }
+
+  #reportTopic(topic: string, err: string | undefined): void {
+    const { log } = this.#deps;
+    this.#problems.set(`MQTT topic ${topic}`, err);
+    if (err === undefined) log.info("subscribed to topic", { topic });
+    else log.warn("subscription rejected, retrying", { topic, err });
+  }
+
+  /** Logs only state changes, not every reconnection attempt. */
+  #reportStatus(problem: string | undefined): void {
+    const isConnected = problem === undefined;
+    this.#problems.set(`MQTT broker ${URL.parse(this.#section.url)?.host ?? ""}`, problem);
+    if (isConnected === this.#isConnected) return;
+    this.#isConnected = isConnected;
+    this.#counters.connected = isConnected ? 1 : 0;
+    const { url } = this.#section;
+    if (isConnected) this.#deps.log.info("connected", { url });
+    else this.#deps.log.warn("failed to connect to the broker, retrying", { url, err: problem });
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * Opens the collectd, Graphite, OpenTSDB, MQTT and Kafka inputs.
+ *
+ * An input that cannot be opened is logged and skipped. Closing flushes the buffered points.
+ */
+
+import { milliseconds } from "#config/cluster-settings.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import type { PartitionedEngine } from "#engine/ports.ts";
+import type { Statistic } from "#http/services.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Closers } from "#lib/closers.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import { GraphiteTemplates } from "../graphite/templates.ts";
+import type { InputProblem } from "../input-problems.ts";
+import { PointBatches } from "../point-batches.ts";
+
+export interface PointInputDeps {
+  /** Used for default client IDs. */
+  readonly memberId: string;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly engine: PartitionedEngine;
+  /** False while this member must not consume partitioned sources. */
+  readonly takesPart: () => boolean;
+}
+
+export interface PointInputs {
+  /** Descriptions of the sources that are lagging. */
+  behind?(): readonly string[];
+  /** Sources that cannot be read at present. */
+  problems?(): readonly InputProblem[];
+  statistics(): readonly Statistic[];
+}
+
+interface Listener {
+  open(): Promise<number>;
+  close(): Promise<void>;
+  counters(): Readonly<Record<string, number>>;
+  /** Statistics with tags of their own. */
+  statistics?(): readonly Statistic[];
+  behind?(): readonly string[];
+  problems?(): readonly InputProblem[];
+}
+
+type Sections = Pick<
+  DaemonConfig,
+  "collectd" | "graphite" | "opentsdb" | "mqtt-input" | "kafka-input" | "default-retention-policy"
+>;
+
+type Batching = Pick<
+  DaemonConfig["opentsdb"],
+  "database" | "retention-policy" | "batch-size" | "batch-pending" | "batch-timeout"
+>;
+
+/** Throws for invalid settings. */
+export async function openPointInputs(
+  sections: Sections,
+  deps: PointInputDeps,
+  closers: Closers,
+): Promise<PointInputs> {
+  const open: { readonly name: string; readonly bind: string; readonly listener: Listener }[] = [];
+  for (const { name, bind, make } of listenerSpecs(sections, deps)) {
+    const log = deps.log.with({ service: name });
+    try {
+      const listener = await make(log);
+      const port = await listener.open();
+      closers.push(() => listener.close());
+      // An input that connects to a broker has no port, and logs its connection itself.
+      if (port > 0) log.info("listening on", { addr: bind, port });
+      open.push({ name, bind, listener });
+    } catch (error) {
+      log.error("failed to open listener", { err: errorMessage(error) });
+    }
+  }
+  return {
+    behind: () => open.flatMap(({ listener }) => listener.behind?.() ?? []),
+    problems: () => open.flatMap(({ listener }) => listener.problems?.() ?? []),
+    statistics: () =>
+      open.flatMap(({ name, bind, listener }) => [
+        { name, tags: { bind }, values: listener.counters() },
+        ...(listener.statistics?.() ?? []),
+      ]),
+  };
+}
+
+interface ListenerSpec {
+  readonly name: string;
+  readonly bind: string;
+  /** Imports the listener's code on demand and creates it. Rejects if a file cannot be read. */
+  readonly make: (log: Log) => Promise<Listener>;
+}
+
+function listenerSpecs(sections: Sections, deps: PointInputDeps): readonly ListenerSpec[] {
+  const { collectd, graphite, opentsdb } = sections;
+  const { clock, engine } = deps;
+  const batches = (section: Batching, log: Log): PointBatches =>
+    new PointBatches({
+      clock,
+      log,
+      take: (chunk) => engine.take(chunk),
+      db: section.database,
+      rp: section["retention-policy"] || sections["default-retention-policy"],
+      size: section["batch-size"],
+      pending: section["batch-pending"],
+      timeoutMs: milliseconds(section["batch-timeout"]),
+    });
+  return [
+    ...enabled([collectd], (section) => ({
+      name: "collectd",
+      bind: section["bind-address"],
+      make: async (log) => {
+        const { openCollectd } = await import("./collectd-input.ts");
+        return openCollectd(section, { clock, log, points: batches(section, log) });
+      },
+    })),
+    ...enabled(graphite, (section) => {
+      const templates = new GraphiteTemplates(section);
+      const bind = section["bind-address"];
+      const protocol = section.protocol === "udp" ? "udp" : "tcp";
+      const make = async (log: Log): Promise<Listener> => {
+        const { GraphiteListener } = await import("../graphite/listener.ts");
+        return new GraphiteListener({
+          bind,
+          protocol,
+          templates,
+          clock,
+          log,
+          readBuffer: section["udp-read-buffer"],
+          points: batches(section, log),
+        });
+      };
+      return { name: "graphite", bind, make };
+    }),
+    ...enabled([opentsdb], (section) => ({
+      name: "opentsdb",
+      bind: section["bind-address"],
+      make: async (log) => {
+        const { OpentsdbListener } = await import("../opentsdb/listener.ts");
+        return new OpentsdbListener({
+          bind: section["bind-address"],
+          clock,
+          points: batches(section, log),
+          tls: section["tls-enabled"] ? { path: section.certificate, log } : undefined,
+          refused: section["log-point-errors"] ? firstFew(log) : () => {},
+        });
+      },
+    })),
+    ...enabled(sections["mqtt-input"], (section, index) => ({
+      name: "mqtt-input",
+      bind: section.url,
+      make: async (log) => {
+        const { MqttInput } = await import("./mqtt-input.ts");
+        const rp = section["retention-policy"] || sections["default-retention-policy"];
+        return new MqttInput(section, {
+          clock,
+          log,
+          rp,
+          engine,
+          clientId: `${deps.memberId}-${index}`,
+        });
+      },
+    })),
+    ...enabled(sections["kafka-input"], (section) => ({
+      name: "kafka-input",
+      bind: section.brokers.join(","),
+      make: async (log) => {
+        const { KafkaInput } = await import("./kafka-input.ts");
+        const rp = section["retention-policy"] || sections["default-retention-policy"];
+        return new KafkaInput(section, { ...deps, log, rp });
+      },
+    })),
+  ];
+}
+
+function enabled<S extends { readonly enabled: boolean }>(
+  sections: readonly S[],
+  listenerOf: (section: S, index: number) => ListenerSpec,
+): readonly ListenerSpec[] {
+  return sections.filter((section) => section.enabled).map(listenerOf);
+}
+
+/** Logs only the first errors, because a sender can repeat bad points forever. */
+function firstFew(log: Log): (error: string) => void {
+  let left = 10;
+  return (err) => {
+    if (left-- > 0) log.warn("point rejected", { err });
+  };
+}

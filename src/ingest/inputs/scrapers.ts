@@ -1,0 +1,184 @@
+/**
+ * Implements `[[scraper]]`, which scrapes Prometheus targets found by service discovery
+ * (discoverers.ts).
+ *
+ * All scrapers share one concurrency limit, and each response has a timeout and a size limit.
+ */
+
+import { boundedText, httpRequest } from "#clients/http.ts";
+import { readTlsFiles } from "#clients/tls-files.ts";
+import { milliseconds } from "#config/cluster-settings.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import type { ConfigService } from "#config/overrides/overrides.ts";
+import type { Statistic } from "#http/services.ts";
+import type { Closers } from "#lib/closers.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { SCRAPE_BYTES_MAX } from "../limits.ts";
+import { PointBatches } from "../point-batches.ts";
+import { Scraper, type ScraperOptions, scrapeLimits } from "../prometheus/scraper.ts";
+import type { Labels } from "../prometheus/targets.ts";
+import { DISCOVERY_SECTIONS, type DiscoveryConfig } from "./discovery-sections.ts";
+import type { PointInputDeps, PointInputs } from "./point-inputs.ts";
+
+type Section = DaemonConfig["scraper"][number];
+
+/** The default scrape interval and timeout. */
+const INTERVAL_MS = 60_000;
+const TIMEOUT_MS = 10_000;
+
+/** The prefix of labels that set URL parameters. */
+const PARAMETER = "__param_";
+
+const ACCEPT =
+  "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1";
+
+/** Opens the configured scrapers, and reopens them when the configuration changes. */
+export async function openScrapers(
+  overrides: ConfigService,
+  deps: PointInputDeps,
+  closers: Closers,
+): Promise<PointInputs> {
+  const scrapers = new Scrapers(deps);
+  closers.push(() => scrapers.close());
+  // Reopen all, because a scraper and its discovery section can change together.
+  overrides.onCurrent((changed) => {
+    const names: readonly string[] = SECTIONS;
+    if (changed.some((name) => names.includes(name))) void scrapers.reopen(overrides.current());
+  });
+  await scrapers.reopen(overrides.current());
+  return scrapers;
+}
+
+const SECTIONS = ["scraper", ...DISCOVERY_SECTIONS] as const;
+type Sections = Pick<DaemonConfig, "scraper"> & DiscoveryConfig;
+
+class Scrapers implements PointInputs {
+  readonly #deps: PointInputDeps;
+  readonly #limits = scrapeLimits();
+  #open: readonly { readonly name: string; readonly scraper: Scraper }[] = [];
+  #reopening: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(deps: PointInputDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Restarts all scrapers, one call at a time. A scraper that cannot start is logged and skipped.
+   */
+  reopen(config: Sections): Promise<void> {
+    this.#reopening = this.#reopening.then(async () => {
+      await this.#closeAll();
+      if (this.#isClosed) return;
+      const enabled = config.scraper.filter((section) => section.enabled);
+      const opened = await Promise.all(enabled.map((section) => this.#start(section, config)));
+      this.#open = opened.filter((one) => one !== undefined);
+    });
+    return this.#reopening;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#reopening;
+    await this.#closeAll();
+  }
+
+  statistics(): readonly Statistic[] {
+    return this.#open.map(({ name, scraper }) => ({
+      name: "scraper",
+      tags: { scraper: name },
+      values: scraper.counters(),
+    }));
+  }
+
+  async #closeAll(): Promise<void> {
+    const open = this.#open;
+    this.#open = [];
+    await Promise.all(open.map(({ scraper }) => scraper.close()));
+  }
+
+  async #start(section: Section, config: Sections) {
+    const { name, db, rp } = section;
+    const { clock, engine } = this.#deps;
+    const log = this.#deps.log.with({ service: "scraper", scraper: name });
+    const batching = { db, rp, size: 5_000, pending: 10, timeoutMs: 1_000 };
+    try {
+      const { discovererOf } = await import("./discoverers.ts");
+      const scraper = new Scraper({
+        job: name,
+        intervalMs: milliseconds(section["scrape-interval"]) || INTERVAL_MS,
+        discoverer: await discovererOf(
+          { service: section["discoverer-service"], id: section["discoverer-id"] },
+          config,
+          clock,
+        ),
+        excluded: new Set(section.blacklist),
+        ask: await scrapeFunction(section),
+        limits: this.#limits,
+        points: new PointBatches({ ...batching, clock, log, take: (chunk) => engine.take(chunk) }),
+        clock,
+        log,
+      });
+      await scraper.open();
+      return { name, scraper };
+    } catch (error) {
+      log.error("failed to start scraper", { err: errorMessage(error) });
+      return undefined;
+    }
+  }
+}
+
+/**
+ * Creates the function that scrapes a target. As in Prometheus, labels such as `__scheme__`
+ * override the section.
+ */
+async function scrapeFunction(section: Section): Promise<ScraperOptions["ask"]> {
+  const { username, password, "bearer-token": bearer, "proxy-url": proxy } = section;
+  const tls = await readTlsFiles({
+    ca: section["ssl-ca"],
+    cert: section["ssl-cert"],
+    key: section["ssl-key"],
+    insecureSkipVerify: section["insecure-skip-verify"],
+  });
+  const serverName = section["ssl-server-name"];
+  const authorization =
+    bearer !== ""
+      ? `Bearer ${bearer}`
+      : username !== ""
+        ? `Basic ${btoa(`${username}:${password}`)}`
+        : "";
+  const timeoutMs = milliseconds(section["scrape-timeout"]) || TIMEOUT_MS;
+  return async (target, labels) => {
+    const response = await httpRequest(urlOf(section, target, labels), {
+      redirect: "follow",
+      headers: {
+        Accept: ACCEPT,
+        // Lets exporters that query other systems respond before our timeout.
+        "X-Prometheus-Scrape-Timeout-Seconds": String(timeoutMs / 1_000),
+        ...(authorization === "" ? {} : { Authorization: authorization }),
+      },
+      signal: AbortSignal.timeout(timeoutMs),
+      tls: { ...tls, ...(serverName === "" ? {} : { serverName }) },
+      route:
+        proxy === "" ? undefined : (url) => ({ url, proxy: { url: proxy, respectNoProxy: false } }),
+    });
+    if (!response.ok) throw new Error(`HTTP status ${response.status}`);
+    const type = response.headers.get("content-type") ?? "";
+    const text = await boundedText(response, SCRAPE_BYTES_MAX);
+    return { text, isOpenMetrics: type.includes("application/openmetrics-text") };
+  };
+}
+
+function urlOf(section: Section, target: string, labels: Labels): string {
+  const scheme = labels["__scheme__"] || section.scheme || "http";
+  const path = labels["__metrics_path__"] || section["metrics-path"] || "/metrics";
+  const query = new URLSearchParams(
+    Object.entries(section.params).flatMap(([name, values]) =>
+      values.map((value) => [name, value]),
+    ),
+  );
+  for (const [name, value] of Object.entries(labels)) {
+    if (name.startsWith(PARAMETER)) query.set(name.slice(PARAMETER.length), value);
+  }
+  return `${scheme}://${target}${path}${query.size === 0 ? "" : `?${query}`}`;
+}

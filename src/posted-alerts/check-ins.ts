@@ -1,0 +1,224 @@
+/**
+ * Check-ins of periodic jobs. The last one of each job is a shared record, from which every member
+ * derives the same alerts. Those carry the record's times, so a member with an older record cannot
+ * resolve a newer alert.
+ */
+
+import { type Static, Type } from "@sinclair/typebox";
+import type { EventState } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import type { TopicReads } from "#alert/ports.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { CHECK_IN_STARTUP_MS, CHECK_IN_SWEEP_MS, CHECK_INS_MAX } from "#ingest/limits.ts";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
+import { listOf, mapOf, Text } from "#lib/decoder.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
+import { formatTime } from "#lib/time.ts";
+import { idOf, type PostedAlert } from "./posted-alert.ts";
+
+const CheckIn = Type.Object({
+  job: Text,
+  instance: Type.Optional(Text),
+  labels: mapOf(Text),
+  /** The hashes of the other label sets of recent runs, newest first. */
+  earlierLabels: Type.Optional(listOf(Text)),
+  warning: Type.Optional(Text),
+  exitCode: Type.Number(),
+  /** When the job checked in, and when its next run counts as missed, in Unix ms. */
+  atMs: Type.Number(),
+  dueMs: Type.Number(),
+});
+export type CheckIn = Static<typeof CheckIn>;
+
+type JobName = Pick<CheckIn, "job" | "instance">;
+
+/** Older releases ignore the record of an instance, because its key is not the name of its job. */
+const keyOf = ({ job, instance }: JobName): string => (instance ? `${job}\n${instance}` : job);
+
+const EARLIER_LABELS_KEPT = 8;
+const ALTERNATING =
+  "the labels keep alternating; if several hosts run this job, add instance=HOST, or one host's success resolves another's failure";
+const LISTED_TWICE =
+  "the job is also registered without an instance; delete that check-in, or it will be reported as missed";
+
+export const checkInRecords = sharedRecord<CheckIn>({
+  name: "check-in",
+  idOf: keyOf,
+  schema: CheckIn,
+  countMax: CHECK_INS_MAX,
+});
+
+export interface CheckInsDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly table: SharedTable<CheckIn>;
+  /** See `ReceivedAlertsDeps`. */
+  deletedState?(id: string): EventState | undefined;
+  readonly reads: Pick<TopicReads, "event">;
+  post(alerts: readonly PostedAlert[]): Promise<void>;
+}
+
+/** The status that one alert of a job has as of `atMs`. */
+interface Condition {
+  readonly alertname: string;
+  readonly isFiring: boolean;
+  readonly atMs: number;
+  readonly summary: string;
+}
+
+export class CheckIns {
+  readonly #deps: CheckInsDeps;
+  /** The records whose alerts are up to date, and whether they were overdue then. */
+  readonly #evaluated = new WeakMap<CheckIn, boolean>();
+  #cancel: Cancel | undefined;
+  #isSweeping = false;
+
+  constructor(deps: CheckInsDeps) {
+    this.#deps = deps;
+  }
+
+  open(): void {
+    const { clock } = this.#deps;
+    this.#cancel = clock.after(CHECK_IN_STARTUP_MS, () => {
+      this.#cancel = everyAligned(clock, CHECK_IN_SWEEP_MS, () => void this.#sweep());
+    });
+  }
+
+  close(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  list(): readonly CheckIn[] {
+    return this.#deps.table.list();
+  }
+
+  /**
+   * The next run is missed after `withinMs`. Returns a warning or "". Rejects with
+   * `SharedRecordError` or `StorageError`.
+   */
+  async record(run: Omit<CheckIn, "atMs" | "dueMs">, withinMs: number): Promise<string> {
+    const { clock, log, table } = this.#deps;
+    const before = table.get(keyOf(run));
+    // Runs must be ordered despite clock skew, with room for a recovery 1 ms after an alert.
+    const atMs = Math.max(clock.now().ms, (before?.atMs ?? 0) + 2);
+    const [previous, current] = [hashOfLabels(before ?? run), hashOfLabels(run)];
+    const { earlierLabels: earlier = [] } = before ?? {};
+    const isAlternating = earlier.includes(current);
+    const earlierLabels = [previous, ...earlier]
+      .filter((one) => one !== current)
+      .slice(0, EARLIER_LABELS_KEPT);
+    const isListedTwice = run.instance !== undefined && table.get(run.job) !== undefined;
+    const warning = [run.warning, isAlternating && ALTERNATING, isListedTwice && LISTED_TWICE]
+      .filter(Boolean)
+      .join("; ");
+    // Cron jobs rarely show the response.
+    if (warning !== "" && warning !== before?.warning)
+      log.warn("suspicious check-in", { job: run.job, warning });
+    const checkIn = { ...run, earlierLabels, warning, atMs, dueMs: clock.now().ms + withinMs };
+    await (await table.put(checkIn)).everywhere();
+    if (before && previous !== current) await this.#resolveAll(before);
+    await this.#evaluate(checkIn, false);
+    return warning;
+  }
+
+  /**
+   * Without `instance`, deletes the job's own check-in, or else those of all its instances. Returns
+   * false for an unknown job.
+   */
+  async delete(job: string, instance = ""): Promise<boolean> {
+    const { table } = this.#deps;
+    const own = table.get(keyOf({ job, instance }));
+    const all = own ? [own] : table.list().filter((one) => instance === "" && one.job === job);
+    await Promise.all(
+      all.map(async (checkIn) => {
+        await (await table.delete(keyOf(checkIn))).everywhere();
+        await this.#resolveAll(checkIn);
+      }),
+    );
+    return all.length > 0;
+  }
+
+  async #sweep(): Promise<void> {
+    const { clock, log, table } = this.#deps;
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    try {
+      for (const key of table.list().map(keyOf)) {
+        // The job may have checked in during the sweep.
+        const checkIn = table.get(key);
+        if (checkIn === undefined || this.#cancel === undefined) continue;
+        const isOverdue = checkIn.dueMs <= clock.now().ms;
+        if (this.#evaluated.get(checkIn) === isOverdue) continue;
+        await this.#evaluate(checkIn, isOverdue);
+        this.#evaluated.set(checkIn, isOverdue);
+      }
+    } catch (error) {
+      log.error("cannot evaluate check-ins", { err: errorMessage(error) });
+    } finally {
+      this.#isSweeping = false;
+    }
+  }
+
+  async #evaluate(checkIn: CheckIn, isOverdue: boolean): Promise<void> {
+    const { deletedState, post, reads } = this.#deps;
+    for (const { alertname, atMs, isFiring, summary } of conditionsOf(checkIn, isOverdue)) {
+      const alert = alertOf(checkIn, alertname);
+      const id = idOf(alert);
+      const state =
+        (await reads.event(RULES_TOPIC, id)) ?? (isFiring ? undefined : deletedState?.(id));
+      const wasFiring = state !== undefined && state.level !== OK;
+      if (wasFiring === isFiring || (state?.time.ms ?? 0) >= atMs) continue;
+      const starts = { ms: atMs, ns: 0 };
+      await post([
+        isFiring ? { ...alert, status: "firing", starts, annotations: { summary } } : alert,
+      ]);
+    }
+  }
+
+  #resolveAll(checkIn: CheckIn): Promise<void> {
+    return this.#deps.post(
+      conditionsOf(checkIn, false).map(({ alertname }) => alertOf(checkIn, alertname)),
+    );
+  }
+}
+
+function conditionsOf(
+  { atMs, dueMs, exitCode, instance, job: name }: CheckIn,
+  isOverdue: boolean,
+): readonly Condition[] {
+  const job = instance ? `${name} on ${instance}` : name;
+  return [
+    {
+      alertname: "JobFailed",
+      isFiring: exitCode !== 0,
+      atMs,
+      summary: `${job} failed with exit code ${exitCode}`,
+    },
+    {
+      alertname: "JobMissed",
+      isFiring: isOverdue,
+      atMs: dueMs,
+      summary: `${job} has not checked in since ${formatTime(atMs - (atMs % 1000), 0)}`,
+    },
+  ];
+}
+
+/** Returns the alert as resolved. */
+function alertOf(
+  { instance, job, labels }: JobName & Pick<CheckIn, "labels">,
+  alertname: string,
+): PostedAlert {
+  return {
+    labels: { severity: "critical", ...labels, alertname, job, ...(instance && { instance }) },
+    annotations: {},
+    generatorUrl: "",
+    status: "resolved",
+  };
+}
+
+function hashOfLabels(run: JobName & Pick<CheckIn, "labels">): string {
+  return Bun.hash(idOf(alertOf(run, ""))).toString(36);
+}

@@ -1,0 +1,150 @@
+/** Converts an alert in the Alertmanager API format into an event of the topic `prometheus`. */
+
+import { DESCRIPTIVE_ANNOTATIONS } from "#alert/alert-view.ts";
+import type { AlertEvent, EventState, Expiry } from "#alert/event.ts";
+import { type Level, levelName } from "#alert/level.ts";
+import type { Revision } from "#alert/revision.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { POSTED_URLS_LENGTH_MAX } from "#ingest/limits.ts";
+import { recentResults } from "#lib/recent-results.ts";
+import { formatTime, type Time } from "#lib/time.ts";
+import { groupIdOfTags } from "#model/group.ts";
+import { sameStrings } from "#model/series.ts";
+
+/** An alert as posted by its sender. */
+export interface PostedAlert {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+  readonly starts?: Time | undefined;
+  /** A time in the future means that the alert is firing at least until then. */
+  readonly ends?: Time | undefined;
+  /** The alert's URL at the sender. Its origin names the sender. */
+  readonly generatorUrl: string;
+  /** Replaces `ends` for a sender that reports each change once. Such an alert never expires. */
+  readonly status?: "firing" | "resolved";
+}
+
+/**
+ * Builds the same ID as imported rule files do, so that it is stable when a rule moves from
+ * Prometheus to a task.
+ */
+export function idOf({ labels }: Pick<PostedAlert, "labels">): string {
+  return groupIdOfTags(labels);
+}
+
+/** What the alerts of one rule have in common. They share these strings, which can be long. */
+interface RuleLink {
+  readonly url: string;
+  readonly sender: string;
+  readonly html: string;
+}
+
+const generators = new Map<string, RuleLink>();
+let generatorsLength = 0;
+
+function generatorOf(url: string): RuleLink {
+  const known = generators.get(url);
+  if (known !== undefined) return known;
+  const origin = URL.parse(url)?.origin ?? "null";
+  const sender = origin === "null" ? "unknown sender" : origin;
+  const generator = { url, sender, html: paragraphOf(url) };
+  generatorsLength += url.length;
+  if (generatorsLength > POSTED_URLS_LENGTH_MAX) {
+    generators.clear();
+    generatorsLength = url.length;
+  }
+  generators.set(url, generator);
+  return generator;
+}
+
+export function senderOf({ generatorUrl, status }: PostedAlert): string {
+  return status ? "webhook" : generatorOf(generatorUrl).sender;
+}
+
+/** Events from `aggregate` handlers also have no task, but they have no name either. */
+export function isPosted({ task, name = "" }: EventState): boolean {
+  return task === "" && name !== "";
+}
+
+export function revisionOf(id: string, level: Level, alert: PostedAlert): Revision {
+  const { labels, annotations } = alert;
+  const { html, url } = generatorOf(alert.generatorUrl);
+  const fields = url === "" ? annotations : { ...annotations, generatorURL: url };
+  const paragraphs = Object.values(fields).map((text) => (text === url ? html : paragraphOf(text)));
+  const message = `${levelName(level)}: ${textOf(labels, annotations) || id}`;
+  return { id, level, message, details: paragraphs.join("\n"), fields };
+}
+
+/** Ignores `generatorURL`, which alternates if two servers evaluate the same rules. */
+export function hasAnnotationsOf({ fields }: EventState, { annotations }: PostedAlert): boolean {
+  if (fields === undefined) return false;
+  for (const name in annotations) {
+    if (name !== "generatorURL" && annotations[name] !== fields[name]) return false;
+  }
+  for (const name in fields) {
+    if (name !== "generatorURL" && !Object.hasOwn(annotations, name)) return false;
+  }
+  return true;
+}
+
+/** `name` is that of the sender. */
+export function firingEvent(
+  { name, tags }: Pick<AlertEvent, "name" | "tags">,
+  revision: Revision,
+  times: Pick<AlertEvent, "time" | "dataTime"> & { readonly expiry: Expiry },
+): AlertEvent {
+  const { id, level, message, details, fields } = revision;
+  const columns = columnsOf(Object.keys(fields));
+  const values = [[timeText(times.dataTime ?? times.time), ...Object.values(fields)]];
+  const event: AlertEvent = {
+    id,
+    level,
+    message,
+    details,
+    fields,
+    time: times.time,
+    expiry: times.expiry,
+    topic: RULES_TOPIC,
+    duration: 0,
+    name,
+    taskName: "",
+    category: "",
+    group: id,
+    tags,
+    recoverable: true,
+    series: [{ name, tags, columns, values }],
+    hops: 0,
+  };
+  return times.dataTime === undefined ? event : { ...event, dataTime: times.dataTime };
+}
+
+/** The alerts of a request usually have the same time and annotation names, and share both. */
+const timeText = recentResults(1, ({ ms, ns }: Time) => formatTime(ms, ns));
+let lastColumns: readonly string[] = [];
+
+function columnsOf(names: readonly string[]): readonly string[] {
+  const columns = ["time", ...names];
+  if (!sameStrings(columns, lastColumns)) lastColumns = columns;
+  return lastColumns;
+}
+
+/** One annotation in the HTML details, which are used as the email body. */
+function paragraphOf(text: string): string {
+  const escaped = Bun.escapeHTML(text);
+  const isLink = /^https?:\/\/\S+$/i.test(text);
+  return isLink ? `<p><a href="${escaped}">${escaped}</a></p>` : `<p>${escaped}</p>`;
+}
+
+/**
+ * Returns the summary, plus the description if the summary mentions no label value such as the
+ * host.
+ */
+function textOf(labels: PostedAlert["labels"], annotations: PostedAlert["annotations"]): string {
+  const [first = "", second] = DESCRIPTIVE_ANNOTATIONS.map((name) => annotations[name]).filter(
+    Boolean,
+  );
+  if (second === undefined) return first;
+  const { alertname: _, severity: _severity, ...others } = labels;
+  const isEnough = Object.values(others).some((value) => first.includes(value));
+  return isEnough ? first : `${first} ${second}`;
+}

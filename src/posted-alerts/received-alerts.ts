@@ -1,0 +1,459 @@
+/**
+ * Receives alerts in the Alertmanager API format from Prometheus, vmalert, Loki and Grafana.
+ *
+ * A sender repeats each firing alert to every member. All members derive the same events from it,
+ * so the topic's owners deduplicate them. An unchanged repeat only renews the alert's lease in
+ * memory. `leases.ts` decides when an alert expires.
+ */
+
+import { type AlertEvent, dataTimeOf, type EventState, type Expiry } from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { INFO, type Level, OK } from "#alert/level.ts";
+import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
+import type { TopicReads, TopicStates } from "#alert/ports.ts";
+import type { Revision } from "#alert/revision.ts";
+import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
+import type { ImportedLog } from "#delivery/routes/imported-log.ts";
+import {
+  POSTED_APART_MS,
+  POSTED_GAP_MAX_MS,
+  POSTED_HOLD_MS,
+  POSTED_LIFETIME_MS,
+  POSTED_READS_AT_ONCE,
+  POSTED_RESOLVED_MAX,
+  POSTED_TWIN_LAG_MS,
+  RECEIVED_WAITING_MAX,
+} from "#ingest/limits.ts";
+import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { formatTime, type Time } from "#lib/time.ts";
+import type { OpenAlert } from "#orphans/open-alerts.ts";
+import type { Store } from "#storage/store.ts";
+import { ClusterTime } from "./cluster-time.ts";
+import { HeldAlerts } from "./held-alerts.ts";
+import type { Claim, Lease } from "./lease.ts";
+import { Leases, type LeasesDeps } from "./leases.ts";
+import {
+  firingEvent,
+  hasAnnotationsOf,
+  idOf,
+  isPosted,
+  type PostedAlert,
+  revisionOf,
+  senderOf,
+} from "./posted-alert.ts";
+import { RuleTwins } from "./rule-twins.ts";
+import { type Sender, Senders } from "./senders.ts";
+
+export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers"> {
+  readonly clock: Clock;
+  readonly store: Store;
+  /** Cluster-wide topic reads, which cost an RPC on a member that does not own the topic. */
+  readonly reads: Pick<TopicReads, "event" | "isLocal">;
+  /** This member's topics. See `AlertService`. */
+  readonly alerts: Pick<TopicStates, "mergeState"> & {
+    event(topic: string, id: string): EventState | undefined;
+    events(topic: string, minLevel: Level): readonly EventState[] | undefined;
+    publish(event: AlertEvent, scope: "cluster"): void;
+    revise(topic: string, revision: Revision): void;
+    settled(): Promise<void>;
+  };
+  /** Returns the state of an alert that was open when the topic was deleted. */
+  deletedState?(id: string): EventState | undefined;
+  levelOf(severity: string): Level;
+  /** See `LeasesDeps`. Defaults to `POSTED_HOLD_MS`. */
+  readonly holdMs?: number;
+  /** See `Ownership`. */
+  hasStalledSince?(monoMs: number): boolean;
+  /** See `RunOptions`. */
+  readonly posted?: ((alerts: number) => void) | undefined;
+  /** `global.resolve_timeout` of `alertmanager.yml`: the lifetime of an alert without `endsAt`. */
+  resolveTimeoutMs?(): number | undefined;
+}
+
+/** One alert of a request. */
+interface Post extends Claim {
+  readonly id: string;
+  readonly alert: PostedAlert;
+  /** When the request arrived, by the cluster's time and in monotonic ms. */
+  readonly now: Time;
+  readonly monoMs: number;
+}
+
+type Timed = Pick<AlertEvent, "time" | "dataTime">;
+
+interface LatePost {
+  readonly monoMs: number;
+  /** The end of the incident that the post repeats. `undefined` stands for any incident. */
+  readonly endedMs?: number;
+}
+
+export class ReceivedAlerts {
+  /** When the last alert was posted, in monotonic ms. */
+  lastPostMs: number | undefined;
+  /** Knows the alerts that fired before this server replaced an Alertmanager. */
+  importedLog: Pick<ImportedLog, "isOpen"> | undefined;
+  readonly #deps: ReceivedAlertsDeps;
+  readonly #senders: Senders;
+  readonly #time: ClusterTime;
+  readonly #held: HeldAlerts;
+  readonly #leases: Leases;
+  readonly #twins: RuleTwins;
+  /** The first post that had each resolved alert as firing again. */
+  readonly #resolved = new Map<string, LatePost>();
+  #queue: Promise<void> = Promise.resolve();
+  #waiting = 0;
+  /** True while published events may not be durable yet. */
+  #isUnsettled = false;
+  #cancelSweep: Cancel | undefined;
+
+  constructor(deps: ReceivedAlertsDeps) {
+    const { clock, holdMs = POSTED_HOLD_MS, peers, store } = deps;
+    this.#deps = deps;
+    this.#senders = new Senders(store);
+    this.#time = new ClusterTime(clock, peers);
+    this.#held = new HeldAlerts(store);
+    this.#twins = new RuleTwins(deps.alerts, clock);
+    this.#leases = new Leases({
+      holdMs,
+      time: this.#time,
+      held: this.#held,
+      clock,
+      peers,
+      senders: this.#senders,
+      isOver: (id) => this.#local(id)?.level === OK,
+      ruleStatus: (id) => this.#ruleStatus(id),
+      expired: (leases) => this.#enqueue(() => this.#expire(leases)).catch(() => {}),
+    });
+  }
+
+  /** Starts to watch the alerts that were posted before the restart, or only to other members. */
+  open(): void {
+    const sweep = (): void => {
+      for (const state of this.#deps.alerts.events(RULES_TOPIC, INFO) ?? []) {
+        if (isPosted(state) && !this.#leases.get(state.id)) this.#leases.assume(state);
+      }
+    };
+    sweep();
+    for (const id of this.#held.ids()) if (!this.#leases.get(id)) this.#held.delete(id);
+    this.#cancelSweep = every(this.#deps.clock, POSTED_GAP_MAX_MS, sweep);
+  }
+
+  close(): void {
+    this.#cancelSweep?.();
+    this.#leases.close();
+  }
+
+  /** Changes whenever an alert becomes unconfirmed, or is confirmed again. */
+  get version(): number {
+    return this.#held.version;
+  }
+
+  /** True if the alert is firing past its `endsAt`. */
+  isUnconfirmed({ topic, state }: OpenAlert): boolean {
+    return topic === RULES_TOPIC && isPosted(state) && this.#leases.held(state.id) !== undefined;
+  }
+
+  /** Explains that an alert is held because its sender posts nothing. Otherwise returns "". */
+  whyHeld(alert: OpenAlert): string {
+    const lease = this.isUnconfirmed(alert) ? this.#leases.held(alert.state.id) : undefined;
+    const sender = lease?.silentSender(this.#deps.clock.monoMs());
+    if (lease === undefined || sender === undefined) return "";
+    const until = formatTime(
+      Math.ceil((lease.endsMs + this.#leases.holdMs(lease)) / 1000) * 1000,
+      0,
+    );
+    return `${sender.name} has stopped sending alerts, so this one is held until ${until} at most`;
+  }
+
+  levelOf(labels: PostedAlert["labels"]): Level {
+    return this.#deps.levelOf(labels["severity"] ?? "");
+  }
+
+  /** Returns the newest `endsAt` of a posted alert that this member knows, in Unix ms. */
+  endsMs({ topic, state }: OpenAlert): number | undefined {
+    if (topic !== RULES_TOPIC || !isPosted(state)) return undefined;
+    return this.#leases.get(state.id)?.endsMs ?? state.expiry?.atMs;
+  }
+
+  /** The number of held alerts of each sender that posts nothing. */
+  silentSenders(): ReadonlyMap<string, number> {
+    return this.#leases.silentSenders();
+  }
+
+  /** False if too many requests are queued. */
+  hasCapacity(): boolean {
+    return this.#waiting < RECEIVED_WAITING_MAX;
+  }
+
+  /** Resolves when the resulting events are durable. */
+  take(alerts: readonly PostedAlert[]): Promise<void> {
+    this.#deps.posted?.(alerts.length);
+    this.#waiting++;
+    return this.#enqueue(() => this.#receive(alerts)).finally(() => this.#waiting--);
+  }
+
+  /** Work runs sequentially, because each step depends on the events of the previous one. */
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    const done = this.#queue.then(async () => {
+      await work();
+      if (this.#isUnsettled) await this.#deps.alerts.settled();
+      this.#isUnsettled = false;
+    });
+    this.#queue = done.catch(() => {});
+    return done;
+  }
+
+  async #receive(alerts: readonly PostedAlert[]): Promise<void> {
+    const { clock } = this.#deps;
+    await this.#time.update();
+    const [now, monoMs] = [this.#time.now(), clock.monoMs()];
+    const lifetimeMs = this.#deps.resolveTimeoutMs?.() || POSTED_LIFETIME_MS;
+    const senders = new Map<string, Sender>();
+    // If a request has an alert twice, the last one counts.
+    const posts = new Map<string, Post>();
+    for (const alert of alerts) {
+      const name = senderOf(alert);
+      const sender = senders.get(name) ?? this.#senders.recordPost(name, monoMs);
+      senders.set(name, sender);
+      const [id, endsMs] = [idOf(alert), endOf(alert, now, lifetimeMs)];
+      posts.set(id, { id, alert, sender, now, monoMs, endsMs, deadline: monoMs + endsMs - now.ms });
+      this.lastPostMs = monoMs;
+    }
+    const news = (await this.#checkWithPeers([...posts.values()])).filter(
+      (post) => !this.#takeRepeat(post),
+    );
+    if (this.#deps.reads.isLocal?.(RULES_TOPIC) === true) {
+      for (const post of news) this.#apply(post, this.#local(post.id));
+    } else await inBatches(news, async (post) => this.#apply(post, await this.#read(post.id)));
+  }
+
+  /**
+   * Asks the other members about posts that would end an alert only because this member has missed
+   * its repeats. Returns the posts that count.
+   */
+  async #checkWithPeers(posts: readonly Post[]): Promise<readonly Post[]> {
+    const monoMs = this.#deps.clock.monoMs();
+    const wasPaused = this.#deps.hasStalledSince?.(monoMs - POSTED_APART_MS) === true;
+    const doubtful = new Map<Post, Lease>();
+    for (const post of posts) {
+      const lease = this.#leases.get(post.id);
+      if (lease === undefined) continue;
+      // A repeat that has waited in the socket until its end looks like a recovery.
+      const isDelayed = wasPaused && post.endsMs > lease.postedEndsMs;
+      if (post.endsMs > post.now.ms ? beginsAfter(post, lease) : isDelayed)
+        doubtful.set(post, lease);
+    }
+    if (doubtful.size === 0) return posts;
+    await this.#leases.consult([...doubtful.values()]);
+    return posts.filter((post) => {
+      const lease = post.endsMs > post.now.ms ? undefined : doubtful.get(post);
+      return lease === undefined || (lease.deadline <= monoMs && !this.#leases.isMinority);
+    });
+  }
+
+  /** Handles a post that this member's copy of the topic already reflects, and returns true. */
+  #takeRepeat(post: Post): boolean {
+    const state = this.#local(post.id);
+    // A change that is reported only once must not be compared with a copy, which may be stale.
+    if (state === undefined || post.alert.status !== undefined) return false;
+    const hasLease = this.#leases.get(post.id) !== undefined;
+    const isKnown =
+      state.level === OK
+        ? !hasLease && post.endsMs <= dataTimeOf(state).ms
+        : hasLease && post.endsMs > post.now.ms;
+    if (isKnown) this.#apply(post, state);
+    return isKnown;
+  }
+
+  #apply(post: Post, known: EventState | undefined): void {
+    const { id, endsMs, now } = post;
+    const last = known ?? (endsMs <= now.ms ? this.#deps.deletedState?.(id) : undefined);
+    const lease = this.#leases.get(id);
+    if (last === undefined || last.level === OK) {
+      if (endsMs > now.ms && !this.#isOfRule(post) && this.#fires(post, last))
+        this.#fire(post, last);
+      else if (lease !== undefined && last !== undefined) this.#leases.drop(lease);
+      else this.#resolveImported(post, last);
+    } else if (endsMs <= now.ms) this.#release(post, last, lease);
+    else if (lease && beginsAfter(post, lease) && isPosted(last) && last.time.ms <= lease.endsMs)
+      this.#fireAgain(post, last, lease);
+    else if (isNextIncident(post, last)) {
+      const why = "The sender has reported a new incident, without a recovery of this one.";
+      this.#fire(post, this.#resolve(last, (post.alert.starts ?? now).ms - 1, why), true);
+    } else this.#repeat(post, last);
+  }
+
+  /** True if a rule has already raised this firing of the alert. Its sender has to repeat it. */
+  #isOfRule({ id, alert, now }: Post): boolean {
+    const twin = alert.status === undefined ? this.#twins.of(id) : undefined;
+    if (twin === undefined || twin.level !== OK) return twin !== undefined;
+    const endedMs = dataTimeOf(twin).ms;
+    return (alert.starts ?? now).ms <= endedMs && now.ms - endedMs < POSTED_TWIN_LAG_MS;
+  }
+
+  #ruleStatus(id: string): "firing" | "resolved" | undefined {
+    if (this.#twins.isFiring(id)) return "firing";
+    const [state, twin] = [this.#local(id), this.#twins.of(id)];
+    return state && twin && isLater(dataTimeOf(twin), dataTimeOf(state)) ? "resolved" : undefined;
+  }
+
+  /** Replays an alert that has only ever fired in Alertmanager, so that its recovery is sent. */
+  #resolveImported(post: Post, last: EventState | undefined): void {
+    const { labels, starts } = post.alert;
+    if (starts === undefined || (last !== undefined && dataTimeOf(last).ms >= starts.ms)) return;
+    if (post.endsMs > post.now.ms || !this.importedLog?.isOpen(labels, starts.ms)) return;
+    this.#fire(post, last);
+    const fired = this.#local(post.id);
+    if (fired !== undefined && fired.level !== OK)
+      this.#release(post, fired, this.#leases.get(post.id));
+  }
+
+  /** Ends a held alert that its sender reports as a new one, and fires the new one. */
+  #fireAgain(post: Post, last: EventState, { endsMs, sender }: Lease): void {
+    // Without `startsAt`, a member that was cut off cannot tell a new alert from a repeat.
+    const isOver = post.alert.starts !== undefined || !this.#leases.isMinority;
+    this.#fire(post, isOver ? this.#resolve(last, endsMs, whyExpired(sender)) : last, true);
+  }
+
+  /** False if the post only repeats an incident that is over. */
+  #fires({ id, alert, endsMs, now }: Post, last: EventState | undefined): boolean {
+    if (last === undefined || alert.status === "firing") return true;
+    // A resolved alert can look active if this member's clock is behind.
+    const endedMs = dataTimeOf(last).ms;
+    if (endsMs <= endedMs) return false;
+    if ((alert.starts ?? now).ms > endedMs) return true;
+    // A single post may have been delayed by a process pause, so wait for another one.
+    const monoMs = this.#deps.clock.monoMs();
+    const first = this.#resolved.get(id);
+    if (first !== undefined && (first.endedMs ?? endedMs) === endedMs) {
+      return monoMs - first.monoMs >= POSTED_APART_MS;
+    }
+    this.#noteResolved(id, { monoMs, endedMs });
+    return false;
+  }
+
+  #fire(post: Post, last: Timed | undefined, isAfterHold = false): void {
+    const { id, alert, sender, endsMs, now } = post;
+    const { starts = now } = alert;
+    const expiry: Expiry = {
+      atMs: endsMs,
+      lifetimeMs: endsMs - now.ms,
+      ...(alert.ends === undefined && { isTimeout: true }),
+      ...(isAfterHold && { isAfterHold }),
+    };
+    const revision = revisionOf(id, this.levelOf(alert.labels), alert);
+    const lease = this.#leases.get(id);
+    if (lease !== undefined && last !== undefined) this.#leases.drop(lease);
+    this.#leases.renew(id, post, post.monoMs, alert.ends !== undefined);
+    this.#resolved.delete(id);
+    const source = { name: sender.name, tags: alert.labels };
+    this.#publish(firingEvent(source, revision, { ...timesAfter(last, starts, now), expiry }));
+  }
+
+  #repeat(post: Post, last: EventState): void {
+    const { id, alert, endsMs } = post;
+    // The state comes from this very post if another member was faster. Without `endsAt`, each
+    // member has computed the end by its own clock.
+    const isSamePost = Math.abs((last.expiry?.atMs ?? 0) - endsMs) < POSTED_APART_MS;
+    if (!this.#leases.get(id) && !isSamePost && isPosted(last)) this.#leases.assume(last);
+    this.#leases.renew(id, post, post.monoMs, alert.ends !== undefined);
+    // The texts of an alert that a rule file raises too are left to that rule.
+    if (!isPosted(last) || hasAnnotationsOf(last, alert)) return;
+    this.#deps.alerts.revise(RULES_TOPIC, revisionOf(id, last.level, alert));
+  }
+
+  #release({ id, alert, sender, endsMs }: Post, last: EventState, known?: Lease): void {
+    // Prometheus repeats a recovery for 15 minutes, and the alert may have fired again since.
+    if (alert.starts !== undefined && endsMs < last.time.ms) return;
+    const lease = known ?? this.#leases.assume(last);
+    if (!this.#leases.release(lease, sender)) return;
+    this.#resolved.delete(id);
+    this.#resolve(last, endsMs, `${sender.name} does not report this alert any more.`);
+  }
+
+  #expire(leases: readonly Lease[]): Promise<void> {
+    return inBatches(leases, async ({ id, endsMs, sender }) => {
+      const last = await this.#read(id);
+      const isRenewed = this.#leases.get(id)?.isAssumed === false;
+      if (last === undefined || last.level === OK || isRenewed || !isPosted(last)) return;
+      // No sender has resolved the alert, so its next post fires it again without a wait.
+      this.#noteResolved(id, { monoMs: Number.NEGATIVE_INFINITY });
+      this.#resolve(last, endsMs, whyExpired(sender));
+    });
+  }
+
+  #resolve(last: EventState, endsMs: number, why: string): AlertEvent {
+    const recovery = sharedRecoveryOf(RULES_TOPIC, last, { at: { ms: endsMs, ns: 0 }, why });
+    this.#publish(recovery);
+    return recovery;
+  }
+
+  #noteResolved(id: string, post: LatePost): void {
+    if (this.#resolved.size >= POSTED_RESOLVED_MAX) this.#resolved.clear();
+    this.#resolved.set(id, post);
+  }
+
+  #publish(event: AlertEvent): void {
+    this.#isUnsettled = true;
+    this.#deps.alerts.publish(event, "cluster");
+  }
+
+  #local(id: string): EventState | undefined {
+    return this.#deps.alerts.event(RULES_TOPIC, id);
+  }
+
+  /** Reads the state from an owner, and keeps a copy, so that the next repeat needs no RPC. */
+  async #read(id: string): Promise<EventState | undefined> {
+    const state = await this.#deps.reads.event(RULES_TOPIC, id);
+    if (state !== undefined && state !== this.#local(id)) {
+      this.#deps.alerts.mergeState(RULES_TOPIC, state);
+    }
+    return state;
+  }
+}
+
+/** Far ahead, but within the range of nanosecond timestamps. */
+const NEVER_MS = Date.UTC(2200, 0);
+
+function endOf({ ends, status }: PostedAlert, now: Time, lifetimeMs: number): number {
+  if (status === undefined) return ends?.ms ?? now.ms + lifetimeMs;
+  return status === "firing" ? NEVER_MS : now.ms;
+}
+
+/** True if the lease has run out, and the post is of a firing that began afterwards. */
+function beginsAfter({ alert, monoMs, now }: Post, { deadline, endsMs }: Lease): boolean {
+  return deadline <= monoMs && (alert.starts ?? now).ms > endsMs;
+}
+
+/**
+ * True if a sender that reports each change once has begun another incident. Starts that are closer
+ * together would be one incident even with a recovery between them.
+ */
+function isNextIncident({ alert: { starts, status } }: Post, last: EventState): boolean {
+  if (status !== "firing" || starts === undefined || !isPosted(last)) return false;
+  return starts.ms - last.time.ms > INCIDENT_RETURNS_MS;
+}
+
+function whyExpired({ name }: Sender): string {
+  return `${name} has not repeated this alert, so it has expired.`;
+}
+
+/**
+ * Places a firing event after the alert's recovery. `time` is equal on all members. An alert that
+ * fires again with its old `startsAt` is shown at the present time, so that it follows its recovery
+ * in the history.
+ */
+function timesAfter(last: Timed | undefined, starts: Time, now: Time): Timed {
+  if (last === undefined) return { time: starts };
+  const ended = dataTimeOf(last);
+  const time = isLater(starts, last.time) ? starts : { ms: last.time.ms + 1, ns: last.time.ns };
+  if (isLater(starts, ended)) return { time };
+  return { time, dataTime: isLater(now, ended) ? now : { ms: ended.ms + 1, ns: ended.ns } };
+}
+
+async function inBatches<T>(all: readonly T[], act: (one: T) => Promise<void>): Promise<void> {
+  for (let i = 0; i < all.length; i += POSTED_READS_AT_ONCE) {
+    await Promise.all(all.slice(i, i + POSTED_READS_AT_ONCE).map(act));
+  }
+}

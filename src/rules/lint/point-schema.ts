@@ -1,0 +1,132 @@
+/** Follows the fields and tags of received data through the nodes of a script. */
+
+import { argument, Calls, strings } from "#engine/calls.ts";
+import { readDimensions } from "#engine/groups/grouping.ts";
+import { INFLUXQL_FUNCTIONS } from "#engine/influxql/registry.ts";
+import type { KnownMeasurement } from "#model/series-table.ts";
+import type { FieldType } from "#model/shape.ts";
+import type { NodeDefinition, TickValue } from "#tick/environment.ts";
+import type { LambdaType } from "#tick/lambda/value.ts";
+import { statusTagsOf } from "../threshold/known-inputs.ts";
+
+/** The names that points may have. It errs towards too many, so that no correct rule is doubted. */
+export interface PointSchema {
+  readonly measurement: string;
+  /** Fields and tags. The type is `undefined` if the script computes the value. */
+  readonly types: ReadonlyMap<string, LambdaType | undefined>;
+  readonly tags: ReadonlySet<string>;
+  readonly statusTags: readonly string[];
+  /** The status tags among the current dimensions, and the line that groups by them. */
+  readonly statusGrouping?: { readonly tags: readonly string[]; readonly line: number };
+}
+
+const LAMBDA_TYPES: Readonly<Record<FieldType, LambdaType | undefined>> = {
+  float: "float",
+  int: "int",
+  uint: "int",
+  string: "string",
+  boolean: "boolean",
+  duration: "duration",
+  null: undefined,
+};
+
+/** `seen` has one entry for each database that receives the measurement. */
+export function schemaOf(measurement: string, seen: readonly KnownMeasurement[]): PointSchema {
+  const tags = new Set(seen.flatMap((one) => Object.keys(one["tag-values"])));
+  const types = new Map<string, LambdaType | undefined>([...tags].map((tag) => [tag, "string"]));
+  for (const [name, fieldType] of seen.flatMap(({ fields }) => Object.entries(fields))) {
+    const type = LAMBDA_TYPES[fieldType];
+    types.set(name, types.has(name) && types.get(name) !== type ? undefined : type);
+  }
+  const statusTags = seen.flatMap((one) => statusTagsOf(one, one.suspectedStatusTags));
+  return { measurement, types, tags, statusTags: [...new Set(statusTags)] };
+}
+
+/** The `groupBy` of a node, as a property of `from` or as a node of its own. */
+export function groupingOf(node: NodeDefinition) {
+  const { method } = node.type;
+  const call =
+    method === "from"
+      ? node.calls.findLast(({ name }) => name === "groupBy")
+      : method === "groupBy" && node;
+  if (!call) return undefined;
+  const excluded = new Calls(node.calls).all("exclude").flatMap(strings);
+  return { dimensions: readDimensions(call.args), excluded, line: call.position?.line ?? 1 };
+}
+
+export const AGGREGATES: ReadonlySet<string> = new Set(INFLUXQL_FUNCTIONS.map(({ name }) => name));
+
+/** The nodes that add no names. */
+const FORWARDING = new Set(
+  "from where groupBy window log sample shift changeDetect barrier delete httpOut".split(" "),
+);
+
+const ALERT_OUTPUTS = [
+  "levelTag",
+  "idTag",
+  "levelField",
+  "idField",
+  "durationField",
+  "messageField",
+];
+
+const firstOf = (args: readonly TickValue[]): string => argument(args, 0, "string").value;
+
+/** The names that a node sets, or `undefined` if they cannot be told from the script. */
+function outputNames({ args, calls: made, type: { method } }: NodeDefinition) {
+  const calls = new Calls(made);
+  if (FORWARDING.has(method)) return [];
+  if (AGGREGATES.has(method)) return [calls.string("as") ?? method];
+  switch (method) {
+    case "eval":
+      return calls.strings("as") ?? [];
+    case "derivative":
+      return [calls.string("as") ?? firstOf(args)];
+    case "stateDuration":
+      return [calls.string("as") ?? "state_duration"];
+    case "stateCount":
+      return [calls.string("as") ?? "state_count"];
+    case "default":
+    case "sideload":
+      return [...calls.all("field"), ...calls.all("tag")].map(firstOf);
+    case "alert":
+      return ALERT_OUTPUTS.flatMap((name) => calls.string(name) ?? []);
+    default:
+      return undefined;
+  }
+}
+
+export function schemaAfter(node: NodeDefinition, input: PointSchema): PointSchema | undefined {
+  const names = outputNames(node);
+  if (names === undefined) return undefined;
+  const computed = names.map((name) => [name, undefined] as const);
+  const output =
+    names.length === 0 ? input : { ...input, types: new Map([...input.types, ...computed]) };
+  const grouping = groupingOf(node);
+  if (grouping === undefined) return output;
+  const { dimensions, excluded, line } = grouping;
+  const tags = input.statusTags.filter((tag) =>
+    dimensions === "*" ? !excluded.includes(tag) : dimensions.includes(tag),
+  );
+  return { ...output, statusGrouping: { tags, line } };
+}
+
+/** A join prefixes the fields of each parent, and keeps the tags. */
+export function joinedSchema(node: NodeDefinition, inputs: readonly PointSchema[]): PointSchema {
+  const calls = new Calls(node.calls);
+  const [prefixes = [], delimiter = "."] = [calls.strings("as"), calls.string("delimiter")];
+  const types = inputs.flatMap(({ tags, types }, i) =>
+    [...types].flatMap(([name, type]) => [
+      ...(tags.has(name) ? [] : [[`${prefixes[i]}${delimiter}${name}`, type] as const]),
+      // A computed name may be a tag.
+      ...(tags.has(name) || type === undefined ? [[name, type] as const] : []),
+    ]),
+  );
+  return {
+    ...inputs[0],
+    measurement: [...new Set(inputs.map(({ measurement }) => measurement))].join(" and "),
+    types: new Map(types),
+    tags: new Set(inputs.flatMap(({ tags }) => [...tags])),
+    statusTags: [...new Set(inputs.flatMap(({ statusTags }) => statusTags))],
+  };
+}

@@ -1,0 +1,114 @@
+/**
+ * Has the database validate a task's PromQL when the task is defined, because its first query may
+ * be an hour away.
+ */
+
+import { argument, Calls } from "#engine/calls.ts";
+import type { PromSpec } from "#engine/io-ports.ts";
+import { isLogStore, logStoreOf } from "#lib/formats/log-queries.ts";
+import { metricNamesIn, promqlSyntaxError, unknownMetricHint } from "#lib/formats/promql.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
+import type { TickEnvironment } from "#tick/environment.ts";
+import { evaluateScript } from "#tick/evaluate.ts";
+import type { ScriptWarning } from "#tick/lint/warnings.ts";
+import { parseVars, varValues } from "#tick/vars.ts";
+
+export interface QueryChecks {
+  /** Returns the query's syntax error, if it has one. */
+  validate(query: PromSpec): Promise<string | undefined>;
+  writesAlerts(cluster: string): boolean;
+  /** True if Prometheus has `alert_relabel_configs`, and its entry does not set `external-labels`. */
+  relabelsAlerts(cluster: string): Promise<boolean>;
+  /** Returns none if the database does not list them promptly. */
+  knownMetrics(cluster: string): Promise<readonly string[]>;
+}
+
+/** It names no task, so that `apply` prints it once. */
+const RELABELING_HINT =
+  "Prometheus has alert_relabel_configs, which Kapacitor does not apply; put their result in the rules' labels and in external-labels of [[prometheus]]";
+
+type Script = Pick<StoredTask, "script" | "vars">;
+
+export interface ScriptQuery extends PromSpec {
+  readonly line: number;
+  readonly isRule: boolean;
+}
+
+/** Returns none for an invalid script, which has an error of its own. */
+export function promQueriesOf(
+  environment: TickEnvironment,
+  { script, vars }: Script,
+): readonly ScriptQuery[] {
+  if (!script.includes("queryProm")) return [];
+  try {
+    const given = { environment, vars: varValues(parseVars(vars)), isToRun: true };
+    return evaluateScript(script, given)
+      .nodes.filter(({ type }) => type.method === "queryProm")
+      .map(({ args, calls, position }) => ({
+        text: argument(args, 0, "string").value,
+        cluster: new Calls(calls).string("cluster") ?? "",
+        line: position?.line ?? 1,
+        isRule: calls.some(({ name }) => name === "group"),
+      }));
+  } catch {
+    return [];
+  }
+}
+
+/** Returns the first syntax error that a database finds. One that cannot be asked finds none. */
+export async function queryError(
+  environment: TickEnvironment,
+  task: Script,
+  database: Pick<QueryChecks, "validate">,
+): Promise<string | undefined> {
+  for (const query of promQueriesOf(environment, task)) {
+    const error = await database.validate(query).catch(() => undefined);
+    if (error !== undefined) return `invalid query: ${error}`;
+  }
+  return undefined;
+}
+
+export async function queryHints(
+  environment: TickEnvironment,
+  task: Script & Pick<StoredTask, "id">,
+  database: QueryChecks,
+): Promise<readonly string[]> {
+  const hints = promQueriesOf(environment, task).map(async ({ text, cluster, line, isRule }) => {
+    const error = await database.validate({ text, cluster });
+    const problem =
+      error === undefined
+        ? (missingSeries(text, cluster, database) ??
+          unknownMetricHint(await metricNamesIn(text), await database.knownMetrics(cluster)))
+        : `invalid query: ${error}`;
+    return [
+      ...(problem === undefined ? [] : [`task ${task.id}, line ${line}: ${problem}`]),
+      ...(isRule && (await database.relabelsAlerts(cluster)) ? [RELABELING_HINT] : []),
+    ];
+  });
+  // The task's own error reports a database that is not configured.
+  return (await Promise.all(hints).catch(() => [])).flat();
+}
+
+/** Offline, an error is only a warning, because the database may speak another dialect. */
+export async function offlineQueryWarnings(
+  environment: TickEnvironment,
+  script: string,
+): Promise<readonly ScriptWarning[]> {
+  const warnings: ScriptWarning[] = [];
+  for (const { cluster, text, line } of promQueriesOf(environment, { script, vars: {} })) {
+    if (isLogStore(cluster) || logStoreOf(text) !== undefined) continue;
+    const error = await promqlSyntaxError(text);
+    if (error !== undefined)
+      warnings.push({ line, message: `invalid PromQL: ${error}; ignore this if it is MetricsQL` });
+  }
+  return warnings;
+}
+
+/** Prometheus writes these series only for the rules that it evaluates itself. */
+function missingSeries(text: string, cluster: string, database: QueryChecks): string | undefined {
+  if (/(?<![\w:])ALERTS_FOR_STATE(?![\w:])/.test(text)) {
+    return "the series ALERTS_FOR_STATE has no samples for rules that Kapacitor evaluates";
+  }
+  if (!/(?<![\w:])ALERTS(?![\w:])/.test(text) || database.writesAlerts(cluster)) return undefined;
+  return "the series ALERTS has no samples for rules that Kapacitor evaluates; set remote-write-url in [[prometheus]]";
+}

@@ -1,0 +1,96 @@
+/**
+ * Creates one task per alerting rule, named after the file, the group and the rule.
+ *
+ * The ID includes the file, because Prometheus allows the same group and rule name in different
+ * files.
+ */
+
+import type { RuleSettings } from "#api/prometheus.ts";
+import type { TextFile } from "#definitions/kind.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { ID_LENGTH_MAX } from "#tasks/limits.ts";
+import { type RuleFile, readRuleFile } from "./rule-file.ts";
+import { scriptOfRule } from "./rule-script.ts";
+import { DEFAULT_RULE_SETTINGS } from "./rule-settings.ts";
+
+export interface RuleTask {
+  readonly id: string;
+  readonly script: string;
+}
+
+export interface RuleTasks extends Pick<RuleFile, "recorded" | "notes"> {
+  readonly tasks: readonly RuleTask[];
+}
+
+/** The tasks from all files of a folder. An invalid file does not affect the others. */
+export interface RuleFolder {
+  readonly tasks: readonly (RuleTask & Pick<TextFile, "path">)[];
+  readonly errors: readonly string[];
+  /** The rules that stay in Prometheus. */
+  readonly notes: readonly string[];
+}
+
+/** Throws `Error` that names all errors. */
+export function ruleTasksOf(
+  { path, stem, content }: TextFile,
+  settings = DEFAULT_RULE_SETTINGS,
+): RuleTasks {
+  const { rules, recorded, notes } = readRuleFile(path, content, settings["all-documents"]);
+  const taken = new Set<string>();
+  const tasks = rules.map((rule) => {
+    const parts = [stem, ...(rule.group === stem ? [] : [rule.group]), rule.name];
+    const id = freeName(parts.map(idPart).join("."), taken);
+    return { id, script: scriptOfRule(rule, stem, settings) };
+  });
+  return { tasks, recorded, notes };
+}
+
+export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettings): RuleFolder {
+  const tasks = new Map<string, RuleFolder["tasks"][number]>();
+  const errors: string[] = [];
+  const notes: string[] = [];
+  for (const file of files) {
+    const { path } = file;
+    try {
+      const read = ruleTasksOf(file, settings);
+      const same = read.tasks.find(({ id }) => tasks.has(id));
+      if (same !== undefined) {
+        const other = tasks.get(same.id)?.path ?? "";
+        throw new Error(
+          `${path}: ${other} has a task ${same.id}, too; give one of the files another name`,
+        );
+      }
+      for (const task of read.tasks) tasks.set(task.id, { ...task, path });
+      notes.push(...read.notes);
+      if (read.tasks.length + read.recorded.length === 0) notes.push(`${path} contains no rules`);
+      if (read.recorded.length > 0)
+        notes.push(`${path}: recording rules stay in Prometheus: ${shown(read.recorded)}`);
+    } catch (error) {
+      errors.push(errorMessage(error));
+    }
+  }
+  return { tasks: [...tasks.values()], errors, notes };
+}
+
+/** Maximum names listed in a note. The rest are only counted. */
+const NAMED_MAX = 10;
+
+function shown(names: readonly string[]): string {
+  const more = names.length - NAMED_MAX;
+  return names.slice(0, NAMED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
+
+/** Replaces characters that are not allowed in IDs, and dots, which separate the parts. */
+const idPart = (text: string): string => text.replaceAll(/[^-_\p{L}0-9]+/gu, "_");
+
+/**
+ * Makes the name unique. Rules in a group can share a name, as a warning and a critical rule often
+ * do.
+ */
+function freeName(wanted: string, taken: Set<string>): string {
+  const short = wanted.slice(0, ID_LENGTH_MAX - 10);
+  let name = short;
+  for (let i = 2; taken.has(name); i++) name = `${short}-${i}`;
+  taken.add(name);
+  return name;
+}

@@ -1,0 +1,141 @@
+/** The section of a scraper and the labels of a target decide on the requests to the target. */
+
+import { afterEach, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { loadConfig } from "#config/load.ts";
+import type { ConfigService } from "#config/overrides/overrides.ts";
+import { systemClock } from "#daemon/process/system.ts";
+import { openScrapers } from "#ingest/inputs/scrapers.ts";
+import { Closers } from "#lib/closers.ts";
+import { logTo, silentLog } from "#lib/log.ts";
+import { readChunk } from "#test/ingest/support/sent-points.ts";
+import { TestEngine } from "#test/support/engine.ts";
+import { until } from "#test/support/until.ts";
+
+const closers = new Closers();
+afterEach(() => closers.close());
+
+test("a target's labels control the request, and the exporter gets the timeout", async () => {
+  const asked: string[] = [];
+  const exporter = Bun.serve({
+    port: 0,
+    hostname: "127.0.0.1",
+    fetch(request) {
+      const { pathname, search } = new URL(request.url);
+      const limit = request.headers.get("x-prometheus-scrape-timeout-seconds");
+      asked.push(`${pathname}${search} ${limit}`);
+      return new Response("probe_success 0\n");
+    },
+  });
+  closers.push(() => exporter.stop(true));
+  const scratch = mkdtempSync(join(tmpdir(), "kapacitor-scrapers-"));
+  closers.push(() => rmSync(scratch, { recursive: true }));
+  const labels = {
+    instance: "shop.example",
+    __metrics_path__: "/probe",
+    __param_target: "https://shop",
+    __param_module: "slow",
+  };
+  const targets = [`127.0.0.1:${exporter.port}`];
+  writeFileSync(join(scratch, "sites.json"), JSON.stringify([{ targets, labels }, { targets }]));
+  const { config } = loadConfig({
+    file: {
+      path: "test.toml",
+      text: `data_dir = "/nowhere"
+[[file-discovery]]
+enabled = true
+id = "sites"
+files = ["${scratch}/sites.json"]
+[[scraper]]
+enabled = true
+name = "sites"
+db = "d"
+rp = "r"
+type = "prometheus"
+scrape-interval = "100ms"
+scrape-timeout = "2500ms"
+params = { module = ["quick"] }
+discoverer-service = "file-discovery"
+discoverer-id = "sites"`,
+    },
+  });
+  const texts: string[] = [];
+  const { engine } = new TestEngine();
+  const parts = {
+    memberId: "a",
+    clock: systemClock,
+    log: silentLog,
+    takesPart: () => true,
+    engine: Object.assign(engine, {
+      take: async (chunk: Parameters<typeof readChunk>[0]) => {
+        const { outcome, texts: read } = readChunk(chunk);
+        texts.push(...read);
+        return outcome;
+      },
+    }),
+  };
+  const overrides = { current: () => config, onCurrent() {} } as unknown as ConfigService;
+  await openScrapers(overrides, parts, closers);
+  await until("both are asked", () => new Set(asked).size === 2);
+  expect([...new Set(asked)].sort()).toEqual([
+    "/metrics?module=quick 2.5",
+    "/probe?module=slow&target=https%3A%2F%2Fshop 2.5",
+  ]);
+  await until("their points", () => {
+    const found = texts.filter((text) => text.startsWith("probe_success"));
+    return new Set(found.map((text) => text.split(" ")[0])).size === 2;
+  });
+  const series = texts.filter((text) => text.startsWith("probe")).map((text) => text.split(" ")[0]);
+  expect([...new Set(series)].sort()).toEqual([
+    `probe_success,instance=127.0.0.1:${exporter.port},job=sites`,
+    "probe_success,instance=shop.example,job=sites",
+  ]);
+});
+
+test("a scraper and its targets can come with the same change", async () => {
+  const asked: string[] = [];
+  const exporter = Bun.serve({
+    port: 0,
+    hostname: "127.0.0.1",
+    fetch(request) {
+      asked.push(new URL(request.url).pathname);
+      return new Response("up_since 1\n");
+    },
+  });
+  closers.push(() => exporter.stop(true));
+  const read = (text: string) => loadConfig({ file: { path: "test.toml", text } }).config;
+  let config = read('data_dir = "/nowhere"');
+  let follow: (sections: readonly string[]) => void = () => {};
+  const overrides = {
+    current: () => config,
+    onCurrent: (listener: typeof follow) => {
+      follow = listener;
+    },
+  } as unknown as ConfigService;
+  const errors: string[] = [];
+  const log = logTo(({ level, message }) => {
+    if (level === "error") errors.push(message);
+  });
+  const { engine } = new TestEngine();
+  const parts = { memberId: "a", clock: systemClock, log, takesPart: () => true, engine };
+  await openScrapers(overrides, parts as Parameters<typeof openScrapers>[1], closers);
+  config = read(`data_dir = "/nowhere"
+[[static-discovery]]
+enabled = true
+id = "hosts"
+targets = ["127.0.0.1:${exporter.port}"]
+[[scraper]]
+enabled = true
+name = "node"
+db = "d"
+rp = "r"
+type = "prometheus"
+scrape-interval = "100ms"
+discoverer-service = "static-discovery"
+discoverer-id = "hosts"`);
+  follow(["scraper", "static-discovery"]);
+  await until("it is asked", () => asked.length > 0);
+  expect(errors).toEqual([]);
+});

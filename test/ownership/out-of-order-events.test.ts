@@ -1,0 +1,174 @@
+/** After a start, points that come again are no news, and those of a host whose clock is behind are. */
+
+import { expect, test } from "bun:test";
+import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
+import type { Level } from "#alert/level.ts";
+import { type LogEntry, logTo } from "#lib/log.ts";
+import { EventSequencer } from "#ownership/dedup/event-sequencer.ts";
+import { OutOfOrderEvents } from "#ownership/dedup/out-of-order-events.ts";
+import { compareStamps, stampOf } from "#ownership/stamp.ts";
+import { sampleAlert } from "./sample-alert.ts";
+
+const NOW_MS = 100_000_000;
+
+/** A member that has just started, and whose topic knows this event of the ID. */
+function started(second: number, level: Level, raisedBy = "self", isPending = () => false) {
+  const at = (seconds: number) => ({ ms: seconds * 1000, ns: 0 });
+  const event = (seconds: number, of: Level, more: Partial<AlertEvent> = {}): AlertEvent => ({
+    ...sampleAlert,
+    hops: 0,
+    time: at(seconds),
+    level: of,
+    ...more,
+  });
+  let state: EventState = stateOf(event(second, level, { raisedAt: 1, raisedBy }));
+  const timers: (() => void)[] = [];
+  const logged: LogEntry[] = [];
+  /** The events that other members accept as new. */
+  const news: AlertEvent[] = [];
+  const published: AlertEvent[] = [];
+  const order = new EventSequencer({
+    leavesGap: () => true,
+    stateOf: () => state,
+    now: () => ({ ms: NOW_MS, ns: 0 }),
+  });
+  const doubtful = new OutOfOrderEvents({
+    log: logTo((entry) => logged.push(entry)),
+    order,
+    self: () => "self",
+    isPending,
+    after: (_, run) => void timers.push(run),
+    publish: (raised) => publish(raised),
+  });
+  const publish = (raised: AlertEvent): void => {
+    if (!doubtful.admit(raised, "cluster")) return;
+    published.push(raised);
+    const placed = order.placed(raised);
+    if (compareStamps(stampOf(placed), stampOf({ ...state })) <= 0) return;
+    state = stateOf(placed);
+    news.push(placed);
+  };
+  return {
+    logged,
+    published,
+    raise: (...raised: readonly (readonly [number, Level])[]) => {
+      for (const [seconds, of] of raised) publish(event(seconds, of));
+    },
+    divided: (seconds: number, of: Level) => publish(event(seconds, of, { isDivided: true })),
+    raisedElsewhere: (seconds: number, of: Level) => {
+      state = stateOf(event(seconds, of, { raisedAt: 2, raisedBy: "other" }));
+    },
+    stopTask: () => doubtful.forgetTask(sampleAlert.taskName),
+    pass: () => {
+      for (const run of timers.splice(0)) run();
+    },
+    told: () => news.map(({ time, dataTime = time, level: of }) => [dataTime.ms / 1000, of]),
+  };
+}
+
+test.each(["InfluxDB", "Kafka"])(
+  "a host whose clock is behind is heard of after a while, and then at once, where its points come from %s",
+  (source) => {
+    const { divided, logged, pass, raise, told } = started(3_600, 0);
+    if (source === "Kafka") divided(50, 3);
+    else raise([50, 3]);
+    expect(told()).toEqual([]);
+    pass();
+    expect(told()).toEqual([[50, 3]]);
+    raise([60, 0], [70, 3]);
+    expect(told()).toEqual([
+      [50, 3],
+      [60, 0],
+      [70, 3],
+    ]);
+    pass();
+    expect(logged.map(({ level, fields }) => [level, fields])).toEqual([
+      [
+        "warn",
+        {
+          topic: sampleAlert.topic,
+          event: sampleAlert.id,
+          level: "CRITICAL",
+          time: "1970-01-01T00:00:50Z",
+          time_before: "1970-01-01T01:00:00Z",
+          likely_cause: "the clock of its host was ahead, or is behind now",
+        },
+      ],
+    ]);
+  },
+);
+
+test.each<[string, readonly (readonly [number, Level])[], readonly (readonly [number, Level])[]]>([
+  [
+    "up to the last event",
+    [
+      [40, 3],
+      [50, 0],
+    ],
+    [],
+  ],
+  [
+    "to the same level as the topic's",
+    [
+      [30, 3],
+      [40, 0],
+    ],
+    [],
+  ],
+  [
+    "with something newer behind them",
+    [
+      [30, 3],
+      [60, 3],
+    ],
+    [[60, 3]],
+  ],
+])("points that come again %s are no news", (_, again, expected) => {
+  const { logged, pass, raise, told } = started(50, 0);
+  raise(...again);
+  pass();
+  expect(told()).toEqual(expected.map((one) => [...one]));
+  expect(logged).toEqual([]);
+});
+
+test("after them the order of the ID is known", () => {
+  const { pass, raise, told } = started(50, 0);
+  raise([30, 3], [40, 0]);
+  pass();
+  raise([45, 3]);
+  expect(told()).toEqual([[45, 3]]);
+});
+
+test("an old event is not raised again when its task stops before the newer points arrive", () => {
+  const { raise, stopTask, pass, told } = started(50, 0);
+  raise([30, 3]);
+  stopTask();
+  pass();
+  expect(told()).toEqual([]);
+});
+
+test("a backlog that another member has evaluated is not published, but newer points are", () => {
+  const { published, raise } = started(100, 0, "peer");
+  raise([90, 3], [100, 0], [110, 3]);
+  expect(published.map(({ time }) => time.ms / 1000)).toEqual([100, 110]);
+});
+
+test("a backlog older than this member's own state is published, because its write was not acknowledged", () => {
+  const { published, raise } = started(100, 0);
+  raise([90, 3], [100, 0]);
+  expect(published.map(({ time }) => time.ms / 1000)).toEqual([90, 100]);
+});
+
+test("a lagging member publishes an old event that is pending, so that it forwards all in order", () => {
+  const member = started(30, 3, "other", ({ time }) => time.ms === 20_000);
+  member.raise([10, 2], [20, 0]);
+  expect(member.published.map(({ time }) => time.ms)).toEqual([20_000]);
+});
+
+test("an old event is not raised again after another member has raised a newer one", () => {
+  const { pass, raise, raisedElsewhere, told } = started(60, 3, "other");
+  raise([50, 3]);
+  raisedElsewhere(70, 0);
+  pass();
+  expect(told()).toEqual([]);
+});

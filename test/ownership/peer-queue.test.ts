@@ -1,0 +1,124 @@
+import { describe, expect, test } from "bun:test";
+import { MESSAGE_BATCH_DELAY_MS, PEER_EVENTS_MAX, RESEND_MIN_MS } from "#ownership/limits.ts";
+import { newPendingEvent, type PendingEvent } from "#ownership/pending/pending-event.ts";
+import type { Batch, HoldMessage, PeerMessage } from "#ownership/protocol/peer-messages.ts";
+import { PeerQueue } from "#ownership/protocol/peer-queue.ts";
+import { memberId } from "#test/cluster/rpc/fake-network.ts";
+import { sampleAlert } from "./sample-alert.ts";
+
+const PEER = memberId(2);
+const LANE = { topic: "t", id: "i", handler: "h" };
+const HOLD: HoldMessage = { kind: "hold", ...LANE };
+const DONE: PeerMessage = {
+  kind: "done",
+  ...LANE,
+  stamp: { ms: 1, ns: 0, level: 1 },
+  by: memberId(1),
+};
+
+function kinds(batch: Batch | undefined): readonly string[] {
+  return (batch?.notices ?? []).map(({ kind }) => kind);
+}
+
+/** An event that is settled before it could travel. */
+function queued(): PendingEvent {
+  const how = { solo: false, local: false, inline: false, producer: true, receivedAt: 0 };
+  const held = newPendingEvent({ key: "k", event: sampleAlert, ...how });
+  held.copies.set(PEER, "queued");
+  held.settled = true;
+  return held;
+}
+
+describe("a HOLD whose batch failed", () => {
+  test("is said again, although the next beat is far away", () => {
+    const queue = new PeerQueue();
+    queue.addMessage(HOLD);
+    expect(kinds(queue.take(PEER, 1, 0))).toEqual(["hold"]);
+    expect(queue.undelivered(1, 10, "failed")).toBe("again");
+    expect(queue.wakeAt(10)).toBe(10 + RESEND_MIN_MS);
+    expect(queue.take(PEER, 2, 10 + RESEND_MIN_MS - 1)).toBeUndefined();
+    expect(kinds(queue.take(PEER, 2, 10 + RESEND_MIN_MS))).toEqual(["hold"]);
+  });
+
+  test("gives way to a newer one", () => {
+    const queue = new PeerQueue();
+    queue.addMessage({ ...HOLD, queued: true });
+    queue.take(PEER, 1, 0);
+    queue.addMessage(HOLD);
+    queue.undelivered(1, 0, "failed");
+    expect(queue.take(PEER, 2, RESEND_MIN_MS)?.notices).toEqual([HOLD]);
+  });
+
+  test("is not said again when its send has ended meanwhile, even if that was delivered first", () => {
+    const queue = new PeerQueue();
+    queue.addMessage(HOLD);
+    queue.take(PEER, 1, 0);
+    queue.addMessage(DONE);
+    expect(kinds(queue.take(PEER, 2, MESSAGE_BATCH_DELAY_MS))).toEqual(["done"]);
+    queue.delivered(2);
+    queue.undelivered(1, MESSAGE_BATCH_DELAY_MS, "failed");
+    expect(queue.isIdle).toBe(true);
+  });
+
+  test("is dropped when it is refused alone, and goes alone when it was refused with others", () => {
+    const queue = new PeerQueue();
+    queue.addMessage(HOLD);
+    queue.addMessage({ ...HOLD, id: "other" });
+    queue.take(PEER, 1, 0);
+    expect(queue.undelivered(1, 0, "refused")).toBe("again");
+    expect(kinds(queue.take(PEER, 2, RESEND_MIN_MS))).toEqual(["hold"]);
+    expect(queue.undelivered(2, RESEND_MIN_MS, "refused")).toBe("dropped");
+  });
+});
+
+describe("notices that come fast", () => {
+  const queue = new PeerQueue();
+  queue.addMessage(DONE);
+
+  test("the first goes at once, and the following ones together, at a time that is requested once", () => {
+    expect(kinds(queue.take(PEER, 1, 0))).toEqual(["done"]);
+    queue.addMessage(DONE);
+    queue.addMessage(DONE);
+    expect(queue.take(PEER, 2, 1)).toBeUndefined();
+    expect([queue.wakeAt(1), queue.wakeAt(2)]).toEqual([MESSAGE_BATCH_DELAY_MS, undefined]);
+    expect(kinds(queue.take(PEER, 2, MESSAGE_BATCH_DELAY_MS))).toEqual(["done", "done"]);
+  });
+
+  test("they go with an event, and when the member closes", () => {
+    const event = queued();
+    queue.addMessage(DONE);
+    queue.addEvent(event);
+    expect(kinds(queue.take(PEER, 3, MESSAGE_BATCH_DELAY_MS + 1))).toEqual(["done"]);
+    queue.addMessage(DONE);
+    queue.release();
+    expect(kinds(queue.take(PEER, 4, MESSAGE_BATCH_DELAY_MS + 2))).toEqual(["done"]);
+  });
+});
+
+describe("an event that is settled before it could travel", () => {
+  test("travels nevertheless: the other owner must know the state of its ID", () => {
+    const queue = new PeerQueue();
+    queue.addEvent(queued());
+    expect(queue.take(PEER, 1, 0)?.events).toEqual([sampleAlert]);
+  });
+
+  test("stays when it was given up", () => {
+    const queue = new PeerQueue();
+    const held = queued();
+    queue.addEvent(held);
+    held.copies.forgetQueued();
+    expect(queue.take(PEER, 1, 0)).toBeUndefined();
+    expect(queue.isIdle).toBe(true);
+  });
+
+  test("goes when the queue is full, and is counted; unsettled ones stay", () => {
+    const queue = new PeerQueue();
+    const [settled, open] = [queued(), queued()];
+    open.settled = false;
+    queue.addEvent(open);
+    for (let i = 1; i < PEER_EVENTS_MAX; i++) expect(queue.addEvent(settled)).toBe(0);
+    expect(queue.addEvent(settled)).toBe(PEER_EVENTS_MAX);
+    expect(queue.size).toBe(1);
+    expect(queue.take(PEER, 1, 0)?.events).toHaveLength(1);
+  });
+});

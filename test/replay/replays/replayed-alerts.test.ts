@@ -1,0 +1,51 @@
+/** A replay notifies of its alerts, and leaves those that are open as they are. */
+
+import { expect, test } from "bun:test";
+import type { EventState } from "#alert/event.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { ReplayedAlerts } from "#replay/replays/replayed-alerts.ts";
+import { event } from "#test/alert/support.ts";
+import { FakeAlerts } from "#test/support/fake-alerts.ts";
+
+const OWN = "p:cpu:alert2";
+
+function replay(open: readonly string[] = [], isDisabled = false) {
+  const live = new FakeAlerts();
+  const state: EventState = { ...event({ id: "x" }), message: "live" };
+  for (const topic of open) live.remember(topic, state);
+  const alerts = new ReplayedAlerts(live, "p", () => isDisabled);
+  const raise = (topic: string, level: typeof OK | typeof CRITICAL) =>
+    alerts.publish(event({ topic, id: "x", level }), "local");
+  const told = () => live.events.map(({ topic, level }) => `${topic} ${level}`);
+  return { alerts, live, raise, told };
+}
+
+test("a replay produces the events in its data and no recovery at its end", () => {
+  const { alerts, raise, told } = replay();
+  for (const level of [CRITICAL, OK, CRITICAL] as const) raise("t", level);
+  raise(OWN, CRITICAL);
+  alerts.closeInline(OWN);
+  alerts.restoreLiveAlerts();
+  expect(told()).toEqual(["t 3", "t 0", "t 3", `${OWN} 3`]);
+});
+
+test("an alert that an earlier replay of a disabled task left does not suppress a recovery", () => {
+  const { raise, told } = replay(["t"], true);
+  raise("t", CRITICAL);
+  raise("t", OK);
+  expect(told()).toEqual(["t 3", "t 0"]);
+});
+
+test("a live alert keeps firing regardless of the replay", () => {
+  const { alerts, live, raise, told } = replay(["t", "main:cpu:alert2"]);
+  expect(alerts.lastState("t", "x")).toBeUndefined();
+  for (const topic of ["t", OWN]) {
+    raise(topic, CRITICAL);
+    raise(topic, OK);
+    raise(topic, CRITICAL);
+  }
+  alerts.closeInline(OWN);
+  alerts.restoreLiveAlerts();
+  expect(told()).toEqual(["t 3", "t 3", `${OWN} 3`, `${OWN} 3`]);
+  expect(live.lastState("t", "x")?.message).toBe("live");
+});
