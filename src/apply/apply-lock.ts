@@ -38,7 +38,7 @@ export class ApplyLock {
     this.#syncWithLiveMembers = syncWithLiveMembers;
   }
 
-  /** Call `release` afterwards, also if this throws `TaskError` or `StorageError`. */
+  /** Call `release` afterwards, also if this throws `RequestError` or `StorageError`. */
   async acquire(): Promise<void> {
     const { claims, clock, membership } = this.#deps;
     const { localId, members } = membership.view();

@@ -15,7 +15,7 @@ import {
 } from "#definitions/plan.ts";
 import { keepRuleIds } from "#definitions/rule-ids.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { invalid, TaskError } from "#lib/request-error.ts";
+import { invalid, RequestError } from "#lib/request-error.ts";
 import { teamNameError } from "#lib/teams.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { checked } from "#tasks/request-body.ts";
@@ -36,7 +36,7 @@ export interface StatePlan {
   readonly notes: readonly string[];
 }
 
-/** Throws a `TaskError` that lists the definitions that are unreadable, or have another owner. */
+/** Throws a `RequestError` that lists the definitions that are unreadable, or have another owner. */
 export async function planState(
   state: DesiredState,
   services: DefinitionServices,
@@ -115,7 +115,7 @@ function checkOwners(
     else if (before !== undefined && state["take-over"] !== true)
       errors.push(`${belongs(before)}; rename yours, or use -take-over`);
   }
-  if (errors.length > 0) throw new TaskError("changed", errors.join("\n"));
+  if (errors.length > 0) throw new RequestError("changed", errors.join("\n"));
 }
 
 /** Lists the differences from Alertmanager that a new or changed `alertmanager.yml` introduces. */
@@ -171,7 +171,7 @@ export async function planChanges(
   }
 }
 
-/** Returns the steps of valid changes. Throws an `invalid` `TaskError` that lists all errors. */
+/** Returns the steps of valid changes. Throws an `invalid` `RequestError` that lists all errors. */
 export async function checkedSteps(
   changes: readonly Change[],
   services: DefinitionServices,
@@ -187,7 +187,7 @@ export interface Requester {
   authorize?(plan: StatePlan): Promise<void>;
 }
 
-/** Throws `TaskError`, `StorageError`. */
+/** Throws `RequestError`, `StorageError`. */
 export function applyState(
   state: DesiredState,
   transactions: Pick<Transactions, "services" | "exclusively" | "commit">,
@@ -220,7 +220,7 @@ function checkDeletions(
   );
   const other = deleted.find((one) => !allowed.has(one));
   if (other === undefined) return;
-  throw new TaskError(
+  throw new RequestError(
     "changed",
     `${other} would be deleted without confirmation, so nothing was changed`,
   );

@@ -6,7 +6,7 @@
  */
 
 import type { Kind } from "#definitions/kinds/registry.ts";
-import { TaskError } from "#lib/request-error.ts";
+import { RequestError } from "#lib/request-error.ts";
 import {
   type DefinitionError,
   rowsOf,
@@ -54,9 +54,9 @@ export async function executeSteps(
   return failures;
 }
 
-/** The message of a `TaskError`. Other errors are passed on. */
+/** The message of a `RequestError`. Other errors are passed on. */
 function rejection(error: unknown): string {
-  if (error instanceof TaskError) return error.message;
+  if (error instanceof RequestError) return error.message;
   throw error;
 }
 

@@ -134,7 +134,7 @@ export class Transactions {
 
   /**
    * Carries out all steps or none. Call it within `exclusively`. Returns the API addresses of the live
-   * members that do not have the change yet. Throws `TaskError`, `StorageError`.
+   * members that do not have the change yet. Throws `RequestError`, `StorageError`.
    */
   async commit(steps: readonly Step[], origin: Origin): Promise<readonly string[]> {
     const intent = { id: stamp(this.#deps.clock.now()), origin, steps, isRollback: false };

@@ -30,7 +30,7 @@ export function definitionErrors(
   return draftErrors({ bodies, deletedTasks: set["deleted-tasks"] ?? [], isForced }, services);
 }
 
-/** Throws an `invalid` `TaskError` that lists all errors of the steps. */
+/** Throws an `invalid` `RequestError` that lists all errors of the steps. */
 export async function validateSteps(
   steps: readonly Step[],
   services: ValidationDeps,

@@ -9,7 +9,7 @@
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { type ApiErrorCode, ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
-import { TaskError } from "#lib/request-error.ts";
+import { RequestError } from "#lib/request-error.ts";
 import { StorageError } from "#storage/store.ts";
 
 /**
@@ -88,12 +88,12 @@ export function reworded(thrown: unknown, reword?: (message: string) => string):
 
 /** True for errors that indicate a bug or an internal failure, and should be logged. */
 export function isUnexpected(thrown: unknown): boolean {
-  return !(thrown instanceof ApiError || thrown instanceof TaskError);
+  return !(thrown instanceof ApiError || thrown instanceof RequestError);
 }
 
 function asApiError(thrown: unknown): ApiError {
   if (thrown instanceof ApiError) return thrown;
-  if (thrown instanceof TaskError)
+  if (thrown instanceof RequestError)
     return new ApiError(STATUS[thrown.reason], thrown.message, "json", thrown.code);
   if (thrown instanceof StorageError) return failure(thrown.message);
   return failure(`internal error: ${errorMessage(thrown)}`);

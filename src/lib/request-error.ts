@@ -1,5 +1,5 @@
 /**
- * An error about a task, template, recording or replay, with the exact message that clients expect.
+ * A request that a feature cannot carry out, with the exact message that clients expect.
  *
  * - `invalid`: the request is wrong, and nothing was changed.
  * - `not-found`: the object does not exist.
@@ -12,15 +12,15 @@
 
 import type { ApiErrorCode } from "./http/error-code.ts";
 
-export type TaskErrorReason = "invalid" | "not-found" | "changed" | "failed";
+export type RequestErrorReason = "invalid" | "not-found" | "changed" | "failed";
 
-export class TaskError extends Error {
-  override name = "TaskError";
-  readonly reason: TaskErrorReason;
+export class RequestError extends Error {
+  override name = "RequestError";
+  readonly reason: RequestErrorReason;
   readonly code: ApiErrorCode | undefined;
 
   constructor(
-    reason: TaskErrorReason,
+    reason: RequestErrorReason,
     message: string,
     options?: ErrorOptions & { readonly code?: ApiErrorCode },
   ) {
@@ -30,14 +30,14 @@ export class TaskError extends Error {
   }
 }
 
-export function invalid(message: string): TaskError {
-  return new TaskError("invalid", message);
+export function invalid(message: string): RequestError {
+  return new RequestError("invalid", message);
 }
 
-export function notFound(message: string): TaskError {
-  return new TaskError("not-found", message);
+export function notFound(message: string): RequestError {
+  return new RequestError("not-found", message);
 }
 
-export function failed(message: string): TaskError {
-  return new TaskError("failed", message);
+export function failed(message: string): RequestError {
+  return new RequestError("failed", message);
 }

@@ -1,6 +1,6 @@
 /**
  * Converts the API's bodies of handlers and silences, for their own routes and for sets of
- * definitions. Errors are `invalid` `TaskError`s.
+ * definitions. Errors are `invalid` `RequestError`s.
  */
 
 import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
@@ -8,7 +8,7 @@ import type { SilenceDraft } from "#alert/silences/silence.ts";
 import type { HandlerBody } from "#api/handlers.ts";
 import type { SilenceBody } from "#api/silences.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { invalid, TaskError } from "#lib/request-error.ts";
+import { invalid, RequestError } from "#lib/request-error.ts";
 import { addDuration, parseTime, type Time } from "#lib/time.ts";
 import { matcherFromJson } from "#matchers/matcher.ts";
 import { isAllowedId } from "./ids.ts";
@@ -62,7 +62,7 @@ function endOf(body: SilenceBody, starts: Time): Time {
   const ends = timeOf("ends", body.ends);
   const duration = body.duration ?? "";
   if ((ends === undefined) === (duration === "")) {
-    throw new TaskError("invalid", "invalid silence: set either ends or duration", {
+    throw new RequestError("invalid", "invalid silence: set either ends or duration", {
       code: "silence-end",
     });
   }

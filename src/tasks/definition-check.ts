@@ -11,7 +11,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import type { ScriptResult, Var } from "#tick/environment.ts";
 import type { Language } from "./ports.ts";
 
-/** Evaluates a task's script, or throws an `invalid` `TaskError` with its first error. */
+/** Evaluates a task's script, or throws an `invalid` `RequestError` with its first error. */
 export function checkScript(
   language: Language,
   script: string,

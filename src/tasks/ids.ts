@@ -15,7 +15,7 @@ export function isAllowedId(id: string): boolean {
 }
 
 /**
- * Throws an `invalid` `TaskError` for an ID with other characters than letters, digits, `-`, `.`
+ * Throws an `invalid` `RequestError` for an ID with other characters than letters, digits, `-`, `.`
  * and `_`.
  */
 export function checkId(noun: IdNoun, id: string): void {

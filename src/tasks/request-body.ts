@@ -6,7 +6,7 @@ import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import { invalid } from "#lib/request-error.ts";
 
 /**
- * Returns the validated input. Throws an `invalid` `TaskError` that starts with `invalid JSON` and
+ * Returns the validated input. Throws an `invalid` `RequestError` that starts with `invalid JSON` and
  * names the property.
  */
 export function checked<T extends TSchema>(schema: T, input: unknown): Static<T> {

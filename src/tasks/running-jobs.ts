@@ -30,7 +30,7 @@ export class RunningJobs {
     return this.#jobs.has(id);
   }
 
-  /** Throws a `failed` `TaskError` if the limit is reached. */
+  /** Throws a `failed` `RequestError` if the limit is reached. */
   checkCapacity(): void {
     if (this.#jobs.size < this.#most) return;
     throw failed(`too many ${this.#noun} are running; the limit is ${this.#most}`);

@@ -74,7 +74,7 @@ export class TaskBatch {
     this.#services = deps.services;
   }
 
-  /** Throws `TaskError`, `StorageError`. */
+  /** Throws `RequestError`, `StorageError`. */
   async save(rows: TaskRows, options: BatchOptions): Promise<BatchResult> {
     const rejected = [...rows.errors, ...(await this.#takenIds(rows.tasks, options))];
     if (options.isAtomic && rejected.length > 0) return { errors: rejected, deleted: [] };

@@ -35,7 +35,7 @@ export interface TemplateChange {
 }
 
 /**
- * Parses a task body. Throws an `invalid` `TaskError` that starts with `invalid JSON` and names the
+ * Parses a task body. Throws an `invalid` `RequestError` that starts with `invalid JSON` and names the
  * property.
  */
 export function parseTaskChange(input: unknown, language: Language): TaskChange {

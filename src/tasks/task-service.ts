@@ -14,7 +14,7 @@ import type { StartOutcome, TaskDefinition, TaskStats } from "#engine/ports.ts";
 import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { failed, invalid, notFound, TaskError } from "#lib/request-error.ts";
+import { failed, invalid, notFound, RequestError } from "#lib/request-error.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
@@ -163,7 +163,7 @@ export class TaskService {
     }
   }
 
-  /** Stores a new task, and starts it if it is enabled. Throws `TaskError`, `StorageError`. */
+  /** Stores a new task, and starts it if it is enabled. Throws `RequestError`, `StorageError`. */
   create(change: TaskChange, check: StartCheck = "checked"): Promise<StoredTask> {
     const { random } = this.#services;
     const id = change.id === "" ? uuid4(random) : change.id;
@@ -183,7 +183,7 @@ export class TaskService {
 
   /**
    * Changes a task and restarts it if it is enabled. If it fails to start, the change is rolled
-   * back and an `invalid` `TaskError` is thrown.
+   * back and an `invalid` `RequestError` is thrown.
    */
   async updateAndRestart(
     id: string,
@@ -231,7 +231,7 @@ export class TaskService {
 
   /**
    * Changes many tasks and their templates in one commit; see `TaskBatch`. `build` runs while the
-   * tasks `ids` are locked. Returns the errors. Throws `TaskError`, `StorageError`.
+   * tasks `ids` are locked. Returns the errors. Throws `RequestError`, `StorageError`.
    */
   async saveAll(
     ids: readonly string[],
@@ -415,7 +415,7 @@ export class TaskService {
     const old = this.get(id);
     if (old === undefined) throw notFound("task does not exist, cannot update");
     if (change.ifModified !== undefined && change.ifModified !== old.modified)
-      throw new TaskError(
+      throw new RequestError(
         "changed",
         `task ${id} was modified at ${old.modified}, so this change was not applied`,
       );

@@ -75,7 +75,7 @@ export class TemplateService {
     }
   }
 
-  /** Stores a new template. Throws `TaskError`, `StorageError`. */
+  /** Stores a new template. Throws `RequestError`, `StorageError`. */
   async create(change: TemplateChange): Promise<StoredTemplate> {
     const id = change.id === "" ? uuid4(this.#services.random) : change.id;
     const { template, replicate } = await this.#lock.run([id], () => this.#create(id, change));
@@ -83,7 +83,7 @@ export class TemplateService {
     return template;
   }
 
-  /** Changes a template and all its tasks atomically. Throws `TaskError`, `StorageError`. */
+  /** Changes a template and all its tasks atomically. Throws `RequestError`, `StorageError`. */
   async update(id: string, change: TemplateChange): Promise<StoredTemplate> {
     const keys = change.id === "" ? [id] : [id, change.id];
     if (change.id !== "" && change.id !== id) checkId("template", change.id);

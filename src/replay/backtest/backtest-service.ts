@@ -13,7 +13,7 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Random } from "#lib/random.ts";
-import { failed, invalid, TaskError } from "#lib/request-error.ts";
+import { failed, invalid, RequestError } from "#lib/request-error.ts";
 import { Semaphore } from "#lib/semaphore.ts";
 import { compareTime, parseTime, type Time } from "#lib/time.ts";
 import { uuid4 } from "#lib/uuid.ts";
@@ -81,7 +81,7 @@ export class BacktestService {
     this.#past = new HistoryCache(clock, (path) => void recordings.files.remove(path));
   }
 
-  /** Runs the script's SQL queries one after the other. Throws `TaskError` for an invalid script. */
+  /** Runs the script's SQL queries one after the other. Throws `RequestError` for an invalid script. */
   async preview(body: BacktestBody, gone: AbortSignal): Promise<QueryPreview[]> {
     const { clock, queries } = this.#deps;
     const signal = AbortSignal.any([gone, this.#closing.signal]);
@@ -106,7 +106,7 @@ export class BacktestService {
   }
 
   /**
-   * Returns the report as gzipped JSON. Rejects with `TaskError`. Stops early when `gone` is
+   * Returns the report as gzipped JSON. Rejects with `RequestError`. Stops early when `gone` is
    * aborted.
    */
   async run(
@@ -126,8 +126,8 @@ export class BacktestService {
       return await this.#slots.run(() => this.#run(body, script, wants, signal), signal);
     } catch (error) {
       if (error instanceof UnknownInfluxdb)
-        throw new TaskError("invalid", `${error.message}: ${WITHOUT_INFLUXDB}`, NO_DATA);
-      throw error instanceof TaskError ? error : failed(errorMessage(error));
+        throw new RequestError("invalid", `${error.message}: ${WITHOUT_INFLUXDB}`, NO_DATA);
+      throw error instanceof RequestError ? error : failed(errorMessage(error));
     } finally {
       this.#active--;
       this.#finishProgress(name);
@@ -201,7 +201,7 @@ export class BacktestService {
     if (id !== "") {
       const recording = recordings.get(id);
       if (recording === undefined)
-        throw new TaskError("not-found", `there is no recording ${JSON.stringify(id)}`, NO_DATA);
+        throw new RequestError("not-found", `there is no recording ${JSON.stringify(id)}`, NO_DATA);
       if (recording.status !== "finished") throw failed(`the recording is ${recording.status}`);
       if (recording.type !== script.type) {
         throw failed(
@@ -240,8 +240,8 @@ export class BacktestService {
       // A stream recording can replace data that InfluxDB does not provide.
       if (script.type !== "stream" || signal.aborted || error instanceof UnknownInfluxdb)
         throw error;
-      const reason = error instanceof TaskError ? error.reason : "failed";
-      throw new TaskError(reason, errorMessage(error), { ...NO_DATA, cause: error });
+      const reason = error instanceof RequestError ? error.reason : "failed";
+      throw new RequestError(reason, errorMessage(error), { ...NO_DATA, cause: error });
     }
     return this.#past.keep(key, path);
   }

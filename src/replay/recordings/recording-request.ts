@@ -14,7 +14,7 @@ import type {
 } from "../replays/replay-service.ts";
 import type { BatchRequest, QueryRequest, StreamRequest } from "./recording-service.ts";
 
-/** Throws an `invalid` `TaskError`, like all parsers in this file. */
+/** Throws an `invalid` `RequestError`, like all parsers in this file. */
 export function parseStreamRequest(body: RequestBody<"POST /recordings/stream">): StreamRequest {
   return {
     id: body.id ?? "",

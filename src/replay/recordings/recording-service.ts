@@ -127,7 +127,7 @@ export class RecordingService {
     return pageByDate(allRecordings(this.#deps.store), page);
   }
 
-  /** Records what a stream task would get. Rejects with `TaskError`, `StorageError`. */
+  /** Records what a stream task would get. Rejects with `RequestError`, `StorageError`. */
   recordStream({ id, task: taskId, stop }: StreamRequest): Promise<StoredRecording> {
     if (id !== "") checkId("recording", id);
     const task = this.#task(taskId);
@@ -176,7 +176,7 @@ export class RecordingService {
 
   /**
    * Aborts and deletes a recording and its file. An unknown ID is ignored. If a finished
-   * recording's file is missing, throws a `failed` `TaskError` after deleting the rest.
+   * recording's file is missing, throws a `failed` `RequestError` after deleting the rest.
    */
   async delete(id: string): Promise<void> {
     const recording = this.get(id);

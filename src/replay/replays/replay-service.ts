@@ -165,7 +165,7 @@ export class ReplayService {
     return undefined;
   }
 
-  /** Feeds a recording to a task. Rejects with `TaskError`, `StorageError`. */
+  /** Feeds a recording to a task. Rejects with `RequestError`, `StorageError`. */
   async replay(request: ReplayRequest): Promise<StoredReplay> {
     if (request.id !== "") checkId("replay", request.id);
     const task = this.#task(request.task, "task load: ");

@@ -195,7 +195,7 @@ export class ClusterTasks implements LocalTasks {
 
   /**
    * Fetches an httpOut endpoint's JSON from a member that runs the task, or `undefined` if there is
-   * no such endpoint. Throws a `failed` `TaskError` if the member does not respond.
+   * no such endpoint. Throws a `failed` `RequestError` if the member does not respond.
    */
   endpointOf(task: string, endpoint: string): Promise<string | undefined> {
     return this.#query({ what: "endpoint", task, endpoint });

@@ -70,7 +70,7 @@ export class SharedTaskRows {
   }
 
   /**
-   * Stores a cluster task for all members, and applies it here. Throws `TaskError`, `StorageError`.
+   * Stores a cluster task for all members, and applies it here. Throws `RequestError`, `StorageError`.
    */
   async save(
     old: StoredTask | undefined,
@@ -146,7 +146,7 @@ export class SharedTaskRows {
     return old?.cluster === undefined ? undefined : old;
   }
 
-  /** Throws a `failed` `TaskError` if cluster tasks are not available. */
+  /** Throws a `failed` `RequestError` if cluster tasks are not available. */
   shared(): SharedTasks {
     const { shared } = this.#services;
     if (shared === undefined) throw failed("cluster tasks are not available here");

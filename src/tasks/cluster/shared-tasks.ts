@@ -10,7 +10,7 @@ import { Value } from "@sinclair/typebox/value";
 import { errorMessage } from "#lib/errors.ts";
 import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import type { Log } from "#lib/log.ts";
-import { failed, invalid, TaskError } from "#lib/request-error.ts";
+import { failed, invalid, RequestError } from "#lib/request-error.ts";
 import { StorageError, type Write } from "#storage/store.ts";
 import type { Language, Replicate, SharedFields, SharedTable, TaskRunners } from "../ports.ts";
 import { capabilitiesOfScript } from "../required-capabilities.ts";
@@ -96,7 +96,7 @@ export class SharedTasks {
     return taken;
   }
 
-  /** Throws an `invalid` `TaskError` if the ID is taken. */
+  /** Throws an `invalid` `RequestError` if the ID is taken. */
   async checkIdIsFree(id: string): Promise<void> {
     const error = (await this.takenIds([id])).get(id);
     if (error !== undefined) throw invalid(error);
@@ -104,7 +104,7 @@ export class SharedTasks {
 
   /**
    * True if the cluster lacks this template, which a cluster task is going to use. Throws an
-   * `invalid` `TaskError` if it has another template with the ID.
+   * `invalid` `RequestError` if it has another template with the ID.
    */
   mustShare({ id, script, cluster }: StoredTemplate): boolean {
     const theirs = this.template(id);
@@ -115,7 +115,7 @@ export class SharedTasks {
     );
   }
 
-  /** Throws an `invalid` `TaskError` if the script needs a capability that some member lacks. */
+  /** Throws an `invalid` `RequestError` if the script needs a capability that some member lacks. */
   checkCapabilities(script: string): void {
     const wrong = this.table.capabilityError(() => this.capabilitiesOf(script));
     if (wrong !== undefined) throw invalid(wrong);
@@ -130,7 +130,7 @@ export class SharedTasks {
     }
   }
 
-  /** Commits changed definitions to the local disk. Throws `TaskError`, `StorageError`. */
+  /** Commits changed definitions to the local disk. Throws `RequestError`, `StorageError`. */
   async save(
     changes: {
       readonly tasks?: readonly StoredTask[];
@@ -150,7 +150,7 @@ export class SharedTasks {
     try {
       return await this.table.save(edits, more);
     } catch (error) {
-      if (error instanceof TaskError || error instanceof StorageError) throw error;
+      if (error instanceof RequestError || error instanceof StorageError) throw error;
       throw Object.assign(failed(errorMessage(error)), { cause: error });
     }
   }
