@@ -8,10 +8,11 @@
 
 import type { RefusedPoints, SentChunk, WriteOutcome } from "#engine/ports.ts";
 import { goMemory } from "#http/metrics/go-memory.ts";
-import type { ProcessMemory, Statistic } from "#http/services.ts";
+import type { ProcessMemory } from "#http/services.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import {
   keyOfTags,
   type StructuredPoint,

@@ -11,11 +11,11 @@ import type { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { Defined } from "#health/doctor/missing-capabilities.ts";
 import type { Problem } from "#health/doctor/report.ts";
-import type { Statistic } from "#http/services.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import type { Store } from "#storage/store.ts";
 
 export interface Member {

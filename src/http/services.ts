@@ -24,6 +24,7 @@ import type { AckLinks } from "#auth/ack-links.ts";
 import type { Grants } from "#auth/external-users.ts";
 import type { Permission } from "#auth/permissions.ts";
 import type { ProviderRules, UserService } from "#auth/user-service.ts";
+import type { OverruledEvents } from "#catch-up/overruled-events.ts";
 import type { OidcClientSettings } from "#clients/oidc.ts";
 import type { JoinTokens } from "#cluster/join-tokens.ts";
 import type { Membership } from "#cluster/ports.ts";
@@ -41,6 +42,7 @@ import type { WriteSpool } from "#ingest/subscriptions/write-spool.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log, LogEntry, LogLevel } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import type { Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
@@ -196,13 +198,6 @@ export interface ServiceTest {
   run(options: Readonly<Record<string, unknown>>): Promise<string | undefined>;
 }
 
-/** One entry of `debug/vars`. */
-export interface Statistic {
-  readonly name: string;
-  readonly tags: Readonly<Record<string, string>>;
-  readonly values: Readonly<Record<string, unknown>>;
-}
-
 /** The configured `[[prometheus]]` servers. */
 export interface MetricNames {
   /** The server names, with the default first. */
@@ -243,14 +238,10 @@ interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefault"> {
   readonly templates: TemplateService;
   readonly clusterTasks: Pick<
     ClusterTasks,
-    | "members"
-    | "showOf"
-    | "endpointOf"
-    | "runsEverywhere"
-    | "isDivided"
-    | "overruled"
-    | "ruleStatus"
+    "members" | "showOf" | "endpointOf" | "runsEverywhere" | "isDivided" | "ruleStatus"
   >;
+  /** The events that yielded to another member. */
+  readonly overruled: Pick<OverruledEvents, "of">;
   readonly language: Language;
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;

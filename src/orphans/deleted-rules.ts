@@ -19,6 +19,7 @@ import { tickString } from "#lib/formats/tick-text.ts";
 import type { Log } from "#lib/log.ts";
 import { withinTeam } from "#lib/teams.ts";
 import { groupIdOfTags } from "#model/group.ts";
+import { exactJsonKind } from "#storage/exact-json.ts";
 import { put, remove, type Store } from "#storage/store.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import {
@@ -30,7 +31,7 @@ import {
 } from "#tasks/limits.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { TaskService } from "#tasks/task-service.ts";
-import { exactJsonKind, type StoredTask } from "#tasks/task-store.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
 import type { OpenAlert, OpenAlerts } from "./open-alerts.ts";
 import { type RuleReportsDeps, ruleReportOf, usesPromql } from "./rule-reports.ts";
 

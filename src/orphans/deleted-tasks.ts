@@ -17,6 +17,7 @@ import type { EngineHost } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import { exactJsonKind } from "#storage/exact-json.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import { inlineTopics } from "#tasks/inline-topics.ts";
@@ -31,7 +32,7 @@ import {
 } from "#tasks/limits.ts";
 import type { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
 import type { TaskService } from "#tasks/task-service.ts";
-import { exactJsonKind, type StoredTask } from "#tasks/task-store.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
 import { type InlineHandlersDeps, type InlineNode, inlineNodesOf } from "./inline-handlers.ts";
 import type { OpenAlert } from "./open-alerts.ts";
 

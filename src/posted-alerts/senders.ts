@@ -9,8 +9,8 @@ import {
   POSTED_REPEATS_PER_LIFETIME,
   POSTED_SENDERS_MAX,
 } from "#ingest/limits.ts";
+import { exactJsonKind } from "#storage/exact-json.ts";
 import { put, remove, type Store } from "#storage/store.ts";
-import { exactJsonKind } from "#tasks/task-store.ts";
 
 /** What a restart must not forget about a sender. Each flag is written once. */
 const Traits = Type.Object({

@@ -13,12 +13,11 @@ import type { StatusQuery } from "#engine/status/rule-status.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import type { DeletedRules } from "#orphans/deleted-rules.ts";
-import type { DeletedTasks } from "#orphans/deleted-tasks.ts";
 import type { Store, Write } from "#storage/store.ts";
 import type { ScriptResult, TaskType, TeamGrants, Var } from "#tick/environment.ts";
 import type { SharedTasks } from "./cluster/shared-tasks.ts";
 import type { StoredSnapshots } from "./snapshots/stored-snapshots.ts";
+import type { StoredTask } from "./task-store.ts";
 
 /** Vars as the API shows them: `{"type","value","description"}` by name. */
 export type VarsJson = Readonly<Record<string, unknown>>;
@@ -75,9 +74,12 @@ export interface TaskServices {
   /** Absent if there are no snapshots. */
   readonly snapshots?: Pick<StoredSnapshots, "delete" | "rename">;
   /** Called before a task is deleted. If absent, the alerts of deleted rules keep firing. */
-  readonly gone?: Pick<DeletedRules, "expect">;
+  readonly gone?: { expect(task: StoredTask): Promise<void> };
   /** If absent, a task's inline topics are deleted with it, and its handlers get no recoveries. */
-  readonly deleted?: Pick<DeletedTasks, "record" | "retire">;
+  readonly deleted?: {
+    record(task: StoredTask): readonly Write[];
+    retire(task: StoredTask, renamedTo?: string): Promise<void>;
+  };
   /**
    * Refreshes this member's topic states before a task reads them, with a timeout. Absent if they
    * are always current.

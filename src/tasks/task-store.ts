@@ -6,11 +6,11 @@
  * a copy of the script, so it still runs if the template is deleted.
  */
 
-import { type Static, type TObject, Type } from "@sinclair/typebox";
-import { decoder, openObject } from "#lib/decoder.ts";
-import { compareBytes, encodeJson, parseJson } from "#lib/formats/json.ts";
+import { type Static, Type } from "@sinclair/typebox";
+import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob, type Glob, GlobError } from "#lib/glob.ts";
 import { formatTime, type Time, ZERO_TIME } from "#lib/time.ts";
+import { exactJsonKind } from "#storage/exact-json.ts";
 import type { Store, Table, TableCodec, Write } from "#storage/store.ts";
 import { KEYS_AT_ONCE, ROWS_AT_ONCE, SLICE_LENGTH_MAX } from "./limits.ts";
 
@@ -71,20 +71,6 @@ export const NEVER = formatTime(ZERO_TIME.ms, ZERO_TIME.ns);
 
 export function stamp(time: Time): string {
   return formatTime(time.ms, time.ns);
-}
-
-/** A JSON table codec that preserves integers beyond 2^53 and unknown properties. */
-export function exactJsonKind<T extends TObject>(name: string, schema: T): TableCodec<Static<T>> {
-  const decode = decoder(openObject(schema.properties));
-  return {
-    name,
-    encode: (value) => encodeJson(value),
-    decode(text) {
-      const parsed = parseJson(text);
-      if (!parsed.ok) throw new Error(parsed.error);
-      return decode(parsed.value) as Static<T>;
-    },
-  };
 }
 
 /**

@@ -7,9 +7,9 @@ import { expect, test } from "bun:test";
 import { InternalStats, type InternalStatsDeps } from "#daemon/internal-stats.ts";
 import { STATISTICS_PER_WRITE } from "#daemon/limits.ts";
 import type { SentChunk, WriteOutcome } from "#engine/ports.ts";
-import type { Statistic } from "#http/services.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import { readChunk } from "#test/ingest/support/sent-points.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 

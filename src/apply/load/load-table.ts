@@ -8,7 +8,7 @@ import { text } from "#definitions/json.ts";
 import { handlerOfKey } from "#definitions/kinds/handler.ts";
 import { DESCRIPTORS, KINDS, type Kind } from "#definitions/kinds/registry.ts";
 import { RULES_FOLDER } from "#definitions/rule-origin.ts";
-import { exactJsonKind } from "#tasks/task-store.ts";
+import { exactJsonKind } from "#storage/exact-json.ts";
 
 /** The keys are `FOLDER/ID`, `handlers/TOPIC/ID` and `alertmanager/config`. */
 export const loadKind = exactJsonKind("load", Type.Object({ digest: Type.String() }));

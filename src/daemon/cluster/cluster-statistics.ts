@@ -3,7 +3,7 @@
 import type { ClusterView } from "#cluster/ports.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
-import type { Statistic } from "#http/services.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import type { EventStamps } from "#ownership/event-stamps.ts";
 import type { OpenCluster } from "./open-cluster.ts";
 

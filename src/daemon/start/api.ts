@@ -11,13 +11,14 @@ import { statisticsOf } from "#http/metrics/statistics.ts";
 import { SuggestionCache } from "#http/report/suggestion-cache.ts";
 import { listen } from "#http/server.ts";
 import { serviceTestsOf } from "#http/service-tests/service-tester.ts";
-import type { HttpServices, Statistic } from "#http/services.ts";
+import type { HttpServices } from "#http/services.ts";
 import { embeddedPages } from "#http/static/web-pages.ts";
 import type { ServerTls } from "#http/tls.ts";
 import { serverTls } from "#http/tls.ts";
 import { binding } from "#lib/bind-error.ts";
 import type { Closers } from "#lib/closers.ts";
 import { keepReloading } from "#lib/reloading.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
@@ -122,6 +123,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     tasks: tasks.tasks,
     templates: tasks.templates,
     clusterTasks: tasks.clusterTasks,
+    overruled: tasks.catchUp.overruled,
     shared: tasks.shared,
     sharesByDefault: config.cluster["share-by-default"],
     hasTaskTopics: config.alert["task-topics"],

@@ -8,7 +8,7 @@ import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
-import type { Statistic } from "#http/services.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import { EventSequencer } from "#ownership/dedup/event-sequencer.ts";
 import { EventStamps } from "#ownership/event-stamps.ts";
 import { OwnershipService } from "#ownership/ownership-service.ts";

@@ -5,9 +5,9 @@
  * the process.
  */
 
+import type { Statistic } from "#lib/statistic.ts";
 import { SENDERS_NAMED_MAX } from "../limits.ts";
 import { unfinishedBodies } from "../middleware/body.ts";
-import type { Statistic } from "../services.ts";
 
 class HttpCounters {
   requests = 0;

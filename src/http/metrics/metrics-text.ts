@@ -1,8 +1,8 @@
 /** Renders statistics in the Prometheus and OpenMetrics text formats. */
 
+import type { Statistic } from "#lib/statistic.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import { LongText } from "../middleware/long-list.ts";
-import type { Statistic } from "../services.ts";
 import type { MetricFamily } from "./metric-families.ts";
 
 export type MetricsFormat = "prometheus" | "openmetrics";

@@ -4,9 +4,10 @@
  */
 
 import { OK } from "#alert/level.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
-import type { HttpServices, Statistic } from "../services.ts";
+import type { HttpServices } from "../services.ts";
 import { httpStatistic } from "./http-counters.ts";
 
 /** The services that provide the counters. */

@@ -34,7 +34,7 @@ export const deliveries = [
     const { topic, event: id } = call.params;
     const inMemory = services.delivery.trace(topic, id);
     const stored = await storedOf({ topic, id }, services);
-    const overruled = services.clusterTasks.overruled(topic, id).map(({ time, level, reason }) => ({
+    const overruled = services.overruled.of(topic, id).map(({ time, level, reason }) => ({
       time: formatTime(time.ms, time.ns),
       level: levelName(level),
       reason,

@@ -7,11 +7,11 @@
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { PartitionedEngine } from "#engine/ports.ts";
-import type { Statistic } from "#http/services.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import { GraphiteTemplates } from "../graphite/templates.ts";
 import type { InputProblem } from "../input-problems.ts";
 import { PointBatches } from "../point-batches.ts";

@@ -7,9 +7,9 @@
 
 import type { UdpConfig } from "#config/sections/inputs.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
-import type { Statistic } from "#http/services.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import { UdpListener } from "../udp.ts";
 
 export interface UdpInputDeps {

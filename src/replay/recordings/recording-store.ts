@@ -8,8 +8,9 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob, GlobError } from "#lib/glob.ts";
+import { exactJsonKind } from "#storage/exact-json.ts";
 import type { AnyTableCodec, Store } from "#storage/store.ts";
-import { exactJsonKind, type Page } from "#tasks/task-store.ts";
+import type { Page } from "#tasks/task-store.ts";
 
 const Text = Type.String();
 const Status = Type.Union([

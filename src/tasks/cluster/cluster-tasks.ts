@@ -8,8 +8,6 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import type { Overruled } from "#catch-up/calls/report-overruled.ts";
-import type { CatchUp } from "#catch-up/catch-up.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { RuleStatus, StatusQuery } from "#engine/status/rule-status.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -36,7 +34,11 @@ export interface ClusterTasksDeps {
   readonly isDivided?: (task: Pick<StoredTask, "dbrps">) => boolean;
   readonly clock: Clock;
   readonly log: Log;
-  readonly catchUp?: Pick<CatchUp, "awaitedTasks" | "hasOutdatedAlerts" | "overruled" | "reasonOf">;
+  readonly catchUp?: {
+    awaitedTasks(): readonly string[];
+    hasOutdatedAlerts(task: string): boolean;
+    reasonOf(task: string): string;
+  };
 }
 
 /** The state of a running task, as reported by the member that runs it. */
@@ -164,11 +166,6 @@ export class ClusterTasks implements LocalTasks {
    */
   runsEverywhere(tasks: readonly string[]): Promise<readonly MemberRuns[]> {
     return this.#runs.everywhere(tasks);
-  }
-
-  /** The alert's last events that yielded to another member, oldest first. */
-  overruled(topic: string, id: string): readonly Overruled[] {
-    return this.#deps.catchUp?.overruled.of(topic, id) ?? [];
   }
 
   /** Members that run a cluster task; `undefined` when the cluster has none of this ID. */

@@ -4,8 +4,8 @@ import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { METRIC_FAMILIES, type MetricFamily } from "#http/metrics/metric-families.ts";
 import { type MetricsFormat, metricsOf, metricsText } from "#http/metrics/metrics-text.ts";
-import type { Statistic } from "#http/services.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import type { Statistic } from "#lib/statistic.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { programPath } from "#scripts/lab/real-server.ts";
 
