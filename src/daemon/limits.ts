@@ -49,13 +49,3 @@ export const LOG_RECENT_MAX = 200;
  * Maximum length of a value in a recent log entry, which keeps the total within a few megabytes.
  */
 export const LOG_RECENT_LENGTH_MAX = 1_000;
-
-/**
- * Timeout for validating a PromQL query when a task is saved, in ms. The user is waiting for it.
- */
-export const PROM_CHECK_MS = 1_000;
-/**
- * After such a timeout, validation is skipped for this long, in ms, because thousands of rules may
- * be saved in a row.
- */
-export const PROM_CHECK_PAUSE_MS = 30_000;

@@ -458,3 +458,13 @@ export interface IoPorts {
   readonly udfs: UdfSource;
   readonly scalers: ScalerSource;
 }
+
+/** Runs a query as it is, without adding a time range or grouping. */
+export interface RawQueries {
+  /** Rejects when it failed, or when there is no such InfluxDB. */
+  run(
+    query: { readonly text: string; readonly cluster: string; readonly source?: Dbrp },
+    take: TakeSeries,
+    signal: AbortSignal,
+  ): Promise<void>;
+}

@@ -3,10 +3,10 @@
 import { PROM_LABELS_CACHE_MS } from "#clients/prometheus/limits.ts";
 import type { AlertingConfig } from "#clients/prometheus/prometheus.ts";
 import type { PrometheusConfig } from "#config/sections/prometheus.ts";
-import { PROM_CHECK_MS } from "#daemon/limits.ts";
 import type { Retryable } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import { PROM_CHECK_MS } from "./limits.ts";
 
 export interface PrometheusConfigsDeps {
   readonly clock: Clock;

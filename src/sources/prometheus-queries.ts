@@ -22,7 +22,6 @@ import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { isFromFile } from "#config/secret-files.ts";
 import { findPrometheus, type PrometheusConfig } from "#config/sections/prometheus.ts";
-import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "#daemon/limits.ts";
 import {
   type OpenPromQuery,
   type PromIdentity,
@@ -40,6 +39,7 @@ import type { Log } from "#lib/log.ts";
 import { Semaphore } from "#lib/semaphore.ts";
 import { addDuration, type Time } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
+import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "./limits.ts";
 import { PrometheusConfigs } from "./prometheus-configs.ts";
 
 export interface PrometheusOptions {

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { InfluxClient } from "#clients/influx/client.ts";
 import { InfluxError } from "#clients/influx/influx-http.ts";
+import { type InfluxdbSection, influxClientOptions } from "#clients/influx/section-client.ts";
 import { loadConfig } from "#config/load.ts";
-import { type InfluxdbSection, influxClientOptions } from "#ingest/subscriptions/config.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const missing = Bun.which("openssl") === null ? "no openssl on the PATH" : undefined;

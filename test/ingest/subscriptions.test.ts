@@ -1,8 +1,8 @@
 /** Subscriptions against a real InfluxDB: what it shows, what it sends, and what is repaired. */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
+import type { InfluxdbSection } from "#clients/influx/section-client.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
-import type { InfluxdbSection } from "#ingest/subscriptions/config.ts";
 import { tokenOwner } from "#ingest/subscriptions/destination.ts";
 import type { SubscriptionTokens } from "#ingest/subscriptions/link.ts";
 import { Subscriptions, type SubscriptionsOptions } from "#ingest/subscriptions/subscriptions.ts";

@@ -3,8 +3,8 @@
  * credentials.
  */
 
+import { influxClientOf } from "#clients/influx/section-client.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
-import { influxClientOf } from "#ingest/subscriptions/config.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 

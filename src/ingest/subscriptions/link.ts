@@ -19,12 +19,13 @@ import {
   showRetentionPolicies,
 } from "#clients/influx/ddl.ts";
 import { columnStrings } from "#clients/influx/result.ts";
+import type { InfluxdbSection } from "#clients/influx/section-client.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { SUBSCRIPTIONS_MAX } from "../limits.ts";
-import { dataAddress, type InfluxdbSection, isWanted } from "./config.ts";
+import { dataAddress, isWanted } from "./config.ts";
 import {
   addressOf,
   type Destination,

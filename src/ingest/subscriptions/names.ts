@@ -6,7 +6,7 @@
  * or `subscription-mode` is `cluster`.
  */
 
-import type { InfluxdbSection } from "./config.ts";
+import type { InfluxdbSection } from "#clients/influx/section-client.ts";
 
 /** With `cluster`, all members share one subscription. With `server`, each has its own. */
 export type SubscriptionMode = "cluster" | "server";

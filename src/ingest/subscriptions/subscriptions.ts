@@ -9,6 +9,7 @@
  */
 
 import { InfluxError } from "#clients/influx/influx-http.ts";
+import { type InfluxdbSection, influxClientOf, toMs } from "#clients/influx/section-client.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -23,7 +24,7 @@ import {
   RETRY_MAX_MS,
   RETRY_SPREAD,
 } from "../limits.ts";
-import { dataAddress, type InfluxdbSection, influxClientOf, toMs } from "./config.ts";
+import { dataAddress } from "./config.ts";
 import { addressOf, parseDestination, tokenOwner } from "./destination.ts";
 import { SubscriptionLink, type SubscriptionTokens } from "./link.ts";
 import {

@@ -1,10 +1,10 @@
 /** Manages the UDP listeners of one InfluxDB, one per subscription. */
 
+import type { InfluxdbSection } from "#clients/influx/section-client.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { UdpListener } from "../udp.ts";
-import type { InfluxdbSection } from "./config.ts";
 import { keyOf, type Policy } from "./rows.ts";
 
 export interface UdpListenersOptions {

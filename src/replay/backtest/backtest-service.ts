@@ -7,6 +7,7 @@
  */
 
 import type { BacktestBody, QueryPreview } from "#api/backtests.ts";
+import type { RawQueries } from "#engine/io-ports.ts";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { measurementsOf } from "#engine/runtime/task-input.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -22,7 +23,6 @@ import type { Language, VarsJson } from "#tasks/ports.ts";
 import { aborted } from "#tasks/running-jobs.ts";
 import type { ScriptResult } from "#tick/environment.ts";
 import { recordBatches } from "../recordings/record-batches.ts";
-import type { RawQueries } from "../recordings/record-query.ts";
 import type { RecordingService } from "../recordings/recording-service.ts";
 import { recordExtremes } from "./history-extremes.ts";
 import { HistoryCache, type HistoryFile } from "./history-files.ts";

@@ -7,13 +7,13 @@
  */
 
 import { quoteIdent } from "#clients/influx/ident.ts";
+import type { RawQueries } from "#engine/io-ports.ts";
 import { measurementsOf } from "#engine/runtime/task-input.ts";
 import { addDuration, compareTime, formatTime, type Time, timeDifference } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
-import type { RawQueries } from "../recordings/record-query.ts";
 import { StreamRecordingWriter } from "../recordings/recording-writer.ts";
 import { BACKTEST_POINTS_MAX, PAST_STRETCHES, STRETCH_POINTS_MAX } from "./limits.ts";
 

@@ -8,9 +8,8 @@
 
 import type { Measurement } from "#clients/influx/influxql/ast.ts";
 import { parseSingleSelect } from "#clients/influx/influxql/parse.ts";
-import type { TakeSeries } from "#engine/io-ports.ts";
+import type { RawQueries, TakeSeries } from "#engine/io-ports.ts";
 import { compareTime, ZERO_TIME } from "#lib/time.ts";
-import type { Dbrp } from "#model/dbrp.ts";
 import type { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 import { batchLine } from "./batch-line.ts";
@@ -25,16 +24,6 @@ export interface QueryRecording {
   readonly type: RecordingType;
   /** The name of an InfluxDB, or "" for the default. */
   readonly cluster: string;
-}
-
-/** Runs a query as it is, without adding a time range or grouping. */
-export interface RawQueries {
-  /** Rejects when it failed, or when there is no such InfluxDB. */
-  run(
-    query: { readonly text: string; readonly cluster: string; readonly source?: Dbrp },
-    take: TakeSeries,
-    signal: AbortSignal,
-  ): Promise<void>;
 }
 
 /** Writes the query's result to a file. */

@@ -7,7 +7,7 @@
  * finished recordings.
  */
 
-import type { BatchSource } from "#engine/io-ports.ts";
+import type { BatchSource, RawQueries } from "#engine/io-ports.ts";
 import type { ForkTarget } from "#engine/runtime/fork.ts";
 import { measurementsOf } from "#engine/runtime/task-input.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -25,7 +25,7 @@ import type { TaskService } from "#tasks/task-service.ts";
 import { type Page, type StoredTask, stamp } from "#tasks/task-store.ts";
 import { RECORDINGS_RUNNING_MAX } from "./limits.ts";
 import { recordBatches } from "./record-batches.ts";
-import { type QueryRecording, type RawQueries, recordQuery } from "./record-query.ts";
+import { type QueryRecording, recordQuery } from "./record-query.ts";
 import { RecordingFiles } from "./recording-files.ts";
 import {
   allRecordings,

@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
+import type { RawQueries } from "#engine/io-ports.ts";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -12,7 +13,6 @@ import {
   BACKTESTS_WAITING_MAX,
   PROGRESS_KEPT_MS,
 } from "#replay/backtest/limits.ts";
-import type { RawQueries } from "#replay/recordings/record-query.ts";
 import { FakeQueries } from "#test/support/fake-ports.ts";
 import { RecordingWorld, until } from "../recording-world.ts";
 
