@@ -11,7 +11,7 @@ import type { Membership, MemberView } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { failed } from "#lib/request-error.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
-import { APPLY_CLAIM_MS, APPLY_LOCK_POLL_MS, APPLY_LOCK_WAIT_MS } from "#tasks/limits.ts";
+import { APPLY_CLAIM_MS, APPLY_LOCK_POLL_MS, APPLY_LOCK_WAIT_MS } from "./limits.ts";
 
 const Claim = Type.Object({ member: Type.String(), atMs: Type.Number() });
 type Claim = Static<typeof Claim>;

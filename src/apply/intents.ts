@@ -10,7 +10,7 @@ import { decoder } from "#lib/decoder.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { exactJsonKind } from "#storage/exact-json.ts";
-import { APPLY_SHARED_LENGTH_MAX } from "#tasks/limits.ts";
+import { APPLY_SHARED_LENGTH_MAX } from "./limits.ts";
 import { Step } from "./steps.ts";
 
 const Steps = Type.Unsafe<readonly Step[]>(Type.Array(Step));

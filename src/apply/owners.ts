@@ -12,8 +12,8 @@ import type { SharedRecords } from "#cluster/replication/shared/shared-records.t
 import { type Definition, idOf } from "#definitions/definition.ts";
 import { mapOf, Text } from "#lib/decoder.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
-import { APPLY_SHARED_LENGTH_MAX, TEAM_DEFINITIONS_MAX } from "#tasks/limits.ts";
 import type { TaskService } from "#tasks/task-service.ts";
+import { APPLY_SHARED_LENGTH_MAX, TEAM_DEFINITIONS_MAX } from "./limits.ts";
 import { UiEdits, uiEditRecords } from "./ui-edits.ts";
 
 /** A silence is identified by its `id`. */

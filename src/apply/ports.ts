@@ -1,8 +1,9 @@
 /** The services whose definitions `apply` and the load directory change. */
 
-import type { HandlerDefinitions, SilenceDefinitions } from "#alert/ports.ts";
+import type { SilenceDefinitions } from "#alert/ports.ts";
 import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
 import type { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
+import type { HandlerDefinitions } from "#delivery/ports.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { SetDeps } from "#tasks/definition-set.ts";

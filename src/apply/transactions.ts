@@ -15,12 +15,6 @@ import { AUDIT_SERVICE } from "#lib/log.ts";
 import { failed, invalid } from "#lib/request-error.ts";
 import { SharedRecordError, type SharedTable } from "#lib/shared-records.ts";
 import { put, remove } from "#storage/store.ts";
-import {
-  APPLIES_WAITING_MAX,
-  APPLY_RETRY_MS,
-  APPLY_SYNC_MS,
-  APPLY_TAKEOVER_MS,
-} from "#tasks/limits.ts";
 import { stamp } from "#tasks/task-store.ts";
 import { ApplyLock, type ApplyLockDeps, applyClaims } from "./apply-lock.ts";
 import { executeSteps, type StepFailure } from "./execute.ts";
@@ -34,6 +28,7 @@ import {
   sharedIntents,
   unpackSteps,
 } from "./intents.ts";
+import { APPLIES_WAITING_MAX, APPLY_RETRY_MS, APPLY_SYNC_MS, APPLY_TAKEOVER_MS } from "./limits.ts";
 import type { DefinitionServices } from "./ports.ts";
 import { localPart, remainingSteps, reversed, type Step, sharedPart } from "./steps.ts";
 

@@ -5,7 +5,6 @@
  * last, so that it never responds from a half-started daemon.
  */
 
-import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { LoadDirectory } from "#apply/load/load-directory.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import { SettingsChanges } from "#cluster/replication/settings-changes.ts";
@@ -13,6 +12,7 @@ import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import { SharedOverrides, sharedOverrideKind } from "#config/overrides/shared-overrides.ts";
+import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import type { WriteChunk } from "#engine/ports.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { RejectedWrites } from "#health/checks/rejected-writes.ts";

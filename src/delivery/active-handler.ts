@@ -19,12 +19,12 @@ import type {
 import { unlessListedOnly } from "#alert/listed-only.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
-import type { ReceiverRate } from "#alert/ports.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { WaitReason } from "#alert/waits.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import type { ReceiverRate } from "#ownership/contract.ts";
 import { Grouper } from "./grouping/grouper.ts";
 import { HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
 import type { HandlerLog } from "./log/handler-log.ts";

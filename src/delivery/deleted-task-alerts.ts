@@ -6,7 +6,7 @@
 
 import type { EventState } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
-import { DELETED_TASK_ALERTS_MAX } from "#alert/limits.ts";
+import { DELETED_TASK_ALERTS_MAX } from "./limits.ts";
 
 export class DeletedTaskAlerts {
   /** Event IDs by inline topic. */

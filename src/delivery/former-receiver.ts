@@ -6,11 +6,11 @@
 import { type AlertEvent, stateOf } from "#alert/event.ts";
 import type { Delivery, HandlerSpec } from "#alert/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
-import { DELETED_HANDLER_KEPT_MS, FORMER_RECEIVER_WAIT_MS } from "#alert/limits.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
+import { DELETED_HANDLER_KEPT_MS, FORMER_RECEIVER_WAIT_MS } from "./limits.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 

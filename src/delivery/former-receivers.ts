@@ -9,12 +9,12 @@
 import { type AlertEvent, BEFORE_ALL, eventOf } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
-import type { Sent } from "#alert/ports.ts";
 import type { StoredDefinition } from "#alert/stored-definition.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Time } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { Sent } from "#ownership/contract.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryComponents } from "./components.ts";
 import type { DeliveryContext } from "./context.ts";

@@ -6,9 +6,9 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { FAILURES_LOG_MS, OWN_FAILURE_MS } from "#alert/limits.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import { FAILURES_LOG_MS, OWN_FAILURE_MS } from "./limits.ts";
 
 type FailedEvent = Pick<AlertEvent, "id">;
 

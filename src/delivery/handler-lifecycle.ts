@@ -4,16 +4,16 @@
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
-import { DELETED_HANDLER_KEPT_MS } from "#alert/limits.ts";
-import type { DeferredEvent } from "#alert/ports.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { DeferredEvent } from "#ownership/contract.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import { HANDLER_DELETED } from "./explain.ts";
 import type { FormerContacts } from "./former-contacts.ts";
 import type { FormerReceivers } from "./former-receivers.ts";
 import { successorsOf } from "./inline-handler-ids.ts";
+import { DELETED_HANDLER_KEPT_MS } from "./limits.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { Reconciler } from "./reconciler.ts";

@@ -11,7 +11,6 @@ import { globalHandlers, globalOptionsOf } from "#alert/global-handlers.ts";
 import type { HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
 import { tinyDuration } from "#alert/options.ts";
-import type { HandlerTable } from "#alert/ports.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryComponents } from "./components.ts";
@@ -20,6 +19,7 @@ import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import { GlobalTopicHandlers } from "./global-topic-handlers.ts";
 import { inlineId } from "./inline-handler-ids.ts";
 import { OnCallHandlers } from "./oncall/oncall-handlers.ts";
+import type { HandlerTable } from "./ports.ts";
 
 /** The functions that attach handlers without a definition, such as those of people on call. */
 export interface Attaching extends Pick<DeliveryContext, "clock" | "log"> {

@@ -8,8 +8,6 @@
 
 import type { AggregateStore, HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
-
-import type { DeliveryLimits } from "#alert/limits.ts";
 import type { MatchVerdict } from "#alert/match.ts";
 import { FORMER_PREFIX } from "#alert/receiver-name.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
@@ -20,6 +18,7 @@ import type { Log } from "#lib/log.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { DrainingHandlers } from "./draining-handlers.ts";
 import { inlineId } from "./inline-handler-ids.ts";
+import type { DeliveryLimits } from "./limits.ts";
 import { HandlerLog } from "./log/handler-log.ts";
 import type { NotificationLog } from "./log/notification-log.ts";
 import type { LogRecord } from "./log/record.ts";

@@ -9,10 +9,10 @@
 import { eventOf } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
-import { MESSAGE_CHECK_MS, MESSAGE_GATHER_MS, MESSAGE_UPDATE_KEPT_MS } from "#alert/limits.ts";
 import type { Cancel } from "#lib/clock.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
+import { MESSAGE_CHECK_MS, MESSAGE_GATHER_MS, MESSAGE_UPDATE_KEPT_MS } from "./limits.ts";
 
 /** One firing alert of a message that a handler has sent. */
 export interface ShownAlert {

@@ -1,11 +1,11 @@
 /** Remembers what a handler has left out of a notification. See `alert/optional-parts.ts`. */
 
-import { OMISSION_REPORTED_MS } from "#alert/limits.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { Clock } from "#lib/clock.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { withoutAckTokens } from "#lib/http/ack-path.ts";
+import { OMISSION_REPORTED_MS } from "./limits.ts";
 
 const PROBLEM_MAX = 1_000;
 

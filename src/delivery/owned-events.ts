@@ -4,14 +4,8 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
-import type {
-  EventOrder,
-  EventPosition,
-  EventSink,
-  LogEntry,
-  ReceiverRate,
-  SendEnd,
-} from "#alert/ports.ts";
+import type { EventOrder, EventPosition } from "#alert/ports.ts";
+import type { EventSink, LogEntry, ReceiverRate, SendEnd } from "#ownership/contract.ts";
 import type { DeliveryComponents } from "./components.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { EventProcessor } from "./event-processor.ts";

@@ -9,20 +9,15 @@ import { ClockJumpDetector } from "#alert/clock-jump.ts";
 import { type AlertEvent, BEFORE_ALL, firingSince, originalOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
-import {
-  BACKOFF_MAX_MS,
-  BACKOFF_MIN_MS,
-  CATCH_UP_MS,
-  RECONCILE_SLICE,
-  RECONCILE_TICK_MS,
-} from "#alert/limits.ts";
-import type { Completion, SendEnd } from "#alert/ports.ts";
+import { CATCH_UP_MS } from "#alert/limits.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";
+import type { Completion, SendEnd } from "#ownership/contract.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import { type Decision, due, isPostponed, type SendReason } from "./due.ts";
 import { followClock, followSilence, lineOf, noteAttempt } from "./escalation/timers.ts";
 import { explain } from "./explain.ts";
+import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "./limits.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import { reportOutdatedRequest } from "./log/outdated-requests.ts";
 import type { LogRecord } from "./log/record.ts";

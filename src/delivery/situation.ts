@@ -4,7 +4,6 @@ import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { type AlertEvent, BEFORE_ALL, eventOf, firingSince, originalOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
 import { revised } from "#alert/revision.ts";
 import { isSilentRecovery, messageWithLevel } from "#alert/synthetic-recovery.ts";
 import type { Time } from "#lib/time.ts";
@@ -14,6 +13,7 @@ import type { SendReason, Situation } from "./due.ts";
 import { type Plan, planOf } from "./escalation/plan.ts";
 import { isBackForAssignee } from "./escalation/timers.ts";
 import { formerOf } from "./former-receiver.ts";
+import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "./limits.ts";
 import { type LogRecord, otherLevel } from "./log/record.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;

@@ -4,20 +4,20 @@
  */
 
 import { INFO, OK } from "#alert/level.ts";
-import {
-  DEFERRED_AGE_MAX_MS,
-  DELETED_HANDLER_KEPT_MS,
-  INCIDENT_RETURNS_MS,
-  RECONCILE_SLICE,
-  STATELESS_RECORD_KEPT_MS,
-  SWEEP_INTERVAL_MS,
-} from "#alert/limits.ts";
+import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import { type Cancel, every } from "#lib/clock.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryContext } from "./context.ts";
 import { GIVEN_UP } from "./explain.ts";
 import type { FormerContacts } from "./former-contacts.ts";
+import {
+  DEFERRED_AGE_MAX_MS,
+  DELETED_HANDLER_KEPT_MS,
+  RECONCILE_SLICE,
+  STATELESS_RECORD_KEPT_MS,
+  SWEEP_INTERVAL_MS,
+} from "./limits.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { RecordUpdater } from "./log/record-updater.ts";

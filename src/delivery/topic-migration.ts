@@ -6,8 +6,8 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { MIGRATION_CHECK_MS, MIGRATION_WAIT_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
+import { MIGRATION_CHECK_MS, MIGRATION_WAIT_MAX_MS } from "./limits.ts";
 
 type Scope = "cluster" | "local";
 

@@ -1,6 +1,6 @@
 /** Replaces `Ownership` during startup, when handlers are attached but nothing is sent yet. */
 
-import type { Ownership } from "#alert/ports.ts";
+import type { Ownership } from "#ownership/contract.ts";
 
 export const UNCONNECTED: Ownership = {
   publish() {},

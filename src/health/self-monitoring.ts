@@ -9,8 +9,8 @@
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { INFO, type Level, levelName, OK, WARNING } from "#alert/level.ts";
 import { isListedOnly, LISTED_ONLY_TAG } from "#alert/listed-only.ts";
-import type { DeliveryReports } from "#alert/ports.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import type { DeliveryReports } from "#delivery/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
 import { Debouncer } from "./debounce.ts";

@@ -8,13 +8,7 @@ import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import type { HistoryReads, MarkDefinitions } from "#alert/history/ports.ts";
-import type {
-  DeliveryReports,
-  HandlerDefinitions,
-  SilenceDefinitions,
-  TopicReads,
-  Topics,
-} from "#alert/ports.ts";
+import type { SilenceDefinitions, TopicReads, Topics } from "#alert/ports.ts";
 import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
 import type { AlertmanagerStats } from "#alertmanager/stats.ts";
 import type { RuleSettings } from "#api/prometheus.ts";
@@ -32,6 +26,7 @@ import type { SettingsChanges } from "#cluster/replication/settings-changes.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
+import type { DeliveryReports, HandlerDefinitions } from "#delivery/ports.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
 import type { EngineHost } from "#engine/ports.ts";

@@ -93,67 +93,6 @@ export const DEDUP_WINDOW_MS = 60_000;
 /** Maximum writes tracked for deduplication. Older ones may be processed twice. */
 export const DEDUP_WRITES_MAX = 100_000;
 
-/** Lifetime of a posted alert that has no end time, like Alertmanager's `resolve_timeout`. */
-export const POSTED_LIFETIME_MS = 5 * 60_000;
-
-/** Prometheus sets `endsAt` this many repeat intervals ahead. */
-export const POSTED_REPEATS_PER_LIFETIME = 4;
-
-/** At most this much of the time between two posts counts as time in which the sender is active. */
-export const POSTED_GAP_MAX_MS = 60_000;
-
-/** A sender has repeated all its alerts within this time. Prometheus needs one to two minutes. */
-export const POSTED_AGAIN_MS = 150_000;
-
-/** The default time for which a posted alert is held, and the time on a member that is cut off. */
-export const POSTED_HOLD_MS = 24 * 3_600_000;
-
-/** Posts that arrive closer together than this may have been queued together. */
-export const POSTED_APART_MS = 10_000;
-
-/** Expiry times are rounded up to this step, so that alerts share a timer and an RPC. */
-export const POSTED_TIMER_STEP_MS = 250;
-
-/** Maximum leases that are examined per event loop iteration and per RPC. */
-export const POSTED_EXPIRED_AT_ONCE = 1_000;
-
-/** Number of posted alerts whose state is looked up concurrently. */
-export const POSTED_READS_AT_ONCE = 64;
-
-/** Maximum resolved alerts that are remembered, to recognize delayed posts. */
-export const POSTED_RESOLVED_MAX = 200_000;
-
-/** Maximum senders that are remembered. The one that has been silent longest is forgotten. */
-export const POSTED_SENDERS_MAX = 1_000;
-
-/**
- * Maximum queued requests with posted alerts, each up to 16 MiB. A sender has only one request in
- * flight.
- */
-export const RECEIVED_WAITING_MAX = 64;
-
-/** Maximum total length of the cached `generatorURL` values. The cache is cleared when full. */
-export const POSTED_URLS_LENGTH_MAX = 1024 * 1024;
-
-/** Maximum characters in the label names and values of one posted alert. */
-export const POSTED_LABELS_LENGTH_MAX = 64 * 1024;
-
-/** Maximum annotations of a posted alert, and their characters together with `generatorURL`. */
-export const POSTED_ANNOTATIONS_MAX = 1_000;
-export const POSTED_ANNOTATIONS_LENGTH_MAX = 64 * 1024;
-
-/** A larger body of a check-in is the job's output, and is ignored. */
-export const CHECK_IN_FORM_BYTES_MAX = 64 * 1024;
-
-/** Maximum jobs that check in. */
-export const CHECK_INS_MAX = 10_000;
-
-/** How often check-ins are examined for missed runs. */
-export const CHECK_IN_SWEEP_MS = 5_000;
-
-/** After a start, no run counts as missed for this long, so that newer check-ins can be synced. */
-export const CHECK_IN_STARTUP_MS = 30_000;
-
 /** Subscription writes are spooled while the oldest unfinished one has waited this long. */
 export const SPOOL_AFTER_MS = 500;
 
@@ -164,9 +103,3 @@ export const SPOOL_OVERHEAD_BYTES = 1024;
 /** The spool's rate is limited, so that it takes little time from an engine that is saturated. */
 export const SPOOL_BYTES_PER_MS = 2 * 1024;
 export const SPOOL_BURST_MS = 1_000;
-
-/** The alerts of rules are compared with posted ones by an index that is at most this old, in ms. */
-export const POSTED_TWINS_INDEX_MS = 1_000;
-
-/** After a rule has resolved its alert, Prometheus may post that alert as firing for this long. */
-export const POSTED_TWIN_LAG_MS = 2 * 60_000;

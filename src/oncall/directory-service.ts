@@ -1,9 +1,9 @@
 /** Resolves who is on call from the replicated people, rotas and swaps. */
 
-import { ACK_DURING_TIME_OFF_MS } from "#alert/limits.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import type { CurrentDuty, Directory, Person } from "./directory.ts";
+import { ACK_DURING_TIME_OFF_MS } from "./limits.ts";
 import { channelId } from "./notifications/shift-notification-event.ts";
 import { contactMethodOf } from "./person.ts";
 import {

@@ -4,13 +4,7 @@
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
-import {
-  FIRST_CLEANUP_MS,
-  ONCALL_PAST_KEPT_MS,
-  ONCALL_SWEEP_MS,
-  ONCALL_WARNED_MS,
-  SWAP_AHEAD_MAX_MS,
-} from "#alert/limits.ts";
+import { FIRST_CLEANUP_MS } from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import { isOfRoute } from "#alert/receiver-name.ts";
 import { handlerCapabilities } from "#alert/required-capabilities.ts";
@@ -29,6 +23,12 @@ import type { RotaUse } from "./directory.ts";
 import { DirectoryService, type OncallTables } from "./directory-service.ts";
 import { isDailyOrWeekly } from "./handoff-rule.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
+import {
+  ONCALL_PAST_KEPT_MS,
+  ONCALL_SWEEP_MS,
+  ONCALL_WARNED_MS,
+  SWAP_AHEAD_MAX_MS,
+} from "./limits.ts";
 import { contactMethodId, PEOPLE_TOPIC } from "./notifications/shift-notification-event.ts";
 import {
   TestNotifier,

@@ -1,7 +1,6 @@
 /** Parses and validates the definition of a person who can be on call. */
 
 import { LEVEL_NAMES, type Level, type LevelName } from "#alert/level.ts";
-import { CONTACT_AFTER_MAX_MS, PERSON_NAME_MAX } from "#alert/limits.ts";
 import { PersonBody } from "#api/definition-shapes.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { readShape } from "#lib/formats/schema-error.ts";
@@ -15,6 +14,7 @@ import {
 import { readZone } from "#lib/input/zone.ts";
 import { momentOf, readDay } from "#lib/zones/wall-time.ts";
 import type { ContactMethod } from "./directory.ts";
+import { CONTACT_AFTER_MAX_MS, PERSON_NAME_MAX } from "./limits.ts";
 
 /** The content of a file such as `people/anna.yaml`. */
 export interface PersonDefinition {

@@ -1,7 +1,6 @@
 /** The replicated records of people, rotas and swaps, including their earlier revisions. */
 
 import { Type } from "@sinclair/typebox";
-import { PEOPLE_MAX, ROTA_LENGTH_MAX, ROTAS_MAX, SWAPS_MAX } from "#alert/limits.ts";
 import { PersonBody, RotaDraft } from "#api/definition-shapes.ts";
 import {
   convert,
@@ -17,6 +16,7 @@ import {
 import { accepted } from "#lib/input/validation.ts";
 import { hoursMeanings, upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
+import { PEOPLE_MAX, ROTA_LENGTH_MAX, ROTAS_MAX, SWAPS_MAX } from "./limits.ts";
 import { NumberChange } from "./number-changes.ts";
 import { absencesOf, type PersonDefinition, readPerson, type Span } from "./person.ts";
 import { nextRevisionTime, pastAt, type Revisions } from "./revisions.ts";

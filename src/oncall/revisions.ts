@@ -3,7 +3,7 @@
  * revisions are kept for a year.
  */
 
-import { ONCALL_PAST_KEPT_MS, ONCALL_VERSIONS_MAX } from "#alert/limits.ts";
+import { ONCALL_PAST_KEPT_MS, ONCALL_VERSIONS_MAX } from "./limits.ts";
 
 /** Sorted by time. Each revision applies until the next one. */
 export type Revisions<T> = readonly Revision<T>[];

@@ -1,9 +1,9 @@
 /** Lists shifts for display: who is on call for a rota, and from when to when. */
 
-import { ONCALL_AHEAD_MAX_MS, ROTAS_AT_ONCE } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 import { DAY_MS, WEEK_MS } from "#lib/time-units.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
+import { ONCALL_AHEAD_MAX_MS, ROTAS_AT_ONCE } from "./limits.ts";
 import type { Span } from "./person.ts";
 import { type Duty, dutyAt, type ScheduleRecords } from "./schedule.ts";
 

@@ -6,13 +6,13 @@
  * asleep.
  */
 
-import { SWAP_AHEAD_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 import { type EditResult, type Edits, type Refused, refused, saving } from "#lib/edits.ts";
 import type { Random } from "#lib/random.ts";
 import type { Saved, SharedTable } from "#lib/shared-records.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { slotAt } from "./handoff-rule.ts";
+import { SWAP_AHEAD_MAX_MS } from "./limits.ts";
 import type { Swap } from "./records.ts";
 import { revisionAt } from "./revisions.ts";
 import type { FileSwap } from "./rota-files.ts";

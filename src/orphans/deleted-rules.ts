@@ -22,16 +22,16 @@ import { groupIdOfTags } from "#model/group.ts";
 import { exactJsonKind } from "#storage/exact-json.ts";
 import { put, remove, type Store } from "#storage/store.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
+import type { Language } from "#tasks/ports.ts";
+import type { TaskService } from "#tasks/task-service.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
 import {
   DELETED_CHECK_MS,
   DELETED_RULE_STAGGER_MS,
   DELETED_RULE_WAIT_MAX_MS,
   DELETION_START_MS,
   DELETION_WAIT_MS,
-} from "#tasks/limits.ts";
-import type { Language } from "#tasks/ports.ts";
-import type { TaskService } from "#tasks/task-service.ts";
-import type { StoredTask } from "#tasks/task-store.ts";
+} from "./limits.ts";
 import type { OpenAlert, OpenAlerts } from "./open-alerts.ts";
 import { type RuleReportsDeps, ruleReportOf, usesPromql } from "./rule-reports.ts";
 

@@ -21,6 +21,10 @@ import { exactJsonKind } from "#storage/exact-json.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import { inlineTopics } from "#tasks/inline-topics.ts";
+import type { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
+import type { TaskService } from "#tasks/task-service.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
+import { type InlineHandlersDeps, type InlineNode, inlineNodesOf } from "./inline-handlers.ts";
 import {
   DELETED_CHECK_MS,
   DELETED_DISCOVERY_MS,
@@ -29,11 +33,7 @@ import {
   DELETED_SEND_MAX_MS,
   DELETION_START_MS,
   DELETION_WAIT_MS,
-} from "#tasks/limits.ts";
-import type { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
-import type { TaskService } from "#tasks/task-service.ts";
-import type { StoredTask } from "#tasks/task-store.ts";
-import { type InlineHandlersDeps, type InlineNode, inlineNodesOf } from "./inline-handlers.ts";
+} from "./limits.ts";
 import type { OpenAlert } from "./open-alerts.ts";
 
 const Deletion = Type.Object({

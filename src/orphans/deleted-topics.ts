@@ -16,9 +16,9 @@ import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import { DELETED_CHECK_MS, DELETION_WAIT_MS } from "#tasks/limits.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { DeletedRules } from "./deleted-rules.ts";
+import { DELETED_CHECK_MS, DELETION_WAIT_MS } from "./limits.ts";
 import type { OpenAlert } from "./open-alerts.ts";
 import type { OrphanedAlerts } from "./orphaned-alerts.ts";
 

@@ -7,8 +7,8 @@
  * orphans and can resolve them.
  */
 
-import type { HandlerDefinitions } from "#alert/ports.ts";
 import { HEALTH_TOPIC, isInlineTopicId, PAGES_TOPIC } from "#alert/topic-table.ts";
+import type { HandlerDefinitions } from "#delivery/ports.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import { taskTopics } from "#engine/alert-node/task-topics.ts";
@@ -16,12 +16,12 @@ import { teamOptions } from "#engine/alert-node/team-alerts.ts";
 import type { Clock } from "#lib/clock.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
-import { ORPHAN_CACHE_MAX, ORPHAN_CACHE_MS } from "#tasks/limits.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { DeletedRules } from "./deleted-rules.ts";
 import { exclusionOf } from "./excluded-groups.ts";
+import { ORPHAN_CACHE_MAX, ORPHAN_CACHE_MS } from "./limits.ts";
 import type { OpenAlert } from "./open-alerts.ts";
 
 export interface OrphanedAlertsDeps {

@@ -11,7 +11,6 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { DISK_RETRY_MS } from "#alert/limits.ts";
 import type { TopicDeletion } from "#alert/ports.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -19,7 +18,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { HybridClock, type HybridTime, lastOf, millisOf } from "#lib/hybrid-clock.ts";
 import type { Log } from "#lib/log.ts";
 import { put, type Store } from "#storage/store.ts";
-import { HLC_FLOORS_MAX, HLC_RESERVE_MS, HLC_WARN_EVERY_MS } from "./limits.ts";
+import { DISK_RETRY_MS, HLC_FLOORS_MAX, HLC_RESERVE_MS, HLC_WARN_EVERY_MS } from "./limits.ts";
 import type { Batch } from "./protocol/peer-messages.ts";
 import { HYBRID_CLOCK_ROW, hybridClock } from "./tables.ts";
 

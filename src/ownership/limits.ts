@@ -197,3 +197,50 @@ export const HLC_RESERVE_MS = 5_000;
 export const HLC_WARN_EVERY_MS = 60_000;
 /** Maximum topics tracked for deletions by a member with a wrong clock. The oldest is evicted. */
 export const HLC_FLOORS_MAX = 10_000;
+
+/** Tuning parameters of `delivery/queue/rate-limiter.ts`. */
+export const RATE_LIMITS = {
+  /**
+   * The initial concurrency for a new receiver. A fast receiver reaches the maximum after four
+   * round trips.
+   */
+  windowFirst: 6,
+  /** The concurrency doubles if the receiver has not responded for this long. */
+  widenMs: 250,
+  /** The default pause if the receiver specifies none, and the maximum that it grows to. */
+  pauseMs: 1_000,
+  pauseMaxMs: 60_000,
+  /** The longest `Retry-After` that is honored. */
+  askedMaxMs: 300_000,
+  /** Safety factor on the measured gap between requests, to allow for network jitter. */
+  margin: 1.02,
+  /** A gap above this multiple of the requested pause is trusted only with enough accepted requests. */
+  plausibleGap: 1.25,
+  samplesMin: 8,
+  /**
+   * After this many consecutive successes, a shorter gap is tried. The count grows while trials
+   * fail.
+   */
+  patienceMin: 16,
+  patienceMax: 256,
+  /** A trial also starts after this long, if responses are rare. */
+  patienceMs: 30_000,
+  faster: 0.75,
+  /** The smallest factor by which a trial shortens the gap, reached after successful trials. */
+  fastest: 0.25,
+  /** Shorter waits are treated as zero. */
+  leastMs: 0.01,
+  /** A shorter gap turns rate limiting off. */
+  gapMinMs: 5,
+  /** The maximum gap, so that throttling caused by other senders cannot stall the queue. */
+  gapMaxMs: 5_000,
+  /** The minimum gap if the receiver accepted nothing between two throttled requests. */
+  gapAnewMs: 100,
+  /** After this long without requests, the measurement of the rate starts again. */
+  idleMs: 1_000,
+  /** The learned rate is forgotten after this long without requests. */
+  rememberedMs: 600_000,
+};
+
+/** Writes that the disk refused are retried after this time, ms. */
+export const DISK_RETRY_MS = 1_000;

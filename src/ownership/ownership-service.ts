@@ -1,7 +1,6 @@
 /** Implements the `Ownership` port by turning its calls into inputs of the state machine. */
 
 import { type AlertEvent, eventKey } from "#alert/event.ts";
-import type { Completion, EventSink, Ownership, SendResult } from "#alert/ports.ts";
 import type { OwnerRequirement, TopicOwners } from "#cluster/placement/ranking.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -9,6 +8,7 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
 import type { Store } from "#storage/store.ts";
+import type { Completion, EventSink, Ownership, SendResult } from "./contract.ts";
 import { OwnershipCore } from "./core.ts";
 import { CoreRunner } from "./core-runner.ts";
 import type { EventSequencer } from "./dedup/event-sequencer.ts";

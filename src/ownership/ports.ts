@@ -8,7 +8,7 @@
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
-import type { EventSink } from "#alert/ports.ts";
+import type { EventSink } from "./contract.ts";
 
 /** Synchronous callbacks into the alert service. They must not call back into the state machine. */
 export interface CorePorts

@@ -1,8 +1,8 @@
 /** The events that the previous process left pending, until their topics can take them again. */
 
-import type { EventSink } from "#alert/ports.ts";
 import type { Log } from "#lib/log.ts";
 import type { Store } from "#storage/store.ts";
+import type { EventSink } from "./contract.ts";
 import type { CoreRunner } from "./core-runner.ts";
 import { ClosedTopics } from "./pending/closed-topics.ts";
 import { compareRows } from "./pending/journal.ts";

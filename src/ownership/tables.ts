@@ -7,7 +7,6 @@
 
 import { Type } from "@sinclair/typebox";
 import { OK } from "#alert/level.ts";
-import type { DeferredEvent } from "#alert/ports.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { MemberSchema } from "#cluster/rpc/wire-member.ts";
 import { Count, convert, mapOf, Text, tuple, withDefault } from "#lib/decoder.ts";
@@ -20,6 +19,7 @@ import {
   PositionSchema,
   StampSchema,
 } from "./calls/alert-payloads.ts";
+import type { DeferredEvent } from "./contract.ts";
 import type { CompletionRow } from "./pending/completions.ts";
 import type { PendingAlert } from "./ports.ts";
 import { encodeLogEntries, LogEntries, withLogEntries } from "./protocol/log-entry.ts";

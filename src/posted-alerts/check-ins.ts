@@ -9,13 +9,13 @@ import type { EventState } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import type { TopicReads } from "#alert/ports.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
-import { CHECK_IN_STARTUP_MS, CHECK_IN_SWEEP_MS, CHECK_INS_MAX } from "#ingest/limits.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { listOf, mapOf, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 import { formatTime } from "#lib/time.ts";
+import { CHECK_IN_STARTUP_MS, CHECK_IN_SWEEP_MS, CHECK_INS_MAX } from "./limits.ts";
 import { idOf, type PostedAlert } from "./posted-alert.ts";
 
 const CheckIn = Type.Object({

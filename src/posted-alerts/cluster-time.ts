@@ -4,10 +4,10 @@
  */
 
 import { CLOCKS_EQUAL_MS } from "#cluster/clock-difference.ts";
-import { POSTED_GAP_MAX_MS } from "#ingest/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import type { PeerLeases, PeerReports } from "./calls/read-leases.ts";
+import { POSTED_GAP_MAX_MS } from "./limits.ts";
 
 export class ClusterTime {
   /** How far the cluster's time is ahead of the local clock, or `undefined` until it is measured. */

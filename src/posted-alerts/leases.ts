@@ -9,6 +9,12 @@
  */
 
 import type { EventState } from "#alert/event.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
+import { TimerHeap } from "#lib/timer-heap.ts";
+import type { PeerLease, PeerLeases } from "./calls/read-leases.ts";
+import type { ClusterTime } from "./cluster-time.ts";
+import type { HeldAlerts } from "./held-alerts.ts";
+import { type Claim, type End, Lease } from "./lease.ts";
 import {
   POSTED_AGAIN_MS,
   POSTED_EXPIRED_AT_ONCE,
@@ -17,13 +23,7 @@ import {
   POSTED_LIFETIME_MS,
   POSTED_REPEATS_PER_LIFETIME,
   POSTED_TIMER_STEP_MS,
-} from "#ingest/limits.ts";
-import type { Cancel, Clock } from "#lib/clock.ts";
-import { TimerHeap } from "#lib/timer-heap.ts";
-import type { PeerLease, PeerLeases } from "./calls/read-leases.ts";
-import type { ClusterTime } from "./cluster-time.ts";
-import type { HeldAlerts } from "./held-alerts.ts";
-import { type Claim, type End, Lease } from "./lease.ts";
+} from "./limits.ts";
 import type { Sender, Senders } from "./senders.ts";
 
 export interface LeasesDeps {

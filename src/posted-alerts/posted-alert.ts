@@ -5,11 +5,11 @@ import type { AlertEvent, EventState, Expiry } from "#alert/event.ts";
 import { type Level, levelName } from "#alert/level.ts";
 import type { Revision } from "#alert/revision.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
-import { POSTED_URLS_LENGTH_MAX } from "#ingest/limits.ts";
 import { recentResults } from "#lib/recent-results.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { groupIdOfTags } from "#model/group.ts";
 import { sameStrings } from "#model/series.ts";
+import { POSTED_URLS_LENGTH_MAX } from "./limits.ts";
 
 /** An alert as posted by its sender. */
 export interface PostedAlert {

@@ -15,6 +15,14 @@ import type { Revision } from "#alert/revision.ts";
 import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { ImportedLog } from "#delivery/routes/imported-log.ts";
+import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { formatTime, type Time } from "#lib/time.ts";
+import type { OpenAlert } from "#orphans/open-alerts.ts";
+import type { Store } from "#storage/store.ts";
+import { ClusterTime } from "./cluster-time.ts";
+import { HeldAlerts } from "./held-alerts.ts";
+import type { Claim, Lease } from "./lease.ts";
+import { Leases, type LeasesDeps } from "./leases.ts";
 import {
   POSTED_APART_MS,
   POSTED_GAP_MAX_MS,
@@ -24,15 +32,7 @@ import {
   POSTED_RESOLVED_MAX,
   POSTED_TWIN_LAG_MS,
   RECEIVED_WAITING_MAX,
-} from "#ingest/limits.ts";
-import { type Cancel, type Clock, every } from "#lib/clock.ts";
-import { formatTime, type Time } from "#lib/time.ts";
-import type { OpenAlert } from "#orphans/open-alerts.ts";
-import type { Store } from "#storage/store.ts";
-import { ClusterTime } from "./cluster-time.ts";
-import { HeldAlerts } from "./held-alerts.ts";
-import type { Claim, Lease } from "./lease.ts";
-import { Leases, type LeasesDeps } from "./leases.ts";
+} from "./limits.ts";
 import {
   firingEvent,
   hasAnnotationsOf,

@@ -6,8 +6,8 @@
 import type { EventState } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
-import { POSTED_TWINS_INDEX_MS } from "#ingest/limits.ts";
 import type { Clock } from "#lib/clock.ts";
+import { POSTED_TWINS_INDEX_MS } from "./limits.ts";
 import { idOf } from "./posted-alert.ts";
 
 interface Topics {

@@ -4,13 +4,9 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import {
-  POSTED_GAP_MAX_MS,
-  POSTED_REPEATS_PER_LIFETIME,
-  POSTED_SENDERS_MAX,
-} from "#ingest/limits.ts";
 import { exactJsonKind } from "#storage/exact-json.ts";
 import { put, remove, type Store } from "#storage/store.ts";
+import { POSTED_GAP_MAX_MS, POSTED_REPEATS_PER_LIFETIME, POSTED_SENDERS_MAX } from "./limits.ts";
 
 /** What a restart must not forget about a sender. Each flag is written once. */
 const Traits = Type.Object({

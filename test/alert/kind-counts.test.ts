@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { KIND_COUNTS_MAX } from "#alert/limits.ts";
+import { KIND_COUNTS_MAX } from "#delivery/limits.ts";
 import { KindCounts } from "#delivery/reports/kind-counts.ts";
 
 test("counts per name and tags, up to a number of series", () => {

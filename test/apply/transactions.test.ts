@@ -2,9 +2,9 @@
 
 import { describe, expect, test } from "bun:test";
 import type { DesiredState } from "#api/definitions.ts";
+import { APPLY_RETRY_MS } from "#apply/limits.ts";
 import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import { KINDS } from "#definitions/kinds/registry.ts";
-import { APPLY_RETRY_MS } from "#tasks/limits.ts";
 import { parseTaskChange, parseTemplateChange } from "#tasks/task-change.ts";
 import { promises } from "#test/cluster/rpc/fake-network.ts";
 import { sized } from "#test/support/full.ts";

@@ -3,9 +3,10 @@
 import { describe, expect, test } from "bun:test";
 import { stateOf } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { EARLY_EVENTS_MAX, TRACE_EVALUATIONS_MAX } from "#alert/limits.ts";
+import { TRACE_EVALUATIONS_MAX } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { AlertService } from "#delivery/alert-service.ts";
+import { EARLY_EVENTS_MAX } from "#delivery/limits.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { setLocalZone, UTC } from "#lib/zones/time-zone.ts";
 import {

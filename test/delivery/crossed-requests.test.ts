@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { BEFORE_ALL } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { NotificationGroup } from "#delivery/grouping/notification-group.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "#delivery/limits.ts";
 import { followsOf } from "#delivery/log/crossed-requests.ts";
 import { NotificationLog } from "#delivery/log/notification-log.ts";
 import { LogRecord } from "#delivery/log/record.ts";

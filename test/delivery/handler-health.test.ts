@@ -1,8 +1,8 @@
 /** The lines in the log about a receiver that fails. */
 
 import { expect, test } from "bun:test";
-import { FAILURES_LOG_MS, OWN_FAILURE_MS } from "#alert/limits.ts";
 import { HandlerHealth } from "#delivery/handler-health.ts";
+import { FAILURES_LOG_MS, OWN_FAILURE_MS } from "#delivery/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 

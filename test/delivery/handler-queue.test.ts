@@ -3,9 +3,9 @@
 import { describe, expect, test } from "bun:test";
 import type { Delivery, Handler } from "#alert/handler.ts";
 import { CRITICAL, INFO, type Level } from "#alert/level.ts";
-import { CONSECUTIVE_FAILURES, DELIVERY_LIMITS, type DeliveryLimits } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { HandlerQueue } from "#delivery/handler-queue.ts";
+import { CONSECUTIVE_FAILURES, DELIVERY_LIMITS, type DeliveryLimits } from "#delivery/limits.ts";
 import { type Notification, notificationOf } from "#delivery/notification.ts";
 import { ReceiverQueues } from "#delivery/queue/receiver-queue.ts";
 import { VirtualClock } from "#lib/clock.ts";

@@ -2,8 +2,12 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { DELIVERY_LIMITS, GROUP_REQUEST_WEIGHT, GROUPED_ALERTS_PER_SLICE } from "#alert/limits.ts";
 import { HandlerQueue } from "#delivery/handler-queue.ts";
+import {
+  DELIVERY_LIMITS,
+  GROUP_REQUEST_WEIGHT,
+  GROUPED_ALERTS_PER_SLICE,
+} from "#delivery/limits.ts";
 import { notificationOf } from "#delivery/notification.ts";
 import { PriorityQueue } from "#delivery/queue/priority.ts";
 import { ReceiverQueues } from "#delivery/queue/receiver-queue.ts";

@@ -3,8 +3,8 @@
 import { expect, spyOn, test } from "bun:test";
 import { stateOf } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { SWEEP_INTERVAL_MS } from "#alert/limits.ts";
 import { SENT } from "#alert/outcome.ts";
+import { SWEEP_INTERVAL_MS } from "#delivery/limits.ts";
 import { notificationHandlers, notificationLog } from "#delivery/log/log-rows.ts";
 import { Reconciler } from "#delivery/reconciler.ts";
 import { SeededRandom } from "#lib/random.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { OMISSION_REPORTED_MS } from "#alert/limits.ts";
 import { shortMessage } from "#alert/message/message.ts";
 import { SENT } from "#alert/outcome.ts";
+import { OMISSION_REPORTED_MS } from "#delivery/limits.ts";
 import { OmittedParts } from "#delivery/omitted-parts.ts";
 import { orMinimal } from "#delivery/outgoing-message.ts";
 import { omissionIssues } from "#health/checks/receivers.ts";

@@ -3,14 +3,15 @@
 import { describe, expect, test } from "bun:test";
 import type { Delivery } from "#alert/handler.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { DELIVERY_LIMITS, RATE_LIMITS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { HandlerQueue } from "#delivery/handler-queue.ts";
+import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { notificationOf } from "#delivery/notification.ts";
 import { ReceiverQueues } from "#delivery/queue/receiver-queue.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { RATE_LIMITS } from "#ownership/limits.ts";
 import { bench, delivery, event, FakeKind, quiet, spec } from "../alert/support.ts";
 
 /** Takes a request, or says how long it wants none, ms; `undefined`: it does not say. */

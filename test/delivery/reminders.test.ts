@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import { DELETED_HANDLER_KEPT_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
+import { DELETED_HANDLER_KEPT_MS } from "#delivery/limits.ts";
 import {
   bench,
   event,

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { MIGRATION_CHECK_MS, MIGRATION_WAIT_MAX_MS } from "#alert/limits.ts";
+import { MIGRATION_CHECK_MS, MIGRATION_WAIT_MAX_MS } from "#delivery/limits.ts";
 import { TopicMigration } from "#delivery/topic-migration.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { event } from "../alert/support.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { readCheckIn, timeAllowedMs } from "#http/alertmanager/check-in-request.ts";
 import { submitAlerts } from "#http/alertmanager/submit.ts";
 import { webhookAlerts } from "#http/alertmanager/webhook-alerts.ts";
-import { POSTED_ANNOTATIONS_LENGTH_MAX } from "#ingest/limits.ts";
+import { POSTED_ANNOTATIONS_LENGTH_MAX } from "#posted-alerts/limits.ts";
 
 const checkIn = (query, body = "") =>
   readCheckIn({

@@ -5,8 +5,8 @@
 
 import { expect } from "bun:test";
 import { CRITICAL, type Level } from "#alert/level.ts";
-import { PUSH_BUNDLE_WAIT_MS } from "#alert/limits.ts";
 import { fieldsText, signatureOf } from "#clients/twilio/signature.ts";
+import { PUSH_BUNDLE_WAIT_MS } from "#delivery/limits.ts";
 import { ntfy } from "#handlers/kinds/ntfy.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
 import { post } from "#handlers/kinds/post.ts";

@@ -10,14 +10,14 @@ import { type ActiveAlert, alertRow, evaluationRow } from "#engine/prometheus/ru
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { DeletedRules, type DeletedRulesDeps } from "#orphans/deleted-rules.ts";
-import type { OpenAlert } from "#orphans/open-alerts.ts";
-import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
 import {
   DELETED_CHECK_MS,
   DELETED_RULE_STAGGER_MS,
   DELETED_RULE_WAIT_MAX_MS,
   DELETION_WAIT_MS,
-} from "#tasks/limits.ts";
+} from "#orphans/limits.ts";
+import type { OpenAlert } from "#orphans/open-alerts.ts";
+import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import { promises } from "#test/cluster/rpc/fake-network.ts";

@@ -4,9 +4,9 @@ import { expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { ORPHAN_CACHE_MS } from "#orphans/limits.ts";
 import type { OpenAlert } from "#orphans/open-alerts.ts";
 import { OrphanedAlerts, type OrphanedAlertsDeps } from "#orphans/orphaned-alerts.ts";
-import { ORPHAN_CACHE_MS } from "#tasks/limits.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 

@@ -1,10 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { DISK_RETRY_MS } from "#alert/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { HLC_AHEAD_MAX_MS, lastOf, millisOf } from "#lib/hybrid-clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { EventStamps } from "#ownership/event-stamps.ts";
-import { HLC_RESERVE_MS, HLC_WARN_EVERY_MS } from "#ownership/limits.ts";
+import { DISK_RETRY_MS, HLC_RESERVE_MS, HLC_WARN_EVERY_MS } from "#ownership/limits.ts";
 import { HYBRID_CLOCK_ROW, hybridClock } from "#ownership/tables.ts";
 import { StorageError, type Write } from "#storage/store.ts";
 import { FakeNetwork, memberId, promises } from "#test/cluster/rpc/fake-network.ts";

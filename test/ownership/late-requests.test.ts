@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { SENT } from "#alert/outcome.ts";
+import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
 
 /** The first owner is paused during its request for event 1, and the others send events 1 and 2. */

@@ -1,8 +1,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
-import { DISK_RETRY_MS } from "#alert/limits.ts";
-import type { EventOrder, EventSink, SendResult } from "#alert/ports.ts";
+import type { EventOrder } from "#alert/ports.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { Rpc } from "#cluster/ports.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
@@ -10,7 +9,9 @@ import { systemClock } from "#daemon/process/system.ts";
 import { type Clock, VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
+import type { EventSink, SendResult } from "#ownership/contract.ts";
 import {
+  DISK_RETRY_MS,
   MESSAGE_BATCH_DELAY_MS,
   REMOVAL_WAIT_MS,
   ROWS_COLLECTED_MAX,

@@ -5,10 +5,10 @@ import { type AlertEvent, dataTimeOf, eventKey, eventOf } from "#alert/event.ts"
 import { levelName } from "#alert/level.ts";
 import { TopicTable } from "#alert/topic-table.ts";
 import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
-import { POSTED_AGAIN_MS, POSTED_HOLD_MS, RECEIVED_WAITING_MAX } from "#ingest/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { PeerLeases } from "#posted-alerts/calls/read-leases.ts";
+import { POSTED_AGAIN_MS, POSTED_HOLD_MS, RECEIVED_WAITING_MAX } from "#posted-alerts/limits.ts";
 import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
 import { ReceivedAlerts } from "#posted-alerts/received-alerts.ts";
 import { DEFAULT_RULE_SETTINGS } from "#rules/prometheus/rule-settings.ts";

@@ -6,8 +6,8 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { formatHostPort } from "#cluster/messages/ip.ts";
+import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { type AlertPlan, DATA_TIME, type RaisedEvent } from "./faults/alert-plan.ts";
 import { AlertProgram } from "./faults/alert-program.ts";

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { OK } from "#alert/level.ts";
-import { DELETION_WAIT_MS } from "#tasks/limits.ts";
+import { DELETION_WAIT_MS } from "#orphans/limits.ts";
 import { hook, ROUTES, SCRIPT, Site } from "./edits/site.ts";
 import { serverOf } from "./histories/sim-cluster.ts";
 

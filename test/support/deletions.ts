@@ -1,7 +1,7 @@
 /** Backdates task deletions in a stopped daemon's database, to skip their grace period. */
 
 import { Database } from "bun:sqlite";
-import { DELETION_WAIT_MS } from "#tasks/limits.ts";
+import { DELETION_WAIT_MS } from "#orphans/limits.ts";
 import { type Member, until } from "../../scripts/lab/lab.ts";
 
 export function backdateDeletions(directory: string): void {

@@ -5,7 +5,7 @@ import type { Labels } from "#alert/group-notification.ts";
 import { CRITICAL, levelName } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { Route } from "#alertmanager/routes.ts";
-import { EFFECT_PROBES_MAX } from "#tasks/limits.ts";
+import { EFFECT_PROBES_MAX } from "../limits.ts";
 import {
   type Comparison,
   type Effect,

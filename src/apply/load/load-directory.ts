@@ -10,7 +10,7 @@ import { type Finding, isError } from "#definitions/directory-source.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
-import { LOAD_LATER_MS, LOAD_RETRIES_MAX, LOAD_RETRY_MS } from "#tasks/limits.ts";
+import { LOAD_LATER_MS, LOAD_RETRIES_MAX, LOAD_RETRY_MS } from "../limits.ts";
 import type { LoadServices } from "./load-run.ts";
 import { LoadRun } from "./load-run.ts";
 import { watchVolumes } from "./volume-watch.ts";

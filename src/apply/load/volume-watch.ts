@@ -9,7 +9,7 @@
 import { readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
-import { LOAD_POLL_MS } from "#tasks/limits.ts";
+import { LOAD_POLL_MS } from "../limits.ts";
 
 /** Does not poll unless a directory, or a folder directly in it, is such a volume. */
 export function watchVolumes(

@@ -3,7 +3,6 @@
 import { claimOf } from "#alert/acks/ack-url.ts";
 import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
 import { AlertHistory } from "#alert/history/alert-history.ts";
-import type { DeliveryLimits } from "#alert/limits.ts";
 import type { ChartSource } from "#alert/message/chart.ts";
 import { StoredHistory } from "#alert/tables/stored-history.ts";
 import { AlertmanagerStats } from "#alertmanager/stats.ts";
@@ -11,6 +10,7 @@ import { AckLinks } from "#auth/ack-links.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import { AlertService } from "#delivery/alert-service.ts";
+import type { DeliveryLimits } from "#delivery/limits.ts";
 import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
 import { endPrograms } from "#handlers/programs.ts";
 import { AlertRates } from "#health/alert-rates.ts";

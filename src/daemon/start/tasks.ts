@@ -2,13 +2,13 @@
 
 import { type EventState, RULES_TOPIC } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
-import type { HandlerDefinitions } from "#alert/ports.ts";
 import { Owners } from "#apply/owners.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
 import { Transactions } from "#apply/transactions.ts";
 import type { CatchUp } from "#catch-up/catch-up.ts";
 import { onDeparture } from "#cluster/departures.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
+import type { HandlerDefinitions } from "#delivery/ports.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
 import { sideloadSources } from "#engine/nodes/sideload.ts";
 import { sharedDefinitions } from "#health/doctor/local-inventory.ts";

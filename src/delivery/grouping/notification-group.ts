@@ -6,9 +6,9 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
-import type { Sent } from "#alert/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
+import type { Sent } from "#ownership/contract.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { Notification } from "../notification.ts";
 

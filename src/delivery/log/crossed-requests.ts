@@ -12,9 +12,9 @@
 
 import { isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
-import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
-import type { Sent } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
+import type { Sent } from "#ownership/contract.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "../limits.ts";
 import type { LogRecord } from "./record.ts";
 
 export interface RequestInFlight {

@@ -6,7 +6,7 @@
  */
 
 import { OK } from "#alert/level.ts";
-import type { Sent } from "#alert/ports.ts";
+import type { Sent } from "#ownership/contract.ts";
 import { type LogRecord, MOVED } from "./record.ts";
 
 export type Displaced = Pick<Sent, "receiver" | "atMs">;

@@ -6,8 +6,9 @@
 import { BEFORE_ALL, type EventState, originalOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import type { Completion, EventPosition, EventSink } from "#alert/ports.ts";
+import type { EventPosition } from "#alert/ports.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { Completion, EventSink } from "#ownership/contract.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { LogRecord } from "./record.ts";

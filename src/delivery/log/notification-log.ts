@@ -9,13 +9,13 @@
 import { BEFORE_ALL, type EventState, firingSince } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { CLOCK_SKEW_MS } from "#alert/limits.ts";
-import type { Completion, LogEntry, Sent } from "#alert/ports.ts";
 import type { StoredDefinition } from "#alert/stored-definition.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
+import type { Completion, LogEntry, Sent } from "#ownership/contract.ts";
 import type { Store, Write } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
+import { CLOCK_SKEW_MS } from "../limits.ts";
 import { haveCrossed, mayStillCross } from "./crossed-requests.ts";
 import { addDisplaced, displacedBy } from "./displaced.ts";
 import { HandlerLog } from "./handler-log.ts";

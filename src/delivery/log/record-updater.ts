@@ -3,13 +3,13 @@
 import { type AlertEvent, BEFORE_ALL, type EventState, eventOf, originalOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { REFRESH_MIN_MS } from "#alert/limits.ts";
-import type { Completion } from "#alert/ports.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
+import type { Completion } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
 import { startEscalation } from "../escalation/timers.ts";
+import { REFRESH_MIN_MS } from "../limits.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { sentOf } from "./log-rows.ts";
 import { type LogRecord, otherLevel, positionOf } from "./record.ts";

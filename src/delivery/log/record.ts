@@ -3,9 +3,10 @@
 import { type AlertEvent, BEFORE_ALL } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
-import type { EventPosition, LogEntry, Sent } from "#alert/ports.ts";
+import type { EventPosition } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
+import type { LogEntry, Sent } from "#ownership/contract.ts";
 import type { Decision, Situation } from "../due.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
 import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";

@@ -3,13 +3,13 @@
 import { DigestTexts } from "#alert/digest-texts.ts";
 import type { GroupPolicy } from "#alert/group-policy.ts";
 import type { CheckedHandler } from "#alert/handler-kinds.ts";
+import { GROUP_EVENTS_MAX } from "#alert/limits.ts";
 import {
-  GROUP_EVENTS_MAX,
   PHONE_BUNDLE_INTERVAL_MS,
   PHONE_BUNDLE_WAIT_MS,
   PUSH_BUNDLE_WAIT_MS,
   PUSH_BURST,
-} from "#alert/limits.ts";
+} from "../limits.ts";
 
 /** One group for all alerts of a handler, without delays. */
 export function wholeTopicPolicy(): GroupPolicy {

@@ -11,7 +11,6 @@ import type { Handler, HandlerKind } from "#alert/handler.ts";
 import type { CheckedHandler } from "#alert/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
 import { oncallPageUrl } from "#alert/page-url.ts";
-import type { Ownership } from "#alert/ports.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { parseTime } from "#lib/time.ts";
 import type { ContactMethod, Directory } from "#oncall/directory.ts";
@@ -23,6 +22,7 @@ import {
   requestedSwap,
 } from "#oncall/notifications/shift-notification-event.ts";
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
+import type { Ownership } from "#ownership/contract.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { Attaching } from "../handler-manager.ts";

@@ -6,7 +6,7 @@
  */
 
 import type { Level } from "#alert/level.ts";
-import { OLDEST_FIRST_EVERY } from "#alert/limits.ts";
+import { OLDEST_FIRST_EVERY } from "../limits.ts";
 
 /** The next notification of one alert at one handler. */
 export interface QueueEntry {

@@ -10,8 +10,8 @@
  * therefore costs only a few throttled requests, and a raised limit is still detected.
  */
 
-import { RATE_LIMITS as limits } from "#alert/limits.ts";
-import type { ReceiverRate } from "#alert/ports.ts";
+import type { ReceiverRate } from "#ownership/contract.ts";
+import { RATE_LIMITS as limits } from "#ownership/limits.ts";
 
 /**
  * The golden ratio's fraction, used as deterministic jitter: its multiples spread evenly modulo 1.

@@ -7,10 +7,10 @@
  */
 
 import type { Level } from "#alert/level.ts";
-import { GROUP_REQUEST_WEIGHT, GROUPED_ALERTS_PER_SLICE, QUEUES_SWEEP_AT } from "#alert/limits.ts";
 import type { Outcome } from "#alert/outcome.ts";
-import type { ReceiverRate } from "#alert/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
+import type { ReceiverRate } from "#ownership/contract.ts";
+import { GROUP_REQUEST_WEIGHT, GROUPED_ALERTS_PER_SLICE, QUEUES_SWEEP_AT } from "../limits.ts";
 import { PriorityQueue, type QueueEntry } from "./priority.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 

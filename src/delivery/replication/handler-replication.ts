@@ -9,7 +9,7 @@
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
-import type { HandlerDefinitions, HandlerEdit, HandlerTable, TopicDeletion } from "#alert/ports.ts";
+import type { TopicDeletion } from "#alert/ports.ts";
 import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
@@ -34,6 +34,7 @@ import { shownStatus } from "#cluster/shown-status.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { EventStamps } from "#ownership/event-stamps.ts";
+import type { HandlerDefinitions, HandlerEdit, HandlerTable } from "../ports.ts";
 import {
   encodeHandler,
   type HandlerDefinition,

@@ -5,9 +5,9 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { HANDLER_TEST_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { ActiveHandler } from "../active-handler.ts";
+import { HANDLER_TEST_MS } from "../limits.ts";
 import { notificationOf } from "../notification.ts";
 
 /** Resolves to the error, or an empty string on success. The test has a timeout. */

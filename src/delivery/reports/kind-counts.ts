@@ -1,6 +1,6 @@
 /** Counters specific to a handler kind, with the names and tags that upstream's dashboards use. */
 
-import { KIND_COUNTS_MAX } from "#alert/limits.ts";
+import { KIND_COUNTS_MAX } from "../limits.ts";
 import type { AlertStatistic } from "./reports.ts";
 
 export class KindCounts {

@@ -6,7 +6,7 @@
 import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { AggregateStore } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
-import type { DeferredEvent } from "#alert/ports.ts";
+import type { DeferredEvent } from "#ownership/contract.ts";
 import { aggregatedEvents } from "#ownership/tables.ts";
 import { put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";

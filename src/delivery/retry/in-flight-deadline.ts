@@ -1,7 +1,7 @@
 /** Marks a deferred event as in flight until its outcome is known or a deadline passes. */
 
-import { IN_FLIGHT_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
+import { IN_FLIGHT_MAX_MS } from "../limits.ts";
 
 export interface InFlightState {
   /** The deadline for the outcome, in monotonic ms. */

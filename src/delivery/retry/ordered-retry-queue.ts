@@ -7,21 +7,21 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import {
-  DEFERRED_AGE_MAX_MS,
-  ORDERED_EVENTS_MAX,
-  RECONCILE_TICK_MS,
-  SUSPECT_TRIES,
-} from "#alert/limits.ts";
-import type { DeferredEvent, SendEnd } from "#alert/ports.ts";
 import type { Waiting } from "#alert/waits.ts";
 import type { Clock } from "#lib/clock.ts";
 import { decoder, Integer, Text, tuple } from "#lib/decoder.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime } from "#lib/time.ts";
+import type { DeferredEvent, SendEnd } from "#ownership/contract.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
 import type { Decision } from "../due.ts";
 import type { Explanation } from "../explain.ts";
+import {
+  DEFERRED_AGE_MAX_MS,
+  ORDERED_EVENTS_MAX,
+  RECONCILE_TICK_MS,
+  SUSPECT_TRIES,
+} from "../limits.ts";
 import { type InFlightState, isInFlight, markInFlight } from "./in-flight-deadline.ts";
 import { PersistentEventTable } from "./persistent-event-table.ts";
 import {

@@ -1,8 +1,8 @@
 /** A persistent map of events, with a periodic timer that runs while the map is not empty. */
 
 import type { AlertEvent } from "#alert/event.ts";
-import type { DeferredEvent } from "#alert/ports.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
+import type { DeferredEvent } from "#ownership/contract.ts";
 import { deferredEvents } from "#ownership/tables.ts";
 import { put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";

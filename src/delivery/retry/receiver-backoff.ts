@@ -7,8 +7,8 @@
  * accepted suspect releases two more.
  */
 
-import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, SUSPECT_TRIES } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
+import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, SUSPECT_TRIES } from "../limits.ts";
 
 /** The retry state of one event. */
 export interface Retry {

@@ -8,7 +8,6 @@
 
 import { type EventState, startOf } from "#alert/event.ts";
 import type { Labels } from "#alert/group-notification.ts";
-import { GROUP_GATHER_MS } from "#alert/limits.ts";
 import { GROUP_LINGER_MS } from "#alertmanager/limits.ts";
 import { labelValue } from "#alertmanager/matchers.ts";
 import type { RoutedTopics } from "#alertmanager/routed-topics.ts";
@@ -17,6 +16,7 @@ import { digestOf } from "#cluster/placement/ranking.ts";
 import { type HeapTimer, TimerHeap } from "#lib/timer-heap.ts";
 import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";
+import { GROUP_GATHER_MS } from "../limits.ts";
 import { type AlertInstance, isFiringAt } from "./alert-instances.ts";
 import { hashOf } from "./group-entry.ts";
 import { groupFlushes } from "./group-tables.ts";

@@ -7,9 +7,9 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import { CROSSED_REQUEST_WINDOW_MS } from "#alert/limits.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { convert, mapOf, Text } from "#lib/decoder.ts";
+import { CROSSED_REQUEST_WINDOW_MS } from "../limits.ts";
 
 /** The flags of an alert. The first two are its status in the last request. */
 export const FIRING = 1;

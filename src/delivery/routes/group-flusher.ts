@@ -6,18 +6,13 @@
 
 import { RULES_TOPIC } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
-import {
-  BACKOFF_MAX_MS,
-  BACKOFF_MIN_MS,
-  RECONCILE_SLICE,
-  RECONCILE_TICK_MS,
-} from "#alert/limits.ts";
-import type { SendEnd } from "#alert/ports.ts";
 import { FLUSH_SKEW_MS, IDLE_TURNS_RETRIED } from "#alertmanager/limits.ts";
 import type { Cancel } from "#lib/clock.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
+import type { SendEnd } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
 import { MUTED_RECOVERY, NEVER_NOTIFIED, stopped } from "../explain.ts";
+import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import { UNSURE } from "./group-entry.ts";
 import { type GroupPlan, type GroupTarget, NO_RECOVERIES, planOf } from "./group-plan.ts";

@@ -6,8 +6,8 @@
 
 import { eventOf, RULES_TOPIC } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
-import type { Completion, EventSink, LogEntry } from "#alert/ports.ts";
 import { addDuration } from "#lib/time.ts";
+import type { Completion, EventSink, LogEntry } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { LogRecord } from "../log/record.ts";

@@ -2,7 +2,7 @@
 
 import { dataTimeOf, type EventState, RULES_TOPIC } from "#alert/event.ts";
 import { FIRING_LEVELS, OK } from "#alert/level.ts";
-import { DEFERRED_AGE_MAX_MS, DELETED_HANDLER_KEPT_MS, RECOVERED_KEPT_MS } from "#alert/limits.ts";
+import { RECOVERED_KEPT_MS } from "#alert/limits.ts";
 import type { OpenIntegration } from "#alert/tables/deleted-alerts.ts";
 import type { TracedEvent } from "#alert/trace.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
@@ -10,6 +10,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Explanation, GIVEN_UP } from "../explain.ts";
+import { DEFERRED_AGE_MAX_MS, DELETED_HANDLER_KEPT_MS } from "../limits.ts";
 import {
   type AlertGroup,
   AlertGroups,

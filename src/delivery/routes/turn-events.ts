@@ -6,9 +6,9 @@
 import { Type } from "@sinclair/typebox";
 import { type AlertEvent, eventOf, RULES_TOPIC } from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import type { SendResult } from "#alert/ports.ts";
 import { decoder } from "#lib/decoder.ts";
 import { NS_PER_MS, type Time } from "#lib/time.ts";
+import type { SendResult } from "#ownership/contract.ts";
 import { encodeEntry, type GroupEntry, GroupEntrySchema, hashOf } from "./group-entry.ts";
 
 export const TURN_PREFIX = "\u0000group ";

@@ -2,7 +2,7 @@
 
 import { WARNING } from "#alert/level.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
-import type { DeliveryReports, HandlerIssue } from "#alert/ports.ts";
+import type { DeliveryReports, HandlerIssue } from "#delivery/ports.ts";
 import type { HealthIssue } from "../health-issue.ts";
 
 /** Reports a handler before any alert needs it. */

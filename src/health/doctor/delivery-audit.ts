@@ -1,6 +1,6 @@
 /** Checks on every member that no notification is due without being scheduled. */
 
-import type { DeliveryAudit } from "#alert/ports.ts";
+import type { DeliveryAudit } from "#delivery/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { DoctorReport, Problem } from "./report.ts";
 

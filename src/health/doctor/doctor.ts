@@ -6,11 +6,11 @@
  * is missing.
  */
 
-import type { DeliveryAudit } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { askMembers } from "#cluster/rpc/ask-members.ts";
 import { serve } from "#cluster/rpc/typed-calls.ts";
 import { PROTOCOL_MAX, PROTOCOL_MIN } from "#cluster/transport/hello.ts";
+import type { DeliveryAudit } from "#delivery/ports.ts";
 import { checkMembers } from "../calls/check-members.ts";
 import { memberFacts } from "../calls/member-facts.ts";
 import { auditWithin, overdueProblems } from "./delivery-audit.ts";

@@ -5,7 +5,6 @@
 
 import { createHash } from "node:crypto";
 import type { HandlerSpec } from "#alert/handler.ts";
-import type { HandlerDefinitions } from "#alert/ports.ts";
 import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import { serviceSection } from "#config/daemon-config.ts";
@@ -15,6 +14,7 @@ import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 import { PROMETHEUS_URL } from "#config/sections/prometheus.ts";
 import { protocolMismatches } from "#config/subscription-protocol.ts";
 import { sortedDeep } from "#definitions/definition.ts";
+import type { HandlerDefinitions } from "#delivery/ports.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { formatDbrp } from "#model/dbrp.ts";
 import type { ContactMethodDefinition } from "#oncall/person.ts";

@@ -1,9 +1,9 @@
 /** The data that members exchange for the doctor. `diagnose.ts` interprets it. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import type { DeliveryAudit } from "#alert/ports.ts";
 import type { ClockReading } from "#cluster/clock-difference.ts";
 import type { MemberId, MemberStatus } from "#cluster/ports.ts";
+import type { DeliveryAudit } from "#delivery/ports.ts";
 import { Count, listOf, Text } from "#lib/decoder.ts";
 import type { Inventory } from "./inventory.ts";
 

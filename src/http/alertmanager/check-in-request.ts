@@ -2,12 +2,12 @@
 
 import { CheckInQuery } from "#api/alert-sources.ts";
 import { parseCron } from "#engine/batches/cron-times.ts";
-import { CHECK_IN_FORM_BYTES_MAX } from "#ingest/limits.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import { parsePrometheusDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readZone } from "#lib/input/zone.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { CHECK_IN_FORM_BYTES_MAX } from "#posted-alerts/limits.ts";
 import { badRequest } from "../errors.ts";
 import { readBody } from "../middleware/body.ts";
 import { queryReader } from "../middleware/validate.ts";

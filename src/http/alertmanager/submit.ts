@@ -4,7 +4,7 @@ import {
   POSTED_ANNOTATIONS_LENGTH_MAX,
   POSTED_ANNOTATIONS_MAX,
   POSTED_LABELS_LENGTH_MAX,
-} from "#ingest/limits.ts";
+} from "#posted-alerts/limits.ts";
 import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
 import { badRequest, overloaded } from "../errors.ts";
 import { authorizeWrite } from "../middleware/authenticate.ts";

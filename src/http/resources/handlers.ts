@@ -6,9 +6,9 @@
  */
 
 import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
-import type { HandlerEdit } from "#alert/ports.ts";
 import { type Handler, HandlerBody } from "#api/handlers.ts";
 import type { Principal } from "#auth/permissions.ts";
+import type { HandlerEdit } from "#delivery/ports.ts";
 import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import { checkedSpec } from "#tasks/definition-bodies.ts";
 import { advisoriesOf } from "../advisories.ts";

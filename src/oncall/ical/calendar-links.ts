@@ -5,10 +5,10 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { ROTAS_MAX } from "#alert/limits.ts";
 import { Text } from "#lib/decoder.ts";
 import type { Random } from "#lib/random.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
+import { ROTAS_MAX } from "../limits.ts";
 
 const CalendarLink = Type.Object({
   /** ID of the rota. */

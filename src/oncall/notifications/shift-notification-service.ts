@@ -7,17 +7,17 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import { INFO, WARNING } from "#alert/level.ts";
-import {
-  SHIFT_REMINDERS_PLAN_MS,
-  SHIFT_REMINDERS_TICK_MS,
-  SWAP_NOTIFICATION_MS,
-} from "#alert/limits.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { DirectoryService } from "../directory-service.ts";
+import {
+  SHIFT_REMINDERS_PLAN_MS,
+  SHIFT_REMINDERS_TICK_MS,
+  SWAP_NOTIFICATION_MS,
+} from "../limits.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
 import { withYields } from "../shifts.ts";

@@ -7,9 +7,9 @@
  * Daily shifts get no reminder a day ahead, because people ignore messages that arrive every day.
  */
 
-import { MOVED_SHIFTS_MS, SWAP_NOTIFICATION_MS } from "#alert/limits.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
+import { MOVED_SHIFTS_MS, SWAP_NOTIFICATION_MS } from "../limits.ts";
 import type { Span } from "../person.ts";
 import type { Swap } from "../records.ts";
 import type { ScheduleRecords } from "../schedule.ts";

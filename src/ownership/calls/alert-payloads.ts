@@ -7,7 +7,6 @@
 
 import { Type } from "@sinclair/typebox";
 import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
-import type { ReceiverRate } from "#alert/ports.ts";
 import { ExpirySchema, LevelSchema, Tags } from "#alert/schemas.ts";
 import { StoredDefinitionSchema } from "#alert/stored-definition.ts";
 import { MemberSchema, Uuid } from "#cluster/rpc/wire-member.ts";
@@ -26,6 +25,7 @@ import {
   Unknown,
 } from "#lib/decoder.ts";
 import type { Wire } from "#lib/wire-type.ts";
+import type { ReceiverRate } from "../contract.ts";
 import type { Before, PeerMessage, SendQueueId } from "../protocol/peer-messages.ts";
 import { positionAt, type Stamp } from "../stamp.ts";
 import { withAttempt } from "./attempt-time.ts";

@@ -7,13 +7,13 @@
  */
 
 import { OK } from "#alert/level.ts";
-import { RATE_LIMITS } from "#alert/limits.ts";
-import type { ReceiverRate, SendEnd, SendResult } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { addDuration } from "#lib/time.ts";
 import type { Deps } from "../components.ts";
+import type { ReceiverRate, SendEnd, SendResult } from "../contract.ts";
 import type { Reason } from "../counters.ts";
 import { wasSentBefore } from "../dedup/resend-event.ts";
+import { RATE_LIMITS } from "../limits.ts";
 import {
   addSent,
   type PendingEvent,

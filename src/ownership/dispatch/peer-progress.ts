@@ -5,9 +5,8 @@
  * event.
  */
 
-import { RATE_LIMITS } from "#alert/limits.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { CACHED_MAX } from "../limits.ts";
+import { CACHED_MAX, RATE_LIMITS } from "../limits.ts";
 import type { CompletionEntry, SendQueueId } from "../protocol/peer-messages.ts";
 
 /** The activity of one member's queue for one handler, in active time. */

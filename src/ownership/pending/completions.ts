@@ -7,9 +7,9 @@
  * incremental syncs, and an XOR checksum detects equal tables.
  */
 
-import type { LogEntry } from "#alert/ports.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import type { LogEntry } from "../contract.ts";
 import { COMPLETION_IDS_MAX } from "../limits.ts";
 import type { CompletionEntry } from "../protocol/peer-messages.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";

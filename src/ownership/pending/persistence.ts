@@ -8,11 +8,16 @@
  * rows that they finish.
  */
 
-import { DISK_RETRY_MS } from "#alert/limits.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Deps } from "../components.ts";
-import { REMOVAL_WAIT_MS, SAFE_WAIT_MS, SENT_WITHIN_MS, SHARED_ROWS_MAX } from "../limits.ts";
+import {
+  DISK_RETRY_MS,
+  REMOVAL_WAIT_MS,
+  SAFE_WAIT_MS,
+  SENT_WITHIN_MS,
+  SHARED_ROWS_MAX,
+} from "../limits.ts";
 import type { CompletionEntry } from "../protocol/peer-messages.ts";
 import type { WriteEnd } from "./journal.ts";
 import type { PendingEvent } from "./pending-event.ts";

@@ -3,12 +3,12 @@
 import { Type } from "@sinclair/typebox";
 import { BEFORE_ALL } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import type { LogEntry } from "#alert/ports.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { Count, convert, decoder, listOf, nullable, Text, tuple } from "#lib/decoder.ts";
 import type { Time } from "#lib/time.ts";
 import type { Wire } from "#lib/wire-type.ts";
 import { encodeStamp, PositionSchema } from "../calls/alert-payloads.ts";
+import type { LogEntry } from "../contract.ts";
 
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;

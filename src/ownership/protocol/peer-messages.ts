@@ -11,8 +11,8 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import type { LogEntry, ReceiverRate } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import type { LogEntry, ReceiverRate } from "../contract.ts";
 import type { Stamp } from "../stamp.ts";
 
 /** Identifies a send queue: the events of one alert for one handler. */

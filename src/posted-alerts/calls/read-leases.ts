@@ -11,9 +11,9 @@ import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { askMembers } from "#cluster/rpc/ask-members.ts";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { serve } from "#cluster/rpc/typed-calls.ts";
-import { POSTED_EXPIRED_AT_ONCE } from "#ingest/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 import { listOf, Text } from "#lib/decoder.ts";
+import { POSTED_EXPIRED_AT_ONCE } from "../limits.ts";
 
 const PeerLease = Type.Object({
   id: Text,

@@ -10,7 +10,6 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { HandlerKind } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
-import type { Ownership } from "#alert/ports.ts";
 import { AlertService } from "#delivery/alert-service.ts";
 import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
 import { UNCONNECTED } from "#delivery/unconnected-ownership.ts";
@@ -24,6 +23,7 @@ import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
 import { SeriesTable } from "#model/series-table.ts";
+import type { Ownership } from "#ownership/contract.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { OfflinePorts } from "./offline-ports.ts";
 

@@ -3,8 +3,8 @@
 import { describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import { ORDERED_EVENTS_MAX } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
+import { ORDERED_EVENTS_MAX } from "#delivery/limits.ts";
 import { OrderedRetryQueue } from "#delivery/retry/ordered-retry-queue.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { VirtualClock } from "#lib/clock.ts";

@@ -1,9 +1,9 @@
 /** The doctor's audit of the notification log: its timeout, its findings and its summary. */
 
 import { expect, test } from "bun:test";
-import type { DeliveryAudit } from "#alert/ports.ts";
 import { deliveryLines } from "#cli/commands/doctor.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import type { DeliveryAudit } from "#delivery/ports.ts";
 import { auditWithin, overdueProblems } from "#health/doctor/delivery-audit.ts";
 
 const CLEAN: DeliveryAudit = { records: 7, overdue: 0, deferred: 0, retrying: 0 };

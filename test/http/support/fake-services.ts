@@ -8,13 +8,14 @@ import { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import type { EventState } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
-import type { HandlerDefinitions, HandlerEdit, TopicInfo, Topics } from "#alert/ports.ts";
+import type { TopicInfo, Topics } from "#alert/ports.ts";
 import { Owners } from "#apply/owners.ts";
 import { Transactions } from "#apply/transactions.ts";
 import { AckLinks } from "#auth/ack-links.ts";
 import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, Membership, MemberView } from "#cluster/ports.ts";
 import { formatJsonLine, formatLogfmt } from "#daemon/log/log-format.ts";
+import type { HandlerDefinitions, HandlerEdit } from "#delivery/ports.ts";
 import type {
   EngineHost,
   SentChunk,

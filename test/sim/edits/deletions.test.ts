@@ -1,7 +1,7 @@
 /** A task is deleted while its members disagree about which alerts are firing. */
 
 import { expect, test } from "bun:test";
-import { DELETION_WAIT_MS } from "#tasks/limits.ts";
+import { DELETION_WAIT_MS } from "#orphans/limits.ts";
 import { Site } from "./site.ts";
 
 test.each([0, 1, 2])("the recovery is sent although member %i has missed the alert", (index) => {

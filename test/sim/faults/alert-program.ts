@@ -9,7 +9,6 @@
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { defineHandler, type HandlerSpec } from "#alert/handler.ts";
-import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { option, optionsSchema } from "#alert/option-schema.ts";
 import { Join } from "#cluster/join.ts";
 import { HANDOVER_MS } from "#cluster/limits.ts";
@@ -20,6 +19,7 @@ import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { AlertService } from "#delivery/alert-service.ts";
+import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { silentLog } from "#lib/log.ts";

@@ -1,7 +1,7 @@
 /** What docs/notifications.md and docs/on-call.md promise, as checks of a recording. */
 
 import { OK } from "#alert/level.ts";
-import { DELIVERY_LIMITS, TIMER_TOLERANCE_MS } from "#alert/limits.ts";
+import { DELIVERY_LIMITS, TIMER_TOLERANCE_MS } from "#delivery/limits.ts";
 import { isInhibitedAt } from "./definitions.ts";
 import { type History, historiesOf } from "./history.ts";
 import { DC_OF, escalates, levelAt, TICK_MS } from "./plan.ts";

@@ -1,6 +1,5 @@
 /** The process of one member: the daemon's features over a virtual clock, disk and network. */
 
-import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import type { SilenceService } from "#alert/silences/silence-service.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import { clusterSettings } from "#config/cluster-settings.ts";
@@ -10,6 +9,7 @@ import { openFeatures, startTasks } from "#daemon/features.ts";
 import { Registry } from "#daemon/member.ts";
 import type { Tasks } from "#daemon/start/tasks.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
+import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { BatchSource } from "#engine/io-ports.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";

@@ -6,9 +6,9 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { LEFT } from "#cluster/messages/message.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { DISPUTE_DELAY_SHARE, HOLDS_PER_DELAY } from "#ownership/limits.ts";
 import { programOf } from "../alert-run.ts";
 import type { AlertPlan } from "../faults/alert-plan.ts";

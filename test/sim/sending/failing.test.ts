@@ -1,7 +1,7 @@
 /** A receiver that accepts nothing for a while: how soon it gets which events, and how often, in virtual time. */
 
 import { describe, expect, test } from "bun:test";
-import { BACKOFF_MAX_MS } from "#alert/limits.ts";
+import { BACKOFF_MAX_MS } from "#delivery/limits.ts";
 import { seeds } from "#test/support/seeds.ts";
 import { Town } from "../world/town.ts";
 

@@ -1,0 +1,119 @@
+/** What delivery offers to the API, to replication and to health checks. */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerReport } from "#alert/handler-report.ts";
+import type { AlertTimeline } from "#alert/history/timeline.ts";
+import type { PartKind } from "#alert/optional-parts.ts";
+import type { HandlerHealth } from "#alert/ports.ts";
+import type { Recipient } from "#alert/recipient.ts";
+import type { TraceEvaluation } from "#alert/trace.ts";
+import type { Wait } from "#alert/waits.ts";
+import type { PropertyCall } from "#tick/environment.ts";
+
+/** The attached topic handlers, as handler replication sees them. */
+export interface HandlerTable {
+  /**
+   * Validates a handler, and returns an error message or `undefined`. `force` allows references to
+   * configuration that does not exist yet.
+   */
+  check(spec: HandlerSpec, force?: boolean): string | undefined;
+  /** Attaches a handler. An existing handler with the same topic and ID is drained and closed. */
+  set(spec: HandlerSpec): void;
+  remove(topic: string, id: string): void;
+}
+
+/** The result of a handler edit. `error` is the message without the route's prefix. */
+export type HandlerEdit =
+  | { readonly kind: "done" }
+  | { readonly kind: "refused"; readonly error: string; readonly code?: "owner-unreachable" };
+
+/** The replicated topic handler definitions, as the API sees them. */
+export interface HandlerDefinitions {
+  /** Sorted by ID. */
+  list(topic: string): readonly HandlerSpec[];
+  topics(): readonly string[];
+  get(topic: string, id: string): HandlerSpec | undefined;
+  /** Validates a handler without contacting the topic's owners. Returns an error or `undefined`. */
+  check(spec: HandlerSpec, force: boolean): string | undefined;
+  /** Resolves when all live owners have stored the handler. `force` allows unreachable owners. */
+  create(spec: HandlerSpec, force: boolean): Promise<HandlerEdit>;
+  /** Replaces `id`; `spec.id` may differ (rename). */
+  replace(topic: string, id: string, spec: HandlerSpec, force: boolean): Promise<HandlerEdit>;
+  delete(topic: string, id: string, force: boolean): Promise<HandlerEdit>;
+}
+
+/** A handler whose receiver is failing, or whose events have been queued for too long. */
+export interface HandlerIssue {
+  readonly topic: string;
+  readonly id: string;
+  /** See `ActiveHandler.reason`. */
+  readonly reason: string;
+  /** The age of the oldest notification that is queued, or has failed and will be retried, in ms. */
+  readonly waitedMs: number;
+}
+
+/** The state of one member's notification log. */
+export interface DeliveryAudit {
+  readonly records: number;
+  /** Notifications that were due but not scheduled. The audit schedules them. */
+  readonly overdue: number;
+  /** Notifications that wait for a silence, an inhibition, or a receiver that rejects them. */
+  readonly deferred: number;
+  /** Notifications that wait for an unreachable receiver. */
+  readonly retrying: number;
+  /** Groups of routes that are open at a receiver and will get no recovery. Absent if none. */
+  readonly stranded?: number;
+}
+
+/** This member's delivery outcomes and handler statistics, for the API. */
+export interface DeliveryReports {
+  /** Sweeps the notification log now. */
+  audit(): Promise<DeliveryAudit>;
+  /** Returns what each handler and route would do with the event. */
+  recipients(event: AlertEvent): readonly Recipient[];
+  /** The last evaluations of an event ID, oldest first; empty when nothing is remembered. */
+  trace(topic: string, id: string): readonly TraceEvaluation[];
+  /**
+   * Returns a summary of the trace with the pending escalation steps, or `undefined` if there is no
+   * trace.
+   */
+  timeline(topic: string, id: string): AlertTimeline | undefined;
+  /**
+   * Returns the reports of all attached handlers, including inline ones, or of one topic's
+   * handlers.
+   */
+  handlerReports(topic?: string): readonly HandlerReport[];
+  /** The reasons why events of a handler wait, with the number of events for each. */
+  waits(topic: string, id: string): readonly Wait[];
+  /** Returns the health of all attached handlers, including inline ones. */
+  handlerHealth(): readonly HandlerHealth[];
+  /** The number of receivers to which the handlers of a topic send. */
+  receivers(topic: string): number;
+  /**
+   * Returns the handlers that are failing, or have an event that has waited longer than `waitedMs`.
+   */
+  handlerIssues(waitedMs: number): Iterable<HandlerIssue>;
+  /** See `HandlerKinds.advisories`. */
+  advisories(of: Pick<HandlerSpec, "kind" | "options"> | PropertyCall): readonly string[];
+  /** The handlers that have recently left an invalid part out of a notification. */
+  omissions(kind: PartKind): Iterable<Omit<HandlerIssue, "waitedMs">>;
+  /** The handlers whose service is disabled or lacks a secret, even if they have not sent yet. */
+  unconfiguredHandlers(): Promise<readonly Omit<HandlerIssue, "waitedMs">[]>;
+  /**
+   * Returns the disabled configuration sections that a task or handler needs. `task` is the prefix
+   * of the task's inline topics.
+   */
+  disabledServices(
+    of: { readonly task: string } | { readonly spec: HandlerSpec },
+  ): readonly string[];
+  /** Returns warnings about templates in the handler or the configuration that can never work. */
+  staticErrors(spec: HandlerSpec): readonly string[];
+  /**
+   * Sends a test notification, with a timeout. Resolves to the error, an empty string on success,
+   * or `undefined` if the handler does not exist.
+   */
+  test(topic: string, id: string): Promise<string | undefined>;
+  /** Like `test`, for a definition that need not be attached to its topic. */
+  testUnattached(spec: HandlerSpec): Promise<string>;
+}
