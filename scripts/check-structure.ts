@@ -12,6 +12,7 @@ import { manualErrors } from "./lib/manual/checks.ts";
 import { generateManual } from "./lib/manual/generate.ts";
 import { generatePageList } from "./lib/manual/page-list.ts";
 
+/** Modules that use no network, real clock or randomness, so that they run in the simulator. */
 const CORE = [
   "lib",
   "model",
@@ -20,14 +21,20 @@ const CORE = [
   "tick",
   "alert",
   "alertmanager",
+  "ownership",
   "delivery",
   "oncall",
   "engine",
 ];
-const BASE = ["config", "clients", "storage"];
-const FEATURES = ["health", "cluster", "tasks", "ingest", "handlers", "udf", "auth"];
 /** Modules that every other module may import. */
 const LOWER = ["lib", "model", "matchers"];
+const above = (modules: string): readonly string[] => [...LOWER, ...modules.split(" ")];
+/** What the API calls and the daemon wires. */
+const SERVER = [
+  ...CORE,
+  ...above("config clients storage cluster ingest sources udf tasks rules catch-up replay"),
+  ...above("posted-alerts orphans handlers apply auth health"),
+];
 
 /**
  * Server files that the web UI also uses. They follow the UI's import rules, so they run in
@@ -78,29 +85,41 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   matchers: ["lib"],
   template: ["lib"],
   tick: LOWER,
-  alert: [...LOWER, "template", "tick", "api/definition-shapes.ts"],
-  alertmanager: [...LOWER, "template", "tick", "alert"],
-  oncall: [...LOWER, "template", "tick", "alert", "api/definition-shapes.ts"],
-  delivery: [...LOWER, "template", "tick", "alert", "alertmanager", "oncall", "storage", "cluster"],
-  engine: [...LOWER, "template", "tick", "alert"],
-  ...Object.fromEntries(
-    BASE.map((module) => [module, [...LOWER, ...CORE.map((core) => `type:${core}`)]]),
-  ),
-  ...Object.fromEntries(FEATURES.map((module) => [module, [...CORE, ...BASE]])),
-  auth: [...CORE, ...BASE, "type:api"],
+  api: ["lib"],
   storage: ["lib"],
   cluster: ["lib", "storage"],
-  definitions: [...LOWER, "tick", "type:api"],
-  tasks: [...CORE, ...BASE, "cluster", "definitions", "api"],
-  ingest: [...CORE, ...BASE, "cluster", "tasks"],
-  health: [...CORE, ...BASE, "cluster", "definitions", "tasks", "auth"],
-  migration: [...CORE, ...BASE, "cluster", "tasks", "auth"],
+  config: LOWER,
+  clients: above("type:engine"),
+  ingest: above("engine config clients storage handlers"),
+  sources: above("tick engine config clients"),
+  engine: above("template tick alert"),
+  udf: above("engine"),
+  tasks: above("tick alert engine storage cluster definitions api"),
+  rules: above("tick alert engine config tasks definitions api"),
+  "catch-up": above("alert engine storage cluster tasks ownership"),
+  replay: above("tick alert engine clients storage tasks rules ownership delivery definitions api"),
+  alert: above("template tick api/definition-shapes.ts"),
+  "posted-alerts": above("alert storage cluster delivery orphans"),
+  orphans: above("tick alert engine clients storage tasks delivery"),
+  alertmanager: above("template tick alert"),
+  oncall: above("template tick alert api/definition-shapes.ts"),
+  ownership: above("alert storage cluster"),
+  delivery: above("template tick alert alertmanager oncall storage cluster ownership"),
+  handlers: above("template tick alert alertmanager oncall engine clients"),
+  definitions: above("tick type:api"),
+  apply: above(
+    "tick alert alertmanager oncall delivery engine storage cluster tasks rules definitions api",
+  ),
+  auth: above("alert oncall storage type:api"),
+  health: above(
+    "alert oncall delivery engine config clients storage cluster tasks orphans definitions apply auth",
+  ),
+  migration: above("alert delivery config storage cluster tasks apply auth"),
   // The manual uses the styles of the web UI.
   manual: ["ui"],
-  api: ["lib"],
-  http: [...CORE, ...BASE, ...FEATURES, "definitions", "api", "lazy:manual", ...UI_ASSETS],
+  http: [...SERVER, "definitions", "api", "lazy:manual", ...UI_ASSETS],
   ui: ["lib", "matchers", ...API_CLIENT, ...SHARED_WITH_PAGES],
-  daemon: [...CORE, ...BASE, ...FEATURES, "migration", "http", "type:api", "type:definitions"],
+  daemon: [...SERVER, "migration", "http", "type:api", "type:definitions"],
   cli: [
     ...LOWER,
     "config",
@@ -115,7 +134,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "type:http",
     "type:daemon",
     "type:cluster",
-    "type:tasks",
+    "type:replay",
     "type:engine",
     "lazy:daemon",
   ],
@@ -404,7 +423,7 @@ function updateImportTable(
     .filter((module) => dependencies.has(module))
     .map((module) => {
       const to = order.filter((other) => dependencies.get(module)?.has(other));
-      return `${module.padEnd(9)} → ${to.length === 0 ? "·" : to.join(" ")}`;
+      return `${module.padEnd(13)} → ${to.length === 0 ? "·" : to.join(" ")}`;
     });
   const text = readFileSync("ARCHITECTURE.md", "utf8");
   const drawn = text.replace(
