@@ -9,6 +9,7 @@
 import type { TSchema } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import type { Silence } from "#silences/silence.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { AckTarget } from "./acks/ack-url.ts";
 import type { Acknowledgements } from "./acks/acknowledgement.ts";
@@ -22,7 +23,6 @@ import type { Message } from "./message/message.ts";
 import type { OptionSchema } from "./option-schema.ts";
 import type { PartKind } from "./optional-parts.ts";
 import type { Outcome } from "./outcome.ts";
-import type { Silence } from "./silences/silence.ts";
 
 /** The user's definition of a topic handler. `options` is stored as given. */
 export interface HandlerSpec {

@@ -1,11 +1,11 @@
 /** The interfaces through which other modules read and delete topics. */
 
 import type { Time } from "#lib/time.ts";
+import type { Matchable, Silence, SilenceDraft } from "#silences/silence.ts";
 import type { EventState } from "./event.ts";
 import type { HandlerCondition } from "./handler-report.ts";
 import type { AlertTimeline } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
-import type { Matchable, Silence, SilenceDraft } from "./silences/silence.ts";
 import type { StateSummary } from "./topic-store.ts";
 
 /** Identifies one event of an alert. */

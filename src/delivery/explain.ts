@@ -2,7 +2,6 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { Outcome } from "#alert/outcome.ts";
-import { SUSPENDED } from "#alert/silences/silence.ts";
 import type { TraceStep } from "#alert/trace.ts";
 import {
   INHIBITOR_PREFIX,
@@ -10,6 +9,7 @@ import {
   OFF_HOURS_PREFIX,
   SILENCE_PREFIX,
 } from "#alert/trace-reasons.ts";
+import { SUSPENDED } from "#silences/silence.ts";
 import type { Decision, IdleReason, SendReason, WaitReason } from "./due.ts";
 import type { EndReason } from "./notification.ts";
 import type { RecordSituation } from "./situation.ts";

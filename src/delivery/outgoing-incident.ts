@@ -8,8 +8,8 @@ import { OK } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { IncidentContext, Responses } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
-import type { Silence } from "#alert/silences/silence.ts";
 import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { Silence } from "#silences/silence.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import { messageOf, targetOf } from "./outgoing-message.ts";
 

@@ -9,7 +9,6 @@ import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import type { HistoryReads, MarkDefinitions } from "#alert/history/ports.ts";
 import type { SilenceDefinitions, TopicReads, Topics } from "#alert/ports.ts";
-import type { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
 import type { AlertmanagerStats } from "#alertmanager/stats.ts";
 import type { RuleSettings } from "#api/prometheus.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
@@ -48,6 +47,8 @@ import type { ReceivedAlerts } from "#posted-alerts/received-alerts.ts";
 import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
+import type { SuggestionCache } from "#rules/suggestions/suggestion-cache.ts";
+import type { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
 import type { Store } from "#storage/store.ts";
 import type { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import type { Language, TaskServices } from "#tasks/ports.ts";
@@ -55,7 +56,6 @@ import type { TaskService } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { TemplateService } from "#tasks/template-service.ts";
 import type { CpuProfile } from "./profile/cpu-profile.ts";
-import type { SuggestionCache } from "./report/suggestion-cache.ts";
 import type { PageFiles } from "./static/web-pages.ts";
 
 export interface VersionInfo {

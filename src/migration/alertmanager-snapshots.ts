@@ -5,12 +5,12 @@
 
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import type { Labels } from "#alert/group-notification.ts";
-import type { SilenceChange } from "#alert/silences/silence.ts";
 import type { LoggedNotification } from "#delivery/routes/imported-log.ts";
 import { sortedKeys } from "#lib/formats/json.ts";
 import { type Time, timeFromNanos } from "#lib/time.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import { matcherNameOf } from "#matchers/names.ts";
+import type { SilenceChange } from "#silences/silence.ts";
 
 const EMPTY = new Uint8Array();
 

@@ -4,11 +4,6 @@
  */
 
 import { SILENCES } from "#alert/replication/record-codecs.ts";
-import { silencePlans } from "#alert/silences/recurring-silence.ts";
-import { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
-import { Silences } from "#alert/silences/silence.ts";
-import { SilenceService } from "#alert/silences/silence-service.ts";
-import { silences as silenceKind } from "#alert/tables/silences.ts";
 import type { DesiredState } from "#api/definitions.ts";
 import { applyState, planState } from "#apply/apply.ts";
 import { Owners } from "#apply/owners.ts";
@@ -21,6 +16,11 @@ import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
+import { silencePlans } from "#silences/recurring-silence.ts";
+import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
+import { Silences } from "#silences/silence.ts";
+import { SilenceService } from "#silences/silence-service.ts";
+import { silences as silenceKind } from "#silences/table.ts";
 import { StorageError, type Store } from "#storage/store.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";

@@ -6,8 +6,8 @@ import { stateOf } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { SilenceChange } from "#alert/silences/silence.ts";
 import type { VirtualClock } from "#lib/clock.ts";
+import type { SilenceChange } from "#silences/silence.ts";
 import {
   bench,
   event,

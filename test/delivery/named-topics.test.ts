@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import { outcomeOf } from "#alert/history/entry.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import type { Silence } from "#alert/silences/silence.ts";
+import type { Silence } from "#silences/silence.ts";
 import { openHistory, read } from "../alert/history/support.ts";
 import { bench, event, FakeKind, quiet, spec } from "../alert/support.ts";
 

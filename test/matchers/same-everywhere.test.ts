@@ -2,12 +2,12 @@
 
 import { expect, test } from "bun:test";
 import { AlertFilter, hasRegex } from "#alert/alert-filter.ts";
-import { coverageOf } from "#alert/silences/silence.ts";
 import { readMatchers } from "#alertmanager/config/matchers.ts";
 import { configFromJson } from "#alertmanager/config/reader.ts";
 import { matchesAll } from "#alertmanager/matchers.ts";
 import { parseFilter } from "#http/alertmanager/filter.ts";
 import { parseMatcher } from "#matchers/syntax.ts";
+import { coverageOf } from "#silences/silence.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";
 import { parseMatchers } from "../../src/ui/silences/matchers.ts";
 

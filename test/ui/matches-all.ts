@@ -1,8 +1,8 @@
 /** Evaluates silence matchers on an alert of the web UI, as the server does. */
 
 import { parseLevel } from "#alert/level.ts";
-import { coverageOf } from "#alert/silences/silence.ts";
 import type { Matcher } from "#api/silences.ts";
+import { coverageOf } from "#silences/silence.ts";
 import type { Alert } from "../../src/ui/alerts/alert.ts";
 
 export function matchesAll({ topic, id, level, tags }: Alert, matchers: readonly Matcher[]) {

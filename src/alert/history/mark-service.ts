@@ -6,7 +6,7 @@ import type { Random } from "#lib/random.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { MARKS_MAX } from "../limits.ts";
 import type { RecordStore } from "../ports.ts";
-import { type Decided, RecordEdits } from "../silences/record-edits.ts";
+import { type Decided, RecordEdits } from "../record-edits.ts";
 import { checkMark, type MarkChange, type MarkDraft, Marks } from "./mark.ts";
 import type { MarkDefinitions, MarkEdit } from "./ports.ts";
 

@@ -4,14 +4,14 @@
  */
 
 import type { RecordCodec } from "#cluster/replication/record-replication.ts";
+import { pushSilences } from "#silences/calls/push-silences.ts";
+import { silenceRecords } from "#silences/calls/silence-payloads.ts";
+import { syncSilences } from "#silences/calls/sync-silences.ts";
+import { effectiveVersion, inOurTime, type SilenceChange } from "#silences/silence.ts";
 import { type MarkChange, markInOurTime } from "../history/mark.ts";
-import { effectiveVersion, inOurTime, type SilenceChange } from "../silences/silence.ts";
 import { markRecords } from "./calls/mark-payloads.ts";
 import { pushMarks } from "./calls/push-marks.ts";
-import { pushSilences } from "./calls/push-silences.ts";
-import { silenceRecords } from "./calls/silence-payloads.ts";
 import { syncMarks } from "./calls/sync-marks.ts";
-import { syncSilences } from "./calls/sync-silences.ts";
 
 export const SILENCES: RecordCodec<SilenceChange> = {
   name: "silence",

@@ -1,11 +1,10 @@
 /** The tables of alerts, silences and history. Their names are stored, and must not change. */
 
+import { silences } from "#silences/table.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
 import { alertHistory } from "./alert-history.ts";
 import { deletedAlerts } from "./deleted-alerts.ts";
 import { marks } from "./marks.ts";
-
-import { silences } from "./silences.ts";
 import { topicEvents } from "./topic-events.ts";
 
 export const ALERT_KINDS: readonly AnyTableCodec[] = [

@@ -3,7 +3,6 @@
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { ruleOf } from "#alert/alert-view.ts";
 import type { Labels } from "#alert/group-notification.ts";
-import { coverageOf, silenceStatus } from "#alert/silences/silence.ts";
 import { InhibitionIndex, type InhibitRule } from "#alertmanager/inhibition.ts";
 import { matchesAll } from "#alertmanager/matchers.ts";
 import { idOf } from "#definitions/definition.ts";
@@ -11,6 +10,7 @@ import { TEAM_LABEL } from "#lib/teams.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import { labelOf } from "#matchers/names.ts";
 import { operatorOf } from "#matchers/syntax.ts";
+import { coverageOf, silenceStatus } from "#silences/silence.ts";
 import type { DefinitionServices } from "../ports.ts";
 import {
   type Comparison,

@@ -3,8 +3,8 @@
 import { HandlerBody } from "#api/handlers.ts";
 import { text } from "#definitions/json.ts";
 import { handlerOfKey } from "#definitions/kinds/handler.ts";
-import { checkedSpec, specOf } from "#tasks/definition-bodies.ts";
 import { checked } from "#tasks/request-body.ts";
+import { checkedSpec, specOf } from "../definition-bodies.ts";
 import { checkEach, type DefinitionStore } from "../store.ts";
 
 export const handler: DefinitionStore = {

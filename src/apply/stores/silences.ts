@@ -1,12 +1,12 @@
 /** The stores of silences and recurring silences. A silence is selected and saved by its ID. */
 
-import { recurringSilenceOf } from "#alert/silences/recurring-silence.ts";
-import { checkSilence, type Silence, silenceStatus } from "#alert/silences/silence.ts";
 import { SilenceBody } from "#api/silences.ts";
 import type { JsonRecord } from "#definitions/json.ts";
 import { compareTime, formatTime, type Time } from "#lib/time.ts";
-import { draftOf } from "#tasks/definition-bodies.ts";
+import { recurringSilenceOf } from "#silences/recurring-silence.ts";
+import { checkSilence, type Silence, silenceStatus } from "#silences/silence.ts";
 import { checked } from "#tasks/request-body.ts";
+import { draftOf } from "../definition-bodies.ts";
 import { checkEach, type DefinitionStore, errorOfEdit, selected } from "../store.ts";
 
 export const plan: DefinitionStore = {

@@ -2,7 +2,6 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkSilence, type SilenceChange } from "#alert/silences/silence.ts";
 import { ImportedLog, type LoggedNotification } from "#delivery/routes/imported-log.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -12,6 +11,7 @@ import {
   readNotificationLog,
   readSilences,
 } from "#migration/alertmanager-snapshots.ts";
+import { checkSilence, type SilenceChange } from "#silences/silence.ts";
 import type { Features } from "../features.ts";
 
 export class AlertmanagerImport {

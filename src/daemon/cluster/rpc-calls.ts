@@ -4,10 +4,8 @@
  */
 
 import { pushMarks } from "#alert/replication/calls/push-marks.ts";
-import { pushSilences } from "#alert/replication/calls/push-silences.ts";
 import { readHistory } from "#alert/replication/calls/read-history.ts";
 import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
-import { syncSilences } from "#alert/replication/calls/sync-silences.ts";
 import { checkTasks } from "#catch-up/calls/check-tasks.ts";
 import { fetchTaskState } from "#catch-up/calls/fetch-task-state.ts";
 import { reportOverruled } from "#catch-up/calls/report-overruled.ts";
@@ -39,6 +37,8 @@ import { announceInline } from "#ownership/calls/announce-inline.ts";
 import { deliverAlerts } from "#ownership/calls/deliver-alerts.ts";
 import { pullCompletions } from "#ownership/calls/pull-completions.ts";
 import { readLeases } from "#posted-alerts/calls/read-leases.ts";
+import { pushSilences } from "#silences/calls/push-silences.ts";
+import { syncSilences } from "#silences/calls/sync-silences.ts";
 import { askTasks } from "#tasks/cluster/calls/ask-tasks.ts";
 import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
 import { syncTasks } from "#tasks/cluster/calls/sync-tasks.ts";

@@ -8,7 +8,6 @@
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silencePlans } from "#alert/silences/recurring-silence.ts";
 import { sharedRecords } from "#cluster/replication/tables.ts";
 import type { ApiDefinitions } from "#definitions/actual.ts";
 import { handlerDefinitions } from "#delivery/replication/tables.ts";
@@ -17,6 +16,7 @@ import { silentLog } from "#lib/log.ts";
 import type { SharedRecord } from "#lib/shared-records.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
 import { exportedRota } from "#oncall/rota-files.ts";
+import { silencePlans } from "#silences/recurring-silence.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { Store } from "#storage/store.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";

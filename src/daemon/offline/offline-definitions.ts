@@ -6,12 +6,12 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import { HandlerKinds } from "#alert/handler-kinds.ts";
 import { tinyDuration } from "#alert/options.ts";
-import { readRecurringSilence } from "#alert/silences/recurring-silence.ts";
 import type { ValidationDeps } from "#apply/ports.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { silentLog } from "#lib/log.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
+import { readRecurringSilence } from "#silences/recurring-silence.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { SystemRandom, systemClock } from "../process/system.ts";

@@ -1,11 +1,11 @@
 /** Opens silences, their replication, and recurring silences. */
 
 import { SILENCES } from "#alert/replication/record-codecs.ts";
-import { silencePlans } from "#alert/silences/recurring-silence.ts";
-import { RecurringSilenceService } from "#alert/silences/recurring-silence-service.ts";
-import { SilenceService } from "#alert/silences/silence-service.ts";
-import { silences as silenceKind } from "#alert/tables/silences.ts";
 import { RecordReplication } from "#cluster/replication/record-replication.ts";
+import { silencePlans } from "#silences/recurring-silence.ts";
+import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
+import { SilenceService } from "#silences/silence-service.ts";
+import { silences as silenceKind } from "#silences/table.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import type { Member } from "../member.ts";
 import { unsupported } from "../member.ts";

@@ -7,10 +7,10 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { silenceStatus } from "#alert/silences/silence.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
+import { silenceStatus } from "#silences/silence.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../due.ts";

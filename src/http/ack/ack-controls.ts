@@ -4,17 +4,18 @@ import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
 import type { PlannedStep } from "#alert/history/timeline.ts";
 import { receiverNames } from "#alert/receiver-name.ts";
-import type { Time } from "#lib/time.ts";
-import { listed } from "#oncall/report/format.ts";
-import { ACK_NAME_LENGTH_MAX, ACK_SILENCE_MS } from "../limits.ts";
 import {
   type FiringAlert,
   isAssignee,
   isOpenToAnswer,
   type Located,
   type OpenView,
-} from "./ack-view.ts";
-import { type ActionResult, reassignable, seenText, shownText } from "./changes.ts";
+} from "#incidents/links/ack-view.ts";
+import { type ActionResult, reassignable, seenText, shownText } from "#incidents/links/changes.ts";
+import type { SilenceOptions } from "#incidents/links/silencing.ts";
+import type { Time } from "#lib/time.ts";
+import { listed } from "#oncall/report/format.ts";
+import { ACK_NAME_LENGTH_MAX, ACK_SILENCE_MS } from "../limits.ts";
 import {
   at,
   button,
@@ -27,7 +28,6 @@ import {
   statusBlock,
   text,
 } from "./html.ts";
-import type { SilenceOptions } from "./silencing.ts";
 
 export interface ControlsContext {
   readonly claim: AckClaim;

@@ -4,10 +4,6 @@ import { alertTitle } from "#alert/alert-title.ts";
 import { alertView, ruleOf } from "#alert/alert-view.ts";
 import { levelName } from "#alert/level.ts";
 import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
-import { ACK_PATH } from "#lib/http/ack-path.ts";
-import type { Services } from "../services.ts";
-import { type ControlsContext, renderControls } from "./ack-controls.ts";
-import { firingTimeline, resolvedTimeline } from "./ack-timeline.ts";
 import {
   type AckView,
   beganAt,
@@ -15,7 +11,11 @@ import {
   type Located,
   type OpenView,
   type ResolvedView,
-} from "./ack-view.ts";
+} from "#incidents/links/ack-view.ts";
+import { ACK_PATH } from "#lib/http/ack-path.ts";
+import type { Services } from "../services.ts";
+import { type ControlsContext, renderControls } from "./ack-controls.ts";
+import { firingTimeline, resolvedTimeline } from "./ack-timeline.ts";
 import {
   at,
   descriptionOf,

@@ -7,6 +7,10 @@
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { loadAckView, type Visitor } from "#incidents/links/ack-view.ts";
+import { type ActionResult, applyAction } from "#incidents/links/changes.ts";
+import { openToken } from "#incidents/links/open-token.ts";
+import { silenceOptions } from "#incidents/links/silencing.ts";
 import {
   ACK_PATH,
   CALENDAR_PATH,
@@ -20,15 +24,11 @@ import { ACK_FORM_BYTES_MAX, ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
 import type { Services } from "../services.ts";
 import { renderAckPage, renderInvalidLink } from "./ack-page.ts";
-import { loadAckView, type Visitor } from "./ack-view.ts";
 import { auditedServices } from "./audited.ts";
 import { acknowledgeClaim, type CallbackRequest, readCallbackForm } from "./callbacks.ts";
-import { type ActionResult, applyAction } from "./changes.ts";
 import { SCRIPT, STYLE } from "./html.ts";
 import { calendarResponse } from "./ical-route.ts";
-import { openToken } from "./open-token.ts";
 import { renderPeoplePage } from "./people-pages.ts";
-import { silenceOptions } from "./silencing.ts";
 import { InvalidTokenLimiter } from "./token-rate-limit.ts";
 import { handleReply, handleStatus, handleVoiceKey } from "./twilio-routes.ts";
 

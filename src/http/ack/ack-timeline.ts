@@ -8,9 +8,14 @@ import { outcomeOf } from "#alert/history/entry.ts";
 import type { HandlerEnd } from "#alert/history/timeline.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import { outcomeText } from "#api/outcome-text.ts";
+import {
+  beganAt,
+  type FiringAlert,
+  type Located,
+  type ResolvedView,
+} from "#incidents/links/ack-view.ts";
 import type { Time } from "#lib/time.ts";
 import type { Services } from "../services.ts";
-import { beganAt, type FiringAlert, type Located, type ResolvedView } from "./ack-view.ts";
 import {
   at,
   formatDuration,

@@ -8,11 +8,16 @@
 import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import {
+  isAssignee,
+  isOpenToAnswer,
+  loadAckView,
+  loadOwnAlerts,
+} from "#incidents/links/ack-view.ts";
 import { isTestEvent } from "#oncall/notifications/shift-notification-event.ts";
 import { CALL_FORM_BYTES_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
 import type { Services } from "../services.ts";
-import { isAssignee, isOpenToAnswer, loadAckView, loadOwnAlerts } from "./ack-view.ts";
 import { confirmTest } from "./people-pages.ts";
 
 type Uses = Services<"alerts" | "routes" | "history" | "oncall" | "silences">;

@@ -7,9 +7,9 @@ import {
   PEOPLE_TOPIC,
   requestedSwap,
 } from "#oncall/notifications/shift-notification-event.ts";
+import { openIncidents } from "#oncall/open-incidents.ts";
+import { moveAlerts } from "#oncall/takeover.ts";
 import { ACK_RESOLVED_MS } from "../limits.ts";
-import { openIncidents } from "../oncall/open-incidents.ts";
-import { moveAlerts } from "../oncall/takeover.ts";
 import type { Services } from "../services.ts";
 import { button, footer, htmlDocument, levelIcon, reply, text } from "./html.ts";
 

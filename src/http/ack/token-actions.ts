@@ -5,14 +5,14 @@
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { type FiringAlert, isOpenToAnswer, loadAckView } from "#incidents/links/ack-view.ts";
+import { openToken } from "#incidents/links/open-token.ts";
+import { silenceAlerts, silenceOptions } from "#incidents/links/silencing.ts";
 import type { Time } from "#lib/time.ts";
 import { isTestEvent } from "#oncall/notifications/shift-notification-event.ts";
 import type { Services } from "../services.ts";
-import { type FiringAlert, isOpenToAnswer, loadAckView } from "./ack-view.ts";
 import { auditedServices } from "./audited.ts";
-import { openToken } from "./open-token.ts";
 import { confirmTest } from "./people-pages.ts";
-import { silenceAlerts, silenceOptions } from "./silencing.ts";
 
 export type TokenActionServices = Services<"alerts" | "history" | "oncall" | "routes" | "silences">;
 

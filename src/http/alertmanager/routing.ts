@@ -11,9 +11,9 @@ import { OK } from "#alert/level.ts";
 import { compileEventMatch, type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
+import type { ListedAlert } from "#incidents/list/find-alerts.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
-import type { ListedAlert } from "../alert-list/find-alerts.ts";
 import type { Services } from "../services.ts";
 
 type Uses = Services<"alerts" | "routes">;

@@ -1,17 +1,12 @@
 /** Converts silences to and from Alertmanager's format. */
 
 import { OK } from "#alert/level.ts";
-import {
-  coverageOf,
-  type Silence,
-  type SilenceDraft,
-  silenceStatus,
-} from "#alert/silences/silence.ts";
 import type { AlertmanagerSilence, AlertmanagerSilenceBody } from "#api/alertmanager.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import { isSameMatcher, matcherFromJson } from "#matchers/matcher.ts";
 import { labelOf, matcherNameOf } from "#matchers/names.ts";
+import { coverageOf, type Silence, type SilenceDraft, silenceStatus } from "#silences/silence.ts";
 import { badRequest } from "../errors.ts";
 import { parseApiTime } from "./time.ts";
 

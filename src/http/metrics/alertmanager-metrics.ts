@@ -1,9 +1,9 @@
 /** The metrics that the alerts and the dashboard of Alertmanager's mixin use. */
 
 import { INFO } from "#alert/level.ts";
-import { silenceStatus } from "#alert/silences/silence.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { TimeSlice } from "#lib/yield.ts";
+import { silenceStatus } from "#silences/silence.ts";
 import type { Services } from "../services.ts";
 import { labelText, type Metric } from "./metrics-text.ts";
 

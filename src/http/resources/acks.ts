@@ -4,12 +4,12 @@ import type { AckDefinitions, AckDraft, AckEdit, AlertName } from "#alert/acks/a
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { levelName } from "#alert/level.ts";
 import type { Ack, AckBody } from "#api/acks.ts";
+import { authorOf } from "#auth/author.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
 import type { Sent } from "../response.ts";
 import { type RouteRequest, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";

@@ -9,7 +9,7 @@ const route = routesUsing<Services<"alerts" | "prometheus" | "routes" | "silence
 export const alertRoutes = [
   route("GET /alerts/routes", async ({ query }, services) => {
     const labels = query.label?.map(parseLabel);
-    const { explainRoutes } = await import("../alertmanager/explain-routes.ts");
+    const { explainRoutes } = await import("#routes/explain-routes.ts");
     return explainRoutes(query, labels && Object.fromEntries(labels), services);
   }),
   route("GET /alerts/routes/topics", (_, { hasTaskTopics = false, routes }) => ({

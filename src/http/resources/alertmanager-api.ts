@@ -3,6 +3,7 @@
  * receives alerts.
  */
 
+import { authorOf } from "#auth/author.ts";
 import { formatTime } from "#lib/time.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
 import { groupsOf, selectAlerts } from "../alertmanager/alerts.ts";
@@ -11,7 +12,6 @@ import { routingOf } from "../alertmanager/routing.ts";
 import { selectSilences, silenceDraftOf, silenceJson } from "../alertmanager/silences.ts";
 import { unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
 import { compactJsonResponse } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";

@@ -2,11 +2,11 @@
 
 import type { EndpointKey, ResponseBody } from "#api/endpoints.ts";
 import type { BacktestOutput } from "#replay/backtest/backtest-service.ts";
+import { authorizeScript } from "#teams/access.ts";
 import { unknown } from "../errors.ts";
 import { asJson, type JsonResponse, NO_COMPRESSION, textResponse } from "../response.ts";
 import { type Call, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
-import { authorizeScript } from "../teams.ts";
 
 type Uses = Services<"recordings" | "tasks">;
 const route = routesUsing<Uses>();

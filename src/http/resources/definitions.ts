@@ -2,27 +2,27 @@
 
 import type { DesiredState } from "#api/definitions.ts";
 import { HandlerBody } from "#api/handlers.ts";
+import { advisoriesOf, type Subjects } from "#apply/advice/advisories.ts";
+import { type Effects, effectsOf } from "#apply/advice/effects.ts";
+import { misspeltTopicHints } from "#apply/advice/topic-hint.ts";
+import { handlerWarning, taskWarning } from "#apply/advice/warnings.ts";
 import { applyState, checkedSteps, planState } from "#apply/apply.ts";
 import { readCurrent } from "#apply/current.ts";
+import { specOf } from "#apply/definition-bodies.ts";
 import { definitionErrors } from "#apply/validate.ts";
 import type { Definition } from "#definitions/definition.ts";
 import { record, text } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
-import { specOf } from "#tasks/definition-bodies.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
 import { inGroups } from "#tasks/task-batch.ts";
-import { advisoriesOf, type Subjects } from "../advisories.ts";
-import { type Effects, effectsOf } from "../effects.ts";
+import { authorizeChanges, authorizeTeam } from "#teams/access.ts";
 import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
 import { audit } from "../middleware/audit.ts";
 import { isFromBrowser } from "../middleware/owned-edits.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
-import { authorizeChanges, authorizeTeam } from "../teams.ts";
-import { misspeltTopicHints } from "../topic-hint.ts";
-import { handlerWarning, taskWarning } from "../warnings.ts";
 
 type Uses = Services<"alerts" | "definitions" | "history" | "routes" | "tasks">;
 const route = routesUsing<Uses>();
@@ -136,13 +136,13 @@ async function withStoredSecrets(
   services: Uses,
 ): Promise<{ readonly state: DesiredState; readonly skipped: readonly string[] }> {
   if (!state.definitions.some(({ kind }) => kind === "alertmanager")) return { state, skipped: [] };
-  const { resolveState } = await import("../route-editor/stored-secrets.ts");
+  const { resolveState } = await import("#routes/editor/stored-secrets.ts");
   return resolveState(state, services);
 }
 
 /** Takes the files as they were sent, with their references. */
 async function rememberRoutes({ definitions, team }: DesiredState, services: Uses): Promise<void> {
-  const { rememberVersions } = await import("../route-editor/known-versions.ts");
+  const { rememberVersions } = await import("#routes/editor/known-versions.ts");
   const texts = definitions
     .flatMap(({ body, kind }) =>
       kind === "alertmanager" ? [body, body["templates"] ?? []].flat() : [],

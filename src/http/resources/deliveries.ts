@@ -14,14 +14,14 @@ import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
 import { WAIT_REASONS } from "#alert/waits.ts";
 import type { HandlerQueue } from "#api/handlers.ts";
 import type { Evaluation, TraceStep as StepJson } from "#api/topics.ts";
+import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
 import { formatTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
-import { pendingAlerts } from "../alert-list/pending-alerts.ts";
+import { authorizeOwner } from "#teams/access.ts";
 import { unknown } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
-import { authorizeOwner } from "../teams.ts";
 
 type Uses = Services<"alerts" | "definitions" | "history" | "tasks">;
 const route = routesUsing<Uses>();

@@ -7,11 +7,12 @@
 
 import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
 import { type Handler, HandlerBody } from "#api/handlers.ts";
+import { advisoriesOf } from "#apply/advice/advisories.ts";
+import { handlerWarning } from "#apply/advice/warnings.ts";
+import { checkedSpec } from "#apply/definition-bodies.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { HandlerEdit } from "#delivery/ports.ts";
 import { matches, schemaError } from "#lib/formats/schema-error.ts";
-import { checkedSpec } from "#tasks/definition-bodies.ts";
-import { advisoriesOf } from "../advisories.ts";
 import { ApiError, badRequest, required, unknown } from "../errors.ts";
 import { applyPatch } from "../middleware/json-patch.ts";
 import { readGlob } from "../middleware/list-params.ts";
@@ -20,7 +21,6 @@ import { stableUriWithQuery } from "../middleware/request-path.ts";
 import { type JsonResponse, jsonResponse, link, pathPart, sortedDeep } from "../response.ts";
 import { type Call, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
-import { handlerWarning } from "../warnings.ts";
 
 type Uses = Services<"alerts" | "oncall" | "routes" | "tasks">;
 const route = routesUsing<Uses>();

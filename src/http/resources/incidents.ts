@@ -1,12 +1,12 @@
 /** `/alerts/incident` and `/oncall/incidents`: incidents and their notes. An extension. */
 
 import { alertDigest } from "#alert/history/firings.ts";
+import { authorOf } from "#auth/author.ts";
+import { presentIncident } from "#incidents/present.ts";
+import { readFiring, readIncident } from "#incidents/read-incident.ts";
+import { openIncidents } from "#oncall/open-incidents.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { presentIncident } from "../incident/present.ts";
-import { readFiring, readIncident } from "../incident/read-incident.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
-import { openIncidents } from "../oncall/open-incidents.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 import { markJson } from "./marks.ts";

@@ -3,11 +3,11 @@
 import type { Mark } from "#alert/history/mark.ts";
 import type { MarkEdit } from "#alert/history/ports.ts";
 import type { Mark as MarkJson } from "#api/history.ts";
+import { authorOf } from "#auth/author.ts";
 import { formatTime, parseTime, type Time } from "#lib/time.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { readTimeRange } from "../middleware/time-range.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 

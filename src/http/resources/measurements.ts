@@ -13,7 +13,7 @@ const route = routesUsing<Services<"recordings" | "tasks">>();
 export const measurements = [
   route("GET /measurements/values", async ({ query }, services) => {
     const { db = "", rp = "", measurement = "", field = "" } = query;
-    const { fieldValues } = await import("../field-values.ts");
+    const { fieldValues } = await import("#rules/threshold/field-values.ts");
     return fieldValues({ db, rp, measurement, field }, services);
   }),
   route("GET /measurements", (_call, { engine }) => {

@@ -23,11 +23,11 @@ import {
   type PersonNotification,
 } from "#oncall/report/interruptions.ts";
 import { type People, wokenBy } from "#oncall/report/night-hours.ts";
+import { readInterruptions } from "#oncall/report/read-interruptions.ts";
+import { type NoisyRule, noisyRules } from "#rules/suggestions/noisy-rules.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { REPORT_ALERTS_MAX } from "../limits.ts";
 import { timeParam } from "../middleware/time-range.ts";
-import { type NoisyRule, noisyRules } from "../report/noisy-rules.ts";
-import { readInterruptions } from "../report/read-interruptions.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 

@@ -8,27 +8,27 @@ import type {
   Swap as SwapJson,
   SwapResult,
 } from "#api/oncall.ts";
+import { authorOf } from "#auth/author.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { CoverageGap } from "#oncall/coverage-gaps.ts";
+import { pagePerson } from "#oncall/manual-pages.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Span } from "#oncall/person.ts";
 import type { Swap } from "#oncall/records.ts";
 import type { Rota } from "#oncall/rota.ts";
 import { nowAndNext, type Shift, shiftsBetween, withYields } from "#oncall/shifts.ts";
+import { moveAlerts } from "#oncall/takeover.ts";
+import { asViewerOf, teamOf } from "#teams/access.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { ONCALL_DAYS_MAX } from "../limits.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
-import { pagePerson } from "../oncall/pages.ts";
-import { moveAlerts } from "../oncall/takeover.ts";
 import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
-import { asViewerOf, teamOf } from "../teams.ts";
 import { unwrapEdit } from "./people.ts";
 
 type Uses = Services<"alerts" | "definitions" | "oncall">;

@@ -1,19 +1,19 @@
 /** `/people`: the people who can be on call, and their contact methods. An extension. */
 
 import type { ContactMethod, Person, PersonChange } from "#api/oncall.ts";
+import { authorOf } from "#auth/author.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
+import { asViewerOf, mayEdit, teamOf } from "#teams/access.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { bodyOf, definitionBody } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
 import { type Sent, sortedDeep } from "../response.ts";
 import { routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
-import { asViewerOf, mayEdit, teamOf } from "../teams.ts";
 
 type Uses = Services<"definitions" | "oncall" | "users">;
 const route = routesUsing<Uses>();

@@ -1,11 +1,11 @@
 /** `/alerts/ends`: manually resolves orphaned alerts. An extension. */
 
 import type { ResolveBody } from "#api/acks.ts";
+import { authorOf } from "#auth/author.ts";
 import type { OpenAlert } from "#orphans/open-alerts.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 

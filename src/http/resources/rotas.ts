@@ -5,11 +5,11 @@ import { canSeeSecrets } from "#auth/permissions.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
+import { authorizeOwner } from "#teams/access.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { definitionBody } from "../middleware/validate.ts";
 import { type Call, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
-import { authorizeOwner } from "../teams.ts";
 import { redacted, shiftJson, spanOf } from "./oncall.ts";
 import { definitionOf, unwrapEdit } from "./people.ts";
 

@@ -1,13 +1,13 @@
 /** `/alerts/routes/file`: the editor of routes and receivers. An extension. */
 
+import type { Uses } from "#routes/editor/route-editor.ts";
+import { authorizeTeam } from "#teams/access.ts";
 import { routesUsing } from "../route.ts";
-import type { Uses } from "../route-editor/route-editor.ts";
-import { authorizeTeam } from "../teams.ts";
 
 const route = routesUsing<Uses>();
 
 /** Loaded lazily, because it needs the YAML library. */
-const editor = () => import("../route-editor/route-editor.ts");
+const editor = () => import("#routes/editor/route-editor.ts");
 
 export const routeEditor = [
   route("GET /alerts/routes/file", async ({ query, user }, services) =>
@@ -15,7 +15,7 @@ export const routeEditor = [
   ),
   route("GET /alerts/routes/export", async ({ query, user }, services) => {
     authorizeTeam(user, query);
-    const { exportFile } = await import("../route-editor/stored-secrets.ts");
+    const { exportFile } = await import("#routes/editor/stored-secrets.ts");
     return exportFile(query.team, services);
   }),
   route("PATCH /alerts/routes/file", async (call, services) =>

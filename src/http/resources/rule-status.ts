@@ -1,6 +1,6 @@
 /** `/rule-status` and `/alerts/pending`: what rules make of their series. Extensions. */
 
-import { matchingPending, pendingAlerts, seriesJson } from "../alert-list/pending-alerts.ts";
+import { matchingPending, pendingAlerts, seriesJson } from "#incidents/list/pending-alerts.ts";
 import { badRequest } from "../errors.ts";
 import { STATUS_EXAMPLES_MAX, TASK_RUNS_MAX } from "../limits.ts";
 import { routesUsing } from "../route.ts";

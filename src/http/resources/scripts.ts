@@ -1,9 +1,9 @@
 /** `/scripts`: diagnostics, formatting and completions for TICKscript editors. An extension. */
 
+import { effectsOfScript } from "#apply/advice/effects.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { dataAdvisories } from "#rules/lint/data-advisories.ts";
 import { SeenData } from "#rules/lint/seen-data.ts";
-import { effectsOfScript } from "../effects.ts";
 import { badRequest } from "../errors.ts";
 import { compactJsonResponse } from "../response.ts";
 import { routesUsing } from "../route.ts";
@@ -28,7 +28,7 @@ export const scripts = [
     }
   }),
   route("POST /scripts/recipients", async ({ body }, services) => {
-    const { explainScript } = await import("../alertmanager/explain-routes.ts");
+    const { explainScript } = await import("#routes/explain-routes.ts");
     const { advisories = [], effects = [] } = (await effectsOfScript(body, services)) ?? {};
     return {
       alerts: explainScript({ vars: {}, ...body }, services),

@@ -4,13 +4,13 @@
  */
 
 import type { Session } from "#api/users.ts";
+import { personOf } from "#auth/author.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { OpenedSession } from "#auth/sessions.ts";
 import { ApiError } from "../errors.ts";
 import { checkedLogin } from "../middleware/authenticate.ts";
 import { proxyUser } from "../middleware/forwarded.ts";
 import { pageSessions, sessionCookie, signInError } from "../middleware/page-session.ts";
-import { personOf } from "../oncall/author.ts";
 import { jsonResponse, noContent, type Sent } from "../response.ts";
 import { type RouteRequest, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";

@@ -1,10 +1,10 @@
 /** `/silences/plans`: recurring silences (maintenance windows). An extension. */
 
-import type { RecurringSilence } from "#alert/silences/recurring-silence.ts";
+import { authorOf } from "#auth/author.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
+import type { RecurringSilence } from "#silences/recurring-silence.ts";
 import { unknown } from "../errors.ts";
 import { definitionBody } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
 import { type Call, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 import { definitionOf, unwrapEdit } from "./people.ts";

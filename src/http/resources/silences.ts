@@ -1,16 +1,16 @@
 /** `/alerts/silences`: mutes the notifications of matching alerts for a period. An extension. */
 
 import type { SilenceEdit } from "#alert/ports.ts";
-import { recurringSilenceOf } from "#alert/silences/recurring-silence.ts";
-import { type Silence, silenceStatus } from "#alert/silences/silence.ts";
 import type { Silence as SilenceJson } from "#api/silences.ts";
+import { draftOf } from "#apply/definition-bodies.ts";
+import { authorOf } from "#auth/author.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { matcherFromJson } from "#matchers/matcher.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
-import { draftOf } from "#tasks/definition-bodies.ts";
+import { recurringSilenceOf } from "#silences/recurring-silence.ts";
+import { type Silence, silenceStatus } from "#silences/silence.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { authorOf } from "../oncall/author.ts";
 import { link, type Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
@@ -19,7 +19,7 @@ const route = routesUsing<Services<"alerts" | "history" | "oncall" | "silences" 
 
 export const silences = [
   route("POST /alerts/silences/preview", async ({ body }, services) => {
-    const { previewSilence } = await import("../silence-preview.ts");
+    const { previewSilence } = await import("#silences/preview.ts");
     return previewSilence(body.matchers, services);
   }),
   route("GET /alerts/silences", (call, services) => {

@@ -7,6 +7,8 @@
  */
 
 import type { Task, TaskOutput, Vars } from "#api/tasks.ts";
+import { advisoriesOf } from "#apply/advice/advisories.ts";
+import { taskWarning } from "#apply/advice/warnings.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { isPlainNumber, sorted } from "#lib/formats/json.ts";
 import type { RunningReplay } from "#replay/replays/replay-service.ts";
@@ -15,7 +17,7 @@ import type { StartCheck, TaskMember } from "#tasks/ports.ts";
 import { taskChangeOf } from "#tasks/task-change.ts";
 import type { Inspection } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
-import { advisoriesOf } from "../advisories.ts";
+import { asViewerOf } from "#teams/access.ts";
 import { badRequest, required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { listResponse } from "../middleware/long-list.ts";
@@ -33,8 +35,6 @@ import {
 } from "../response.ts";
 import { type Call, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
-import { asViewerOf } from "../teams.ts";
-import { taskWarning } from "../warnings.ts";
 
 type Uses = Services<"alerts" | "recordings" | "routes" | "tasks">;
 const route = routesUsing<Uses>();

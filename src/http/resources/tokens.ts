@@ -7,11 +7,11 @@ import type { Scoped } from "#auth/scoped-table.ts";
 import type { UserService } from "#auth/user-service.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { formatTime, NS_PER_MS, parseTime } from "#lib/time.ts";
+import { checkTeamPermissions } from "#teams/access.ts";
 import { badRequest, unknown } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
-import { checkTeamPermissions } from "../teams.ts";
 import { withUsers } from "../user-errors.ts";
 import { revokeIssuedTo } from "./users.ts";
 

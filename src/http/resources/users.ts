@@ -1,17 +1,17 @@
 /** `/users`: API users and their permissions. */
 
 import type { User, UserBody } from "#api/users.ts";
+import { personOf } from "#auth/author.ts";
 import { isExternalName } from "#auth/external-users.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { UserChange, UserService } from "#auth/user-service.ts";
 import { compileGlob, type Glob } from "#lib/glob.ts";
+import { checkTeamPermissions } from "#teams/access.ts";
 import { badRequest, required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
-import { personOf } from "../oncall/author.ts";
 import { link, pathPart } from "../response.ts";
 import { type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
-import { checkTeamPermissions } from "../teams.ts";
 import { withUsers } from "../user-errors.ts";
 
 type Uses = Services<"cluster" | "oncall" | "users">;

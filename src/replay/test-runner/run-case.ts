@@ -16,6 +16,7 @@
 import { encodeAlertData } from "#alert/data.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { HandlerBody } from "#api/handlers.ts";
+import { specOf } from "#apply/definition-bodies.ts";
 import { handlerBody } from "#definitions/kinds/handler.ts";
 import { GroupTable } from "#engine/groups/group-table.ts";
 import { type AnyNodeSpec, defineNode } from "#engine/node.ts";
@@ -28,7 +29,6 @@ import { parseTime, type Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import { type LinePrecision, PRECISION_NS } from "#model/line-protocol/format.ts";
 import type { Point } from "#model/point.ts";
-import { specOf } from "#tasks/definition-bodies.ts";
 import { checked } from "#tasks/request-body.ts";
 import { TickSyntaxError } from "#tick/diagnostic.ts";
 import type { NodeDefinition, ScriptResult, TickValue } from "#tick/environment.ts";

@@ -1,22 +1,22 @@
 import { describe, expect, test } from "bun:test";
 import { SILENCE_TEXT_MAX } from "#alert/limits.ts";
-import { pushSilences } from "#alert/replication/calls/push-silences.ts";
-import { silenceRecords } from "#alert/replication/calls/silence-payloads.ts";
 import { SILENCES } from "#alert/replication/record-codecs.ts";
-import {
-  type SilenceChange,
-  type SilenceDraft,
-  Silences,
-  silenceStatus,
-} from "#alert/silences/silence.ts";
-import { SilenceService } from "#alert/silences/silence-service.ts";
-import { silences as kind } from "#alert/tables/silences.ts";
 import { WireError } from "#cluster/ports.ts";
 import { RecordReplication } from "#cluster/replication/record-replication.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
+import { pushSilences } from "#silences/calls/push-silences.ts";
+import { silenceRecords } from "#silences/calls/silence-payloads.ts";
+import {
+  type SilenceChange,
+  type SilenceDraft,
+  Silences,
+  silenceStatus,
+} from "#silences/silence.ts";
+import { SilenceService } from "#silences/silence-service.ts";
+import { silences as kind } from "#silences/table.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import { event } from "#test/alert/support.ts";
 import { type FakeMember, FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";

@@ -9,8 +9,6 @@ import {
   encodeHistoryRequest,
   encodeHistoryResponse,
 } from "#alert/replication/calls/read-history.ts";
-import { silenceRecords } from "#alert/replication/calls/silence-payloads.ts";
-import type { SilenceChange } from "#alert/silences/silence.ts";
 import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
 import type {
   RecordSyncResponse as Page,
@@ -26,6 +24,8 @@ import {
 } from "#delivery/replication/calls/sync-topic.ts";
 import { encodeBatch } from "#ownership/calls/deliver-alerts.ts";
 import { encodeLogSyncResponse } from "#ownership/calls/pull-completions.ts";
+import { silenceRecords } from "#silences/calls/silence-payloads.ts";
+import type { SilenceChange } from "#silences/silence.ts";
 import { encodeTaskResponse } from "#tasks/cluster/calls/ask-tasks.ts";
 
 interface Sample {

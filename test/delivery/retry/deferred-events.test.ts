@@ -4,8 +4,8 @@ import { describe, expect, test } from "bun:test";
 import { stateOf } from "#alert/event.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { SilenceChange } from "#alert/silences/silence.ts";
 import { DELETED_HANDLER_KEPT_MS, RECONCILE_TICK_MS } from "#delivery/limits.ts";
+import type { SilenceChange } from "#silences/silence.ts";
 import { bench, call, event, FakeKind, MemoryDatabase, quiet, spec } from "../../alert/support.ts";
 
 const NOW_MS = 1_600_000_000_000;

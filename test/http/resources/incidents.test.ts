@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { readFiring, readIncident } from "#http/incident/read-incident.ts";
+import { readFiring, readIncident } from "#incidents/read-incident.ts";
 import { event } from "../../alert/support.ts";
 
 const HOUR = 3_600_000;

@@ -1,11 +1,11 @@
 /** Weekly hours as people type them, and the form in which they are stored. */
 
 import { expect, test } from "bun:test";
-import { silencePlans } from "#alert/silences/recurring-silence.ts";
 import { formatClock, WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { validating } from "#lib/input/validation.ts";
 import { normalizeHours, parseWeeklyHours, upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { rotas } from "#oncall/records.ts";
+import { silencePlans } from "#silences/recurring-silence.ts";
 import fc from "#test/support/fc.ts";
 
 test.each([

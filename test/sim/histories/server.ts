@@ -1,6 +1,5 @@
 /** The process of one member: the daemon's features over a virtual clock, disk and network. */
 
-import type { SilenceService } from "#alert/silences/silence-service.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import { clusterSettings } from "#config/cluster-settings.ts";
 import { loadConfig } from "#config/load.ts";
@@ -20,6 +19,7 @@ import { SeededRandom } from "#lib/random.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { Suspension } from "#ownership/suspension.ts";
 import { OfflinePorts } from "#replay/test-runner/offline-ports.ts";
+import type { SilenceService } from "#silences/silence-service.ts";
 import { MemberClock } from "../world/member-clock.ts";
 import type { Program, SimMember, World } from "../world/sim-member.ts";
 import { KillableStore } from "./disk.ts";

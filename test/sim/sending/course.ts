@@ -5,7 +5,7 @@
 
 import { expect } from "bun:test";
 import type { HandlerSpec } from "#alert/handler.ts";
-import type { SilenceChange } from "#alert/silences/silence.ts";
+import type { SilenceChange } from "#silences/silence.ts";
 import { programOf } from "../alert-run.ts";
 import type { EndpointMood } from "../world/endpoints.ts";
 import type { SimMember } from "../world/sim-member.ts";

@@ -1,0 +1,57 @@
+/** Decides which alerts the Alerts page, the history and reports show as one incident. */
+
+import { type AlertSource, ruleOf } from "#alert/alert-view.ts";
+import type { Labels } from "#alert/group-notification.ts";
+import type { IncidentGroup } from "#alert/incident-groups.ts";
+import type { Services } from "#http/services.ts";
+import type { Matcher } from "#matchers/matcher.ts";
+import { groupScope } from "./group-scope.ts";
+import { groupKeyOf, groupLabelsOf, matchRoutes, type Route } from "./routes.ts";
+
+type Uses = Pick<Services<"routes">, "routes">;
+
+/**
+ * Returns the alert's route group, preferring one that pages a rota. An alert that no route groups
+ * for a receiver belongs to the group of its rule, within its route.
+ */
+export function incidentGroupOf(topic: string, alert: AlertSource, services: Uses): IncidentGroup {
+  const { route, labels: routed = {} } = routeOf(topic, alert, services) ?? {};
+  if (route !== undefined && route.groupBy !== "all") {
+    const labels = groupLabelsOf(route, routed);
+    return { key: groupKeyOf(route, labels), labels };
+  }
+  const alertname = ruleOf(topic, alert);
+  const within = route === undefined || route.key === ROOT_KEY ? "" : ` ${route.key}`;
+  return { key: `${topic}/${alertname}${within}`, labels: { alertname } };
+}
+
+const ROOT_KEY = "{}";
+
+/** Returns the matchers that keep a silence within the group of these alerts of one incident. */
+export function incidentScope(
+  alerts: readonly { readonly topic: string; readonly state: AlertSource }[],
+  services: Uses,
+): readonly Matcher[] {
+  const [first, ...others] = alerts.flatMap(
+    ({ topic, state }) => routeOf(topic, state, services) ?? [],
+  );
+  const root = services.routes.config?.route;
+  if (first === undefined || root === undefined) return [];
+  return groupScope(root, first.route, [first.labels, ...others.map(({ labels }) => labels)]);
+}
+
+function routeOf(
+  topic: string,
+  alert: AlertSource,
+  { routes }: Uses,
+): { readonly route: Route; readonly labels: Labels } | undefined {
+  const { config } = routes;
+  const labels = routes.routedLabels(topic, alert);
+  if (config === undefined || labels === undefined) return undefined;
+  const preferred = (among: readonly Route[]): Route | undefined =>
+    among.find(({ receiver }) => config.rotas.get(receiver)?.length) ??
+    among.find(({ receiver }) => config.receivers.get(receiver)?.integrations.length);
+  const matched = matchRoutes(config.route, labels);
+  const route = preferred(matched.filter(({ groupBy }) => groupBy !== "all")) ?? preferred(matched);
+  return route && { route, labels };
+}

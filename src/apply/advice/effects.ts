@@ -1,0 +1,90 @@
+/** Gives the report of effects the cluster's alerts, and splits it into information and advisories. */
+
+import { FIRING_LEVELS, INFO } from "#alert/level.ts";
+import { HISTORY_PAGE_MAX } from "#alert/limits.ts";
+import { isListedOnly } from "#alert/listed-only.ts";
+import type { NotifiedChange } from "#api/definitions.ts";
+import type { RequestBody } from "#api/endpoints.ts";
+import type { Services } from "#http/services.ts";
+import { findAlerts } from "#incidents/list/find-alerts.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { DAY_MS } from "#lib/time-units.ts";
+import { readCurrent, selectionOf } from "../current.ts";
+import type { SampleAlert } from "../effects/paging.ts";
+import type { Planned } from "../effects/report.ts";
+
+export type EffectServices = Services<"alerts" | "definitions" | "history" | "tasks">;
+
+export interface Effects {
+  /** What the files state themselves. */
+  readonly effects: readonly string[];
+  readonly advisories: readonly string[];
+  readonly notified: readonly NotifiedChange[];
+}
+
+/** Call it before the plan is applied. Never rejects. */
+export async function effectsOf(plan: Planned, services: EffectServices): Promise<Effects> {
+  try {
+    const { reportEffects } = await import("../effects/report.ts");
+    const { effects, notified } = await reportEffects(plan, services.transactions.services, {
+      alerts: () => recentAlerts(services),
+      acks: () => services.acks.list(),
+    });
+    const texts = (isStated: boolean): readonly string[] =>
+      effects.filter((one) => one.isStated === isStated).map(({ text }) => text);
+    return { effects: texts(true), advisories: texts(false), notified };
+  } catch (error) {
+    const advisory = `the effects on paging could not be checked: ${errorMessage(error)}`;
+    return { effects: [], advisories: [advisory], notified: [] };
+  }
+}
+
+/** The effects of saving a script under the ID of a task. A new task has none. */
+export async function effectsOfScript(
+  { id, script, team, vars = {} }: RequestBody<"POST /scripts/recipients">,
+  services: EffectServices,
+): Promise<Effects | undefined> {
+  const selection = selectionOf([{ kind: "task", key: id }]);
+  const [before] = await readCurrent(services.transactions.services, selection);
+  if (before === undefined) return undefined;
+  const after = { ...before, team, body: { ...before.body, script, vars, "template-id": "" } };
+  // An invalid script raises no alerts, but it cannot be saved either.
+  if (services.language.vet(script).faults.length > 0) return undefined;
+  const change = { kind: before.kind, key: id, name: id, path: "", before, after };
+  return effectsOf({ changes: [change], declared: [], isEdit: true }, services);
+}
+
+const RECENT_MS = 7 * DAY_MS;
+
+/** The firing alerts, and the newest of those that fired during the last week. */
+export async function recentAlerts(
+  services: Services<"alerts" | "history">,
+): Promise<readonly SampleAlert[]> {
+  const firing = await findAlerts({ minLevel: INFO, pattern: "" }, () => true, services);
+  const { events } = await services.history.read({
+    topics: [],
+    ids: [],
+    levels: FIRING_LEVELS,
+    match: "",
+    sinceMs: services.clock.now().ms - RECENT_MS,
+    untilMs: Number.MAX_SAFE_INTEGER,
+    limit: HISTORY_PAGE_MAX,
+  });
+  const all = [
+    ...events.map(({ id, level, tags, taskName, topic }) => ({
+      topic,
+      id,
+      level,
+      tags,
+      task: taskName,
+    })),
+    ...firing.map(({ state: { id, level, tags = {}, task = "" }, topic }) => ({
+      topic,
+      id,
+      level,
+      tags,
+      task,
+    })),
+  ].filter(({ tags }) => !isListedOnly(tags));
+  return [...new Map(all.map((one) => [`${one.level} ${one.topic} ${one.id}`, one])).values()];
+}

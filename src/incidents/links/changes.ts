@@ -1,0 +1,138 @@
+/**
+ * The actions behind the buttons of the acknowledgement page.
+ *
+ * A press never replaces an assignee whom the visitor has not seen, and never covers an alert that
+ * began after the page was rendered.
+ */
+
+import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
+import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import { receiverNames } from "#alert/receiver-name.ts";
+import type { Services } from "#http/services.ts";
+import {
+  beganAt,
+  type FiringAlert,
+  isAssignee,
+  isOpenToAnswer,
+  type OpenView,
+  type Visitor,
+} from "./ack-view.ts";
+import { silenceAlerts, silenceOptions } from "./silencing.ts";
+
+type Uses = Services<"alerts" | "routes" | "silences">;
+
+export interface ActionResult {
+  /** The error message. Empty on success, or if there was nothing to change. */
+  readonly problem: string;
+  /** Some owners of the topic have not received the change. */
+  readonly isPartial: boolean;
+}
+
+const DONE: ActionResult = { problem: "", isPartial: false };
+
+/** A version of the acknowledgements. Empty unless all alerts have one. */
+export function seenText(alerts: readonly FiringAlert[]): string {
+  if (alerts.some(({ ack }) => ack === undefined)) return "";
+  return String(Math.round(alerts.reduce((ms, { ack }) => Math.max(ms, ack?.at.ms ?? 0), 0)));
+}
+
+/** A time after the start of every alert on the page. Their timestamps may be ahead of the clock. */
+export function shownText(alerts: readonly FiringAlert[], nowMs: number): string {
+  return String(Math.ceil(alerts.reduce((ms, one) => Math.max(ms, beganAt(one).ms + 1), nowMs)));
+}
+
+/** On the link of a single alert, `take` and `silence` cover only that alert, unless `all` follows. */
+export async function applyAction(
+  claim: AckClaim,
+  form: URLSearchParams,
+  view: OpenView,
+  visitor: Visitor,
+  services: Uses,
+): Promise<ActionResult> {
+  const { acks } = services;
+  const shownMs = Number(form.get("shown")) || Number.POSITIVE_INFINITY;
+  const all = view.all.filter((alert) => beganAt(alert).ms < shownMs);
+  // Only a visitor who has seen the page knows of the alerts that the group's message did not list.
+  const own = claim.tags !== undefined && form.has("shown") ? all : view.own;
+  const isYours = ({ ack }: FiringAlert): boolean => isAssignee(ack, claim, visitor);
+  const yours = view.all.filter(isYours);
+  const take = (alert: FiringAlert) => acks.take(nameOf(alert), draftOf(claim, alert, visitor));
+  const handler = form.get("hand") ?? "";
+  const action = handler === "" ? form.get("do") : "hand";
+  switch (action) {
+    case "take":
+    case "take all": {
+      const alerts = action === "take" ? own : all;
+      const open = alerts.filter(
+        (one) => isOpenToAnswer(one.ack, claim) || (isYours(one) && one.ack?.asked),
+      );
+      const isTakeover = open.length === 0 && form.get("seen") === seenText(alerts);
+      return resultOf((isTakeover ? alerts.filter((one) => !isYours(one)) : open).map(take));
+    }
+    case "name":
+      return resultOf(yours.map(take));
+    case "give back":
+      return resultOf(yours.map((alert) => acks.unacknowledge(nameOf(alert))));
+    case "hand": {
+      const [wanted] = receiverNames([handler]);
+      const edits = reassignable(all, claim, visitor).flatMap((alert) => {
+        const step = alert.next.find((one) => receiverNames([one.handler])[0] === wanted);
+        return step
+          ? acks.reassign(nameOf(alert), step.handler, draftOf(claim, alert, visitor))
+          : [];
+      });
+      return resultOf(edits);
+    }
+    case "silence":
+    case "silence all": {
+      const { who } = draftOf(claim, { ack: undefined }, visitor);
+      const result = await silenceAlerts(claim, action === "silence" ? own : all, who, services);
+      return result.kind === "refused" ? { ...DONE, problem: result.error } : DONE;
+    }
+    case "undo": {
+      const ids = view.all.map(silenceOptions(services)).flatMap((one) => one.own?.id ?? []);
+      await Promise.all([...new Set(ids)].map((id) => services.silences.expire(id)));
+      return DONE;
+    }
+    default:
+      return { ...DONE, problem: "unknown action" };
+  }
+}
+
+/** The visitor's alerts, or else the unacknowledged ones. */
+export function reassignable(
+  alerts: readonly FiringAlert[],
+  claim: AckClaim,
+  visitor: Pick<Visitor, "browser">,
+): readonly FiringAlert[] {
+  const yours = alerts.filter(({ ack }) => isAssignee(ack, claim, visitor));
+  return yours.length > 0 ? yours : alerts.filter(({ ack }) => ack === undefined);
+}
+
+export const nameOf = ({ topic, state }: FiringAlert): AlertName => ({ topic, id: state.id });
+
+/** A visitor can acknowledge anonymously and add a name afterwards. */
+function draftOf(
+  { handler, person }: AckClaim,
+  { ack }: Pick<FiringAlert, "ack">,
+  { browser, name }: Visitor,
+): AckDraft {
+  const isKnown = person !== undefined;
+  return {
+    who: person ?? (name === "" ? ANONYMOUS_USER : name),
+    isVerified: isKnown,
+    ...(handler !== "" && { via: handler }),
+    comment: ack?.browser === browser ? ack.comment : "",
+    ...(isKnown ? {} : { browser }),
+  };
+}
+
+async function resultOf(editing: readonly Promise<AckEdit>[]): Promise<ActionResult> {
+  const result = { ...DONE };
+  for (const edit of await Promise.all(editing)) {
+    if (edit.kind === "done") result.isPartial ||= edit.unreached.length > 0;
+    else if (edit.reason !== "not open") result.problem = edit.error;
+  }
+  return result;
+}

@@ -1,0 +1,116 @@
+/**
+ * Silences the alerts of a link. A link needs no login, so it mutes nothing beyond its own group,
+ * and each incident only for `ACK_SILENCE_MS`.
+ */
+
+import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { SILENCE_MATCHERS_MAX } from "#alert/limits.ts";
+import { routeOfLink } from "#alertmanager/group-link.ts";
+import { groupScope } from "#alertmanager/group-scope.ts";
+import { ACK_SILENCE_MS } from "#http/limits.ts";
+import type { Services } from "#http/services.ts";
+import type { Time } from "#lib/time.ts";
+import { silencesOf } from "#matchers/by-id.ts";
+import type { Matcher } from "#matchers/matcher.ts";
+import { coverageOf, type Matchable, type Silence, silenceStatus } from "#silences/silence.ts";
+import { beganAt, type Located } from "./ack-view.ts";
+
+/** Identifies silences created by links. It is stored and replicated, so it must not change. */
+const ACK_PAGE_SILENCE_COMMENT = "from the address in a notification";
+
+export interface SilenceOptions {
+  /** When the active silences that match the alert end, if there are any. */
+  readonly until?: Time;
+  /** An active silence that was created by a link, and can be undone by one. */
+  readonly own?: Silence;
+  /** The end time of a silence created now. Absent if a link cannot create one. */
+  readonly possible?: Time;
+}
+
+/** Returns a function that is valid until the silences change. */
+export function silenceOptions({
+  clock,
+  silences,
+}: Services<"silences">): (alert: Located) => SilenceOptions {
+  const now = clock.now();
+  const all = silences.list().map((silence) => ({ silence, covers: coverageOf(silence) }));
+  return (alert) => {
+    const since = beganAt(alert);
+    const subject = subjectOf(alert);
+    const covering = all
+      .filter(({ covers, silence }) => silence.ends.ms > since.ms && covers(subject))
+      .map(({ silence }) => silence);
+    const active = covering.filter((one) => silenceStatus(one, now) === "active");
+    const [until] = active.map(({ ends }) => ends).sort((a, b) => b.ms - a.ms);
+    const made = covering.filter(({ comment }) => comment === ACK_PAGE_SILENCE_COMMENT);
+    const limit = Math.min(now.ms + ACK_SILENCE_MS, ...made.map((one) => one.plannedEnds.ms));
+    const own = active.find((one) => made.includes(one));
+    return {
+      ...(until && { until }),
+      ...(own && { own }),
+      ...(until === undefined && limit > now.ms && { possible: { ms: limit, ns: 0 } }),
+    };
+  };
+}
+
+const subjectOf = ({ topic, state }: Located): Matchable => ({ tags: {}, ...state, topic });
+
+export type Silencing =
+  | { readonly kind: "done"; readonly count: number; readonly until: Time }
+  /** The alerts are silenced already, or their time is used up. */
+  | { readonly kind: "unchanged" }
+  | { readonly kind: "refused"; readonly error: string };
+
+export async function silenceAlerts(
+  claim: AckClaim,
+  alerts: readonly Located[],
+  author: string,
+  services: Services<"routes" | "silences">,
+): Promise<Silencing> {
+  const optionsOf = silenceOptions(services);
+  const wanted = alerts.flatMap((alert) => {
+    const { possible } = optionsOf(alert);
+    return possible === undefined ? [] : { ...alert, possible };
+  });
+  if (wanted.length === 0) return { kind: "unchanged" };
+  const until = wanted.map(({ possible }) => possible).reduce((a, b) => (b.ms < a.ms ? b : a));
+  // The group's matchers would also extend the time of the alerts that are left out.
+  const scope = wanted.length === alerts.length ? scopeOf(claim, alerts, services) : undefined;
+  const isInScope = scope && coverageOf({ matchers: scope });
+  const outside = wanted.filter((alert) => !isInScope?.(subjectOf(alert)));
+  const lists = [
+    ...(scope && outside.length < wanted.length ? [scope] : []),
+    ...silencesOf(outside.map(({ topic, state }) => ({ topic, id: state.id }))),
+  ];
+  const edits = await Promise.all(
+    lists.map((matchers) =>
+      services.silences.create({
+        matchers,
+        starts: services.clock.now(),
+        ends: until,
+        startsNow: true,
+        endsByClock: true,
+        author,
+        comment: ACK_PAGE_SILENCE_COMMENT,
+      }),
+    ),
+  );
+  const refusal = edits.find((edit) => edit.kind === "refused");
+  return refusal ?? { kind: "done", count: wanted.length, until };
+}
+
+/** Returns the matchers of the link's route group, which also mute the alerts that join it later. */
+function scopeOf(
+  { tags }: AckClaim,
+  alerts: readonly Located[],
+  { routes }: Services<"routes">,
+): readonly Matcher[] | undefined {
+  const root = routes.config?.route;
+  const route = root && tags && routeOfLink(root, tags);
+  const [first, ...others] = alerts
+    .map(({ topic, state }) => routes.routedLabels(topic, state))
+    .filter((labels) => labels !== undefined);
+  if (!root || !route || !first || route.groupBy === "all") return undefined;
+  const scope = groupScope(root, route, [first, ...others]);
+  return scope.length > 0 && scope.length <= SILENCE_MATCHERS_MAX ? scope : undefined;
+}

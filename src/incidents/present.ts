@@ -1,0 +1,121 @@
+/** Presents an incident as JSON, and as Markdown for a post-mortem. */
+
+import { alertTitle } from "#alert/alert-title.ts";
+import { alertView } from "#alert/alert-view.ts";
+import { assigneesOf, outcomeOf } from "#alert/history/entry.ts";
+import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
+import { levelName, OK } from "#alert/level.ts";
+import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
+import { contactOf } from "#alert/receiver-name.ts";
+import type { Incident } from "#api/incidents.ts";
+import { MARKDOWN } from "#handlers/text/markup.ts";
+import { INCIDENT_ALERTS_MAX } from "#http/limits.ts";
+import type { Services } from "#http/services.ts";
+import { formatDuration, pluralize } from "#lib/formats/readable.ts";
+import { formatResponse } from "#oncall/report/format.ts";
+import type { People } from "#oncall/report/night-hours.ts";
+import { timelineOf } from "./timeline.ts";
+
+const timeText = (ms: number): string => new Date(ms).toISOString();
+
+export async function presentIncident(
+  firings: readonly [AlertFiring, ...AlertFiring[]],
+  { marks, oncall, topicReads }: Services<"alerts" | "history" | "oncall">,
+): Promise<Incident> {
+  const people = new Map(oncall.people().map((one) => [one.id, one]));
+  const alerts = firings
+    .map((one) => ({ ...one, ...alertView(one.topic, one.worst) }))
+    .sort((a, b) => Number("overMs" in a) - Number("overMs" in b) || b.worst.level - a.worst.level);
+  const { group, id, topic, worst, overMs } = alerts[0] ?? firings[0];
+  // The history omits long annotations, which the alert's state has.
+  const state =
+    overMs === undefined || Object.keys(worst.fields).length === 0
+      ? await topicReads.event(topic, id)
+      : undefined;
+  const { description, links } = alertView(topic, state ?? worst);
+  const lastMs = firings.reduce((ms, one) => Math.max(ms, one.overMs ?? ms), firings[0].beganMs);
+  const incident: Omit<Incident, "markdown"> = {
+    key: group.key,
+    title: headlineOf(alerts, group.labels),
+    level: levelName(worst.level),
+    began: timeText(firings[0].beganMs),
+    ended: overMs === undefined ? null : timeText(lastMs),
+    response: responseOf(firings, people),
+    description,
+    labels: Object.fromEntries(sharedLabels(alerts)),
+    links,
+    size: alerts.length,
+    alerts: alerts.slice(0, INCIDENT_ALERTS_MAX).map((one) => ({
+      topic: one.topic,
+      id: one.id,
+      task: one.worst.taskName,
+      tags: one.worst.tags,
+      response: responseOf([one], people),
+      summary: alertTitle({ id: one.id, rule: one.rule, message: one.summary }),
+      level: levelName(one.worst.level),
+      began: timeText(one.beganMs),
+      ended: one.overMs === undefined ? null : timeText(one.overMs),
+    })),
+    counts: countsOf(firings),
+    timeline: timelineOf(firings, noteFinder(marks.list()), people),
+  };
+  return { ...incident, markdown: markdownOf(incident) };
+}
+
+function responseOf(firings: readonly [AlertFiring, ...AlertFiring[]], people: People): string {
+  const byTime = (a: { atMs: number }, b: { atMs: number }): number => a.atMs - b.atMs;
+  const [page] = firings
+    .flatMap(({ events }) => events.flatMap(({ ends, level }) => (level === OK ? [] : ends)))
+    .filter((end) => outcomeOf(end) === "told" && people.has(contactOf(end.handler)?.who ?? ""))
+    .sort(byTime);
+  const chains = firings.map(({ events }) =>
+    assigneesOf(events.flatMap(({ assignees = [] }) => assignees)),
+  );
+  const [assignee] = chains.flat().sort(byTime);
+  const successors = chains.flatMap((chain) => chain.slice(1));
+  const sinceMs = page?.atMs ?? firings[0].beganMs;
+  const text = formatResponse({ ...(assignee && { assignee }), successors }, sinceMs, people);
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+function countsOf(firings: readonly AlertFiring[]): Incident["counts"] {
+  const changes = new Map<number, number>();
+  for (const { beganMs, overMs } of firings) {
+    changes.set(beganMs, (changes.get(beganMs) ?? 0) + 1);
+    if (overMs !== undefined) changes.set(overMs, (changes.get(overMs) ?? 0) - 1);
+  }
+  let firing = 0;
+  return [...changes]
+    .sort(([a], [b]) => a - b)
+    .map(([ms, change]) => {
+      firing += change;
+      return { time: timeText(ms), firing };
+    });
+}
+
+const MARKDOWN_ALERTS_MAX = 20;
+
+function markdownOf(incident: Omit<Incident, "markdown">): string {
+  const { alerts, began, ended, response, size, timeline, title } = incident;
+  const text = (given: string): string => MARKDOWN.escape(given).replace(/[\s\p{Cc}]+/gu, " ");
+  const time = (given: string): string => given.slice(0, 19).replace("T", " ");
+  const more = size - MARKDOWN_ALERTS_MAX;
+  return [
+    `# ${text(title)}`,
+    "",
+    `- Began at ${time(began)} UTC`,
+    ended === null
+      ? "- Still firing"
+      : `- Resolved after ${formatDuration(Date.parse(ended) - Date.parse(began))}`,
+    `- ${text(response)}`,
+    "",
+    "| Time (UTC) | Event |",
+    "|---|---|",
+    ...timeline.map((one) => `| ${time(one.time)} | ${text(one.text)} |`),
+    "",
+    `## ${pluralize(size, "alert")}`,
+    "",
+    ...alerts.slice(0, MARKDOWN_ALERTS_MAX).map(({ summary }) => `- ${text(summary)}`),
+    ...(more > 0 ? [`- and ${more} more`] : []),
+  ].join("\n");
+}

@@ -1,0 +1,179 @@
+/** Explains which routes and receivers a set of labels reaches, and what mutes it. */
+
+import { type AlertEvent, eventOf } from "#alert/event.ts";
+import type { Labels } from "#alert/group-notification.ts";
+import { levelBefore } from "#alert/incident.ts";
+import { CRITICAL, levelName, parseLevel } from "#alert/level.ts";
+import type { Recipient } from "#alert/recipient.ts";
+import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
+import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
+import type { Inhibitor } from "#alertmanager/inhibition.ts";
+import { labelsOf } from "#alertmanager/labels.ts";
+import { routedId } from "#alertmanager/routed-topics.ts";
+import { groupLabelsOf, matchRoutes, type Route } from "#alertmanager/routes.ts";
+import { mutingIntervals } from "#alertmanager/time-intervals.ts";
+import type { AlertRecipient, AlertRoute, AlertRoutes, RoutesQuery } from "#api/alert-routes.ts";
+import type { ScriptAlert } from "#api/scripts.ts";
+import { badRequest } from "#http/errors.ts";
+import type { Services } from "#http/services.ts";
+import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
+import { TEAM_LABEL } from "#lib/teams.ts";
+import { RESERVED_LABELS } from "#matchers/names.ts";
+import { idOf } from "#posted-alerts/posted-alert.ts";
+import { alertTargets } from "#tasks/alert-targets.ts";
+import { inhibitionOf } from "./inhibition.ts";
+
+type Uses = Services<"alerts" | "prometheus" | "routes" | "silences" | "tasks">;
+
+/** Without labels or a topic, it only lists the tree. Throws 400 for an invalid level. */
+export async function explainRoutes(
+  query: RoutesQuery,
+  given: Labels | undefined,
+  services: Uses,
+): Promise<AlertRoutes> {
+  const { clock, delivery, routes, silences } = services;
+  const { config } = routes;
+  const team = query.task ? services.tasks.get(query.task)?.team : undefined;
+  const event = await eventAbout(
+    withTopicOfTask(query, services),
+    team === undefined ? given : { ...given, [TEAM_LABEL]: team },
+    services,
+  );
+  const labels = event && routes.routedLabels(event.topic, event);
+  const found = labels && (await inhibitionOf(services)).inhibitorOf(labels);
+  const recipients = event === undefined ? [] : delivery.recipients(event).map(recipientJson);
+  return {
+    file: config?.source.file ?? "",
+    routes: config === undefined ? [] : treeJson(config, labels, clock.now().ms),
+    "inhibited-by": found ? inhibitorJson(found) : null,
+    "silenced-by": event === undefined ? [] : silences.matching(event),
+    ...(labels && { labels }),
+    ...(recipients.length > 0 && { recipients }),
+  };
+}
+
+/** The script need not be saved. The tags of its data are unknown. */
+export function explainScript(
+  task: Parameters<typeof alertTargets>[0],
+  services: Services<"alerts" | "routes" | "silences" | "tasks">,
+): readonly ScriptAlert[] {
+  const { clock, delivery, routes, silences } = services;
+  const state = { id: "", task: task.id, message: "", details: "", duration: 0, time: clock.now() };
+  return alertTargets(task, services).flatMap(({ handlers, levels, tags, topic }) =>
+    levels.toReversed().map((level) => {
+      const event = eventOf(topic, { ...state, level, tags });
+      const all = topic === "" ? [] : delivery.recipients(event);
+      const labels = routes.routedLabels(topic, event);
+      const reached = labels && routes.config ? matchRoutes(routes.config.route, labels) : [];
+      const muted =
+        silences.matching(event).length > 0 ||
+        reached.some((route) => mutingIntervals(route, state.time.ms).length > 0);
+      // The inline handlers that run are those of the saved script.
+      const recipients = all.filter((one) => !isInlineTopicId(one.topic)).map(recipientJson);
+      return {
+        level: levelName(level),
+        topic,
+        routed: topic !== "" && routes.topics.has(topic),
+        muted,
+        handlers,
+        recipients,
+      };
+    }),
+  );
+}
+
+/** Without a topic, the query is about the first topic of its task. Throws 400 if there is none. */
+function withTopicOfTask(query: RoutesQuery, services: Uses): RoutesQuery {
+  const task = query.topic === undefined && query.task ? services.tasks.get(query.task) : undefined;
+  if (task === undefined) return query;
+  const topic = alertTargets(task, services).find((one) => one.topic !== "")?.topic;
+  if (topic !== undefined) return { ...query, topic };
+  throw badRequest(`task ${task.id} has no topic, so its alerts do not reach the routes`);
+}
+
+async function eventAbout(
+  query: RoutesQuery,
+  given: Labels | undefined,
+  { clock, receivedAlerts, topicReads }: Uses,
+): Promise<AlertEvent | undefined> {
+  const { id, task = "", topic = RULES_TOPIC } = query;
+  const level = query.level === undefined ? undefined : parseLevel(query.level);
+  if (query.level !== undefined && !level)
+    throw badRequest(
+      `invalid level ${JSON.stringify(query.level)}: expected INFO, WARNING or CRITICAL`,
+    );
+  if (id !== undefined) {
+    const state = await topicReads.event(topic, id);
+    return (
+      state &&
+      eventOf(topic, { ...state, level: level ?? (state.level || levelBefore(state) || CRITICAL) })
+    );
+  }
+  if (given === undefined && query.topic === undefined) return undefined;
+  const tags = labelsOf(given ?? {});
+  const usual = topic === RULES_TOPIC ? receivedAlerts.levelOf(tags) : CRITICAL;
+  const rest = { name: topic, message: "", details: "", duration: 0, time: clock.now() };
+  return eventOf(topic, { id: idOf({ labels: tags }), level: level ?? usual, tags, task, ...rest });
+}
+
+function treeJson(config: AlertmanagerConfig, labels: Labels | undefined, nowMs: number) {
+  const resultOf = labels && resultsOf(config.route, labels);
+  const list = (route: Route, depth: number): readonly AlertRoute[] => [
+    { ...routeJson(config, route, nowMs), depth, ...resultOf?.(route) },
+    ...route.routes.flatMap((child) => list(child, depth + 1)),
+  ];
+  return list(config.route, 0);
+}
+
+function inhibitorJson({ id, labels, rule }: Inhibitor): AlertRoutes["inhibited-by"] {
+  const { [RESERVED_LABELS.topic]: topic = RULES_TOPIC, [RESERVED_LABELS.id]: own = id } = labels;
+  const isOfOtherTopic = topic !== RULES_TOPIC && routedId(topic, own) === id;
+  return {
+    ...(isOfOtherTopic ? { id: own, topic } : { id }),
+    labels,
+    rule: rule.name,
+    line: rule.line,
+  };
+}
+
+function recipientJson({ afterMs, isNotified, people, ...rest }: Recipient): AlertRecipient {
+  const steps = people.map((one) => ({ person: one.person, after: duration(one.afterMs) }));
+  return { ...rest, notified: isNotified ?? null, after: duration(afterMs), people: steps };
+}
+
+function resultsOf(root: Route, labels: Labels) {
+  const evaluated = new Map<Route, boolean>();
+  const visit = (route: Route, isMatch: boolean): void => void evaluated.set(route, isMatch);
+  const selected = new Set(matchRoutes(root, labels, visit));
+  return (route: Route): Pick<AlertRoute, "result" | "failed-matchers" | "group-labels"> => {
+    if (selected.has(route))
+      return { result: "selected", "group-labels": groupLabelsOf(route, labels) };
+    if (evaluated.get(route) !== false)
+      return { result: evaluated.has(route) ? "matched" : "skipped" };
+    const failed = route.matchers.filter((matcher) => !matcher.matches(labels));
+    return { result: "rejected", "failed-matchers": failed.map(String) };
+  };
+}
+
+function routeJson({ receivers, rotas }: AlertmanagerConfig, route: Route, nowMs: number) {
+  const { groupBy, line, receiver } = route;
+  const targets = [receivers.get(receiver)?.integrations ?? [], rotas.get(receiver) ?? []].flat();
+
+  return {
+    line,
+    ...(route.team !== undefined && { team: route.team }),
+    matchers: route.matchers.map(String),
+    receiver,
+    integrations: targets.map(({ name }) => name),
+    continue: route.continues,
+    "group-by": groupBy === "all" ? ["..."] : groupBy,
+    "group-wait": duration(route.groupWaitMs),
+    "group-interval": duration(route.groupIntervalMs),
+    "repeat-interval": duration(route.repeatIntervalMs),
+    "muted-by": mutingIntervals(route, nowMs),
+  };
+}
+
+function duration(ms: number): string {
+  return formatTickDuration(ms * MILLISECOND);
+}

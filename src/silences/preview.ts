@@ -1,0 +1,100 @@
+/** Tells a correct matcher for planned work from a wrong one, although no alert is firing yet. */
+
+import { alertView } from "#alert/alert-view.ts";
+import { OK } from "#alert/level.ts";
+import { SILENCE_MATCHERS_MAX } from "#alert/limits.ts";
+import { recentAlerts } from "#apply/advice/effects.ts";
+import { badRequest } from "#http/errors.ts";
+import type { Services } from "#http/services.ts";
+import { nearestName } from "#lib/did-you-mean.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import { compileMatcher, type Matcher } from "#matchers/matcher.ts";
+import { labelOf } from "#matchers/names.ts";
+import { operatorOf, parseTerm } from "#matchers/syntax.ts";
+import { compileRegex } from "#tick/lambda/regex.ts";
+import { coverageOf, matcherProblem } from "./silence.ts";
+
+/** More values of one tag are not considered for a suggestion. */
+const SUGGESTED_FROM = 5_000;
+
+/** Throws 400 for an invalid matcher. */
+export async function previewSilence(
+  terms: readonly string[],
+  services: Services<"alerts" | "history" | "tasks">,
+) {
+  if (terms.length > SILENCE_MATCHERS_MAX)
+    throw badRequest(`a silence has at most ${SILENCE_MATCHERS_MAX} matchers`);
+  const checks = terms.map((term) => new Check(term));
+  const covers = coverageOf({ matchers: checks.map(({ matcher }) => matcher) });
+  const slice = new TimeSlice(services.clock);
+  const alerts = new Set<string>();
+  await slice.each(await recentAlerts(services), (alert) => {
+    const { labels } = alertView(alert.topic, { ...alert, message: "" });
+    const own: Record<string, string> = { topic: alert.topic, id: alert.id };
+    for (const one of checks) one.see(own[one.matcher.name] ?? labels[one.label]);
+    if (covers(alert)) alerts.add(`${alert.topic} ${alert.id}`);
+  });
+  const known = {
+    topic: services.topics.list("", OK).map(({ id }) => id),
+    "tag:alertname": [...services.engine.works()].map(({ id }) => id),
+    "tag:severity": ["critical", "warning", "info"],
+    "tag:team": [...services.tasks.teams().values()],
+  };
+  for (const one of checks)
+    for (const value of Object(known)[one.matcher.name] ?? []) one.see(value);
+  const ofData = checks.filter(
+    ({ matcher: { name } }) => name.startsWith("tag:") && !(name in known),
+  );
+  let series = 0;
+  for (const { tagKeys, tagValues } of ofData.length === 0 ? [] : services.engine.series()) {
+    const results = ofData.map((one) => one.see(tagValues[tagKeys.indexOf(one.label)]));
+    if (results.every(Boolean)) series++;
+    if (slice.isDue) await slice.yieldIfDue();
+  }
+  return { alerts: alerts.size, series, hints: checks.flatMap((one) => one.hint() ?? []) };
+}
+
+/** One matcher, and the values that it has been tried on. */
+class Check {
+  readonly matcher: Matcher;
+  readonly label: string;
+  readonly #test: (value: string) => boolean;
+  readonly #values = new Set<string>();
+  #hasMatched = false;
+
+  constructor(term: string) {
+    const matcher = parseTerm(term);
+    const problem = matcher ? matcherProblem(matcher) : `invalid matcher: ${term}`;
+    if (matcher === undefined || problem !== undefined) throw badRequest(problem ?? "");
+    this.matcher = matcher;
+    this.label = matcher.name.startsWith("tag:") ? labelOf(matcher.name) : matcher.name;
+    this.#test = compileMatcher({ ...matcher, isEqual: true }, compileRegex);
+  }
+
+  /** Returns true if the matcher accepts the value. */
+  see(value = ""): boolean {
+    if (value !== "" && this.#values.size < SUGGESTED_FROM) this.#values.add(value);
+    const isNamed = this.#test(value);
+    this.#hasMatched ||= isNamed;
+    return isNamed === this.matcher.isEqual;
+  }
+
+  hint(): string | undefined {
+    const { label, matcher } = this;
+    const { isRegex, name, value } = matcher;
+    if (this.#hasMatched || name === "level" || value === "") return undefined;
+    const asRegex = label + operatorOf({ ...matcher, isRegex: true });
+    const pattern = value
+      .replace(/,$/, "")
+      .replace(/(?<!\.)\*/g, ".*")
+      .replaceAll(",", "|");
+    if (value.endsWith(",")) return "Separate matchers with spaces, not with commas.";
+    if (!isRegex && /[*,|]/.test(value))
+      return `${label}${operatorOf(matcher)}${value} compares the exact text. For ${value.includes("*") ? "a pattern" : "one of several values"}, write ${asRegex}${pattern}`;
+    if (isRegex && pattern !== value && !/[[({]/.test(value))
+      return `${value} is a regular expression, and matches nothing. Did you mean ${asRegex}${pattern}`;
+    const near = isRegex ? undefined : nearestName(value, this.#values);
+    const subject = `No recent alert or known series has ${label}${isRegex ? "=~" : "="}${value}.`;
+    return near === undefined ? subject : `${subject} Did you mean ${near}?`;
+  }
+}

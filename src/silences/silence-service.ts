@@ -1,0 +1,259 @@
+/**
+ * Creates, edits and expires silences for the API, stores them, and deletes old ones.
+ *
+ * A local edit gets a new version, is written to disk, is added to the in-memory table, and is then
+ * replicated. Changes from other members come in through `apply`.
+ */
+
+import { ClockJumpDetector } from "#alert/clock-jump.ts";
+import { SILENCES_CLOCK_MS, SILENCES_MAX, SILENCES_SWEEP_MS } from "#alert/limits.ts";
+import type { RecordStore, SilenceDefinitions, SilenceEdit } from "#alert/ports.ts";
+import { type Decided, RecordEdits } from "#alert/record-edits.ts";
+import { type Cancel, type Clock, every, everyAligned } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import type { Random } from "#lib/random.ts";
+import { compareTime, type Time } from "#lib/time.ts";
+import { uuid4 } from "#lib/uuid.ts";
+import {
+  checkSilence,
+  editedSilence,
+  inOurTime,
+  type Matchable,
+  type Silence,
+  type SilenceChange,
+  type SilenceDraft,
+  type Silences,
+  silenceStatus,
+  textsOf,
+} from "./silence.ts";
+
+export interface SilenceServiceDeps {
+  /** The in-memory table that delivery reads. */
+  readonly silences: Silences;
+  readonly store: RecordStore<SilenceChange>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  /** This member's ID, which orders concurrent versions. */
+  self(): string;
+  /** Returns an error if a member's release rejects texts above `LEGACY_TEXT_LENGTH`. */
+  longTextError?(): string | undefined;
+}
+
+const LEGACY_TEXT_LENGTH = 1_000;
+
+const FIRST_VERSION = { counter: 1, member: "" } as const;
+
+const FULL = {
+  edit: {
+    ...({ kind: "refused", reason: "full" } as const),
+    error: `there are already ${SILENCES_MAX} silences that have not expired`,
+  },
+};
+
+function unknownSilence(id: string): { readonly edit: SilenceEdit } {
+  const error = `unknown silence: ${JSON.stringify(id)}`;
+  return { edit: { kind: "refused", reason: "unknown", error } };
+}
+
+export class SilenceService implements SilenceDefinitions {
+  readonly #deps: SilenceServiceDeps;
+  readonly #edits = new RecordEdits<SilenceEdit, SilenceChange>();
+  readonly #clockJumps: ClockJumpDetector;
+  #cancelSweep: Cancel = () => {};
+  #cancelClock: Cancel = () => {};
+
+  /** Reads the silences from disk: they are in force at once. Throws `StorageError`. */
+  constructor(deps: SilenceServiceDeps) {
+    this.#deps = deps;
+    this.#clockJumps = new ClockJumpDetector(deps.clock);
+    for (const change of deps.store.load()) deps.silences.put(change);
+  }
+
+  /** Starts the periodic cleanup. */
+  open(): void {
+    const sweep = (): void => void this.#edits.run(() => this.#sweep()).catch(() => {});
+    const { clock } = this.#deps;
+    this.#cancelSweep = every(clock, SILENCES_SWEEP_MS, sweep);
+    this.#clockJumps.backMs();
+    this.#cancelClock = everyAligned(clock, SILENCES_CLOCK_MS, () => this.#followClock());
+    sweep();
+  }
+
+  /** Resolves when all pending edits are on disk. */
+  async close(): Promise<void> {
+    this.#cancelSweep();
+    this.#cancelClock();
+    await this.#edits.close();
+  }
+
+  list(): readonly Silence[] {
+    return this.#deps.silences.list();
+  }
+
+  get(id: string): Silence | undefined {
+    return this.#deps.silences.get(id);
+  }
+
+  matching(event: Matchable, most?: number): readonly string[] {
+    return this.#deps.silences.matching(event, this.#deps.clock.now(), most);
+  }
+
+  create(draft: SilenceDraft, id?: string): Promise<SilenceEdit> {
+    return this.#edits.edit(async () => {
+      const { silences, clock } = this.#deps;
+      const now = clock.now();
+      const known = id === undefined ? undefined : silences.get(id);
+      if (known !== undefined && silenceStatus(known, now) !== "expired")
+        return { edit: { kind: "done", silence: known } };
+      return this.#create(draft, now, id);
+    });
+  }
+
+  async replace(id: string, draft: SilenceDraft): Promise<SilenceEdit> {
+    const edit = await this.#edits.edit(async () => {
+      const { silences, clock, log } = this.#deps;
+      const old = silences.get(id);
+      if (old === undefined) return unknownSilence(id);
+      const now = clock.now();
+      const isValid = this.#check(draft, now) === undefined;
+      const silence = isValid ? editedSilence(old, draft, now) : undefined;
+      if (silence === undefined) return this.#create(draft, now);
+      const change = await this.#write(silence);
+      log.info("silence edited", { silence: id, author: draft.author });
+      return { edit: { kind: "done", silence }, change };
+    });
+    // The old silence expires last, so that no notification leaves in between.
+    if (edit.kind === "done" && edit.silence.id !== id) await this.expire(id);
+    return edit;
+  }
+
+  /**
+   * Creates an occurrence of a recurring silence. It gets the lowest possible version, so that it
+   * never overwrites a user's edit.
+   */
+  plan(silence: Silence): Promise<SilenceEdit> {
+    return this.#edits.edit(async () => {
+      const { silences, clock, store, log } = this.#deps;
+      const known = silences.get(silence.id);
+      if (known !== undefined) return { edit: { kind: "done", silence: known } };
+      if (silences.current(clock.now()) >= SILENCES_MAX) return FULL;
+      const change = { silence, version: FIRST_VERSION };
+      await store.put(change);
+      silences.put(change);
+      log.info("silence created by a maintenance window", { silence: silence.id });
+      return { edit: { kind: "done", silence }, change };
+    });
+  }
+
+  expire(id: string): Promise<SilenceEdit> {
+    return this.#edits.edit(async () => {
+      const { silences, clock, log } = this.#deps;
+      const old = silences.get(id);
+      if (old === undefined) return unknownSilence(id);
+      const now = clock.now();
+      if (silenceStatus(old, now) === "expired") return { edit: { kind: "done", silence: old } };
+      const { starts } = old;
+      const isPending = compareTime(starts.ms, starts.ns, now.ms, now.ns) > 0;
+      const silence: Silence = {
+        ...old,
+        ...(isPending ? { starts: now, startsNow: true } : { starts }),
+        ends: now,
+        endsByClock: true,
+      };
+      const change = await this.#write(silence);
+      log.info("silence expired by a user", { silence: id });
+      return { edit: { kind: "done", silence }, change };
+    });
+  }
+
+  // Replication.
+
+  /**
+   * Applies a change from another member and stores it. Resolves to false if it is not newer than
+   * ours.
+   */
+  apply(change: SilenceChange): Promise<boolean> {
+    return this.#edits.run(async () => {
+      const { silences, clock, store } = this.#deps;
+      if (!silences.wants(change, clock.now())) return false;
+      await store.put(change);
+      silences.put(change);
+      return true;
+    });
+  }
+
+  /** Returns all silences with their versions, except those that are about to be deleted. */
+  changes(): readonly SilenceChange[] {
+    return this.#deps.silences.changes(this.#deps.clock.now());
+  }
+
+  /**
+   * The listener is called once a local edit is on disk. The edit waits for the returned promise.
+   */
+  onChange(listener: (change: SilenceChange) => Promise<void>): void {
+    this.#edits.onChange(listener);
+  }
+
+  async #create(
+    draft: SilenceDraft,
+    now: Time,
+    id?: string,
+  ): Promise<Decided<SilenceEdit, SilenceChange>> {
+    const { silences, random, log } = this.#deps;
+    const error = this.#check(draft, now);
+    if (error !== undefined) return { edit: { kind: "refused", reason: "invalid", error } };
+    if (silences.current(now) >= SILENCES_MAX) return FULL;
+    const silence = { id: id ?? uuid4(random), ...draft, plannedEnds: draft.ends };
+    const change = await this.#write(silence);
+    log.info("silence created", { silence: silence.id, author: draft.author });
+    return { edit: { kind: "done", silence }, change };
+  }
+
+  #check(draft: SilenceDraft, now: Time): string | undefined {
+    const isLong = textsOf(draft).some(({ length }) => length > LEGACY_TEXT_LENGTH);
+    return checkSilence(draft, now) ?? (isLong ? this.#deps.longTextError?.() : undefined);
+  }
+
+  async #write(silence: Silence): Promise<SilenceChange> {
+    const { silences, store, self } = this.#deps;
+    const change = { silence, version: { counter: silences.counter + 1, member: self() } };
+    await store.put(change);
+    silences.put(change);
+    return change;
+  }
+
+  /**
+   * Adjusts silences when the clock is set back. Otherwise they would last too long, or become
+   * active again.
+   */
+  #followClock(): void {
+    const backMs = this.#clockJumps.backMs();
+    if (backMs === 0) return;
+    const { silences, store, log } = this.#deps;
+    const run = async (): Promise<void> => {
+      for (const { silence, version } of silences.all()) {
+        const ours = { silence: inOurTime(silence, backMs), version };
+        if (ours.silence.startsNow !== true && ours.silence.endsByClock !== true) continue;
+        silences.put(ours);
+        await store.put(ours);
+      }
+    };
+    this.#edits.run(run).catch((error: unknown) => {
+      log.error("failed to store silences", { err: errorMessage(error) });
+    });
+  }
+
+  async #sweep(): Promise<void> {
+    const { silences, clock, store, log } = this.#deps;
+    const gone = silences.forget(clock.now());
+    if (gone.length === 0) return;
+    try {
+      await store.remove(gone);
+    } catch (error) {
+      // The removal is retried after a restart.
+      log.error("failed to delete expired silences", { err: errorMessage(error) });
+    }
+  }
+}
