@@ -20,6 +20,7 @@ const CORE = [
   "template",
   "tick",
   "alert",
+  "silences",
   "alertmanager",
   "ownership",
   "delivery",
@@ -33,7 +34,7 @@ const above = (modules: string): readonly string[] => [...LOWER, ...modules.spli
 const SERVER = [
   ...CORE,
   ...above("config clients storage cluster ingest sources udf tasks rules catch-up replay"),
-  ...above("posted-alerts orphans handlers apply auth health"),
+  ...above("posted-alerts orphans handlers incidents apply teams routes auth health"),
 ];
 
 /**
@@ -95,26 +96,36 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   engine: above("template tick alert"),
   udf: above("engine"),
   tasks: above("tick alert engine storage cluster definitions api"),
-  rules: above("tick alert engine config tasks definitions api"),
+  rules: above("tick alert oncall engine config tasks definitions api"),
   "catch-up": above("alert engine storage cluster tasks ownership"),
-  replay: above("tick alert engine clients storage tasks rules ownership delivery definitions api"),
+  replay: above(
+    "tick alert engine clients storage tasks rules ownership delivery definitions apply api",
+  ),
   alert: above("template tick api/definition-shapes.ts"),
   "posted-alerts": above("alert storage cluster delivery orphans"),
   orphans: above("tick alert engine clients storage tasks delivery"),
+  silences: above("tick alert storage cluster api/definition-shapes.ts"),
   alertmanager: above("template tick alert"),
-  oncall: above("template tick alert api/definition-shapes.ts"),
+  oncall: above("template tick alert alertmanager type:api api/definition-shapes.ts"),
   ownership: above("alert storage cluster"),
-  delivery: above("template tick alert alertmanager oncall storage cluster ownership"),
+  delivery: above("template tick alert silences alertmanager oncall storage cluster ownership"),
   handlers: above("template tick alert alertmanager oncall engine clients"),
+  incidents: above(
+    "tick alert silences alertmanager oncall delivery handlers engine tasks orphans auth api",
+  ),
   definitions: above("tick type:api"),
   apply: above(
-    "tick alert alertmanager oncall delivery engine storage cluster tasks rules definitions api",
+    "tick alert silences alertmanager oncall delivery incidents engine storage cluster tasks rules definitions api",
+  ),
+  teams: above("tick alert alertmanager handlers tasks definitions apply auth api"),
+  routes: above(
+    "alert silences posted-alerts alertmanager oncall delivery handlers incidents tasks definitions apply teams auth api",
   ),
   auth: above("alert oncall storage type:api"),
   health: above(
     "alert oncall delivery engine config clients storage cluster tasks orphans definitions apply auth",
   ),
-  migration: above("alert delivery config storage cluster tasks apply auth"),
+  migration: above("alert silences delivery config storage cluster tasks apply auth"),
   // The manual uses the styles of the web UI.
   manual: ["ui"],
   http: [...SERVER, "definitions", "api", "lazy:manual", ...UI_ASSETS],

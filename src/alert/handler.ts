@@ -9,7 +9,7 @@
 import type { TSchema } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import type { Silence } from "#silences/silence.ts";
+import type { Time } from "#lib/time.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { AckTarget } from "./acks/ack-url.ts";
 import type { Acknowledgements } from "./acks/acknowledgement.ts";
@@ -189,7 +189,7 @@ export interface MessageFacts {
   readonly acks: Pick<Acknowledgements, "of" | "ofIncident">;
   stateOf(topic: string, id: string): EventState | undefined;
   /** Returns the silence that covers the alert now. */
-  silenceOf(event: AlertEvent): Pick<Silence, "author" | "ends"> | undefined;
+  silenceOf(event: AlertEvent): { readonly author: string; readonly ends: Time } | undefined;
   person(id: string): { readonly name: string; readonly zone?: string } | undefined;
 }
 

@@ -82,42 +82,6 @@ export const TRACE_TEXTS_MAX = 4_096;
  */
 export const TRACE_ALL_STEPS_MAX = 500_000;
 
-/** Maximum unexpired silences. Further ones are rejected. */
-export const SILENCES_MAX = 10_000;
-
-/** Maximum expired silences that are kept. Those with the earliest planned end are evicted. */
-export const SILENCES_KEPT_MAX = 10_000;
-
-/** How long a silence is kept after its planned end. It is longer than any plausible clock skew. */
-export const SILENCE_KEPT_MS = 7 * DAY_MS;
-
-/** How often silences check whether the clock was set back. */
-export const SILENCES_CLOCK_MS = 1_000;
-
-/** How often old silences are deleted. */
-export const SILENCES_SWEEP_MS = 10 * 60 * 1000;
-
-/** Maximum matchers per silence. */
-export const SILENCE_MATCHERS_MAX = 64;
-
-/** Maximum recurring silences. */
-export const RECURRING_SILENCES_MAX = 500;
-
-/** Maximum characters in the JSON of a recurring silence. */
-export const RECURRING_SILENCE_LENGTH_MAX = 64 * 1024;
-
-/**
- * Each occurrence of a recurring silence is created this long in advance, so that members of older
- * releases get it in time.
- */
-export const RECURRING_SILENCES_AHEAD_MS = DAY_MS;
-
-/** How often recurring silences create their next occurrences. */
-export const RECURRING_SILENCES_TICK_MS = 10 * 60 * 1000;
-
-/** Maximum characters in a silence's matchers, author and comment together. */
-export const SILENCE_TEXT_MAX = 66_000;
-
 /**
  * Maximum marks, including tombstones. The oldest are evicted, and a new mark that is older than
  * all others is rejected.

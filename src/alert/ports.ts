@@ -1,7 +1,6 @@
 /** The interfaces through which other modules read and delete topics. */
 
 import type { Time } from "#lib/time.ts";
-import type { Matchable, Silence, SilenceDraft } from "#silences/silence.ts";
 import type { EventState } from "./event.ts";
 import type { HandlerCondition } from "./handler-report.ts";
 import type { AlertTimeline } from "./history/timeline.ts";
@@ -155,34 +154,4 @@ export interface RecordStore<Change> {
   load(): Iterable<Change>;
   put(change: Change): Promise<void>;
   remove(ids: readonly string[]): Promise<void>;
-}
-
-/**
- * The result of an edit. `invalid` means a bad request, `full` too many silences, and `unknown`
- * that the silence does not exist.
- */
-export type SilenceEdit =
-  | { readonly kind: "done"; readonly silence: Silence }
-  | {
-      readonly kind: "refused";
-      readonly reason: "invalid" | "full" | "unknown";
-      readonly error: string;
-    };
-
-/** Silences for the API; edits resolve when they are on disk and reject with `StorageError`. */
-export interface SilenceDefinitions {
-  /** Returns all silences, including expired ones, in order of creation. */
-  list(): readonly Silence[];
-  get(id: string): Silence | undefined;
-  /** Returns the IDs of up to `most` active silences that match, in order of creation. */
-  matching(event: Matchable, most?: number): readonly string[];
-  /** With `id`, the call can be repeated: it changes nothing if that silence has not expired. */
-  create(draft: SilenceDraft, id?: string): Promise<SilenceEdit>;
-  /**
-   * Edits a silence. If it has expired, or the draft changes its matchers or postpones it after it
-   * has started, a new silence is created and the old one expires.
-   */
-  replace(id: string, draft: SilenceDraft): Promise<SilenceEdit>;
-  /** Ends the silence now. Succeeds if it has already expired. */
-  expire(id: string): Promise<SilenceEdit>;
 }

@@ -3,18 +3,31 @@
 import { type AlertSource, ruleOf } from "#alert/alert-view.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import type { IncidentGroup } from "#alert/incident-groups.ts";
-import type { Services } from "#http/services.ts";
 import type { Matcher } from "#matchers/matcher.ts";
+import type { AlertmanagerConfig } from "./config/config.ts";
 import { groupScope } from "./group-scope.ts";
+import type { RoutedTopics } from "./routed-topics.ts";
 import { groupKeyOf, groupLabelsOf, matchRoutes, type Route } from "./routes.ts";
 
-type Uses = Pick<Services<"routes">, "routes">;
+/** The current routes, as far as they decide an alert's group. */
+export interface RouteReads {
+  readonly routes: {
+    readonly config: AlertmanagerConfig | undefined;
+    readonly topics: Pick<RoutedTopics, "has">;
+    /** Returns `undefined` if the topic does not go through the routes. */
+    routedLabels(topic: string, alert: AlertSource): Labels | undefined;
+  };
+}
 
 /**
  * Returns the alert's route group, preferring one that pages a rota. An alert that no route groups
  * for a receiver belongs to the group of its rule, within its route.
  */
-export function incidentGroupOf(topic: string, alert: AlertSource, services: Uses): IncidentGroup {
+export function incidentGroupOf(
+  topic: string,
+  alert: AlertSource,
+  services: RouteReads,
+): IncidentGroup {
   const { route, labels: routed = {} } = routeOf(topic, alert, services) ?? {};
   if (route !== undefined && route.groupBy !== "all") {
     const labels = groupLabelsOf(route, routed);
@@ -30,7 +43,7 @@ const ROOT_KEY = "{}";
 /** Returns the matchers that keep a silence within the group of these alerts of one incident. */
 export function incidentScope(
   alerts: readonly { readonly topic: string; readonly state: AlertSource }[],
-  services: Uses,
+  services: RouteReads,
 ): readonly Matcher[] {
   const [first, ...others] = alerts.flatMap(
     ({ topic, state }) => routeOf(topic, state, services) ?? [],
@@ -43,7 +56,7 @@ export function incidentScope(
 function routeOf(
   topic: string,
   alert: AlertSource,
-  { routes }: Uses,
+  { routes }: RouteReads,
 ): { readonly route: Route; readonly labels: Labels } | undefined {
   const { config } = routes;
   const labels = routes.routedLabels(topic, alert);

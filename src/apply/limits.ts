@@ -45,3 +45,9 @@ export const TEAM_DEFINITIONS_MAX = 30_000;
 
 /** Maximum combinations of labels that the report of a plan's effects tries. */
 export const EFFECT_PROBES_MAX = 20_000;
+
+/** With more tasks than this, defining a handler does not check its topic for typos. */
+export const TOPIC_HINT_TASKS_MAX = 2_000;
+
+/** Unknown topics of one request that are checked for typos. Each is compared with all others. */
+export const TOPIC_HINTS_MAX = 100;

@@ -1,10 +1,10 @@
 /** The services whose definitions `apply` and the load directory change. */
 
-import type { SilenceDefinitions } from "#alert/ports.ts";
 import type { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import type { HandlerDefinitions } from "#delivery/ports.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
+import type { SilenceDefinitions } from "#silences/feature.ts";
 import type { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
 import type { SetDeps } from "#tasks/definition-set.ts";
 import type { TaskServices } from "#tasks/ports.ts";

@@ -1,11 +1,14 @@
 /** Maps a user, however they signed in, to a person in the on-call directory. */
 
-import type { HttpServices } from "#http/services.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import type { Identity } from "./accounts.ts";
 import type { Principal } from "./permissions.ts";
+import type { UserService } from "./user-service.ts";
 
-type Directory = Pick<HttpServices, "oncall" | "users">;
+interface Directory extends Pick<OncallFeature, "oncall"> {
+  readonly users?: UserService | undefined;
+}
 
 /** The name under which the user's acknowledgements, silences and swaps are recorded. */
 export function authorOf(user: Principal, services: Directory): string {

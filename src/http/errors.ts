@@ -79,8 +79,8 @@ export function errorResponse(thrown: unknown): Response {
 
 /** Applies `reword` to refusals, which name the setting that would allow the request. */
 export function reworded(thrown: unknown, reword?: (message: string) => string): unknown {
-  if (reword === undefined || !(thrown instanceof ApiError)) return thrown;
-  const { status, message, form, code } = thrown;
+  if (reword === undefined || isUnexpected(thrown)) return thrown;
+  const { status, message, form, code } = asApiError(thrown);
   return status === 401 || status === 403
     ? new ApiError(status, reword(message), form, code)
     : thrown;
@@ -99,7 +99,14 @@ function asApiError(thrown: unknown): ApiError {
   return failure(`internal error: ${errorMessage(thrown)}`);
 }
 
-const STATUS = { invalid: 400, "not-found": 404, changed: 409, failed: 500 } as const;
+const STATUS = {
+  invalid: 400,
+  forbidden: 403,
+  "not-found": 404,
+  changed: 409,
+  unavailable: 503,
+  failed: 500,
+} as const;
 
 /** The error codes of the InfluxDB 2 API. */
 const CODES: ReadonlyMap<number, string> = new Map([

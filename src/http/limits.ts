@@ -1,7 +1,5 @@
 /** The limits of the HTTP API. */
 
-import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-
 /** The size of a write body, both compressed and decompressed. Exceeding it gives 413. */
 export const WRITE_BODY_BYTES_MAX = 128 * 1024 * 1024;
 
@@ -94,21 +92,10 @@ export const SENDERS_NAMED_MAX = 1000;
 /** How many distinct rejected origins are logged. The same limit applies to rejected hosts. */
 export const FOREIGN_ORIGINS_LOGGED_MAX = 100;
 
-/** How many events `/alerts/events` lists, most severe first. The rest are only counted. */
-export const EVENTS_LISTED_MAX = 20_000;
-
-/** The number of cached threshold suggestions of the on-call report, and how long each is used. */
-export const SUGGESTIONS_CACHED_MAX = 100;
-export const SUGGESTIONS_CACHED_MS = 60 * 60 * 1000;
-
-/** Terms in the `filter` of `/alerts/events`. Each is tested against every alert. */
-export const FILTER_TERMS_MAX = 64;
-
 /** Task IDs in one `/cluster/tasks` request. It covers a page of the web UI and fits into a URL. */
 export const TASK_RUNS_MAX = 200;
 /** Examples of each state in the status of a rule. */
 export const STATUS_EXAMPLES_MAX = 100;
-export const PENDING_ALERTS_MAX = 1_000;
 
 /** How long a response is cached. The web UI polls at most every two seconds. */
 export const RESPONSE_CACHE_MS = 1000;
@@ -153,12 +140,6 @@ export const CALL_FORM_BYTES_MAX = 16 * 1024;
 /** Longer names entered on the acknowledgement page are truncated. */
 export const ACK_NAME_LENGTH_MAX = 60;
 
-/** How long an acknowledgement link keeps working after its alert is resolved. */
-export const ACK_RESOLVED_MS = DAY_MS;
-
-/** The longest silence that the acknowledgement page can create, counted from its first silence. */
-export const ACK_SILENCE_MS = 2 * HOUR_MS;
-
 /**
  * Requests with an invalid acknowledgement token per minute, per client and in total. Exceeding it
  * gives 429.
@@ -169,9 +150,6 @@ export const WRONG_ACKS_MAX = 1_000;
 /** How many alerts the on-call report lists, newest first. All are counted. */
 export const REPORT_ALERTS_MAX = 500;
 
-/** For how many of the noisiest rules the on-call report suggests a change. */
-export const NOISY_RULES_MAX = 3;
-
 /** The longest time range of one `/oncall` request. */
 export const ONCALL_DAYS_MAX = 100;
 
@@ -180,12 +158,6 @@ export const ONCALL_DAYS_MAX = 100;
  * next.
  */
 export const LIST_TIME_SLICE_MS = 5;
-
-/** With more tasks than this, defining a handler does not check its topic for typos. */
-export const TOPIC_HINT_TASKS_MAX = 2_000;
-
-/** Unknown topics of one request that are checked for typos. Each is compared with all others. */
-export const TOPIC_HINTS_MAX = 100;
 
 /** The names that one audit entry lists. The rest are counted. */
 export const AUDIT_NAMES_MAX = 100;
@@ -201,11 +173,3 @@ export const SIGN_IN_ERROR_LENGTH_MAX = 400;
 
 /** Maximum large request bodies that are decompressed at a time. Others wait for their turn. */
 export const DECOMPRESSIONS_MAX = 4;
-
-/** The alerts that an incident lists. Further ones are only counted. */
-export const INCIDENT_ALERTS_MAX = 1_000;
-
-/** Maximum fields whose recent values are collected for rule forms at one time. */
-export const FIELD_WATCHES_MAX = 20;
-/** Maximum series of one field that the rule form shows. */
-export const FIELD_SERIES_MAX = 1_000;

@@ -4,16 +4,9 @@
  * Values that change while the daemon runs (cluster ID, membership, log level) are functions, and are read for each request.
  */
 
-import type { AckDefinitions } from "#alert/acks/ack-service.ts";
-import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
-import type { AlertEvent } from "#alert/event.ts";
-import type { HistoryReads, MarkDefinitions } from "#alert/history/ports.ts";
-import type { SilenceDefinitions, TopicReads, Topics } from "#alert/ports.ts";
+import type { HistoryFeature } from "#alert/history/ports.ts";
 import type { AlertmanagerStats } from "#alertmanager/stats.ts";
-import type { RuleSettings } from "#api/prometheus.ts";
-import type { DefinitionServices } from "#apply/ports.ts";
-import type { Transactions } from "#apply/transactions.ts";
-import type { AckLinks } from "#auth/ack-links.ts";
+import type { DefinitionFeature } from "#apply/feature.ts";
 import type { Grants } from "#auth/external-users.ts";
 import type { Permission } from "#auth/permissions.ts";
 import type { ProviderRules, UserService } from "#auth/user-service.ts";
@@ -25,36 +18,28 @@ import type { SettingsChanges } from "#cluster/replication/settings-changes.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
-import type { DeliveryReports, HandlerDefinitions } from "#delivery/ports.ts";
-import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
-import type { EngineHost } from "#engine/ports.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
+import type { AlertFeature } from "#incidents/feature.ts";
 import type { WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
 import type { WriteSpool } from "#ingest/subscriptions/write-spool.ts";
-import type { Cancel, Clock } from "#lib/clock.ts";
-import type { Log, LogEntry, LogLevel } from "#lib/log.ts";
-import type { Random } from "#lib/random.ts";
+import type { Cancel } from "#lib/clock.ts";
+import type { LogEntry, LogLevel } from "#lib/log.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import type { Statistic } from "#lib/statistic.ts";
 import type { Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import type { OncallService } from "#oncall/oncall-service.ts";
-import type { OpenAlerts } from "#orphans/open-alerts.ts";
-import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
-import type { CheckIns } from "#posted-alerts/check-ins.ts";
-import type { ReceivedAlerts } from "#posted-alerts/received-alerts.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
+import type { PostedAlertFeature } from "#posted-alerts/feature.ts";
 import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
-import type { SuggestionCache } from "#rules/suggestions/suggestion-cache.ts";
-import type { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
+import type { RouteFeature } from "#routes/feature.ts";
+import type { RuleFeature } from "#rules/feature.ts";
+import type { SilenceFeature } from "#silences/feature.ts";
 import type { Store } from "#storage/store.ts";
-import type { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
-import type { Language, TaskServices } from "#tasks/ports.ts";
-import type { TaskService } from "#tasks/task-service.ts";
-import type { StoredTask } from "#tasks/task-store.ts";
-import type { TemplateService } from "#tasks/template-service.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
 import type { CpuProfile } from "./profile/cpu-profile.ts";
 import type { PageFiles } from "./static/web-pages.ts";
 
@@ -208,18 +193,8 @@ export interface MetricNames {
   ): Promise<readonly string[]>;
 }
 
-/** What people and receivers report to delivery, other than acknowledgements. */
-export interface Paging {
-  /** Publishes the event of a manual page. Resolves when it is durable. */
-  raise(event: AlertEvent): Promise<void>;
-  reportFailure(failure: DeliveryFailure): Promise<void>;
-}
-
 /** What every route may use. */
-interface Server {
-  readonly log: Log;
-  readonly clock: Clock;
-  readonly random: Random;
+interface Server extends Runtime {
   readonly version: VersionInfo;
   readonly identity: Identity;
   readonly settings: HttpSettings;
@@ -227,86 +202,25 @@ interface Server {
   readonly pages?: PageFiles | undefined;
 }
 
-interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefault"> {
-  readonly engine: EngineHost;
-  readonly tasks: TaskService;
-  readonly templates: TemplateService;
-  readonly clusterTasks: Pick<
-    ClusterTasks,
-    "members" | "showOf" | "endpointOf" | "runsEverywhere" | "isDivided" | "ruleStatus"
-  >;
+interface EngineFeature {
   /** The events that yielded to another member. */
   readonly overruled: Pick<OverruledEvents, "of">;
-  readonly language: Language;
-  /** `[alert] task-topics`. */
-  readonly hasTaskTopics?: boolean;
   readonly rejectedWrites?: Pick<RejectedWrites, "record">;
-  /** Lint warnings for a task on this member. */
-  readonly advice: (task: StoredTask) => Promise<readonly string[]>;
   /** The functions that scripts may call with `@`. */
   readonly udfs: ReadonlyMap<string, UdfInfo>;
   /** `reload` rejects with the first source's error, after it tried all. */
   readonly sideloads: { reload(): Promise<void> };
 }
 
-interface DefinitionFeature {
-  /** Makes the changes of an apply atomic. */
-  readonly transactions: Pick<Transactions, "services" | "exclusively" | "commit">;
-}
-
-interface AlertFeature {
-  readonly topics: Topics;
-  /** Reads topics across the cluster. `topics` has only this member's state. */
-  readonly topicReads: TopicReads;
-  readonly handlers: HandlerDefinitions;
-  /** Reports on the outcome of events and on the queues of handlers. */
-  readonly delivery: DeliveryReports;
-  readonly acks: AckDefinitions;
-  /** Finds and resolves firing alerts. */
-  readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end" | "deletedState">;
-  readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
-  /** Creates and verifies acknowledgement links. */
-  readonly ackLinks: Pick<AckLinks, "identityOf" | "open" | "urlOf">;
-}
-
-interface SilenceFeature {
-  readonly silences: SilenceDefinitions;
-  readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
-}
-
-interface HistoryFeature {
-  /** Reads the history of all members. */
-  readonly history: HistoryReads;
-  readonly marks: MarkDefinitions;
-}
-
-interface OncallFeature {
-  readonly oncall: OncallService;
-  readonly paging: Paging;
-}
-
 interface PrometheusFeature {
-  readonly ruleSettings: RuleSettings;
-  /** Receives alerts from Alertmanager clients. */
-  readonly receivedAlerts: Pick<
-    ReceivedAlerts,
-    "hasCapacity" | "take" | "endsMs" | "levelOf" | "isUnconfirmed"
-  >;
-  readonly checkIns: Pick<CheckIns, "record" | "delete" | "list">;
   readonly alertmanagerStats: AlertmanagerStats;
   readonly metrics: MetricNames;
-}
-
-interface RouteFeature {
-  readonly routes: DefinitionServices["routes"] &
-    Pick<RouteService, "inhibition" | "routedLabels" | "topics">;
 }
 
 interface RecordingFeature {
   readonly recordings: RecordingService;
   readonly replays: ReplayService;
   readonly backtests: Pick<BacktestService, "run" | "preview" | "progressOf">;
-  readonly suggestions: SuggestionCache;
 }
 
 interface ClusterFeature {
@@ -363,13 +277,13 @@ interface DiagnosticsFeature {
 }
 
 export interface Features {
-  readonly tasks: TaskFeature;
+  readonly tasks: TaskFeature & RuleFeature & EngineFeature;
   readonly definitions: DefinitionFeature;
   readonly alerts: AlertFeature;
   readonly silences: SilenceFeature;
   readonly history: HistoryFeature;
   readonly oncall: OncallFeature;
-  readonly prometheus: PrometheusFeature;
+  readonly prometheus: PostedAlertFeature & PrometheusFeature & RuleFeature;
   readonly routes: RouteFeature;
   readonly recordings: RecordingFeature;
   readonly cluster: ClusterFeature;

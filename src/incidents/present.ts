@@ -4,23 +4,26 @@ import { alertTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
 import { assigneesOf, outcomeOf } from "#alert/history/entry.ts";
 import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
+import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
 import { contactOf } from "#alert/receiver-name.ts";
 import type { Incident } from "#api/incidents.ts";
 import { MARKDOWN } from "#handlers/text/markup.ts";
-import { INCIDENT_ALERTS_MAX } from "#http/limits.ts";
-import type { Services } from "#http/services.ts";
 import { formatDuration, pluralize } from "#lib/formats/readable.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
 import { formatResponse } from "#oncall/report/format.ts";
 import type { People } from "#oncall/report/night-hours.ts";
+import type { AlertFeature } from "./feature.ts";
+import { INCIDENT_ALERTS_MAX } from "./limits.ts";
 import { timelineOf } from "./timeline.ts";
 
 const timeText = (ms: number): string => new Date(ms).toISOString();
 
 export async function presentIncident(
   firings: readonly [AlertFiring, ...AlertFiring[]],
-  { marks, oncall, topicReads }: Services<"alerts" | "history" | "oncall">,
+  { marks, oncall, topicReads }: Runtime & AlertFeature & HistoryFeature & OncallFeature,
 ): Promise<Incident> {
   const people = new Map(oncall.people().map((one) => [one.id, one]));
   const alerts = firings

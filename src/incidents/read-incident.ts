@@ -3,17 +3,19 @@
 import { type EventState, eventOf, startOf } from "#alert/event.ts";
 import { fieldsOf, type HistoryEvent } from "#alert/history/entry.ts";
 import { type AlertFiring, alertKey, firingsOf } from "#alert/history/firings.ts";
-import type { HistoryQuery } from "#alert/history/ports.ts";
+import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
 import { type IncidentGroupOf, splitIntoIncidents } from "#alert/incident-groups.ts";
 import { OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
+import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
-import { badRequest, unknown } from "#http/errors.ts";
-import { timeParam } from "#http/middleware/time-range.ts";
-import type { Services } from "#http/services.ts";
+import { invalid, notFound } from "#lib/request-error.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import { timeParam } from "#lib/time-parameter.ts";
 import { DAY_MS } from "#lib/time-units.ts";
+import type { AlertFeature } from "./feature.ts";
 
-type Uses = Services<"alerts" | "history" | "routes">;
+type Uses = Runtime & AlertFeature & HistoryFeature & RouteReads;
 
 interface AlertAt {
   readonly topic?: string | undefined;
@@ -31,9 +33,9 @@ const grouping =
   (topic, alert) =>
     incidentGroupOf(topic, alert, services);
 
-/** Returns the alert's last firing that began by `at`. Throws 400 or 404. */
+/** Returns the alert's last firing that began by `at`. Throws `invalid` or `not-found`. */
 export async function readFiring({ topic, id, at }: AlertAt, services: Uses): Promise<AlertFiring> {
-  if (!topic || id === undefined) throw badRequest("the topic and id of an alert are required");
+  if (!topic || id === undefined) throw invalid("the topic and id of an alert are required");
   const given = /^-?\d+$/.test(at ?? "")
     ? Number(at)
     : timeParam(at ?? "", "at", services.clock.now());
@@ -43,7 +45,7 @@ export async function readFiring({ topic, id, at }: AlertAt, services: Uses): Pr
   const state = recorded ? undefined : await services.topicReads.event(topic, id);
   const found = recorded ?? (state && find([startEvent(topic, state)]));
   if (found !== undefined) return found;
-  throw unknown(
+  throw notFound(
     `the history has no incident of the alert ${JSON.stringify(id)} in topic ${JSON.stringify(topic)}`,
   );
 }

@@ -9,7 +9,9 @@
  * text length steps.
  */
 
+import { errorMessage } from "./errors.ts";
 import { GLOB_LENGTH_MAX } from "./limits.ts";
+import { invalid } from "./request-error.ts";
 
 /** The glob pattern is malformed. */
 export class GlobError extends Error {
@@ -137,4 +139,13 @@ function takes(token: Exclude<Token, { kind: "star" }>, char: string): boolean {
     (range) => code >= (range.from.codePointAt(0) ?? 0) && code <= (range.to.codePointAt(0) ?? 0),
   );
   return inside !== token.negated;
+}
+
+/** Compiles the pattern of a request. Throws `invalid`, with `context` before the cause. */
+export function readGlob(pattern: string | undefined, context: string): Glob {
+  try {
+    return compileGlob(pattern ?? "");
+  } catch (error) {
+    throw invalid(`${context}: ${errorMessage(error)}`);
+  }
 }

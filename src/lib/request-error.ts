@@ -2,8 +2,10 @@
  * A request that a feature cannot carry out, with the exact message that clients expect.
  *
  * - `invalid`: the request is wrong, and nothing was changed.
+ * - `forbidden`: the user may not do this.
  * - `not-found`: the object does not exist.
  * - `changed`: someone else modified the object first, and nothing was changed.
+ * - `unavailable`: the request may succeed later.
  * - `failed`: a valid request could not be completed. The definition may have been stored, as for a
  *   task that does not start.
  *
@@ -12,7 +14,13 @@
 
 import type { ApiErrorCode } from "./http/error-code.ts";
 
-export type RequestErrorReason = "invalid" | "not-found" | "changed" | "failed";
+export type RequestErrorReason =
+  | "invalid"
+  | "forbidden"
+  | "not-found"
+  | "changed"
+  | "unavailable"
+  | "failed";
 
 export class RequestError extends Error {
   override name = "RequestError";
@@ -32,6 +40,10 @@ export class RequestError extends Error {
 
 export function invalid(message: string): RequestError {
   return new RequestError("invalid", message);
+}
+
+export function forbidden(message: string): RequestError {
+  return new RequestError("forbidden", message);
 }
 
 export function notFound(message: string): RequestError {

@@ -9,18 +9,19 @@ import { CRITICAL } from "#alert/level.ts";
 import { ACK_TEXT_MAX } from "#alert/limits.ts";
 import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import type { PageBody } from "#api/oncall.ts";
-import { ApiError, badRequest, unknown } from "#http/errors.ts";
-import type { Services } from "#http/services.ts";
+import { invalid, notFound, RequestError } from "#lib/request-error.ts";
+import { escapeHtml } from "#template/html/escapes.ts";
+import type { OncallDeps } from "./feature.ts";
 
 export async function pagePerson(
   { person, message: text }: PageBody,
   by: Pick<AckDraft, "who" | "isVerified">,
-  { acks, clock, oncall, openAlerts, paging, random }: Services<"alerts" | "oncall">,
+  { acks, clock, oncall, openAlerts, paging, random }: Omit<OncallDeps, "routes">,
 ): Promise<{ readonly topic: string; readonly event: string }> {
   if (!oncall.people().some(({ id }) => id === person))
-    throw unknown(`there is no person ${person}`);
+    throw notFound(`there is no person ${person}`);
   if (text.trim() === "" || text.length > ACK_TEXT_MAX) {
-    throw badRequest(`invalid page: the message must have 1 to ${ACK_TEXT_MAX} characters`);
+    throw invalid(`invalid page: the message must have 1 to ${ACK_TEXT_MAX} characters`);
   }
   const topic = PAGES_TOPIC;
   const message = `${by.who} is paging ${person}: ${text.trim()}`;
@@ -30,7 +31,7 @@ export async function pagePerson(
     time: clock.now(),
     duration: 0,
     message,
-    details: `<p>${Bun.escapeHTML(message)}</p>`,
+    details: `<p>${escapeHtml(message)}</p>`,
     name: "page",
     tags: { person },
   };
@@ -38,5 +39,8 @@ export async function pagePerson(
   const edit = await acks.reassign({ topic, id: state.id }, person, { ...by, comment: "" });
   if (edit.kind === "done") return { topic, event: state.id };
   await openAlerts.end([{ topic, state }], `The page was not sent: ${edit.error}`);
-  throw new ApiError(edit.reason === "invalid" ? 400 : 503, `cannot page ${person}: ${edit.error}`);
+  throw new RequestError(
+    edit.reason === "invalid" ? "invalid" : "unavailable",
+    `cannot page ${person}: ${edit.error}`,
+  );
 }

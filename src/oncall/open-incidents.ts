@@ -5,12 +5,12 @@ import { INFO, levelName } from "#alert/level.ts";
 import { headlineOf } from "#alert/message/headline.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { OpenIncident } from "#api/incidents.ts";
-import type { Services } from "#http/services.ts";
+import type { OncallDeps } from "./feature.ts";
 import { listed, nameOf } from "./report/format.ts";
 
 export async function openIncidents(
   rota: string,
-  services: Services<"alerts" | "oncall" | "routes">,
+  services: OncallDeps,
 ): Promise<readonly OpenIncident[]> {
   const { acks, delivery, oncall, topicReads } = services;
   // A rota also answers for those that use it outside their hours.

@@ -1,7 +1,7 @@
 /** Moves acknowledged alerts with a shift. Unacknowledged ones follow the schedule by themselves. */
 
 import type { AlertName } from "#alert/acks/ack-service.ts";
-import type { Services } from "#http/services.ts";
+import type { OncallDeps } from "./feature.ts";
 import type { Swap } from "./records.ts";
 import { dutyAt } from "./schedule.ts";
 
@@ -11,7 +11,8 @@ import { dutyAt } from "./schedule.ts";
  */
 export async function moveAlerts(
   { at, from, id, isAsked, rota, who }: Swap,
-  { acks, oncall, settings }: Services<"alerts" | "oncall">,
+  isVerified: boolean,
+  { acks, oncall }: Pick<OncallDeps, "acks" | "oncall">,
 ): Promise<readonly AlertName[]> {
   const { directory } = oncall;
   const [previous] = directory.line(rota, from - 1);
@@ -30,9 +31,7 @@ export async function moveAlerts(
       (ack) => topics.has(ack.topic) && names.includes(ack.who.toLowerCase()) && ack.at.ms <= at,
     );
   const edits = await Promise.all(
-    held.map((ack) =>
-      acks.take(ack, { who, isVerified: settings.authEnabled, comment: ack.comment }),
-    ),
+    held.map((ack) => acks.take(ack, { who, isVerified, comment: ack.comment })),
   );
   return edits.flatMap((edit) => (edit.kind === "done" ? edit.ack : []));
 }

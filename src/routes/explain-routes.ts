@@ -14,18 +14,28 @@ import { groupLabelsOf, matchRoutes, type Route } from "#alertmanager/routes.ts"
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { AlertRecipient, AlertRoute, AlertRoutes, RoutesQuery } from "#api/alert-routes.ts";
 import type { ScriptAlert } from "#api/scripts.ts";
-import { badRequest } from "#http/errors.ts";
-import type { Services } from "#http/services.ts";
+import type { AlertFeature } from "#incidents/feature.ts";
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
+import { invalid } from "#lib/request-error.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { TEAM_LABEL } from "#lib/teams.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
+import type { PostedAlertFeature } from "#posted-alerts/feature.ts";
 import { idOf } from "#posted-alerts/posted-alert.ts";
+import type { SilenceFeature } from "#silences/feature.ts";
 import { alertTargets } from "#tasks/alert-targets.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
+import type { RouteFeature } from "./feature.ts";
 import { inhibitionOf } from "./inhibition.ts";
 
-type Uses = Services<"alerts" | "prometheus" | "routes" | "silences" | "tasks">;
+type Uses = Runtime &
+  AlertFeature &
+  PostedAlertFeature &
+  RouteFeature &
+  SilenceFeature &
+  TaskFeature;
 
-/** Without labels or a topic, it only lists the tree. Throws 400 for an invalid level. */
+/** Without labels or a topic, it only lists the tree. Throws `invalid` for an invalid level. */
 export async function explainRoutes(
   query: RoutesQuery,
   given: Labels | undefined,
@@ -55,7 +65,7 @@ export async function explainRoutes(
 /** The script need not be saved. The tags of its data are unknown. */
 export function explainScript(
   task: Parameters<typeof alertTargets>[0],
-  services: Services<"alerts" | "routes" | "silences" | "tasks">,
+  services: Runtime & AlertFeature & RouteFeature & SilenceFeature & TaskFeature,
 ): readonly ScriptAlert[] {
   const { clock, delivery, routes, silences } = services;
   const state = { id: "", task: task.id, message: "", details: "", duration: 0, time: clock.now() };
@@ -82,13 +92,13 @@ export function explainScript(
   );
 }
 
-/** Without a topic, the query is about the first topic of its task. Throws 400 if there is none. */
+/** Without a topic, the query is about the first topic of its task. Throws `invalid` if there is none. */
 function withTopicOfTask(query: RoutesQuery, services: Uses): RoutesQuery {
   const task = query.topic === undefined && query.task ? services.tasks.get(query.task) : undefined;
   if (task === undefined) return query;
   const topic = alertTargets(task, services).find((one) => one.topic !== "")?.topic;
   if (topic !== undefined) return { ...query, topic };
-  throw badRequest(`task ${task.id} has no topic, so its alerts do not reach the routes`);
+  throw invalid(`task ${task.id} has no topic, so its alerts do not reach the routes`);
 }
 
 async function eventAbout(
@@ -99,7 +109,7 @@ async function eventAbout(
   const { id, task = "", topic = RULES_TOPIC } = query;
   const level = query.level === undefined ? undefined : parseLevel(query.level);
   if (query.level !== undefined && !level)
-    throw badRequest(
+    throw invalid(
       `invalid level ${JSON.stringify(query.level)}: expected INFO, WARNING or CRITICAL`,
     );
   if (id !== undefined) {

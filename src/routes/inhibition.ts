@@ -3,12 +3,15 @@
 import { INFO } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import { InhibitionIndex } from "#alertmanager/inhibition.ts";
-import type { Services } from "#http/services.ts";
+import type { AlertFeature } from "#incidents/feature.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { PostedAlertFeature } from "#posted-alerts/feature.ts";
+import type { RouteFeature } from "./feature.ts";
 
 /** A member that does not own the topic builds the index from an owner's alerts. */
 export async function inhibitionOf(
-  services: Services<"alerts" | "prometheus" | "routes">,
+  services: Runtime & AlertFeature & PostedAlertFeature & RouteFeature,
 ): Promise<InhibitionIndex> {
   const { clock, receivedAlerts, routes, topicReads } = services;
   const rules = routes.config?.inhibitRules ?? [];

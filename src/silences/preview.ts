@@ -1,52 +1,61 @@
 /** Tells a correct matcher for planned work from a wrong one, although no alert is firing yet. */
 
 import { alertView } from "#alert/alert-view.ts";
-import { OK } from "#alert/level.ts";
-import { SILENCE_MATCHERS_MAX } from "#alert/limits.ts";
-import { recentAlerts } from "#apply/advice/effects.ts";
-import { badRequest } from "#http/errors.ts";
-import type { Services } from "#http/services.ts";
+import type { AlertEvent } from "#alert/event.ts";
+import type { Clock } from "#lib/clock.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
+import { invalid } from "#lib/request-error.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { compileMatcher, type Matcher } from "#matchers/matcher.ts";
 import { labelOf } from "#matchers/names.ts";
 import { operatorOf, parseTerm } from "#matchers/syntax.ts";
+import type { Series } from "#model/series.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";
+import { SILENCE_MATCHERS_MAX } from "./limits.ts";
 import { coverageOf, matcherProblem } from "./silence.ts";
+
+/** What a matcher can refer to on this server. */
+export interface KnownNames {
+  /** The alerts that are firing, or have fired recently. */
+  alerts(): Promise<readonly RecentAlert[]>;
+  series(): Iterable<Pick<Series, "tagKeys" | "tagValues">>;
+  topics(): readonly string[];
+  tasks(): readonly string[];
+  teams(): readonly string[];
+}
+
+type RecentAlert = Pick<AlertEvent, "topic" | "id" | "level" | "tags"> & { readonly task: string };
 
 /** More values of one tag are not considered for a suggestion. */
 const SUGGESTED_FROM = 5_000;
 
-/** Throws 400 for an invalid matcher. */
-export async function previewSilence(
-  terms: readonly string[],
-  services: Services<"alerts" | "history" | "tasks">,
-) {
+/** Throws `invalid` for an invalid matcher. */
+export async function previewSilence(terms: readonly string[], known: KnownNames, clock: Clock) {
   if (terms.length > SILENCE_MATCHERS_MAX)
-    throw badRequest(`a silence has at most ${SILENCE_MATCHERS_MAX} matchers`);
+    throw invalid(`a silence has at most ${SILENCE_MATCHERS_MAX} matchers`);
   const checks = terms.map((term) => new Check(term));
   const covers = coverageOf({ matchers: checks.map(({ matcher }) => matcher) });
-  const slice = new TimeSlice(services.clock);
+  const slice = new TimeSlice(clock);
   const alerts = new Set<string>();
-  await slice.each(await recentAlerts(services), (alert) => {
+  await slice.each(await known.alerts(), (alert) => {
     const { labels } = alertView(alert.topic, { ...alert, message: "" });
     const own: Record<string, string> = { topic: alert.topic, id: alert.id };
     for (const one of checks) one.see(own[one.matcher.name] ?? labels[one.label]);
     if (covers(alert)) alerts.add(`${alert.topic} ${alert.id}`);
   });
-  const known = {
-    topic: services.topics.list("", OK).map(({ id }) => id),
-    "tag:alertname": [...services.engine.works()].map(({ id }) => id),
+  const names = {
+    topic: known.topics(),
+    "tag:alertname": known.tasks(),
     "tag:severity": ["critical", "warning", "info"],
-    "tag:team": [...services.tasks.teams().values()],
+    "tag:team": known.teams(),
   };
   for (const one of checks)
-    for (const value of Object(known)[one.matcher.name] ?? []) one.see(value);
+    for (const value of Object(names)[one.matcher.name] ?? []) one.see(value);
   const ofData = checks.filter(
-    ({ matcher: { name } }) => name.startsWith("tag:") && !(name in known),
+    ({ matcher: { name } }) => name.startsWith("tag:") && !(name in names),
   );
   let series = 0;
-  for (const { tagKeys, tagValues } of ofData.length === 0 ? [] : services.engine.series()) {
+  for (const { tagKeys, tagValues } of ofData.length === 0 ? [] : known.series()) {
     const results = ofData.map((one) => one.see(tagValues[tagKeys.indexOf(one.label)]));
     if (results.every(Boolean)) series++;
     if (slice.isDue) await slice.yieldIfDue();
@@ -65,7 +74,7 @@ class Check {
   constructor(term: string) {
     const matcher = parseTerm(term);
     const problem = matcher ? matcherProblem(matcher) : `invalid matcher: ${term}`;
-    if (matcher === undefined || problem !== undefined) throw badRequest(problem ?? "");
+    if (matcher === undefined || problem !== undefined) throw invalid(problem ?? "");
     this.matcher = matcher;
     this.label = matcher.name.startsWith("tag:") ? labelOf(matcher.name) : matcher.name;
     this.#test = compileMatcher({ ...matcher, isEqual: true }, compileRegex);

@@ -1,12 +1,12 @@
 /** Manages recurring silences for the API, and creates their occurrences. */
 
-import { RECURRING_SILENCES_AHEAD_MS, RECURRING_SILENCES_TICK_MS } from "#alert/limits.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { type EditResult, Edits, refused, saving } from "#lib/edits.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type { SharedChange, SharedTable } from "#lib/shared-records.ts";
+import { RECURRING_SILENCES_AHEAD_MS, RECURRING_SILENCES_TICK_MS } from "./limits.ts";
 import { type RecurringSilence, readRecurringSilence, silencesOf } from "./recurring-silence.ts";
 import { silenceStatus } from "./silence.ts";
 import type { SilenceService } from "./silence-service.ts";

@@ -6,7 +6,6 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import { RECURRING_SILENCE_LENGTH_MAX, RECURRING_SILENCES_MAX } from "#alert/limits.ts";
 import { RecurringSilenceBody } from "#api/definition-shapes.ts";
 import { convert, listOf, Text, withDefault } from "#lib/decoder.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -17,6 +16,7 @@ import { readZone } from "#lib/input/zone.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
 import { asTagMatcher, type Matcher, matcherFromJson } from "#matchers/matcher.ts";
+import { RECURRING_SILENCE_LENGTH_MAX, RECURRING_SILENCES_MAX } from "./limits.ts";
 import { checkSilence, type Silence } from "./silence.ts";
 
 /** The content of a file such as `silence-plans/backups.yaml`. */

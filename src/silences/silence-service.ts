@@ -6,8 +6,7 @@
  */
 
 import { ClockJumpDetector } from "#alert/clock-jump.ts";
-import { SILENCES_CLOCK_MS, SILENCES_MAX, SILENCES_SWEEP_MS } from "#alert/limits.ts";
-import type { RecordStore, SilenceDefinitions, SilenceEdit } from "#alert/ports.ts";
+import type { RecordStore } from "#alert/ports.ts";
 import { type Decided, RecordEdits } from "#alert/record-edits.ts";
 import { type Cancel, type Clock, every, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -15,6 +14,8 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import { uuid4 } from "#lib/uuid.ts";
+import type { SilenceDefinitions, SilenceEdit } from "./feature.ts";
+import { SILENCES_CLOCK_MS, SILENCES_MAX, SILENCES_SWEEP_MS } from "./limits.ts";
 import {
   checkSilence,
   editedSilence,

@@ -8,19 +8,19 @@
 import { type AlertSource, isFromPrometheus, ruleOf, severityOf } from "#alert/alert-view.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import { FIRING_LEVELS, LEVEL_NAMES, levelName, OK } from "#alert/level.ts";
-import {
-  SILENCE_KEPT_MS,
-  SILENCE_MATCHERS_MAX,
-  SILENCE_TEXT_MAX,
-  SILENCES_KEPT_MAX,
-  SILENCES_MAX,
-} from "#alert/limits.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import { compileMatcher, isSameMatcher } from "#matchers/matcher.ts";
 import { isMatcherName } from "#matchers/names.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";
+import {
+  SILENCE_KEPT_MS,
+  SILENCE_MATCHERS_MAX,
+  SILENCE_TEXT_MAX,
+  SILENCES_KEPT_MAX,
+  SILENCES_MAX,
+} from "./limits.ts";
 import { columnOf, type IndexKey, indexKeysOf, SilenceIndex } from "./silence-index.ts";
 
 /** The user's input for a new silence. */

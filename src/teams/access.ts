@@ -1,14 +1,16 @@
 /** Confines the callers who have the permission `team:NAME` but not `api`. */
 
 import type { BacktestBody } from "#api/backtests.ts";
+import type { DefinitionFeature } from "#apply/feature.ts";
 import type { Owned } from "#apply/owners.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
 import { isAllowed, isTeamPermission, type Principal } from "#auth/permissions.ts";
 import type { Change } from "#definitions/plan.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { ApiError, badRequest } from "#http/errors.ts";
-import type { Services } from "#http/services.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { forbidden, invalid } from "#lib/request-error.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
 import { scriptLimitError, teamLimitErrors } from "./team-limits.ts";
 
 interface TeamRequest {
@@ -30,26 +32,26 @@ export function asViewerOf(team: string | undefined, user: Principal): Principal
 
 export function teamOf(
   owned: Owned,
-  { transactions }: Services<"definitions">,
+  { transactions }: Runtime & DefinitionFeature,
 ): string | undefined {
   return transactions.services.owners.teamOf(owned);
 }
 
-/** Throws 403 unless the user may edit the definition. */
+/** Throws `forbidden` unless the user may edit the definition. */
 export function authorizeOwner(
   user: Principal,
   owned: Owned,
-  services: Services<"definitions">,
+  services: Runtime & DefinitionFeature,
 ): void {
   if (!mayEdit(user, teamOf(owned, services)))
-    throw new ApiError(403, `this ${owned.kind} does not belong to a team of user ${user.name}`);
+    throw forbidden(`this ${owned.kind} does not belong to a team of user ${user.name}`);
 }
 
-/** Throws 403 unless one of the user's teams could save the script, and 400 if it is invalid. */
+/** Throws `forbidden` unless one of the user's teams could save the script, and `invalid` if it is invalid. */
 export function authorizeScript(
   user: Principal,
   { script, vars }: BacktestBody,
-  { language }: Services<"tasks">,
+  { language }: Runtime & TaskFeature,
 ): void {
   if (isAllowed(user, "api")) return;
   const teams = user.permissions.filter(isTeamPermission).map((one) => one.slice("team:".length));
@@ -58,27 +60,26 @@ export function authorizeScript(
     const { nodes } = language.evaluate(script, language.parseVars(vars));
     errors = teams.map((team) => scriptLimitError(nodes, team, language.grants));
   } catch (error) {
-    throw badRequest(`invalid TICKscript: ${errorMessage(error)}`);
+    throw invalid(`invalid TICKscript: ${errorMessage(error)}`);
   }
-  if (!errors.includes(undefined)) throw new ApiError(403, errors[0] ?? "not allowed");
+  if (!errors.includes(undefined)) throw forbidden(errors[0] ?? "not allowed");
 }
 
-/** Throws 403 unless the user may act for the team. */
+/** Throws `forbidden` unless the user may act for the team. */
 export function authorizeTeam(
   user: Principal,
   { team, "take-over": takesOver }: TeamRequest,
 ): void {
   if (isAllowed(user, "api")) return;
-  if (takesOver) throw new ApiError(403, 'taking over definitions needs the permission "api"');
+  if (takesOver) throw forbidden('taking over definitions needs the permission "api"');
   if (mayEdit(user, team)) return;
   const own = user.permissions.filter(isTeamPermission).join(" and ").replaceAll(":", " ");
-  throw new ApiError(
-    403,
+  throw forbidden(
     `user ${user.name} is limited to ${own}${team === undefined ? "; name the team, as with -team" : ""}`,
   );
 }
 
-/** Throws 403 for changes that exceed the limits of a team. Call `authorizeTeam` first. */
+/** Throws `forbidden` for changes that exceed the limits of a team. Call `authorizeTeam` first. */
 export async function authorizeChanges(
   user: Principal,
   { team = "" }: TeamRequest,
@@ -88,14 +89,14 @@ export async function authorizeChanges(
   const errors = isAllowed(user, "api")
     ? []
     : await teamLimitErrors(changes, team, services, HANDLER_KINDS);
-  if (errors.length > 0) throw new ApiError(403, errors.join("\n"));
+  if (errors.length > 0) throw forbidden(errors.join("\n"));
 }
 
-/** Throws 400 for the permission of a team while a member would not honor it. */
+/** Throws `invalid` for the permission of a team while a member would not honor it. */
 export function checkTeamPermissions(
   { permissions }: { readonly permissions?: readonly string[] | null },
-  { transactions }: Services<"definitions">,
+  { transactions }: Runtime & DefinitionFeature,
 ): void {
   const error = permissions?.some(isTeamPermission) && transactions.services.owners.unsupported;
-  if (error) throw badRequest(error);
+  if (error) throw invalid(error);
 }

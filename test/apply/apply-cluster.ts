@@ -3,7 +3,6 @@
  * network, with a fake engine and a store that can be killed at any commit.
  */
 
-import { SILENCES } from "#alert/replication/record-codecs.ts";
 import type { DesiredState } from "#api/definitions.ts";
 import { applyState, planState } from "#apply/apply.ts";
 import { Owners } from "#apply/owners.ts";
@@ -18,6 +17,7 @@ import { SeededRandom } from "#lib/random.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
 import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
+import { SILENCES } from "#silences/replication.ts";
 import { Silences } from "#silences/silence.ts";
 import { SilenceService } from "#silences/silence-service.ts";
 import { silences as silenceKind } from "#silences/table.ts";

@@ -1,10 +1,10 @@
 /** Plans: each of their hours becomes one silence on all members, whoever makes it and whatever people change. */
 
 import { describe, expect, test } from "bun:test";
-import { RECURRING_SILENCES_TICK_MS } from "#alert/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { RECURRING_SILENCES_TICK_MS } from "#silences/limits.ts";
 import {
   type RecurringSilence,
   readRecurringSilence,

@@ -2,6 +2,10 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { silentLog } from "#lib/log.ts";
+import { SeededRandom } from "#lib/random.ts";
+import type { Matcher } from "#matchers/matcher.ts";
 import {
   SILENCE_KEPT_MS,
   SILENCE_MATCHERS_MAX,
@@ -9,11 +13,7 @@ import {
   SILENCES_KEPT_MAX,
   SILENCES_MAX,
   SILENCES_SWEEP_MS,
-} from "#alert/limits.ts";
-import { VirtualClock } from "#lib/clock.ts";
-import { silentLog } from "#lib/log.ts";
-import { SeededRandom } from "#lib/random.ts";
-import type { Matcher } from "#matchers/matcher.ts";
+} from "#silences/limits.ts";
 import {
   checkSilence,
   type Silence,

@@ -74,3 +74,9 @@ export interface HistoryPage {
 export interface HistoryReads {
   read(query: HistoryQuery): Promise<HistoryPage>;
 }
+
+export interface HistoryFeature {
+  /** Reads the history of all members. */
+  readonly history: HistoryReads;
+  readonly marks: MarkDefinitions;
+}

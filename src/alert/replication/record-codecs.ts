@@ -1,26 +1,13 @@
 /**
- * Replication settings for silences and history marks, which any member can write even while others
+ * Replication settings for history marks, which any member can write even while others
  * are down.
  */
 
 import type { RecordCodec } from "#cluster/replication/record-replication.ts";
-import { pushSilences } from "#silences/calls/push-silences.ts";
-import { silenceRecords } from "#silences/calls/silence-payloads.ts";
-import { syncSilences } from "#silences/calls/sync-silences.ts";
-import { effectiveVersion, inOurTime, type SilenceChange } from "#silences/silence.ts";
 import { type MarkChange, markInOurTime } from "../history/mark.ts";
 import { markRecords } from "./calls/mark-payloads.ts";
 import { pushMarks } from "./calls/push-marks.ts";
 import { syncMarks } from "./calls/sync-marks.ts";
-
-export const SILENCES: RecordCodec<SilenceChange> = {
-  name: "silence",
-  push: pushSilences,
-  sync: syncSilences,
-  records: silenceRecords,
-  toLocalClock: ({ silence, version }, ahead) => ({ silence: inOurTime(silence, ahead), version }),
-  versionOf: effectiveVersion,
-};
 
 export const MARKS: RecordCodec<MarkChange> = {
   name: "mark",

@@ -1,6 +1,5 @@
-/** The tables of alerts, silences and history. Their names are stored, and must not change. */
+/** The tables of alerts and history. Their names are stored, and must not change. */
 
-import { silences } from "#silences/table.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
 import { alertHistory } from "./alert-history.ts";
 import { deletedAlerts } from "./deleted-alerts.ts";
@@ -10,8 +9,6 @@ import { topicEvents } from "./topic-events.ts";
 export const ALERT_KINDS: readonly AnyTableCodec[] = [
   topicEvents,
   deletedAlerts,
-  silences,
-
   marks,
   alertHistory,
 ];

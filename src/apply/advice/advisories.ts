@@ -5,16 +5,22 @@
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { Definition } from "#definitions/definition.ts";
-import type { Services } from "#http/services.ts";
+import type { AlertFeature } from "#incidents/feature.ts";
 import { errorMessage } from "#lib/errors.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { dataAdvisories } from "#rules/lint/data-advisories.ts";
 import { SeenData } from "#rules/lint/seen-data.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import type { DefinitionServices } from "../ports.ts";
 import { pagingAdvisories } from "./paging-advisories.ts";
 import { senderAdvisories } from "./sender-advisories.ts";
 
-export type AdvisorServices = Services<"alerts" | "routes" | "tasks">;
+export type AdvisorServices = Runtime &
+  AlertFeature &
+  Pick<DefinitionServices, "routes"> &
+  TaskFeature;
 
 /** What one request saves or plans. Tasks have the script of their template. */
 export interface Subjects {

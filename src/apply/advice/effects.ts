@@ -1,19 +1,27 @@
 /** Gives the report of effects the cluster's alerts, and splits it into information and advisories. */
 
+import type { HistoryFeature } from "#alert/history/ports.ts";
 import { FIRING_LEVELS, INFO } from "#alert/level.ts";
 import { HISTORY_PAGE_MAX } from "#alert/limits.ts";
 import { isListedOnly } from "#alert/listed-only.ts";
 import type { NotifiedChange } from "#api/definitions.ts";
 import type { RequestBody } from "#api/endpoints.ts";
-import type { Services } from "#http/services.ts";
+import type { AlertFeature } from "#incidents/feature.ts";
 import { findAlerts } from "#incidents/list/find-alerts.ts";
 import { errorMessage } from "#lib/errors.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { DAY_MS } from "#lib/time-units.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
 import { readCurrent, selectionOf } from "../current.ts";
 import type { SampleAlert } from "../effects/paging.ts";
 import type { Planned } from "../effects/report.ts";
+import type { DefinitionFeature } from "../feature.ts";
 
-export type EffectServices = Services<"alerts" | "definitions" | "history" | "tasks">;
+export type EffectServices = Runtime &
+  AlertFeature &
+  DefinitionFeature &
+  HistoryFeature &
+  TaskFeature;
 
 export interface Effects {
   /** What the files state themselves. */
@@ -58,7 +66,7 @@ const RECENT_MS = 7 * DAY_MS;
 
 /** The firing alerts, and the newest of those that fired during the last week. */
 export async function recentAlerts(
-  services: Services<"alerts" | "history">,
+  services: Runtime & AlertFeature & HistoryFeature,
 ): Promise<readonly SampleAlert[]> {
   const firing = await findAlerts({ minLevel: INFO, pattern: "" }, () => true, services);
   const { events } = await services.history.read({

@@ -1,14 +1,15 @@
 /** Warns about a handler whose topic looks like a misspelling of a topic that has events. */
 
 import { OK } from "#alert/level.ts";
-import { TOPIC_HINT_TASKS_MAX, TOPIC_HINTS_MAX } from "#http/limits.ts";
-import type { HttpServices } from "#http/services.ts";
+import type { AlertFeature } from "#incidents/feature.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
+import { TOPIC_HINT_TASKS_MAX, TOPIC_HINTS_MAX } from "../limits.ts";
 
 /** The topics of health alerts and of alerts from Alertmanager clients. */
 const BUILT_IN = ["kapacitor", "prometheus"];
 
-type Sources = Pick<HttpServices, "handlers" | "tasks" | "topics">;
+type Sources = Pick<AlertFeature & TaskFeature, "handlers" | "tasks" | "topics">;
 
 export type TopicHint = (topic: string) => string | undefined;
 

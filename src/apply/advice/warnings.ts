@@ -5,14 +5,18 @@
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import { dropsRecoveries, matchHint } from "#alert/match.ts";
-import type { HttpServices, Services } from "#http/services.ts";
+import type { AlertFeature } from "#incidents/feature.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import type { RuleFeature } from "#rules/feature.ts";
 import { alertTargets } from "#tasks/alert-targets.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import type { DefinitionServices } from "../ports.ts";
 import { misspeltTopicHints, type TopicHint } from "./topic-hint.ts";
 
-type Uses = Services<"alerts" | "routes" | "tasks">;
+type Uses = Runtime & AlertFeature & Pick<DefinitionServices, "routes"> & TaskFeature & RuleFeature;
 
-type ServiceUser = Parameters<HttpServices["delivery"]["disabledServices"]>[0];
+type ServiceUser = Parameters<AlertFeature["delivery"]["disabledServices"]>[0];
 
 /** The warnings about a saved task, or "". */
 export async function taskWarning(task: StoredTask, services: Uses): Promise<string> {

@@ -21,10 +21,7 @@ import type { Statistic } from "#lib/statistic.ts";
 import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
-import { errorHints } from "#rules/lint/error-hints.ts";
-import { kafkaHints } from "#rules/lint/kafka-hints.ts";
-import { queryHints } from "#rules/lint/query-hints.ts";
-import { warningHints } from "#rules/lint/warning-hints.ts";
+import { taskHints } from "#rules/lint/task-hints.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { SuggestionCache } from "#rules/suggestions/suggestion-cache.ts";
 import { pingInflux } from "../adapters/ping-influx.ts";
@@ -135,14 +132,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     rejectedWrites: parts.rejectedWrites,
     handlers: tasks.handlers,
     delivery: alerts.reports,
-    advice: async (task) => [
-      ...kafkaHints(config, engine.options.environment, task),
-      ...errorHints(engine.options.environment, task, (name) =>
-        engine.outside.posts.endpoint(name),
-      ),
-      ...warningHints(engine.options.environment, task),
-      ...(await queryHints(engine.options.environment, task, engine.outside.prometheus)),
-    ],
+    advice: (task) => taskHints(task, config, engine.options.environment, engine.outside),
     ...parts.history,
     ...parts.silencing,
     acks: parts.acks,

@@ -37,6 +37,7 @@ import { OWNERSHIP_KINDS } from "#ownership/tables.ts";
 import { heldAlerts } from "#posted-alerts/held-alerts.ts";
 import { alertSenders } from "#posted-alerts/senders.ts";
 import { RECORDING_KINDS } from "#replay/recordings/recording-store.ts";
+import { silences } from "#silences/table.ts";
 import { HOW_TO_RESTORE } from "#storage/damage.ts";
 import { KEPT_SUFFIX } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
@@ -86,6 +87,7 @@ export interface Base {
 /** Every kind of row that the database may hold. */
 export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...ALERT_KINDS,
+  silences,
   nodeSnapshots,
   snapshotSegments,
   ...OWNERSHIP_KINDS,

@@ -1,12 +1,11 @@
 /** Opens self-monitoring: health alerts on the topic `kapacitor`, and the heartbeat. */
 
 import { dirname } from "node:path";
-import { INFO } from "#alert/level.ts";
 import type { LoadStatus } from "#apply/load/load-directory.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import type { ClickListeners } from "#handlers/chat/click-listeners.ts";
-import type { AlertRates } from "#health/alert-rates.ts";
+import { noisyTasks } from "#health/alert-rates.ts";
 import { inBackground } from "#health/background-check.ts";
 import { chatButtonIssues } from "#health/checks/chat-buttons.ts";
 import { evictionIssues, idleGroupIssues } from "#health/checks/evictions.ts";
@@ -242,14 +241,6 @@ function receiverCheck({ base, alerting, cluster }: MonitoredComponents) {
   return inBackground(backgroundIntervalMs(base), () =>
     receiverIssues(alerting.alerts.reports, localMember(cluster).name),
   );
-}
-
-function noisyTasks(rates: AlertRates, max: number) {
-  if (max === 0) return [];
-  return rates.above(max).map(([name, alerts]) => {
-    const message = `The task ${name} has raised ${alerts} alerts in the last hour`;
-    return { kind: "rule", name, level: INFO, message };
-  });
 }
 
 function openHeartbeat(

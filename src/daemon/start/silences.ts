@@ -1,9 +1,9 @@
 /** Opens silences, their replication, and recurring silences. */
 
-import { SILENCES } from "#alert/replication/record-codecs.ts";
 import { RecordReplication } from "#cluster/replication/record-replication.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
 import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
+import { SILENCES } from "#silences/replication.ts";
 import { SilenceService } from "#silences/silence-service.ts";
 import { silences as silenceKind } from "#silences/table.ts";
 import { StoredRecords } from "#storage/stored-records.ts";

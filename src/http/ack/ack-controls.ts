@@ -4,6 +4,7 @@ import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
 import type { PlannedStep } from "#alert/history/timeline.ts";
 import { receiverNames } from "#alert/receiver-name.ts";
+import { ACK_SILENCE_MS } from "#incidents/limits.ts";
 import {
   type FiringAlert,
   isAssignee,
@@ -15,7 +16,7 @@ import { type ActionResult, reassignable, seenText, shownText } from "#incidents
 import type { SilenceOptions } from "#incidents/links/silencing.ts";
 import type { Time } from "#lib/time.ts";
 import { listed } from "#oncall/report/format.ts";
-import { ACK_NAME_LENGTH_MAX, ACK_SILENCE_MS } from "../limits.ts";
+import { ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import {
   at,
   button,

@@ -1,6 +1,7 @@
 /** The pages behind links that are not about an alert: tests, and requests to take over a shift. */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { ACK_RESOLVED_MS } from "#incidents/limits.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import {
   isTestEvent,
@@ -9,7 +10,6 @@ import {
 } from "#oncall/notifications/shift-notification-event.ts";
 import { openIncidents } from "#oncall/open-incidents.ts";
 import { moveAlerts } from "#oncall/takeover.ts";
-import { ACK_RESOLVED_MS } from "../limits.ts";
 import type { Services } from "../services.ts";
 import { button, footer, htmlDocument, levelIcon, reply, text } from "./html.ts";
 
@@ -70,7 +70,7 @@ async function requestPage(
   const edit = await (action === "accept" ? oncall.swaps.accept(id) : oncall.swaps.end(id, person));
   if (edit.kind !== "done") return page("Nothing was changed", edit.error);
   if (action === "decline") return page("You have declined", "The schedule is unchanged.");
-  await moveAlerts(edit.value, services);
+  await moveAlerts(edit.value, services.settings.authEnabled, services);
   return page(
     "You are on call",
     `You cover ${shift}.`,

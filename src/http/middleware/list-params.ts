@@ -1,7 +1,5 @@
 /** The query parameters that all lists share: pattern, fields, offset and limit. */
 
-import { errorMessage } from "#lib/errors.ts";
-import { compileGlob, type Glob } from "#lib/glob.ts";
 import type { Page } from "#tasks/task-store.ts";
 import { badRequest } from "../errors.ts";
 
@@ -17,14 +15,6 @@ export function listParams({
   limit = 100,
 }: Partial<ListParams>): ListParams {
   return { pattern, fields: fields.filter((field) => field !== ""), offset, limit };
-}
-
-export function readGlob(pattern: string | undefined, invalid: string): Glob {
-  try {
-    return compileGlob(pattern ?? "");
-  } catch (error) {
-    throw badRequest(`${invalid}: ${errorMessage(error)}`);
-  }
 }
 
 /** How each property of an item is read from a row, in the order of a single item's keys. */

@@ -6,6 +6,7 @@
 import { levelName } from "#alert/level.ts";
 import type { NightAlert, NoisyRule as RuleJson } from "#api/oncall-report.ts";
 import { formatTime } from "#lib/time.ts";
+import { timeParam } from "#lib/time-parameter.ts";
 import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import {
@@ -27,7 +28,6 @@ import { readInterruptions } from "#oncall/report/read-interruptions.ts";
 import { type NoisyRule, noisyRules } from "#rules/suggestions/noisy-rules.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { REPORT_ALERTS_MAX } from "../limits.ts";
-import { timeParam } from "../middleware/time-range.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 

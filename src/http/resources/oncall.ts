@@ -97,7 +97,7 @@ async function resultOf(
   services: Uses,
   keepsAlerts = false,
 ): Promise<Sent<SwapResult>> {
-  const moved = keepsAlerts ? [] : await moveAlerts(swap, services);
+  const moved = keepsAlerts ? [] : await moveAlerts(swap, services.settings.authEnabled, services);
   return {
     ...swapJson(swap),
     warning: services.oncall.swaps.warningOf(swap),

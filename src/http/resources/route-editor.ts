@@ -3,8 +3,9 @@
 import type { Uses } from "#routes/editor/route-editor.ts";
 import { authorizeTeam } from "#teams/access.ts";
 import { routesUsing } from "../route.ts";
+import type { Services } from "../services.ts";
 
-const route = routesUsing<Uses>();
+const route = routesUsing<Services & Uses>();
 
 /** Loaded lazily, because it needs the YAML library. */
 const editor = () => import("#routes/editor/route-editor.ts");

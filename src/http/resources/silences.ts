@@ -1,12 +1,15 @@
 /** `/alerts/silences`: mutes the notifications of matching alerts for a period. An extension. */
 
-import type { SilenceEdit } from "#alert/ports.ts";
+import { OK } from "#alert/level.ts";
 import type { Silence as SilenceJson } from "#api/silences.ts";
+import { recentAlerts } from "#apply/advice/effects.ts";
 import { draftOf } from "#apply/definition-bodies.ts";
 import { authorOf } from "#auth/author.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { matcherFromJson } from "#matchers/matcher.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
+import type { SilenceEdit } from "#silences/feature.ts";
+import type { KnownNames } from "#silences/preview.ts";
 import { recurringSilenceOf } from "#silences/recurring-silence.ts";
 import { type Silence, silenceStatus } from "#silences/silence.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
@@ -20,7 +23,14 @@ const route = routesUsing<Services<"alerts" | "history" | "oncall" | "silences" 
 export const silences = [
   route("POST /alerts/silences/preview", async ({ body }, services) => {
     const { previewSilence } = await import("#silences/preview.ts");
-    return previewSilence(body.matchers, services);
+    const known: KnownNames = {
+      alerts: () => recentAlerts(services),
+      series: () => services.engine.series(),
+      topics: () => services.topics.list("", OK).map(({ id }) => id),
+      tasks: () => [...services.engine.works()].map(({ id }) => id),
+      teams: () => [...services.tasks.teams().values()],
+    };
+    return previewSilence(body.matchers, known, services.clock);
   }),
   route("GET /alerts/silences", (call, services) => {
     const wanted = call.query.status ?? "all";

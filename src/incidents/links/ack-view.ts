@@ -7,20 +7,23 @@ import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, isOfIncident } from "#alert/acks/acknowledgement.ts";
 import type { EventState } from "#alert/event.ts";
 import { hasGroupLabels } from "#alert/full-labels.ts";
+import type { HistoryFeature } from "#alert/history/ports.ts";
 import type { AlertTimeline, PlannedStep } from "#alert/history/timeline.ts";
 import { hadBegun } from "#alert/incident.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { isOfRoute, receiverNames } from "#alert/receiver-name.ts";
 import { otherGroupTest } from "#alertmanager/group-link.ts";
+import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
-import { ACK_RESOLVED_MS } from "#http/limits.ts";
-import type { Services } from "#http/services.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import type { Time } from "#lib/time.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { AlertFeature } from "../feature.ts";
+import { ACK_RESOLVED_MS } from "../limits.ts";
 
-type Uses = Services<"alerts" | "history" | "routes">;
+type Uses = Runtime & AlertFeature & HistoryFeature & RouteReads;
 
 /** The person who opens the acknowledgement page. */
 export interface Visitor {

@@ -9,7 +9,10 @@ import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
 import { receiverNames } from "#alert/receiver-name.ts";
-import type { Services } from "#http/services.ts";
+import type { RouteReads } from "#alertmanager/incident-group.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import type { SilenceFeature } from "#silences/feature.ts";
+import type { AlertFeature } from "../feature.ts";
 import {
   beganAt,
   type FiringAlert,
@@ -20,7 +23,7 @@ import {
 } from "./ack-view.ts";
 import { silenceAlerts, silenceOptions } from "./silencing.ts";
 
-type Uses = Services<"alerts" | "routes" | "silences">;
+type Uses = Runtime & AlertFeature & RouteReads & SilenceFeature;
 
 export interface ActionResult {
   /** The error message. Empty on success, or if there was nothing to change. */

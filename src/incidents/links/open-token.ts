@@ -6,12 +6,15 @@ import type { Labels } from "#alert/group-notification.ts";
 import { readGroup } from "#alert/group-policy.ts";
 import { FIRING_LEVELS, INFO, OK } from "#alert/level.ts";
 import { linkTagsOf } from "#alertmanager/group-link.ts";
+import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { groupLabelsOf, matchRoutes } from "#alertmanager/routes.ts";
 import { alertSubject, groupName, type HashedClaim } from "#auth/short-ack-token.ts";
-import type { Services } from "#http/services.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { AlertFeature } from "../feature.ts";
 
-type Uses = Services<"alerts" | "oncall" | "routes">;
+type Uses = Runtime & AlertFeature & OncallFeature & RouteReads;
 
 type Target = Pick<AckClaim, "topic" | "id" | "tags">;
 

@@ -4,15 +4,17 @@
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
-import { SILENCE_MATCHERS_MAX } from "#alert/limits.ts";
 import { routeOfLink } from "#alertmanager/group-link.ts";
 import { groupScope } from "#alertmanager/group-scope.ts";
-import { ACK_SILENCE_MS } from "#http/limits.ts";
-import type { Services } from "#http/services.ts";
+import type { RouteReads } from "#alertmanager/incident-group.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import type { Time } from "#lib/time.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import type { Matcher } from "#matchers/matcher.ts";
+import type { SilenceFeature } from "#silences/feature.ts";
+import { SILENCE_MATCHERS_MAX } from "#silences/limits.ts";
 import { coverageOf, type Matchable, type Silence, silenceStatus } from "#silences/silence.ts";
+import { ACK_SILENCE_MS } from "../limits.ts";
 import { beganAt, type Located } from "./ack-view.ts";
 
 /** Identifies silences created by links. It is stored and replicated, so it must not change. */
@@ -31,7 +33,7 @@ export interface SilenceOptions {
 export function silenceOptions({
   clock,
   silences,
-}: Services<"silences">): (alert: Located) => SilenceOptions {
+}: Runtime & SilenceFeature): (alert: Located) => SilenceOptions {
   const now = clock.now();
   const all = silences.list().map((silence) => ({ silence, covers: coverageOf(silence) }));
   return (alert) => {
@@ -65,7 +67,7 @@ export async function silenceAlerts(
   claim: AckClaim,
   alerts: readonly Located[],
   author: string,
-  services: Services<"routes" | "silences">,
+  services: Runtime & RouteReads & SilenceFeature,
 ): Promise<Silencing> {
   const optionsOf = silenceOptions(services);
   const wanted = alerts.flatMap((alert) => {
@@ -103,7 +105,7 @@ export async function silenceAlerts(
 function scopeOf(
   { tags }: AckClaim,
   alerts: readonly Located[],
-  { routes }: Services<"routes">,
+  { routes }: Runtime & RouteReads,
 ): readonly Matcher[] | undefined {
   const root = routes.config?.route;
   const route = root && tags && routeOfLink(root, tags);

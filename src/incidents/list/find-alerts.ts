@@ -2,9 +2,10 @@
 
 import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { readGlob } from "#http/middleware/list-params.ts";
-import type { Services } from "#http/services.ts";
+import { readGlob } from "#lib/glob.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { AlertFeature } from "../feature.ts";
 
 export interface ListedAlert {
   readonly topic: string;
@@ -21,11 +22,11 @@ type Found = { -readonly [Name in keyof ListedAlert]: ListedAlert[Name] };
 
 const NO_NODES: readonly string[] = [];
 
-/** Throws 400 for an invalid topic pattern. */
+/** Throws `invalid` for an invalid topic pattern. */
 export async function findAlerts(
   { minLevel, pattern }: { readonly minLevel: Level; readonly pattern: string },
   isWanted: (state: EventState) => boolean,
-  { clock, openAlerts, topicReads: reads }: Services<"alerts">,
+  { clock, openAlerts, topicReads: reads }: Runtime & AlertFeature,
 ): Promise<ListedAlert[]> {
   readGlob(pattern, "invalid pattern");
   const known = await reads.list(pattern, OK);

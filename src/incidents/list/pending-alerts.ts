@@ -3,14 +3,15 @@
 import { type Level, levelName } from "#alert/level.ts";
 import type { PendingAlert } from "#api/rule-status.ts";
 import type { SeriesStatus } from "#engine/status/rule-status.ts";
-import { PENDING_ALERTS_MAX } from "#http/limits.ts";
-import type { Services } from "#http/services.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { formatTime } from "#lib/time.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
+import { PENDING_ALERTS_MAX } from "../limits.ts";
 import { alertFilterOf } from "./select-alerts.ts";
 
 /** Returns the pending alerts of all members, or those with one ID. The next to fire is first. */
 export async function pendingAlerts(
-  { clusterTasks }: Pick<Services<"tasks">, "clusterTasks">,
+  { clusterTasks }: Pick<Runtime & TaskFeature, "clusterTasks">,
   id?: string,
 ): Promise<{ readonly total: number; readonly pending: readonly PendingAlert[] }> {
   const query = { examples: PENDING_ALERTS_MAX, ...(id !== undefined && { id }) };

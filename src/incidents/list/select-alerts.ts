@@ -3,21 +3,24 @@
 import { AlertFilter, type Filterable } from "#alert/alert-filter.ts";
 import { ruleOf, severityOf } from "#alert/alert-view.ts";
 import { CRITICAL, levelName, OK } from "#alert/level.ts";
-import { SILENCE_MATCHERS_MAX } from "#alert/limits.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf, incidentScope } from "#alertmanager/incident-group.ts";
 import type { EventList, EventQuery } from "#api/topics.ts";
-import { badRequest } from "#http/errors.ts";
-import { EVENTS_LISTED_MAX, FILTER_TERMS_MAX } from "#http/limits.ts";
-import type { Services } from "#http/services.ts";
+import { invalid } from "#lib/request-error.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { sortInSlices } from "#lib/sort-in-slices.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { parseMatcher, splitTerms } from "#matchers/syntax.ts";
+import type { SilenceFeature } from "#silences/feature.ts";
+import { SILENCE_MATCHERS_MAX } from "#silences/limits.ts";
 import { coverageOf, type Matchable, matcherProblem } from "#silences/silence.ts";
 import { Regex } from "#tick/lambda/regex.ts";
+import type { AlertFeature } from "../feature.ts";
+import { EVENTS_LISTED_MAX, FILTER_TERMS_MAX } from "../limits.ts";
 import type { ListedAlert } from "./find-alerts.ts";
 
-type Uses = Services<"alerts" | "routes" | "silences">;
+type Uses = Runtime & AlertFeature & RouteReads & SilenceFeature;
 
 export interface Selection {
   readonly counts: Omit<EventList, "events">;
@@ -41,7 +44,7 @@ export function matchableOf({ topic, state }: ListedAlert): Matchable {
   return { topic, id, level, tags, task, ...(shownIn !== undefined && { shownIn }) };
 }
 
-/** Throws 400 for an invalid query. */
+/** Throws `invalid` for an invalid query. */
 export async function selectAlerts(
   alerts: readonly ListedAlert[],
   query: EventQuery,
@@ -49,9 +52,9 @@ export async function selectAlerts(
 ): Promise<Selection> {
   const { limit = EVENTS_LISTED_MAX, offset = 0 } = query;
   if (limit < 0 || limit > EVENTS_LISTED_MAX) {
-    throw badRequest(`limit must be between 0 and ${EVENTS_LISTED_MAX}`);
+    throw invalid(`limit must be between 0 and ${EVENTS_LISTED_MAX}`);
   }
-  if (offset < 0) throw badRequest("offset must not be negative");
+  if (offset < 0) throw invalid("offset must not be negative");
   const slice = new TimeSlice(services.clock);
   const isMatch = await testOf(alerts, query, services, slice);
   const tally = query["by-state"] === true ? new StateTally(services) : undefined;
@@ -130,22 +133,22 @@ async function testOf(
 /** Throws a 400 error if the filter has too many terms. */
 export function alertFilterOf(text: string): AlertFilter {
   if (splitTerms(text).length > FILTER_TERMS_MAX) {
-    throw badRequest(`a filter has at most ${FILTER_TERMS_MAX} terms`);
+    throw invalid(`a filter has at most ${FILTER_TERMS_MAX} terms`);
   }
   return new AlertFilter(text, (pattern) => new Regex(pattern));
 }
 
 function matchersOf(texts: readonly string[]) {
   if (texts.length > SILENCE_MATCHERS_MAX) {
-    throw badRequest(`a request has at most ${SILENCE_MATCHERS_MAX} matchers`);
+    throw invalid(`a request has at most ${SILENCE_MATCHERS_MAX} matchers`);
   }
   return texts.map((text) => {
     const matcher = parseMatcher(text);
     if (matcher === undefined) {
-      throw badRequest(`invalid matcher ${JSON.stringify(text)}: expected one such as tag:host=a`);
+      throw invalid(`invalid matcher ${JSON.stringify(text)}: expected one such as tag:host=a`);
     }
     const problem = matcherProblem(matcher);
-    if (problem !== undefined) throw badRequest(problem);
+    if (problem !== undefined) throw invalid(problem);
     return matcher;
   });
 }

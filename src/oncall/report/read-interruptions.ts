@@ -3,11 +3,12 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HistoryPosition } from "#alert/history/entry.ts";
 import { noteFinder } from "#alert/history/firings.ts";
+import type { HistoryFeature } from "#alert/history/ports.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import { isOfRoute } from "#alert/receiver-name.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
-import type { Services } from "#http/services.ts";
 import { DAY_MS } from "#lib/time-units.ts";
+import type { OncallDeps } from "../feature.ts";
 import { type Interruption, InterruptionReader, type PersonOf } from "./interruptions.ts";
 
 export interface Interruptions {
@@ -22,7 +23,7 @@ const LOOKBACK_MS = DAY_MS;
 
 /** Considers only the handlers of `rotas`. Also reads past `untilMs`, to find recoveries. */
 export async function readInterruptions(
-  services: Services<"alerts" | "history" | "oncall" | "routes">,
+  services: OncallDeps & HistoryFeature,
   { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
   rotas: ReadonlySet<string>,
 ): Promise<Interruptions> {

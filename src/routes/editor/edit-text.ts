@@ -17,9 +17,9 @@ import { TOO_LONG } from "#alertmanager/config/config.ts";
 import { ConfigError, parseConfig } from "#alertmanager/config/reader.ts";
 import { CONFIG_LENGTH_MAX } from "#alertmanager/limits.ts";
 import type { RouteEdit, RouteSettings } from "#api/route-editor.ts";
-import { badRequest } from "#http/errors.ts";
 import { parseYamlSyntax } from "#lib/formats/yaml-syntax.ts";
 import { YAML_NODES_MAX } from "#lib/limits.ts";
+import { invalid } from "#lib/request-error.ts";
 import { fieldsOf, isListOption, serviceOf } from "./forms.ts";
 
 /** Every scalar stays a string, so that a password such as `0123` is written back unchanged. */
@@ -27,16 +27,16 @@ const STRINGS = { schema: "failsafe" } as const;
 
 type Values = Readonly<Record<string, string | boolean | readonly string[]>>;
 
-/** Throws 400. The result still has to be validated as a configuration. */
+/** Throws `invalid`. The result still has to be validated as a configuration. */
 export function editText(text: string, edit: RouteEdit): string {
   checkSize(edit);
   // An edit of an anchored node also changes its aliases. A copy without anchors shows the intent.
   const expanded = new Document(parseConfig("", text).toJson() || {}, STRINGS);
   new Editor(expanded).apply(edit);
   const edited = editedInPlace(text, edit);
-  if (edited !== undefined && edited.length > CONFIG_LENGTH_MAX) throw badRequest(TOO_LONG);
+  if (edited !== undefined && edited.length > CONFIG_LENGTH_MAX) throw invalid(TOO_LONG);
   if (edited === undefined || !Bun.deepEquals(parsedValue(edited), expanded.toJS()))
-    throw badRequest(
+    throw invalid(
       "this change would affect other parts of the file, for example through a YAML anchor; edit the file and apply it",
     );
   return text.includes("\r\n") ? edited.replaceAll("\n", "\r\n") : edited;
@@ -49,9 +49,8 @@ function checkSize(edit: RouteEdit): void {
     values++;
     return value;
   });
-  if (length > CONFIG_LENGTH_MAX) throw badRequest(TOO_LONG);
-  if (values > YAML_NODES_MAX)
-    throw badRequest(`the file can have at most ${YAML_NODES_MAX} values`);
+  if (length > CONFIG_LENGTH_MAX) throw invalid(TOO_LONG);
+  if (values > YAML_NODES_MAX) throw invalid(`the file can have at most ${YAML_NODES_MAX} values`);
 }
 
 function editedInPlace(text: string, edit: RouteEdit): string | undefined {
@@ -74,7 +73,7 @@ function parsedValue(text: string): unknown {
     return parseConfig("", text).toJson();
   } catch (error) {
     throw error instanceof ConfigError
-      ? badRequest(`the edited file is invalid: ${error.message}`)
+      ? invalid(`the edited file is invalid: ${error.message}`)
       : error;
   }
 }
@@ -104,7 +103,7 @@ class Editor {
     const index = path.at(-1) ?? -1;
     const first = action === "move-route-up" ? 1 : 0;
     if (index < first || index > items.length - (action === "add-route" ? 0 : 1))
-      throw badRequest(`invalid path for ${action}`);
+      throw invalid(`invalid path for ${action}`);
     if (action === "add-route") this.#setRoute(this.#insert(list, index), settings);
     else if (action === "delete-route") this.#remove(parent, "routes", index);
     else items.splice(index - 1, 0, ...items.splice(index, 1));
@@ -126,7 +125,7 @@ class Editor {
     const unknown = Object.keys(values).find(
       (key) => !fieldsOf(type).some((one) => one.key === key),
     );
-    if (unknown !== undefined) throw badRequest(`the editor cannot set ${unknown} for ${type}`);
+    if (unknown !== undefined) throw invalid(`the editor cannot set ${unknown} for ${type}`);
     const parent = this.#map(this.#list(this.#root, "receivers"), this.#receiverIndex(receiver));
     const service = serviceOf(type);
     const key = `${service === undefined ? type : "service"}_configs`;
@@ -140,7 +139,7 @@ class Editor {
   #setService(entry: YAMLMap, kind: string, values: Readonly<Record<string, string>>): void {
     // The options of one service, such as its token, must not go to another.
     if (entry.has("kind") && String(entry.get("kind")) !== kind)
-      throw badRequest("there is no such route or integration");
+      throw invalid("there is no such route or integration");
     const { send_resolved, ...given } = values;
     this.#set(entry, { kind, ...(send_resolved !== undefined && { send_resolved }) });
     const known = this.#child(entry, "options");
@@ -160,7 +159,7 @@ class Editor {
       const node = isMap(item) ? item.get("name", true) : undefined;
       return String(isAlias(node) ? node.resolve(this.#document) : node) === name;
     });
-    if (index < 0) throw badRequest(`there is no receiver named ${JSON.stringify(name)}`);
+    if (index < 0) throw invalid(`there is no receiver named ${JSON.stringify(name)}`);
     return index;
   }
 
@@ -208,7 +207,7 @@ class Editor {
   #map(parent: YAMLMap | YAMLSeq, key: string | number): YAMLMap {
     const node = this.#child(parent, key);
     if (isMap(node)) return node;
-    throw badRequest("there is no such route or integration");
+    throw invalid("there is no such route or integration");
   }
 
   #list(parent: YAMLMap, key: string): YAMLSeq {

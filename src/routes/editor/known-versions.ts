@@ -4,10 +4,11 @@
  */
 
 import { Type } from "@sinclair/typebox";
+import type { DefinitionFeature } from "#apply/feature.ts";
 import { versionOf } from "#definitions/exported-routes.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
-import type { Services } from "#http/services.ts";
 import { errorMessage } from "#lib/errors.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 
 const knownVersions = sharedRecord<{ readonly routes: string; readonly versions: string[] }>({
@@ -22,7 +23,7 @@ const VERSIONS_KEPT = 200;
 export async function rememberVersions(
   team: string | undefined,
   texts: readonly string[],
-  { transactions }: Services<"definitions">,
+  { transactions }: Runtime & DefinitionFeature,
 ): Promise<readonly string[]> {
   const { log, records } = transactions.services;
   const [table, routes] = [records.of(knownVersions), routesKeyOf(team)];

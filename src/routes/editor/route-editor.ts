@@ -5,33 +5,52 @@
  */
 
 import { ruleOf } from "#alert/alert-view.ts";
+import type { HistoryFeature } from "#alert/history/ports.ts";
 import { INFO } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import { type AlertmanagerConfig, configOf, routingTree } from "#alertmanager/config/config.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { allRoutes, matchRoutes } from "#alertmanager/routes.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
+import type { RequestBody } from "#api/endpoints.ts";
 import type { RouteEditBody, RouteFile, RoutePreview } from "#api/route-editor.ts";
 import { effectsOf } from "#apply/advice/effects.ts";
 import { applyState, checkedSteps, planState } from "#apply/apply.ts";
+import type { DefinitionFeature } from "#apply/feature.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
-import { ApiError, unknown } from "#http/errors.ts";
-import type { Call } from "#http/route.ts";
-import type { Services } from "#http/services.ts";
+import type { AlertFeature } from "#incidents/feature.ts";
 import { findAlerts } from "#incidents/list/find-alerts.ts";
+import { notFound, RequestError } from "#lib/request-error.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { withinTeam } from "#lib/teams.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
 import { authorizeChanges, authorizeTeam, mayEdit } from "#teams/access.ts";
+import type { RouteFeature } from "../feature.ts";
 import { editText } from "./edit-text.ts";
 import { FORMS } from "./forms.ts";
 import { outlineOf } from "./outline.ts";
 import { checkEditedSecrets } from "./secret-addresses.ts";
 
-export type Uses = Services<"alerts" | "definitions" | "history" | "oncall" | "routes" | "tasks">;
-type EditCall = Call<"PATCH /alerts/routes/file">;
+export type Uses = Runtime &
+  AlertFeature &
+  DefinitionFeature &
+  HistoryFeature &
+  OncallFeature &
+  RouteFeature &
+  TaskFeature;
+
+interface EditCall {
+  readonly body: RouteEditBody;
+  readonly user: Principal;
+  /** The client's address. */
+  sender(): string;
+  warn(...warnings: readonly string[]): void;
+}
 
 /** Its name tells a file that the editor created from one that a deployment will replace. */
 const NEW_FILE: ConfigSource = { file: "routes", text: "", templates: [] };
@@ -58,13 +77,13 @@ export function showFile(user: Principal, team: string | undefined, services: Us
   };
 }
 
-/** Returns the file on which the edit is based. Throws 409. */
+/** Returns the file on which the edit is based. Throws `changed`. */
 function baseOf(body: RouteEditBody, services: Uses): ConfigSource {
   const { loadedFrom, revision, source = NEW_FILE } = currentFile(body.team, services);
   if (loadedFrom !== undefined)
-    throw new ApiError(409, `the routes are loaded from ${loadedFrom}; edit that file`);
+    throw new RequestError("changed", `the routes are loaded from ${loadedFrom}; edit that file`);
   if (revision !== body.revision)
-    throw new ApiError(409, "someone else has changed the routes, so nothing was saved");
+    throw new RequestError("changed", "someone else has changed the routes, so nothing was saved");
   return source;
 }
 
@@ -151,7 +170,10 @@ async function movesTo(
 
 /** Also works for a receiver that no route uses, and that therefore has no handlers. */
 export async function testReceiver(
-  { body, user }: Call<"POST /alerts/routes/tests">,
+  {
+    body,
+    user,
+  }: { readonly body: RequestBody<"POST /alerts/routes/tests">; readonly user: Principal },
   services: Uses,
 ) {
   authorizeTeam(user, body);
@@ -161,7 +183,7 @@ export async function testReceiver(
   const config = source && configOf(source);
   const receiver = config?.receivers.get(name);
   if (receiver === undefined)
-    throw unknown(`there is no receiver named ${JSON.stringify(body.name)}`);
+    throw notFound(`there is no receiver named ${JSON.stringify(body.name)}`);
   const sent = receiver.integrations.map(async ({ kind, name: id, options }) => ({
     target: serviceEntryOf(options)?.kind ?? options.type,
     error: await delivery.testUnattached({

@@ -9,8 +9,8 @@ import { stringsIn } from "#alertmanager/secret-references.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { optionSecrecy } from "#handlers/redaction/options.ts";
-import { badRequest } from "#http/errors.ts";
 import { isRecord } from "#lib/is-record.ts";
+import { invalid } from "#lib/request-error.ts";
 import { type RedactionStyle, redact, type Secrecy } from "#lib/secrets/redact.ts";
 
 /** What `markSecrets` puts in the place of a credential, and of a URL that may contain one. */
@@ -143,7 +143,7 @@ export function movedSecret(
   }
 }
 
-/** Throws 400 if an edit changes the address of a credential that it does not enter again. */
+/** Throws `invalid` if an edit changes the address of a credential that it does not enter again. */
 export function checkEditedSecrets(
   stored: ConfigSource,
   edited: ConfigSource,
@@ -154,7 +154,5 @@ export function checkEditedSecrets(
   const moved = movedSecret(stored, edited, isKept);
   if (moved === undefined) return;
   const key = moved.path.split(".").at(-1);
-  throw badRequest(
-    `the ${key} of ${moved.receiver} was stored for another address; enter it again`,
-  );
+  throw invalid(`the ${key} of ${moved.receiver} was stored for another address; enter it again`);
 }

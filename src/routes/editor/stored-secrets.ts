@@ -13,17 +13,19 @@ import { ConfigError, parseConfig } from "#alertmanager/config/reader.ts";
 import { isReference, storedIdOf, storedReference } from "#alertmanager/secret-references.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
 import type { DesiredState } from "#api/definitions.ts";
+import type { DefinitionFeature } from "#apply/feature.ts";
 import { originOf, withoutOrigin } from "#definitions/exported-routes.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
-import { badRequest, unknown } from "#http/errors.ts";
-import type { Services } from "#http/services.ts";
 import { parseYamlSyntax } from "#lib/formats/yaml-syntax.ts";
+import { invalid, notFound } from "#lib/request-error.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { uuid4 } from "#lib/uuid.ts";
+import type { RouteFeature } from "../feature.ts";
 import { rememberVersions } from "./known-versions.ts";
 import { isMark, leavesOf, markSecrets, movedSecret } from "./secret-addresses.ts";
 
-type Uses = Services<"definitions" | "routes">;
+type Uses = Runtime & DefinitionFeature & RouteFeature;
 
 interface ExportKey {
   readonly id: string;
@@ -43,12 +45,12 @@ function idOf(secret: string, { id, key }: ExportKey): string {
   return id + createHmac("sha256", key).update(secret).digest("hex").slice(0, 14);
 }
 
-/** Throws 404. */
+/** Throws `not-found`. */
 export async function exportFile(team: string | undefined, services: Uses) {
   const { owners, records } = services.transactions.services;
   const source = services.routes.sources.find((one) => one.team === team);
   if (source === undefined || owners.fileOf({ kind: "alertmanager", key: routesKeyOf(team) }))
-    throw unknown("there are no routes, or they are loaded from a file");
+    throw notFound("there are no routes, or they are loaded from a file");
   const table = records.of(exportKeys);
   const { random } = services;
   const key = table.list()[0] ?? { id: uuid4(random).slice(0, KEY_ID_LENGTH), key: uuid4(random) };
@@ -113,7 +115,7 @@ function replaced(text: string, scalars: readonly Scalar[], print: (value: strin
 
 /**
  * Puts the stored secrets into the routes of a request. The routes of another server are left out,
- * so that the rest of its export can be applied. Throws 400.
+ * so that the rest of its export can be applied. Throws `invalid`.
  */
 export function resolveState(state: DesiredState, services: Uses) {
   const keys = services.transactions.services.records.of(exportKeys);
@@ -183,7 +185,7 @@ function resolve(
   );
   const kept = new Set<string>();
   for (const { id, mark, path } of referencesIn(given.text)) {
-    const fail = (why: string) => badRequest(`${given.file}: ${path}: ${why}`);
+    const fail = (why: string) => invalid(`${given.file}: ${path}: ${why}`);
     if (!isMark(mark)) throw fail("a stored secret can be used only for a secret key");
     const secret = secrets.get(id)?.source;
     if (secret === undefined)
@@ -209,7 +211,7 @@ function resolve(
   const moved =
     stored && movedSecret(stored, { ...given, text: resolved }, ({ value }) => kept.has(value));
   if (moved === undefined) return resolved;
-  throw badRequest(
+  throw invalid(
     `${given.file}: the ${moved.path} of ${moved.receiver} was stored for another address; write the secret in place of its reference`,
   );
 }

@@ -8,22 +8,24 @@ import { type Level, levelName } from "#alert/level.ts";
 import type { BacktestReport } from "#api/backtests.ts";
 import type { Vars } from "#api/tasks.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
-import { NOISY_RULES_MAX } from "#http/limits.ts";
-import type { Services } from "#http/services.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { formatTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { firstOf, type Interruption } from "#oncall/report/interruptions.ts";
 import { OFFICE_HOURS, officeHoursFor } from "#oncall/report/office-hours.ts";
 import { suggestDelay } from "#oncall/report/suggested-delay.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import type { BacktestPort, RuleFeature } from "../feature.ts";
+import { NOISY_RULES_MAX } from "../limits.ts";
 import { hoursEdit, type ScriptEdit, startText, waitEdit } from "../threshold/add-for-clause.ts";
 import { readRule } from "../threshold/from-script.ts";
 import { ThresholdPositions } from "../threshold/threshold-positions.ts";
 import { higherThreshold } from "./higher-threshold.ts";
 
-type Uses = Services<"recordings" | "tasks">;
+type Uses = Runtime & BacktestPort & TaskFeature & RuleFeature;
 
 export interface RuleChange {
   /** A description, such as `for 5 min` or `only from 08:00 to 18:00`. */

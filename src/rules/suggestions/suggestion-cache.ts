@@ -1,7 +1,7 @@
 /** Caches the thresholds that the on-call report suggests, because each takes a backtest. */
 
-import { SUGGESTIONS_CACHED_MAX, SUGGESTIONS_CACHED_MS } from "#http/limits.ts";
 import type { Clock } from "#lib/clock.ts";
+import { SUGGESTIONS_CACHED_MAX, SUGGESTIONS_CACHED_MS } from "../limits.ts";
 import type { Suggestion } from "./noisy-rules.ts";
 
 export class SuggestionCache {

@@ -6,13 +6,15 @@
  */
 
 import type { BacktestReport } from "#api/backtests.ts";
-import { FIELD_SERIES_MAX, FIELD_WATCHES_MAX } from "#http/limits.ts";
-import type { Services } from "#http/services.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
+import type { Runtime } from "#lib/runtime.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
+import type { TaskFeature } from "#tasks/feature.ts";
+import type { BacktestPort } from "../feature.ts";
+import { FIELD_SERIES_MAX, FIELD_WATCHES_MAX } from "../limits.ts";
 
-type Uses = Services<"recordings" | "tasks">;
+type Uses = Runtime & BacktestPort & TaskFeature;
 type Field = Readonly<Record<"db" | "rp" | "measurement" | "field", string>>;
 
 const WATCH_MS = 2 * MINUTE_MS;

@@ -1,7 +1,7 @@
 /** Wire format of silences. */
 
-import { SILENCE_MATCHERS_MAX, SILENCE_TEXT_MAX } from "#alert/limits.ts";
 import { wireRecords } from "#cluster/calls/payloads/record-payloads.ts";
+import { SILENCE_MATCHERS_MAX, SILENCE_TEXT_MAX } from "../limits.ts";
 import { textsOf } from "../silence.ts";
 import { silences } from "../table.ts";
 

@@ -1,6 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { SILENCE_TEXT_MAX } from "#alert/limits.ts";
-import { SILENCES } from "#alert/replication/record-codecs.ts";
 import { WireError } from "#cluster/ports.ts";
 import { RecordReplication } from "#cluster/replication/record-replication.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -9,6 +7,8 @@ import { SeededRandom } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
 import { pushSilences } from "#silences/calls/push-silences.ts";
 import { silenceRecords } from "#silences/calls/silence-payloads.ts";
+import { SILENCE_TEXT_MAX } from "#silences/limits.ts";
+import { SILENCES } from "#silences/replication.ts";
 import {
   type SilenceChange,
   type SilenceDraft,

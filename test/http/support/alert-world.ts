@@ -8,7 +8,7 @@ import type { HistoryReads } from "#alert/history/ports.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { AckLinks, ackKeys } from "#auth/ack-links.ts";
 import type { TokenActionServices } from "#http/ack/token-actions.ts";
-import type { Paging } from "#http/services.ts";
+import type { Paging } from "#oncall/feature.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
 import { SilenceService } from "#silences/silence-service.ts";
 import { silences as silenceKind } from "#silences/table.ts";

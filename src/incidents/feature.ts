@@ -1,0 +1,23 @@
+/** The alerts of the cluster, with their handlers and acknowledgements. */
+
+import type { AckDefinitions } from "#alert/acks/ack-service.ts";
+import type { TopicReads, Topics } from "#alert/ports.ts";
+import type { AckLinks } from "#auth/ack-links.ts";
+import type { DeliveryReports, HandlerDefinitions } from "#delivery/ports.ts";
+import type { OpenAlerts } from "#orphans/open-alerts.ts";
+import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
+
+export interface AlertFeature {
+  readonly topics: Topics;
+  /** Reads topics across the cluster. `topics` has only this member's state. */
+  readonly topicReads: TopicReads;
+  readonly handlers: HandlerDefinitions;
+  /** Reports on the outcome of events and on the queues of handlers. */
+  readonly delivery: DeliveryReports;
+  readonly acks: AckDefinitions;
+  /** Finds and resolves firing alerts. */
+  readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end" | "deletedState">;
+  readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
+  /** Creates and verifies acknowledgement links. */
+  readonly ackLinks: Pick<AckLinks, "identityOf" | "open" | "urlOf">;
+}

@@ -1,0 +1,20 @@
+/** Limits of alert lists, incidents and acknowledgement links. */
+
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
+
+/** How many events `/alerts/events` lists, most severe first. The rest are only counted. */
+export const EVENTS_LISTED_MAX = 20_000;
+
+/** Terms in the `filter` of `/alerts/events`. Each is tested against every alert. */
+export const FILTER_TERMS_MAX = 64;
+
+export const PENDING_ALERTS_MAX = 1_000;
+
+/** How long an acknowledgement link keeps working after its alert is resolved. */
+export const ACK_RESOLVED_MS = DAY_MS;
+
+/** The longest silence that the acknowledgement page can create, counted from its first silence. */
+export const ACK_SILENCE_MS = 2 * HOUR_MS;
+
+/** The alerts that an incident lists. Further ones are only counted. */
+export const INCIDENT_ALERTS_MAX = 1_000;

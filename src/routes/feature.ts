@@ -1,0 +1,9 @@
+/** What routes offer to their callers. */
+
+import type { DefinitionServices } from "#apply/ports.ts";
+import type { RouteService } from "#delivery/routes/route-service.ts";
+
+export interface RouteFeature {
+  readonly routes: DefinitionServices["routes"] &
+    Pick<RouteService, "inhibition" | "routedLabels" | "topics">;
+}

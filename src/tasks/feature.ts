@@ -1,0 +1,20 @@
+/** What tasks offer to their callers. */
+
+import type { EngineHost } from "#engine/ports.ts";
+import type { ClusterTasks } from "./cluster/cluster-tasks.ts";
+import type { Language, TaskServices } from "./ports.ts";
+import type { TaskService } from "./task-service.ts";
+import type { TemplateService } from "./template-service.ts";
+
+export interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefault"> {
+  readonly engine: EngineHost;
+  readonly tasks: TaskService;
+  readonly templates: TemplateService;
+  readonly clusterTasks: Pick<
+    ClusterTasks,
+    "members" | "showOf" | "endpointOf" | "runsEverywhere" | "isDivided" | "ruleStatus"
+  >;
+  readonly language: Language;
+  /** `[alert] task-topics`. */
+  readonly hasTaskTopics?: boolean;
+}
