@@ -14,6 +14,7 @@ import type { Task } from "#engine/runtime/task.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Series } from "#model/series.ts";
+import { heldStage, type StageResult } from "#ownership/event-stages.ts";
 import { checkTasks } from "./calls/check-tasks.ts";
 import { fetchTaskState } from "./calls/fetch-task-state.ts";
 import { reportOverruled } from "./calls/report-overruled.ts";
@@ -232,23 +233,25 @@ export class CatchUp implements TaskObserver {
   }
 
   hold(proposal: Proposal, isFromPoint: boolean): boolean {
+    return heldStage(this, proposal, isFromPoint) !== "pass";
+  }
+
+  /** Holds an event that is in doubt. Only `heldStage` calls this. */
+  admit(proposal: Proposal, isFromPoint: boolean): StageResult {
     const replica = this.#replicas.get(proposal.event.taskName);
-    if (replica === undefined) return false;
+    if (replica === undefined) return "pass";
     if (replica.input === undefined) this.#peers.contact.recordTraffic(this.#deps.clock.monoMs());
     this.#detectPause();
     this.#replicas.refresh(replica);
-    if (this.#isBlindRecovery(proposal, replica)) {
-      proposal.overrule();
-      return true;
-    }
+    if (this.#isBlindRecovery(proposal, replica)) return "drop";
     if (proposal.event.level !== proposal.previousLevel) this.#changed.add(replica.task);
     if (!this.#isInDoubt(proposal, replica)) {
       this.#held.pass(proposal.event);
-      return false;
+      return "pass";
     }
     this.#held.add(proposal, replica, pointsBehind(proposal, replica, isFromPoint), isFromPoint);
     if (replica.lacksState) this.#schedule(0);
-    return true;
+    return "wait";
   }
 
   setBackFrom(task: string, series: Series): number | undefined {

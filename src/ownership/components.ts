@@ -17,6 +17,7 @@ import { ForwardSuppression } from "./dedup/forward-suppression.ts";
 import { ProducerCopies } from "./dedup/producer-copies.ts";
 import { StartupEvents } from "./dedup/startup-events.ts";
 import { Dispatch } from "./dispatch/dispatch.ts";
+import { EventStages } from "./event-stages.ts";
 import { Handoff } from "./handoff.ts";
 import { STARTUP_WAIT_MS } from "./limits.ts";
 import { Outputs } from "./outputs.ts";
@@ -116,6 +117,7 @@ export class CoreComponents {
   readonly forwardSuppression: ForwardSuppression;
   readonly startupEvents: StartupEvents;
   readonly deduplicator: Deduplicator;
+  readonly stages: EventStages;
   readonly inbox: Inbox;
 
   // Membership and task changes.
@@ -164,6 +166,7 @@ export class CoreComponents {
     this.forwardSuppression = new ForwardSuppression(this);
     this.startupEvents = new StartupEvents(this, view.members.length > 1 ? startupWaitMs : 0);
     this.deduplicator = new Deduplicator(this);
+    this.stages = new EventStages(this);
     this.inbox = new Inbox(this);
 
     this.inline = new InlineTopicSharing(this);

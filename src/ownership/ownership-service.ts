@@ -13,6 +13,7 @@ import { OwnershipCore } from "./core.ts";
 import { CoreRunner } from "./core-runner.ts";
 import type { EventSequencer } from "./dedup/event-sequencer.ts";
 import { OutOfOrderEvents } from "./dedup/out-of-order-events.ts";
+import type { Ordering } from "./event-stages.ts";
 import type { EventStamps } from "./event-stamps.ts";
 import { JournalWriter, storedCompletions } from "./journal-writer.ts";
 import { INLINE_MEET_MS, INLINE_QUIET_MS, LEAVE_MAX_MS } from "./limits.ts";
@@ -72,6 +73,7 @@ export class OwnershipService implements Ownership {
   readonly #writer: JournalWriter;
   readonly #stored: StoredEvents;
   readonly #outOfOrder: OutOfOrderEvents | undefined;
+  readonly #ordering: Ordering;
   /** Callbacks that wait for the handoff to complete. */
   readonly #leavers: (() => void)[] = [];
   #epochSeen = 0;
@@ -121,6 +123,7 @@ export class OwnershipService implements Ownership {
         after: (ms, run) => void this.#core.parts.timers.set(this.#runner.now() + ms, run),
         publish: (event, scope) => this.publish(event, scope),
       });
+    this.#ordering = { order, outOfOrder: this.#outOfOrder, stamps: deps.stamps };
     this.#stored = new StoredEvents(this.#runner, deps);
   }
 
@@ -152,15 +155,8 @@ export class OwnershipService implements Ownership {
 
   publish(event: AlertEvent, scope: "cluster" | "local"): void {
     this.#stored.discard(event.topic, event.id);
-    this.#runner.input(({ deduplicator, isAlone }) => {
-      const { order, stamps } = this.#deps;
-      // Order the event only now, when all earlier events have reached their topics.
-      const how = isAlone() && event.isDivided !== true ? "placedAlone" : "placed";
-      if (how === "placed" && this.#outOfOrder?.admit(event, scope) === false) return;
-      const placed = order?.[how](event) ?? event;
-      const isStamped = scope === "cluster" && stamps !== undefined;
-      deduplicator.publish(isStamped ? stamps.stamped(placed) : placed, scope);
-    });
+    // Order the event only inside the input, when all earlier events have reached their topics.
+    this.#runner.input(({ stages }) => stages.outOfOrderStage(event, scope, this.#ordering));
   }
 
   taskStopped(task: string): void {

@@ -41,7 +41,7 @@ function started(second: number, level: Level, raisedBy = "self", isPending = ()
     publish: (raised) => publish(raised),
   });
   const publish = (raised: AlertEvent): void => {
-    if (!doubtful.admit(raised, "cluster")) return;
+    if (doubtful.admit(raised, "cluster") !== "pass") return;
     published.push(raised);
     const placed = order.placed(raised);
     if (compareStamps(stampOf(placed), stampOf({ ...state })) <= 0) return;

@@ -18,7 +18,7 @@ function disputed() {
     last.set(producer, stamp);
     return arbiter.report(event, isNew);
   };
-  expect([report("a", OK, 20), report("b", OK, 22)]).toEqual(["take", "keep"]);
+  expect([report("a", OK, 20), report("b", OK, 22)]).toEqual(["pass", "wait"]);
   return { decisions, report };
 }
 
@@ -28,15 +28,15 @@ test("a lagging lead's event does not count as a later change to the same level"
   report("b", OK, 25);
   report("b", WARNING, 27);
   report("a", WARNING, 24, false);
-  expect(decisions).toEqual(["take 24"]);
+  expect(decisions).toEqual(["pass 24"]);
 });
 
 test("a change that two producers report at the same time does not wait for the lead", () => {
   const { decisions, report } = disputed();
-  expect(report("b", WARNING, 24)).toBe("keep");
+  expect(report("b", WARNING, 24)).toBe("wait");
   report("c", OK, 22, false);
   report("c", WARNING, 24, false);
-  expect(decisions).toEqual(["take 24"]);
+  expect(decisions).toEqual(["pass 24"]);
 });
 
 test("the lead's change is kept although a restarted producer is two changes ahead", () => {
@@ -52,5 +52,5 @@ test("the lead's change is kept although a restarted producer is two changes ahe
   };
   report("a", OK, 20, undefined);
   report("b", WARNING, 23, undefined);
-  expect(report("a", WARNING, 21, { ms: 20, ns: 0, level: OK })).toBe("take");
+  expect(report("a", WARNING, 21, { ms: 20, ns: 0, level: OK })).toBe("pass");
 });

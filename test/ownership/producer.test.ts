@@ -62,7 +62,7 @@ function takenInAt(localId = memberId(1)): number | undefined {
     taken ??= now;
     return [];
   });
-  core.parts.deduplicator.publish(sampleAlert, "cluster");
+  core.parts.stages.deduplicate(sampleAlert, "cluster");
   while (taken === undefined && now < 10 * OWNERS * DELAY_MS) {
     now = core.parts.timers.nextAt() ?? Number.POSITIVE_INFINITY;
     core.at(now).timers.runDue(now);
@@ -81,7 +81,7 @@ test("an event that is deferred before its copy has left is still forwarded", ()
   const { acting } = connectedCore(IDS[0], () => []).parts.rankings.of(sampleAlert.topic);
   const [first, second, third] = acting;
   const core = connectedCore(third, () => ["h"]);
-  core.parts.deduplicator.publish(sampleAlert, "cluster");
+  core.parts.stages.deduplicate(sampleAlert, "cluster");
   const pass = { kind: "pass", event: sampleAlert, handlers: ["h"], failed: acting, never: [] };
   core.parts.inbox.received(second, { notices: [pass], events: [] });
   expect(core.parts.events.size).toBe(0);

@@ -79,13 +79,13 @@ test("a resend is not skipped after a late event that was itself skipped", () =>
   const last = stampOf(sampleAlert);
   const skipped = lateEvent(sampleAlert, "h");
   expect(wasSentBefore({ event: skipped, stamp: stampOf(skipped) }, last)).toBe(true);
+  const published = [];
   const deduplicator = new Deduplicator({
+    stages: { deduplicate: (event) => published.push(event) },
     completions: { last: () => ({ stamp: last }) },
     recent: new Set(),
     isInline: () => false,
   });
-  const published = [];
-  deduplicator.publish = (event) => published.push(event);
   deduplicator.resend(sampleAlert, "h", skipped.time);
   expect(published.map((event) => wasSentBefore({ event, stamp: stampOf(event) }, last))).toEqual([
     false,

@@ -11,11 +11,11 @@ import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Deps } from "../components.ts";
+import { isArbitrated } from "../event-stages.ts";
 import { addSource, type PendingEvent } from "../pending/pending-event.ts";
 import type { PendingRow } from "../ports.ts";
 import type { Before } from "../protocol/peer-messages.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
-import type { Verdict } from "./producer-arbiter.ts";
 import { beforeLate, lateEvent, repeatedEvent } from "./resend-event.ts";
 
 type DeduplicatorDeps = Deps<
@@ -30,7 +30,7 @@ type DeduplicatorDeps = Deps<
   | "persistence"
   | "recent"
   | "inlineMembers"
-  | "producerCopies"
+  | "stages"
   | "startupEvents"
 >;
 
@@ -50,52 +50,48 @@ export class Deduplicator {
     this.#deps = deps;
   }
 
-  /** Publishes an event that was raised on this member. */
-  publish(event: AlertEvent, scope: "cluster" | "local"): void {
-    const { counts, events, journal, disputes, persistence, recent, self, startupEvents } =
-      this.#deps;
+  /** Makes an event that was raised on this member pending. Returns `undefined` for a duplicate. */
+  add(event: AlertEvent, scope: "cluster" | "local"): PendingEvent | undefined {
+    const { counts, events, journal, disputes, recent, self, startupEvents } = this.#deps;
     const { isDivided = false } = event;
     const alone = this.#deps.isAlone() && !isDivided;
     const inline = scope === "local" && this.#mayBeShared(event);
     const local = scope === "local" && !inline;
     const solo = local || alone;
-    // The original of a late event has already been recorded and reported to the arbiter.
-    const isLate = event.resendTo !== undefined;
-    // Events from a partitioned source have only one producer, so there is nothing to arbitrate.
-    const isArbitrated = !solo && !isLate && !isDivided;
-    if (inline && !isLate) this.#deps.ports.record(event);
+    const isReported = isArbitrated(event, solo);
+    // The original of a late event has already been recorded.
+    if (inline && event.resendTo === undefined) this.#deps.ports.record(event);
     const key = this.#key(event, solo);
     const known = events.get(key);
     const isSettled = known === undefined && recent.isSettled(key, event, self, undefined);
     // The arbiter must get this member's events in order.
-    if (isArbitrated && (known !== undefined || isSettled)) startupEvents.raisedByPeer(event);
+    if (isReported && (known !== undefined || isSettled)) startupEvents.raisedByPeer(event);
     if (known !== undefined) {
       counts.add("duplicate_pending");
-      if (isArbitrated) known.before = disputes.reportKnown(event);
+      if (isReported) known.before = disputes.reportKnown(event);
       if (!known.producer) this.#becomeProducer(known);
-      return;
+      return undefined;
     }
     if (isSettled) {
       counts.add("duplicate_settled");
-      if (isArbitrated) disputes.reportKnown(event);
-      return;
+      if (isReported) disputes.reportKnown(event);
+      return undefined;
     }
     const pending = events.hold(key, event, { solo, local, inline, producer: true });
     journal.expect(pending);
-    if (!isArbitrated) this.#placePublished(pending, "take");
-    else if (!startupEvents.delay(pending)) this.place(pending);
+    return pending;
+  }
+
+  /** Makes sure that an added event is sent even if this member stops. */
+  safeguard(pending: PendingEvent): void {
+    const { persistence, self } = this.#deps;
+    const { event, solo } = pending;
     if (pending.role === "watcher") persistence.watch(pending);
     if (event.resendTo !== undefined && !solo && this.#deps.isLeaving()) {
       // An owner that gets the event before the news of the departure would wait for this member.
       const handlers = [event.resendTo];
       this.#deps.outbox.messageOwners(pending, { kind: "pass", event, handlers, failed: [self] });
     }
-  }
-
-  /** Arbitrates an event that this member has raised, and accepts or forwards it. */
-  place(pending: PendingEvent): void {
-    const verdict = this.#deps.disputes.report(pending);
-    this.#placePublished(pending, verdict);
   }
 
   /**
@@ -130,12 +126,12 @@ export class Deduplicator {
   }
 
   #publishLate(late: AlertEvent, handler: string): void {
-    const { ports, recent } = this.#deps;
+    const { ports, recent, stages } = this.#deps;
     const key = eventKey(late);
     if (recent.has(key)) {
       // Another owner has already settled this event.
       ports.ended(late, handler, recent.sentBy(key).includes(handler) ? "done" : "deferred");
-    } else this.publish(late, this.#deps.isInline(late.topic) ? "local" : "cluster");
+    } else stages.deduplicate(late, this.#deps.isInline(late.topic) ? "local" : "cluster");
   }
 
   /** Handles an event from a peer. For `before`, see `Batch`. */
@@ -145,7 +141,7 @@ export class Deduplicator {
     before: Before,
     { only, passed = false }: Arrival = {},
   ): void {
-    const { events, disputes, recent } = this.#deps;
+    const { events, recent, stages } = this.#deps;
     const key = eventKey(event);
     if (event.resendTo === undefined) this.#deps.startupEvents.raisedByPeer(event);
     if (recent.isSettled(key, event, from, before)) {
@@ -166,7 +162,7 @@ export class Deduplicator {
     pending.only = only;
     this.#markSource(pending, from, before);
     this.#countStrangeOwner(event.topic);
-    this.#takeIn(pending, disputes.arbitrate(pending, from, before));
+    stages.disputedStageForPeer(pending, from, before);
     if (pending.settled) return;
     if (this.#deps.isLeaving()) this.#passOn(pending);
     this.#deps.persistence.storeIfAlone(pending);
@@ -189,7 +185,7 @@ export class Deduplicator {
     pending.row = row;
     pending.isStored = true;
     pending.only = left;
-    this.#placePublished(pending, "take");
+    this.#deps.stages.place(pending, "pass");
   }
 
   /** True if other members may raise the events of this inline topic too. */
@@ -207,25 +203,10 @@ export class Deduplicator {
     return solo ? `#${++this.#solo}` : eventKey(event);
   }
 
-  #placePublished(pending: PendingEvent, verdict: Verdict): void {
-    const { forwardSuppression, persistence, rankings, self, producerCopies } = this.#deps;
-    const { acting } = rankings.of(pending.event.topic);
-    pending.epoch = rankings.epoch;
-    if (!pending.solo) forwardSuppression.raised(pending);
-    if (pending.solo || acting.includes(self)) this.#takeIn(pending, verdict);
-    else producerCopies.watch(pending);
-    persistence.storeIfAlone(pending);
-  }
-
   #becomeProducer(pending: PendingEvent): void {
     pending.producer = true;
     pending.epoch = this.#deps.rankings.epoch;
     if (!pending.solo) this.#deps.forwardSuppression.raised(pending);
-  }
-
-  #takeIn(pending: PendingEvent, verdict: Verdict): void {
-    if (verdict === "take") this.#deps.acceptance.becomeOwner(pending);
-    else if (verdict === "drop") this.#deps.events.dropDisputed(pending, "lead_said_late");
   }
 
   #answerSettled(key: string, from: MemberId, event: AlertEvent, before: Before): void {

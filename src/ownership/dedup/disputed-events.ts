@@ -10,11 +10,12 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
+import type { StageResult } from "../event-stages.ts";
 import { DELAYED_EVENTS_MAX, DISPUTE_DELAY_SHARE } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
 import type { Before } from "../protocol/peer-messages.ts";
 import { compareStamps, type KeyedEvent, type Stamp, stampOf } from "../stamp.ts";
-import { ProducerArbiter, type ProducerReport, type Verdict } from "./producer-arbiter.ts";
+import { ProducerArbiter, type ProducerReport } from "./producer-arbiter.ts";
 
 type DisputedEventsDeps = Deps<
   "acceptance" | "dispatch" | "events" | "forwardSuppression" | "inlineMembers"
@@ -40,15 +41,15 @@ export class DisputedEvents {
     return this.#kept.size;
   }
 
-  /** Reports a new event that this member has raised. */
-  report(pending: PendingEvent): Verdict {
+  /** Arbitrates a new event that this member has raised. */
+  admit(pending: PendingEvent): StageResult {
     const { ports, self } = this.#deps;
     const { event, stamp } = pending;
     // A topic sync can show that a peer has raised the same event, before that peer's copy arrives.
     const state = ports.stateOf?.(event);
     if (state && (state.raisedBy ?? self) !== self && compareStamps(stampOf(state), stamp) === 0) {
       pending.before = this.reportKnown(event);
-      return "take";
+      return "pass";
     }
     pending.before = this.#arbiter.lastOf(event.topic, event.id, self) ?? "first";
     return this.arbitrate(pending, self, pending.before);
@@ -90,23 +91,23 @@ export class DisputedEvents {
    * Decides whether to accept a producer's new event. A delayed event is decided later, by
    * callback.
    */
-  arbitrate(pending: PendingEvent, producer: MemberId, last: Before): Verdict {
+  arbitrate(pending: PendingEvent, producer: MemberId, last: Before): StageResult {
     if (last === undefined) {
       this.#arbiter.accept(pending.event.topic, pending.event.id, pending.stamp);
-      return "take";
+      return "pass";
     }
     const { counts, delayMs, now, rankings, self, timers } = this.#deps;
     const said = reportOf(producer, pending.event, last, true);
     const isFirst = rankings.of(said.topic).acting[0] === self;
-    const verdict = this.#arbiter.report(said, isFirst && this.#kept.size < DELAYED_EVENTS_MAX);
-    if (verdict !== "keep") return verdict;
+    const result = this.#arbiter.report(said, isFirst && this.#kept.size < DELAYED_EVENTS_MAX);
+    if (result !== "wait") return result;
     counts.add("kept_for_lead");
     pending.disputed = said;
     this.#kept.set(said, pending);
     timers.set(now() + DISPUTE_DELAY_SHARE * delayMs, () => {
       if (pending.disputed === said) this.#arbiter.expire(said);
     });
-    return verdict;
+    return result;
   }
 
   /**
@@ -118,7 +119,7 @@ export class DisputedEvents {
     for (let one = older; one?.disputed !== undefined; one = one.older) delayed.push(one);
     for (const { disputed, event } of delayed.reverse()) {
       const isChange = this.#deps.ports.levelBefore(event) !== event.level;
-      if (disputed !== undefined) this.#decided(disputed, isChange ? "take" : "drop");
+      if (disputed !== undefined) this.#decided(disputed, isChange ? "pass" : "drop");
     }
   }
 
@@ -147,7 +148,7 @@ export class DisputedEvents {
     return member === self ? inlineMembers.isOpen(topic) : inlineMembers.isInGroup(topic, member);
   }
 
-  #decided(said: ProducerReport, how: "take" | "drop"): void {
+  #decided(said: ProducerReport, how: "pass" | "drop"): void {
     const pending = this.#kept.get(said);
     if (pending === undefined) return;
     this.release(pending);

@@ -12,6 +12,7 @@ import { isLater } from "#alert/incident.ts";
 import { levelName } from "#alert/level.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime, formatTime, type Time } from "#lib/time.ts";
+import type { StageResult } from "../event-stages.ts";
 import { RAISED_IDS_MAX, REDELIVERY_WINDOW_MS } from "../limits.ts";
 import { type EventSequencer, keyOf } from "./event-sequencer.ts";
 
@@ -44,24 +45,24 @@ export class OutOfOrderEvents {
   }
 
   /**
-   * Call this before raising an event. Returns false if it must not be published now, because
-   * another member has already evaluated newer points. Without the level before the event, this
-   * member cannot tell whether it is a change.
+   * An old event waits if another member has already evaluated newer points. Without the level
+   * before the event, this member cannot tell whether it is a change. Any other old event passes,
+   * but is also kept, because the owners may ignore it.
    */
-  admit(event: AlertEvent, scope: Scope): boolean {
+  admit(event: AlertEvent, scope: Scope): StageResult {
     const { after, order } = this.#deps;
     const key = keyOf(event);
     const isKnown = this.#events.has(key);
-    if (event.hops > 0 || (!isKnown && order.knows(event))) return true;
+    if (event.hops > 0 || (!isKnown && order.knows(event))) return "pass";
     const state = order.stateOf(event);
     if (state === undefined || !isBefore(event, state) || this.#deps.isPending(event)) {
       this.#events.delete(key);
-      return true;
+      return "pass";
     }
-    if (!isKnown && this.#events.size >= RAISED_IDS_MAX) return true;
+    if (!isKnown && this.#events.size >= RAISED_IDS_MAX) return "pass";
     this.#events.set(key, { event, scope, stateTime: state.time });
     if (!isKnown) after(REDELIVERY_WINDOW_MS, () => this.#decide(key));
-    return state.raisedBy === undefined || state.raisedBy === this.#deps.self();
+    return state.raisedBy === undefined || state.raisedBy === this.#deps.self() ? "pass" : "wait";
   }
 
   /** Drops an alert's event, because a newer one has replaced it. */

@@ -14,6 +14,7 @@
  */
 
 import type { MemberId } from "#cluster/ports.ts";
+import type { StageResult } from "../event-stages.ts";
 import { LEAD_IDS_MAX, REPEAT_WAIT_FACTOR } from "../limits.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 
@@ -29,8 +30,6 @@ export interface ProducerReport {
   readonly isNew: boolean;
 }
 
-export type Verdict = "take" | "keep" | "drop";
-
 export interface ProducerArbiterDeps {
   readonly delayMs: number;
   /** Returns the active time. */
@@ -38,7 +37,7 @@ export interface ProducerArbiterDeps {
   /** True if the member is not gone, and is not known to have stopped the task. */
   isActive(member: MemberId, topic: string): boolean;
   /** Called with the decision on a delayed event. */
-  decided(event: ProducerReport, how: "take" | "drop"): void;
+  decided(event: ProducerReport, how: "pass" | "drop"): void;
 }
 
 interface Producer {
@@ -99,7 +98,7 @@ export class ProducerArbiter {
   /**
    * Records a producer's event and returns the verdict. If `arbitrate` is false, it is only recorded.
    */
-  report(event: ProducerReport, arbitrate: boolean): Verdict {
+  report(event: ProducerReport, arbitrate: boolean): StageResult {
     const entry = this.#entry(event);
     const { before, stamp } = event;
     if (before !== undefined && compareStamps(stamp, before) < 0) entry.isScrambled = true;
@@ -110,7 +109,7 @@ export class ProducerArbiter {
       this.#leadReported(entry, event, late);
       if (late && arbitrate) return "drop";
       take(entry, event);
-      return "take";
+      return "pass";
     }
     const odd = this.#isOdd(entry, event);
     this.#note(entry, event, odd);
@@ -118,11 +117,11 @@ export class ProducerArbiter {
     const now = this.#deps.now();
     if (odd && arbitrate) {
       entry.kept = [...entry.kept, { event, at: now }];
-      return "keep";
+      return "wait";
     }
     if (event.isNew) entry.ahead ??= { event, at: now };
     take(entry, event);
-    return "take";
+    return "pass";
   }
 
   /** Records an accepted event that a member has only forwarded. */
@@ -157,7 +156,7 @@ export class ProducerArbiter {
     entry.lead = event.producer;
     entry.ahead = undefined;
     take(entry, event);
-    this.#deps.decided(event, "take");
+    this.#deps.decided(event, "pass");
   }
 
   /** Stops tracking a delayed event that was accepted or dropped for another reason. */
@@ -225,7 +224,7 @@ export class ProducerArbiter {
       const other = producerOf(entry, event.producer);
       if (other !== undefined) other.agrees = same;
       if (same) take(entry, event);
-      this.#deps.decided(event, same ? "take" : "drop");
+      this.#deps.decided(event, same ? "pass" : "drop");
     }
   }
 
@@ -237,7 +236,7 @@ export class ProducerArbiter {
     if (kept === undefined || entry.newest?.level === stamp.level) return;
     entry.kept = entry.kept.filter((one) => one !== kept);
     take(entry, kept.event);
-    this.#deps.decided(kept.event, "take");
+    this.#deps.decided(kept.event, "pass");
   }
 
   /**
@@ -305,7 +304,7 @@ export class ProducerArbiter {
     this.#count = 0;
     for (const ids of all.values()) {
       for (const { kept } of ids.values()) {
-        for (const { event } of kept) this.#deps.decided(event, "take");
+        for (const { event } of kept) this.#deps.decided(event, "pass");
       }
     }
   }

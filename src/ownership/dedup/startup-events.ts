@@ -8,12 +8,13 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { Deps } from "../components.ts";
+import type { StageResult } from "../event-stages.ts";
 import { STARTUP_WINDOW_MS } from "../limits.ts";
 import type { PendingEvent } from "../pending/pending-event.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
 import { keyOf } from "./event-sequencer.ts";
 
-type StartupEventsDeps = Deps<"deduplicator">;
+type StartupEventsDeps = Deps<"stages">;
 
 export class StartupEvents {
   readonly #deps: StartupEventsDeps;
@@ -30,13 +31,13 @@ export class StartupEvents {
     this.#startedAt = deps.now();
   }
 
-  /** Delays an event that this member has raised. Returns false if it need not wait. */
-  delay(pending: PendingEvent): boolean {
-    if (this.#phase === "over") return false;
+  /** Decides whether an event that this member has raised must wait. */
+  admit(pending: PendingEvent): StageResult {
+    if (this.#phase === "over") return "pass";
     const { isLinked, now, others, timers } = this.#deps;
     if (this.#phase === "before the first event") {
       if (now() - this.#startedAt > STARTUP_WINDOW_MS) this.#phase = "over";
-      if (this.#phase === "over" || !others().some(isLinked)) return false;
+      if (this.#phase === "over" || !others().some(isLinked)) return "pass";
       this.#phase = "delaying";
       timers.set(now() + this.#waitMs / 2, () => this.#releaseForwarded());
       timers.set(now() + this.#waitMs, () => this.release());
@@ -44,10 +45,10 @@ export class StartupEvents {
     const key = keyOf(pending.event);
     const events = this.#delayed.get(key);
     // The alert's earlier events were released, so this member has caught up with it.
-    if (events?.length === 0) return false;
+    if (events?.length === 0) return "pass";
     if (events === undefined) this.#delayed.set(key, [pending]);
     else events.push(pending);
-    return true;
+    return "wait";
   }
 
   /** Releases the alert's events up to one that another member has raised. */
@@ -78,7 +79,7 @@ export class StartupEvents {
 
   #resume(events: readonly PendingEvent[]): void {
     for (const pending of events) {
-      if (!pending.settled && pending.role === "watcher") this.#deps.deduplicator.place(pending);
+      if (!pending.settled && pending.role === "watcher") this.#deps.stages.disputedStage(pending);
     }
   }
 }
