@@ -81,6 +81,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly #gone = new PreviousNames();
   /** Restored groups that have not been looked up under the names in `#gone` yet. */
   #unopened: Set<Group> | undefined;
+  /** The restored lines of groups that are `UNCHECKED`. */
+  readonly #restoredLines = new Map<Group, AlertLines>();
   /** The names of the node's predecessor, after its alerts have moved to this node's topics. */
   #inherited: AlertNames = [];
 
@@ -144,8 +146,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         );
         const periods = this.#inhibiting?.savePeriods(out) ?? [];
         const warming = this.#warmUp?.save(out) ?? [];
-        const split = this.#saveSplit(out);
-        if (split.length > 0) return [...names, moved, earlier, gone, periods, warming, split];
+        const { split, single } = this.#saveLines(out);
+        if (split.length + single.length > 0)
+          return [...names, moved, earlier, gone, periods, warming, split, single];
         if (warming.length > 0) return [...names, moved, earlier, gone, periods, warming];
         if (periods.length > 0) return [...names, moved, earlier, gone, periods];
         if (earlier?.length || gone?.length) return [...names, moved, earlier, gone];
@@ -155,7 +158,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         const loaded = this.#loaded.splice(0);
         const parts = savedList(saved);
         const before = this.#inherited;
-        const [earlierNames = [], , periods = [], warming = [], split = []] = parts
+        const [earlierNames = [], , periods = [], warming = [], split = [], single = []] = parts
           .slice(names.length + 1)
           .map((all) => savedList(all).map((one) => savedList(one).map(savedText)));
         const restore = (rows: string[][], load: (known: AlertGroup, row: string[]) => void) => {
@@ -168,10 +171,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         restore(periods, (known, row) => this.#inhibiting?.loadPeriods(known, row));
         restore(warming, (known, row) => this.#warmUp?.load(known, row, from));
         for (const known of loaded) if (!known.isInherited) known.lines = AlertLines.single();
-        restore(split, (known, row) => {
-          // An inherited level is newer than the timestamp that the snapshot has left open.
-          known.lines = AlertLines.load(known.isInherited ? row.slice(0, 1) : row, from);
-        });
+        for (const [group, ...row] of split)
+          this.#restoreLines(from.findGroup(Number(group)), AlertLines.load(row, from));
+        for (const [group, ...row] of single)
+          this.#restoreLines(from.findGroup(Number(group)), AlertLines.single(row));
         this.#earlier.take([...earlierNames, before], names);
         const isUnchanged = names.every((name, i) => name === before[i]);
         if (isUnchanged) this.#saveNames = undefined;
@@ -223,13 +226,26 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return this.#allocated ?? NONE;
   }
 
-  /** The firing and pending groups whose fields are on several lines. */
-  #saveSplit(out: SnapshotWriter): readonly (readonly string[])[] {
-    return [...this.allocated].flatMap(({ group, lines }) =>
-      lines?.isSplit === true && this.needs(group)
-        ? [[String(out.group(group)), ...lines.save(out)]]
-        : [],
-    );
+  /** Groups that are OK count too, because the next line of their timestamp may raise an alert. */
+  #saveLines(out: SnapshotWriter): Record<"split" | "single", readonly (readonly string[])[]> {
+    const split: string[][] = [];
+    const single: string[][] = [];
+    const save = (group: Group, lines: AlertLines | undefined): void => {
+      if (lines === undefined || !(lines.hasLacked || this.needs(group))) return;
+      const number = String(out.group(group));
+      if (lines.isSplit) split.push([number, ...lines.save(out)]);
+      else single.push([number, ...lines.saveRecent()]);
+    };
+    for (const { group, lines } of this.allocated) save(group, lines);
+    for (const [group, lines] of this.#restoredLines) save(group, lines);
+    return { split, single };
+  }
+
+  #restoreLines(group: Group | undefined, lines: AlertLines): void {
+    const known = group && this.#states.get(group);
+    if (group === undefined || known === undefined) return;
+    if (isShared(known)) this.#restoredLines.set(group, lines);
+    else known.lines = known.isInherited ? lines.withoutTimestamp() : lines;
   }
 
   /** A peer does not know the alerts that this member raised with the old script in a partition. */
@@ -352,7 +368,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       return known;
     }
     const isFollowed = state !== undefined && this.#inhibiting !== undefined;
-    if (this.#history === 0 && !isFollowed && !this.#tracksAll)
+    if (this.#history === 0 && !isFollowed && !this.#tracksAll && !this.#restoredLines.has(group))
       return this.#states.set(group, FRESH);
     const known = this.begin(group);
     if (state !== undefined) this.#inhibiting?.resumed(known, state);
@@ -368,6 +384,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     if (startOf(state).ms < this.#startedMs && mayBeOfGroup(group, state.tags))
       this.#warmUp?.begin(known, emptied);
     known.resumeFrom(state);
+    known.lines = known.lines?.withoutTimestamp();
     known.id = state.id;
     this.#inhibiting?.resumed(known, state);
     this.#inhibiting?.follow(known, known.level);
@@ -401,7 +418,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   begin(group: Group): AlertGroup {
     this.#saveNames?.();
     this.#saveNames = undefined;
-    return this.#states.set(group, this.#make(group));
+    const known = this.#make(group);
+    known.lines = this.#restoredLines.get(group);
+    this.#restoredLines.delete(group);
+    return this.#states.set(group, known);
   }
 
   /** Returns false if the group had no state. */
@@ -416,6 +436,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       this.#warmUp?.forget(known);
     }
     this.#unopened?.delete(group);
+    this.#restoredLines.delete(group);
     return this.#states.delete(group);
   }
 

@@ -47,10 +47,19 @@ export class AlertLines extends SeriesLines {
     return lines;
   }
 
-  /** The lines of a series that is known not to be split. */
-  static single(): AlertLines {
+  /** For an inherited level, which is newer than the timestamp that a snapshot has left open. */
+  withoutTimestamp(): AlertLines | undefined {
+    if (!this.isSplit) return undefined;
+    const lines = new AlertLines();
+    lines.isSplit = true;
+    return lines;
+  }
+
+  /** The lines of a series that has not been split so far. */
+  static single(recent: readonly string[] = []): AlertLines {
     const lines = new AlertLines();
     lines.resume([]);
+    lines.loadRecent(recent);
     return lines;
   }
 }

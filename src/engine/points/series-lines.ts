@@ -10,10 +10,11 @@ import { compareTime } from "#lib/time.ts";
 import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import { TIME_NAME } from "#tick/lambda/scope.ts";
+import { seriesIdOf } from "../replication/series-tallies.ts";
 
 /** The number of earlier lines that a line is compared with. Lines of other series may interleave. */
 const RECENT_LINES = 8;
-/** Series, milliseconds, nanoseconds and mask. */
+/** Series (its hash after a restart), milliseconds, nanoseconds and mask. */
 const LINE_SLOTS = 4;
 
 export class SeriesLines {
@@ -78,16 +79,46 @@ export class SeriesLines {
     if (lacking === 0) this.#completeMs = ms;
   }
 
+  /**
+   * The lines of the current timestamp, as text. After a restart, a further line of that timestamp
+   * can be the first to show that the series is split.
+   */
+  saveRecent(): readonly string[] {
+    const recent = this.#recent;
+    const saved = new Set<string>();
+    for (let at = 0; at < recent.length; at += LINE_SLOTS) {
+      const [series, ms, ns, lacking] = recent.slice(at, at + LINE_SLOTS);
+      if (ms !== recent.at(this.#next - 3) || ns !== recent.at(this.#next - 2)) continue;
+      saved.add([hashOf(series as Series | number), ms, ns, lacking].join());
+    }
+    return [...saved];
+  }
+
+  loadRecent(saved: readonly string[]): void {
+    for (const line of saved.slice(0, RECENT_LINES)) {
+      const [hash = 0, ms = 0, ns = 0, lacking = 0] = line.split(",").map(Number);
+      this.#recent.push(hash, ms, ns, lacking);
+      if (lacking !== 0) this.hasLacked = true;
+    }
+    this.#next = this.#recent.length % (RECENT_LINES * LINE_SLOTS);
+  }
+
   /** A line that was sent twice has the same mask, so it does not make the series split. */
   #compare({ series, timeMs, timeNs }: Point, lacking: number): void {
     const recent = this.#recent;
     for (let at = 0; at < recent.length; at += LINE_SLOTS) {
-      if (recent[at + 1] !== timeMs || recent[at + 2] !== timeNs || recent[at] !== series) continue;
+      if (recent[at + 1] !== timeMs || recent[at + 2] !== timeNs) continue;
+      const other = recent[at];
+      if (other !== (typeof other === "number" ? hashOf(series) : series)) continue;
       this.isRepeat = lacking !== 0;
       if (recent[at + 3] !== lacking) this.isSplit = true;
       this.#lacking &= recent[at + 3] as number;
     }
   }
+}
+
+function hashOf(series: Series | number): number {
+  return typeof series === "number" ? series : seriesIdOf(series);
 }
 
 /** Copies a point of an earlier run, whose `runIndex` would select the results of another point. */

@@ -15,7 +15,7 @@ import { GroupLambda } from "../groups/group-lambdas.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { NodeContext } from "../node.ts";
 import { type BatchBegin, ImmediateNode } from "../receiver.ts";
-import { type StateCodec, savedList, savedNumber } from "../snapshots/snapshot.ts";
+import { type StateCodec, savedList, savedNumber, savedText } from "../snapshots/snapshot.ts";
 import { InputFaults } from "../status/input-faults.ts";
 import { faultOf } from "../status/series-faults.ts";
 import { FieldWriter } from "./field-writer.ts";
@@ -40,16 +40,18 @@ class GuardedLines extends SeriesLines {
 
 /** A restart must know whether a series is split, to evaluate its next line at once or to wait. */
 const LINES_CODEC: StateCodec<GuardedLines> = {
-  save({ isSplit, position, skipped }, out) {
+  save(lines, out) {
+    const { isSplit, position, skipped } = lines;
     const held = skipped === undefined ? [] : [out.point(skipped)];
-    return [isSplit ? position : [], ...held];
+    return [isSplit ? position : [], lines.saveRecent(), ...held];
   },
   load(saved, _group, from) {
-    const [position = [], skipped] = savedList(saved);
+    const [position = [], recent = [], skipped] = savedList(saved);
     const lines = new GuardedLines();
     const numbers = savedList(position).map(savedNumber);
     lines.isSplit = numbers.length > 0;
     if (lines.isSplit) lines.resume(numbers);
+    lines.loadRecent(savedList(recent).map(savedText));
     if (skipped !== undefined) lines.skipped = from.point(skipped);
     return lines;
   },

@@ -310,11 +310,11 @@ describe.each([
     let earlier = [];
     const seen = [];
     for (const [i, line] of lines.entries()) {
-      if (i === restartAt) {
+      if ([restartAt].flat().includes(i)) {
         await t.engine.close();
         edit(snapshots);
         const { states } = t.alerts;
-        earlier = levels(t);
+        earlier = [...earlier, ...levels(t)];
         t = new TestEngine({ snapshots });
         for (const [key, state] of states) t.alerts.states.set(key, state);
         t.start("t", script);
@@ -335,12 +335,20 @@ describe.each([
   ])("sends the same events across a restart for a series with %s", async (_, lines) => {
     const steady = await progress(lines, -1);
     expect(steady.at(-1)).toContain("OK 30");
-    const timeOf = (at) => lines[at].split(" ")[2];
-    for (let at = 2; at < lines.length; at++) {
-      // An alert node saves nothing of a series that is OK, so it misses the earlier lines.
-      if (nodes.startsWith("alert") && timeOf(at) === timeOf(at - 1)) continue;
+    for (let at = 1; at < lines.length; at++)
       expect(await progress(lines, at), `restart before line ${at}`).toEqual(steady);
-    }
+  });
+
+  test.each([
+    ["first", ["error=1", "up=1"]],
+    ["last", ["up=1", "error=1"]],
+  ])("keeps firing if two restarts divide the first failure, on its %s line", async (_, fails) => {
+    const lines = linesOf([["up=1"], ["up=1"], fails, fails, fails, ["up=1"], ["up=1"]]);
+    const steady = await progress(lines, -1);
+    expect(steady.at(-1)).toMatch(/^CRITICAL \d+,OK 60$/);
+    expect(await progress(lines.toSpliced(3, 0, ""), [3, 4])).toEqual(
+      steady.toSpliced(3, 0, steady[2]),
+    );
   });
 
   test("loses no point after a snapshot that does not say whether the series is split", async () => {
