@@ -64,6 +64,12 @@ export class RecordUpdater {
   observeLate(record: LogRecord, handler: ActiveHandler, late: AlertEvent): void {
     if (late.isReminder === true) return;
     const event = originalOf(late);
+    // A silent recovery is never reopened, even if the record already has its level.
+    if (handler.external && isSilentRecovery(event)) {
+      const isCurrent = record.latest.level === OK || isLater(event.time, record.latest.time);
+      if (isCurrent && !this.isUnsent(record)) this.observe(record, handler, event, false);
+      return;
+    }
     const unsureAfter = late.resend?.unsureAfter;
     // A later notification removes the doubt only if it went to the handler's current receiver.
     const { key = BEFORE_ALL, receiver = "" } = record.sent ?? {};

@@ -1,6 +1,7 @@
 /**
  * Sorts alerts into the groups of their routes, and keeps each group's flush timer. The integrations
- * of a receiver share a group. Only the timers are stored, because the topic has the alerts.
+ * of a receiver share a group. The topic has the alerts, so only the timers and `lastFiring` are
+ * stored.
  *
  * As in Alertmanager, the first flush is `group_wait` after the first alert, and the others follow
  * every `group_interval`. Times that end in `At` are monotonic, and those in `Ms` are Unix times.
@@ -19,7 +20,13 @@ import type { DeliveryContext } from "../context.ts";
 import { GROUP_GATHER_MS } from "../limits.ts";
 import { type AlertInstance, isFiringAt } from "./alert-instances.ts";
 import { hashOf } from "./group-entry.ts";
-import { groupFlushes } from "./group-tables.ts";
+import { groupFlushes, lastFirings } from "./group-tables.ts";
+
+/** With `.noRecoveries()`: the last firing state, and when this member saw the alert fire. */
+interface LastFiring {
+  readonly state: EventState;
+  readonly sinceMs: number;
+}
 
 /** An alert that is firing, or whose recovery some integration has yet to report. */
 export interface GroupedAlert extends AlertInstance {
@@ -27,8 +34,7 @@ export interface GroupedAlert extends AlertInstance {
   isFiring: boolean;
   /** When this member saw the alert fire or resolve. */
   changedMs: number;
-  /** With `.noRecoveries()`: the last firing state, and when this member saw the alert fire. */
-  lastFiring?: { readonly state: EventState; readonly sinceMs: number };
+  lastFiring: LastFiring | undefined;
   groups: readonly AlertGroup[];
   labels: Labels;
   /** The groups that the alert was sent to with other labels, and that still need its recovery. */
@@ -95,10 +101,14 @@ export class AlertGroups {
   readonly #byRoute = new WeakMap<Route, Map<string, AlertGroup>>();
   /** The flush times of the previous process, until their groups exist again. */
   readonly #stored: Map<string, number>;
+  /** The stored `lastFiring` of the previous process, until their alerts are in a group again. */
+  readonly #storedFirings = new Map<string, LastFiring>();
 
   constructor(deps: AlertGroupsDeps) {
     this.#deps = deps;
     this.#stored = new Map(deps.buffer.stored(groupFlushes));
+    for (const [key, { event, sinceMs }] of deps.buffer.stored(lastFirings))
+      this.#storedFirings.set(key, { state: event.state, sinceMs });
   }
 
   all(): Iterable<AlertGroup> {
@@ -111,6 +121,11 @@ export class AlertGroups {
 
   alert(key: string): GroupedAlert | undefined {
     return this.#alerts.get(key);
+  }
+
+  /** True if the previous process may not have sent an incident of the alert that is over. */
+  hasStoredFiring(key: string): boolean {
+    return this.#storedFirings.has(key);
   }
 
   /**
@@ -139,6 +154,7 @@ export class AlertGroups {
       hash: hashOf(key),
       isFiring,
       changedMs: 0,
+      lastFiring: this.#storedFirings.get(key),
       groups,
       labels: tags,
       formerLabels,
@@ -148,6 +164,8 @@ export class AlertGroups {
     const nowMs = clock.now().ms;
     if (isChange) alert.changedMs = sinceMs ?? nowMs;
     if (isFiring && state.noRecoveries) alert.lastFiring = { state, sinceMs: alert.changedMs };
+    this.#storedFirings.delete(key);
+    if (!isFiring) this.#saveLastFiring(alert);
     alert.isFiring = isFiring;
     alert.labels = tags;
     alert.formerLabels = formerLabels;
@@ -158,6 +176,13 @@ export class AlertGroups {
     for (const group of groups)
       if (isChange || !group.alerts.has(alert)) this.#join(group, alert, ageMs);
     return isChange;
+  }
+
+  /** The recovery has replaced the firing state in the topic, and the group may not be sent yet. */
+  #saveLastFiring({ key, lastFiring, topic }: GroupedAlert): void {
+    if (lastFiring === undefined) return;
+    const { sinceMs, state } = lastFiring;
+    this.#deps.buffer.add(put(lastFirings, key, { event: { topic, state }, sinceMs }), "shared");
   }
 
   /** The sides of a partition can raise one alert with different labels, of which only one set stays. */
@@ -193,7 +218,9 @@ export class AlertGroups {
     group.alerts.delete(alert);
     if (group.alerts.size === 0) group.emptiedAt = this.#deps.clock.monoMs();
     alert.groups = alert.groups.filter((other) => other !== group);
-    if (alert.groups.length === 0) this.#alerts.delete(alert.key);
+    if (alert.groups.length > 0) return;
+    this.#alerts.delete(alert.key);
+    if (alert.lastFiring) this.#deps.buffer.add(remove(lastFirings, alert.key), "shared");
   }
 
   /** Sets the next flush to a whole number of intervals after an earlier or planned one. */
@@ -223,11 +250,14 @@ export class AlertGroups {
     this.#deps.buffer.add(remove(groupFlushes, rowKey(group)), "shared");
   }
 
-  /** Deletes the stored timers of groups that have not come back after a start. */
-  dropStoredTimers(): void {
+  /** Deletes the stored rows of groups and alerts that have not come back after a start. */
+  dropStored(): void {
     for (const key of this.#stored.keys())
       this.#deps.buffer.add(remove(groupFlushes, key), "shared");
+    for (const key of this.#storedFirings.keys())
+      this.#deps.buffer.add(remove(lastFirings, key), "shared");
     this.#stored.clear();
+    this.#storedFirings.clear();
   }
 
   #open(slot: string, route: Route, tags: Labels): AlertGroup {

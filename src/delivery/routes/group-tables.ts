@@ -1,6 +1,7 @@
 /** The stored form of the groups of routes. */
 
 import { Type } from "@sinclair/typebox";
+import { encodeTopicEvent, TopicEventSchema } from "#alert/tables/topic-events.ts";
 import { Marker, Text } from "#lib/decoder.ts";
 import { jsonCodec } from "#storage/store.ts";
 import { encodeEntry, GroupEntrySchema } from "./group-entry.ts";
@@ -21,4 +22,11 @@ export const groupRecords = jsonCodec(
 /** The time of each group's next flush, in Unix ms. Key: group ID, a space, and the slot. */
 export const groupFlushes = jsonCodec("route_flushes", Type.Number());
 
-export const GROUP_KINDS = [groupRecords, groupFlushes] as const;
+/** `GroupedAlert.lastFiring` of a resolved alert that is still in a group. Key: the instance's key. */
+export const lastFirings = jsonCodec(
+  "route_last_firings",
+  Type.Object({ event: TopicEventSchema, sinceMs: Type.Number() }),
+  ({ event, sinceMs }) => ({ event: encodeTopicEvent(event), sinceMs }),
+);
+
+export const GROUP_KINDS = [groupRecords, groupFlushes, lastFirings] as const;

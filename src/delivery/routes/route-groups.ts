@@ -140,7 +140,8 @@ export class RouteGroups {
         level === OK ? epochMs + (topics.recoveredSince(topic, id) ?? 0) : dataTimeOf(state).ms;
       for (const one of this.#instancesOf(topic, id, state)) {
         const isRecent = one.level === undefined && changedMs > coveredMs;
-        if (this.#isActive(one, state) || isRecent || open.has(hashOf(one.key)))
+        const isUnsent = isRecent || this.groups.hasStoredFiring(one.key);
+        if (this.#isActive(one, state) || isUnsent || open.has(hashOf(one.key)))
           this.groups.place(one, state, changedMs);
       }
     };
@@ -220,7 +221,7 @@ export class RouteGroups {
   prune(): void {
     const { clock, ownership } = this.#context;
     const keptMs = ownership.isAlone() ? DELETED_HANDLER_KEPT_MS : RECOVERED_KEPT_MS;
-    this.groups.dropStoredTimers();
+    this.groups.dropStored();
     for (const record of this.records.all()) {
       record.unusedSince = this.targetOf(record)
         ? undefined

@@ -50,6 +50,30 @@ describe.each([1, 3])("on %i members", (members) => {
     }
   });
 
+  describe.each(["stop", "kill"])("a spike that is unsent at a %s of all members", (how) => {
+    const receivers = ["route", "plain", "grouped"];
+
+    test.each(["waits for its group", "has failed"])("is sent once if it %s", (why) => {
+      const site = new Site(members);
+      site.createTask({ script: `${BARE}.topic('web')` });
+      for (let spike = 0; spike < 2; spike++) {
+        if (why === "has failed") for (const to of receivers) site.mute.add(to);
+        play(site, 1, 0.01);
+        play(site, 0, why === "has failed" ? 4 : 0.2);
+        site.restart(site.sim.members, how);
+        site.mute.clear();
+        if (why === "has failed") site.received.clear();
+        play(site, 0, 30);
+        site.restart(site.sim.members, how);
+        play(site, 0, 30);
+        expect(site.histories()).toMatchObject(
+          Object.fromEntries(receivers.map((to) => [to, "+"])),
+        );
+        site.received.clear();
+      }
+    });
+  });
+
   test("a recovery that is still waiting for its group at a kill is not sent", () => {
     const site = new Site(members);
     site.createTask({ script: BARE });
