@@ -63,6 +63,17 @@ describe("bodies", () => {
     });
   });
 
+  test("of points from Telegraf, which sends a batch again until its error is JSON", async () => {
+    const length = String(WRITE_BODY_BYTES_MAX + 1);
+    const headers = { "Content-Length": length, "User-Agent": "Telegraf/1.30.0 Go/1.22" };
+    const refused = await ask("/write?db=d", post("cpu v=1", headers));
+    expect([refused.status, JSON.parse(refused.text).error]).toEqual([
+      413,
+      `request body is too large, at most ${WRITE_BODY_BYTES_MAX} bytes are accepted`,
+    ]);
+    expect(refused.headers.get("content-type")).toStartWith("application/json");
+  });
+
   test("by their depth", async () => {
     const nested = (depth: number) => `${"[".repeat(depth)}${"]".repeat(depth)}`;
     const deep = (depth: number) => ask(`${V1}/loglevel`, post(nested(depth)));

@@ -59,6 +59,22 @@ async function run(database, more = {}, points = [], on = queries) {
   return points;
 }
 
+test.each([
+  ["my%20db", "my db"],
+  ["telegraf%2Fweekly/", "telegraf/weekly"],
+  ["m%C3%A9triques+100%2525", "métriques+100%25"],
+])("the path %s names the database %s, behind a proxy's prefix", async (path, name) => {
+  const config = configOf(entries(`${server.url}proxy/`).replace(/telegraf|logs/g, path));
+  const encoded = new SqlQueries({ config: () => config, clock });
+  respond = () => new Response("");
+  await run("influx", {}, [], encoded);
+  expect(request.url.pathname).toBe("/proxy/api/v3/query_sql");
+  expect(JSON.parse(request.body).db).toBe(name);
+  await run("click", {}, [], encoded);
+  expect(request.url.pathname).toBe("/proxy/");
+  expect(request.url.searchParams.get("database")).toBe(name);
+});
+
 describe("InfluxDB 3", () => {
   test("gets bound parameters, omits NULL, and sends times without a zone", async () => {
     respond = () =>
