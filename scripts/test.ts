@@ -13,6 +13,7 @@ import { slowest } from "./testing/report.ts";
 import { inParallel, recordTimes, shardOf, slowestFirst } from "./testing/schedule.ts";
 import {
   batchesOf,
+  hasRepeats,
   isRealTime,
   isSeeded,
   isSlow,
@@ -24,7 +25,7 @@ const { flags, values, rest } = scriptArguments({
   name: "test",
   description: "Runs the default tier: structure, types, lint, the build, and the quick tests.",
   arguments: {
-    "--slow": "runs all other test files instead",
+    "--slow": "runs all other tests instead",
     "--full": "runs the default tier and the slow tier",
     "--soak MINUTES": "runs fuzzers and simulators with new seeds for this long",
     "--shard I/N": "runs one of N parts of the selected tests",
@@ -40,6 +41,8 @@ const PROGRESS_MS = 15_000;
 
 const soakMinutes = positiveNumber("--soak");
 const isFullSize = FULL || flags.has("--full-size");
+const isDefaultTier =
+  rest.length === 0 && !isFullSize && !flags.has("--slow") && !flags.has("--full");
 const batches =
   shardOf(slowestFirst(batchesOf(selectedFiles())), values.get("--shard") ?? "1/1") ??
   usageError("--shard takes a part and the number of parts, such as 2/4");
@@ -84,7 +87,7 @@ function selectedFiles(): readonly string[] {
   );
   if (soakMinutes !== undefined) return named.filter(isSeeded);
   if (flags.has("--full")) return named;
-  if (flags.has("--slow")) return named.filter(isSlow);
+  if (flags.has("--slow")) return named.filter((file) => isSlow(file) || hasRepeats(file));
   return rest.length > 0 ? named : named.filter((file) => !isSlow(file));
 }
 
@@ -129,7 +132,7 @@ async function command(...args: string[]): Promise<void> {
 async function runOnce(): Promise<void> {
   const run = async (batch: readonly string[]): Promise<void> => {
     running.add(batch);
-    record(await runBatch(batch, { isFullSize }));
+    record(await runBatch(batch, { isDefaultTier, isFullSize }));
     running.delete(batch);
   };
   await inParallel(batches.filter((batch) => !isRealTime(batch)).values(), workers, run);

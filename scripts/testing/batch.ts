@@ -4,6 +4,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from
 import { leakedLines, logsOf } from "../lab/daemon-log.ts";
 import { timeoutOf } from "../lab/time-limits.ts";
 import { readReport, type TestReport } from "./report.ts";
+import { folderOf } from "./tiers.ts";
 
 const OUTPUT = ".cache/test/output";
 const MEMORY_MIB_MAX = 2048;
@@ -13,6 +14,8 @@ const NO_REPORT: TestReport = { tests: 0, skipped: [], failures: [], files: [], 
 
 export interface BatchOptions {
   readonly isFullSize: boolean;
+  /** Runs only a few of the cases that repeat a test. See `test/support/tier.ts`. */
+  readonly isDefaultTier?: boolean;
   readonly seed?: number;
   /** Stops the process and its children. */
   readonly signal?: AbortSignal;
@@ -34,10 +37,10 @@ let batches = 0;
 
 export async function runBatch(
   files: readonly string[],
-  { isFullSize, seed, signal }: BatchOptions,
+  { isDefaultTier, isFullSize, seed, signal }: BatchOptions,
 ): Promise<BatchResult> {
   const [first = ""] = files;
-  const name = files.length === 1 ? first : `test/${first.split("/")[1]}/`;
+  const name = files.length === 1 ? first : folderOf(first);
   mkdirSync(OUTPUT, { recursive: true });
   const path = `${OUTPUT}/${process.pid}-${++batches}`;
   const output = openSync(`${path}.log`, "w");
@@ -58,6 +61,7 @@ export async function runBatch(
         ...process.env,
         // Logs and cron schedules use local time. A test that needs another zone sets it itself.
         TZ: "UTC",
+        KAPACITOR_TEST_TIER: isDefaultTier ? "default" : "",
         ...(isFullSize ? { KAPACITOR_TEST_FULL: "1" } : {}),
         ...(seed === undefined ? {} : { KAPACITOR_TEST_SEED: String(seed) }),
       },

@@ -35,6 +35,9 @@ const SLOW: readonly string[] = [
   "test/sim/figures/figures.test.ts",
   "test/sim/histories/kills.test.ts",
   "test/sim/histories/large-cluster.test.ts",
+  "test/sim/histories/more-plans.test.ts",
+  "test/sim/reference/more-plans.test.ts",
+  "test/sim/reference/overwritten-points.test.ts",
   "test/sim/reference/sender-clocks.test.ts",
   "test/sim/regressions.test.ts",
   "test/sim/scenarios.test.ts",
@@ -82,6 +85,11 @@ export function isSlow(file: string): boolean {
   return needsBinary(file) ? !MAIN_JOBS.includes(file) : SLOW.includes(file);
 }
 
+/** True if the default tier runs only some of the file's cases, so that the slow tier runs it again. */
+export function hasRepeats(file: string): boolean {
+  return /support\/(fc|tier)\.ts"/.test(readFileSync(file, "utf8"));
+}
+
 /** True if the file's inputs depend on `KAPACITOR_TEST_SEED`. */
 export function isSeeded(file: string): boolean {
   return /support\/(fc|seeds)\.ts"/.test(readFileSync(file, "utf8"));
@@ -93,6 +101,11 @@ export function isSeeded(file: string): boolean {
  */
 export function batchesOf(files: readonly string[]): readonly (readonly string[])[] {
   const keyOf = (file: string) =>
-    needsBinary(file) || isSlow(file) || OWN_PROCESS.includes(file) ? file : file.split("/")[1];
+    needsBinary(file) || isSlow(file) || OWN_PROCESS.includes(file) ? file : folderOf(file);
   return [...Map.groupBy(files, keyOf).values()];
+}
+
+/** The large simulators have a process each, because together they would finish long after the rest. */
+export function folderOf(file: string): string {
+  return /^test\/(sim\/(edits|histories|reference)|[^/]+)\//.exec(file)?.[0] ?? file;
 }

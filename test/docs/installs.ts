@@ -31,6 +31,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench scale": "needs Alertmanager, and takes many minutes",
   "./scripts/bench --only fleet --scale 2": "takes minutes",
   "./scripts/bench --only sql-rules": "takes minutes, and needs PostgreSQL",
+  "./scripts/bench effects": "is a benchmark that needs a checkout",
   "./scripts/bench rules": "takes minutes and two gigabytes",
   "./scripts/bench teams": "takes minutes",
   "./scripts/bench traffic": "is a benchmark that needs a checkout",

@@ -4,6 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { TestEngine } from "#test/support/engine.ts";
+import { repeats } from "#test/support/tier.ts";
 
 const range = (count) => Array.from({ length: count }, (_, i) => i);
 const FROM = "stream|from().measurement('m')";
@@ -51,7 +52,7 @@ const CASES = {
   },
 };
 
-test.each(Object.entries(CASES))(
+test.each(repeats(Object.entries(CASES)))(
   "%s is cut short, and keeps its level",
   async (_, { script, cheap, costly }) => {
     const site = new TestEngine();

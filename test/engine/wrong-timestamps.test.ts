@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "#lib/random.ts";
 import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
 import {
   BOUNDED_SCRIPTS,
   line,
@@ -20,7 +21,7 @@ const STEPS = 44;
 /** The longest time between two results of a script, and the longest period behind a result. */
 const [EMITS_WITHIN_STEPS, MEMORY_STEPS] = [11, 15];
 
-describe.each(seeds(2, 60))(
+describe.each(repeats(seeds(2, 60)))(
   "with seed %d, a group recovers from a point from the future",
   (seed) => {
     test.each([...BOUNDED_SCRIPTS, ...UNBOUNDED_SCRIPTS])("in %s", async (script) => {

@@ -81,7 +81,7 @@ const query = fc.oneof(
 const REFUSED_BY_FAKES =
   /^failed to|^error finding recording|does not start|not allowed|already exists|is on fire/;
 
-test("2,000 random requests get responses in the API's format", async () => {
+test("random requests get responses in the API's format", async () => {
   const services = fakeServices();
   const app = createApp(services);
   const request = fc

@@ -4,6 +4,7 @@ import { readCheckIn } from "#http/alertmanager/check-in-request.ts";
 import { webhookAlerts } from "#http/alertmanager/webhook-alerts.ts";
 import { labelsHash } from "#migration/alertmanager-snapshots.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
+import { repeats } from "#test/support/tier.ts";
 
 const FILE = `
 route: {receiver: team, group_wait: 1s, group_interval: 5s}
@@ -21,7 +22,7 @@ const grafana = (status) => ({
   alerts: [{ status, labels: { alertname: "Slow" }, endsAt: "0001-01-01T00:00:00Z" }],
 });
 
-describe.each([1, 3])("%d members behind a load balancer", (members) => {
+describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) => {
   test.each([
     ["Shop", { name: "Shop", severity: "warning" }, { name: "Shop", status: "resolved" }],
     ["MonitorDown", kuma(0), kuma(1)],
@@ -142,7 +143,7 @@ describe.each([1, 3])("%d members behind a load balancer", (members) => {
   });
 });
 
-describe.each([1, 3])("%d members with Alertmanager's notification log", (members) => {
+describe.each(repeats([1, 3]))("%d members with Alertmanager's notification log", (members) => {
   const [a, b, c] = ["a", "b", "c"].map((alertname) => ({ alertname }));
   const old = { ageMs: 3_600_000 };
 

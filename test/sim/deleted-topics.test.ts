@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { OK } from "#alert/level.ts";
 import { DELETION_WAIT_MS } from "#orphans/limits.ts";
+import { repeats } from "#test/support/tier.ts";
 import { hook, ROUTES, SCRIPT, Site } from "./edits/site.ts";
 import { serverOf } from "./histories/sim-cluster.ts";
 
@@ -35,18 +36,21 @@ function expectResolved(site, histories = all("+-")) {
   expect(site.errors).toEqual([]);
 }
 
-describe.each([1, 3])("on %i members", (members) => {
-  test.each(["no restart", "stop", "kill"])("the task's recovery reaches everyone: %s", (how) => {
-    const site = firing(members);
-    remove(site);
-    expect(listed(site)).toEqual([]);
-    if (how !== "no restart") site.restart(site.sim.members, how);
-    site.feed(LONG_MS / 1000, 30);
-    expect(site.histories()).toEqual(all("+"));
-    site.recover();
-    site.feed(60, 6);
-    expectResolved(site);
-  });
+describe.each(repeats([1, 3]))("on %i members", (members) => {
+  test.each(repeats(["no restart", "stop", "kill"]))(
+    "the task's recovery reaches everyone: %s",
+    (how) => {
+      const site = firing(members);
+      remove(site);
+      expect(listed(site)).toEqual([]);
+      if (how !== "no restart") site.restart(site.sim.members, how);
+      site.feed(LONG_MS / 1000, 30);
+      expect(site.histories()).toEqual(all("+"));
+      site.recover();
+      site.feed(60, 6);
+      expectResolved(site);
+    },
+  );
 
   test("the alerts of a task that is deleted too resolve after the grace period", () => {
     const site = firing(members);

@@ -2,11 +2,12 @@
 
 import { expect, test } from "bun:test";
 import { FIRST_SEED, seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
 import { run } from "./simulation.ts";
 
 test.each([
-  ...seeds(10).map((seed) => ["membership", seed] as const),
-  ...seeds(3).map((seed) => ["alerts", seed] as const),
+  ...repeats(seeds(10), 3).map((seed) => ["membership", seed] as const),
+  ...repeats(seeds(3)).map((seed) => ["alerts", seed] as const),
   ...seeds(1).map((seed) => ["zones", seed] as const),
 ])("%s: all invariants hold with seed %i", (theme, seed) => {
   expect(run(seed, { theme }).failures).toEqual([]);

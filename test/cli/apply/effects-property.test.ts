@@ -6,6 +6,7 @@ import { matchRoutes } from "#alertmanager/routes.ts";
 import { createApp } from "#http/app.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
 import { clusterServices } from "./world.ts";
 
 const RULES = ["disk", "cpu", "rack"];
@@ -91,7 +92,7 @@ function receiversOf({ data, level, posted, task }, rules, { config, topics }) {
     .filter((name) => config.receivers.get(name).integrations.length > 0);
 }
 
-test.each(seeds(6, 60))(
+test.each(repeats(seeds(6, 60)))(
   "seed %d: each receiver that an alert loses is in the report",
   async (seed) => {
     const services = await clusterServices(true);

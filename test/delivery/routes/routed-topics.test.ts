@@ -4,6 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { CRITICAL, levelName, OK, WARNING } from "#alert/level.ts";
 import { event } from "#test/alert/support.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
+import { repeats } from "#test/support/tier.ts";
 import { RoutedCluster } from "./routed-cluster.ts";
 
 const hook = (name: string) => `webhook_configs: [{url: "http://hooks.test/${name}"}]`;
@@ -21,7 +22,7 @@ function killAll({ sim }: RoutedCluster): void {
   sim.runUntil(() => sim.members.every((member) => serverOf(member)?.isReady === true));
 }
 
-describe.each([1, 3])("with %d members", (members) => {
+describe.each(repeats([1, 3]))("with %d members", (members) => {
   const start = (text: string, topics = ["*"]) => new RoutedCluster(members, text, 1, 0, topics);
 
   test("the chosen topics share a group with Prometheus, even if their alerts have one ID", () => {

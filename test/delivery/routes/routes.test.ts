@@ -5,6 +5,7 @@ import { NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
 import { NO_OTHERS } from "#delivery/context.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { sized } from "#test/support/full.ts";
+import { repeats } from "#test/support/tier.ts";
 import { RoutedCluster } from "./routed-cluster.ts";
 
 const hook = (name: string, more = "") =>
@@ -26,7 +27,7 @@ function restart(site: RoutedCluster, how: "kill" | "stop", index: number): void
   site.sim.runUntil(() => serverOf(member)?.isReady === true);
 }
 
-describe.each([1, 3])("with %d members", (members) => {
+describe.each(repeats([1, 3]))("with %d members", (members) => {
   test("a group waits, is sent whole at each interval that has a change, and is repeated", () => {
     const site = new RoutedCluster(members, file());
     site.fire(a);

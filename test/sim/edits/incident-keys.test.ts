@@ -1,6 +1,7 @@
 /** Edits that change the ID of group messages, at receivers that keep one incident for each ID. */
 
 import { describe, expect, test } from "bun:test";
+import { repeats } from "#test/support/tier.ts";
 import { hook, ROUTES, Site } from "./site.ts";
 
 const WHOLE = { group: { wait: "1s", interval: "5s" } };
@@ -43,7 +44,7 @@ function firingSite(members) {
   return site;
 }
 
-describe.each([1, 3])("on %i members", (members) => {
+describe.each(repeats([1, 3]))("on %i members", (members) => {
   test.each(EDITS)("an incident resolves once, with its last alert, after %s", (_, to, edit) => {
     const site = firingSite(members);
     const before = site.histories()[to];

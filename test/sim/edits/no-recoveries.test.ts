@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
+import { repeats } from "#test/support/tier.ts";
 import { serverOf } from "../histories/sim-cluster.ts";
 import { ROUTES, Site } from "./site.ts";
 
@@ -19,19 +20,22 @@ const levelsIn = (site: Site, topic: string) => [
   ...new Set(site.sim.ready().map((one) => serverOf(one).alerts.topics.event(topic, "a")?.level)),
 ];
 
-describe.each([1, 3])("on %i members", (members) => {
-  test.each(["no restart", "stop", "kill"])("each incident is sent once, with %s", (how) => {
-    const site = new Site(members);
-    site.createTask({ script: `${BARE}.topic('web').hook('inline')` });
-    for (const code of [1, 0, 1, 0]) {
-      play(site, code);
-      if (how !== "no restart") site.restart(site.sim.members, how);
-    }
-    play(site, 0);
-    const receivers = ["route", "ben", "anna", "inline", "plain", "grouped", "escalated"];
-    expect(site.histories()).toEqual(Object.fromEntries(receivers.map((to) => [to, "++"])));
-    expect(site.errors).toEqual([]);
-  });
+describe.each(repeats([1, 3]))("on %i members", (members) => {
+  test.each(repeats(["no restart", "stop", "kill"]))(
+    "each incident is sent once, with %s",
+    (how) => {
+      const site = new Site(members);
+      site.createTask({ script: `${BARE}.topic('web').hook('inline')` });
+      for (const code of [1, 0, 1, 0]) {
+        play(site, code);
+        if (how !== "no restart") site.restart(site.sim.members, how);
+      }
+      play(site, 0);
+      const receivers = ["route", "ben", "anna", "inline", "plain", "grouped", "escalated"];
+      expect(site.histories()).toEqual(Object.fromEntries(receivers.map((to) => [to, "++"])));
+      expect(site.errors).toEqual([]);
+    },
+  );
 
   test.each(["accept", "fail"])("a spike is sent, if receivers first %s", (how) => {
     const site = new Site(members);
@@ -50,29 +54,32 @@ describe.each([1, 3])("on %i members", (members) => {
     }
   });
 
-  describe.each(["stop", "kill"])("a spike that is unsent at a %s of all members", (how) => {
-    const receivers = ["route", "plain", "grouped"];
+  describe.each(repeats(["stop", "kill"]))(
+    "a spike that is unsent at a %s of all members",
+    (how) => {
+      const receivers = ["route", "plain", "grouped"];
 
-    test.each(["waits for its group", "has failed"])("is sent once if it %s", (why) => {
-      const site = new Site(members);
-      site.createTask({ script: `${BARE}.topic('web')` });
-      for (let spike = 0; spike < 2; spike++) {
-        if (why === "has failed") for (const to of receivers) site.mute.add(to);
-        play(site, 1, 0.01);
-        play(site, 0, why === "has failed" ? 4 : 0.2);
-        site.restart(site.sim.members, how);
-        site.mute.clear();
-        if (why === "has failed") site.received.clear();
-        play(site, 0, 30);
-        site.restart(site.sim.members, how);
-        play(site, 0, 30);
-        expect(site.histories()).toMatchObject(
-          Object.fromEntries(receivers.map((to) => [to, "+"])),
-        );
-        site.received.clear();
-      }
-    });
-  });
+      test.each(["waits for its group", "has failed"])("is sent once if it %s", (why) => {
+        const site = new Site(members);
+        site.createTask({ script: `${BARE}.topic('web')` });
+        for (let spike = 0; spike < 2; spike++) {
+          if (why === "has failed") for (const to of receivers) site.mute.add(to);
+          play(site, 1, 0.01);
+          play(site, 0, why === "has failed" ? 4 : 0.2);
+          site.restart(site.sim.members, how);
+          site.mute.clear();
+          if (why === "has failed") site.received.clear();
+          play(site, 0, 30);
+          site.restart(site.sim.members, how);
+          play(site, 0, 30);
+          expect(site.histories()).toMatchObject(
+            Object.fromEntries(receivers.map((to) => [to, "+"])),
+          );
+          site.received.clear();
+        }
+      });
+    },
+  );
 
   test("a recovery that is still waiting for its group at a kill is not sent", () => {
     const site = new Site(members);

@@ -1,11 +1,13 @@
 /** Each edit with each kind of restart, on one member. */
 
 import { describe, test } from "bun:test";
+import { repeats } from "#test/support/tier.ts";
 import { EDITS } from "./edits.ts";
 import { play, RESTARTS } from "./play.ts";
 
 describe.each(Object.keys(EDITS))("%s", (name) => {
-  test.each(RESTARTS)("loses and invents no notification with %s", (restart) =>
-    play(EDITS[name], 1, restart),
+  test.each(repeats(RESTARTS.toReversed()))(
+    "loses and invents no notification with %s",
+    (restart) => play(EDITS[name], 1, restart),
   );
 });

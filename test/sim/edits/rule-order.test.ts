@@ -6,6 +6,7 @@ import { executeSteps } from "#apply/execute.ts";
 import { stepsOf } from "#apply/steps.ts";
 import { rulePath } from "#definitions/rule-origin.ts";
 import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
+import { repeats } from "#test/support/tier.ts";
 import { RESTARTS } from "./play.ts";
 import { Site } from "./site.ts";
 
@@ -64,7 +65,7 @@ describe.each([
     ["swapping rules with different labels", [A, WARNING], [WARNING, A]],
     ["inserting two rules", [A], [B, C, A]],
   ])("%s", (_, before, after) => {
-    test.each(members === 1 ? RESTARTS : [RESTARTS[0], RESTARTS[2]])(
+    test.each(repeats(members === 1 ? RESTARTS : [RESTARTS[0], RESTARTS[2]]))(
       "sends nothing with %s",
       (restart) => {
         const site = new Site(members, { redundancy });

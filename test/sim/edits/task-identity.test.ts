@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { OK } from "#alert/level.ts";
+import { repeats } from "#test/support/tier.ts";
 import { EDITS } from "./edits.ts";
 import { play } from "./play.ts";
 import { SCRIPT, Site } from "./site.ts";
@@ -12,7 +13,7 @@ const SECOND = BARE.replace(
   `\ndata|alert().id('{{ index .Tags "host" }}').crit(lambda: "code" > 9)\n`,
 );
 
-describe.each([1, 3])("with task-topics on %i members", (members) => {
+describe.each(repeats([1, 3]))("with task-topics on %i members", (members) => {
   test.each([
     ["renaming the task", BARE, (site) => site.task({ id: "frontend" })],
     ["renaming its file", BARE, EDITS["task: renaming its file"].edit],
@@ -41,7 +42,7 @@ describe.each([1, 3])("with task-topics on %i members", (members) => {
   });
 });
 
-test.each([1, 3])(
+test.each(repeats([1, 3]))(
   "an alert continues after its template gets a node before it, on %i members",
   (members) => {
     const site = new Site(members);
@@ -59,7 +60,7 @@ test.each([1, 3])(
   },
 );
 
-describe.each([1, 3])("two Prometheus rules with one name on %i members", (members) => {
+describe.each(repeats([1, 3]))("two Prometheus rules with one name on %i members", (members) => {
   const rule = (
     severity,
     limit,

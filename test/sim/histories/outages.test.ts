@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { repeats } from "#test/support/tier.ts";
 import type { Disturbance } from "./plan.ts";
 import { historyOf, SCRIPT, task } from "./single-alert.ts";
 
@@ -16,7 +17,7 @@ function killAll(atMs: number, forMs: readonly number[]): Disturbance[] {
 }
 
 // Any of the members can be the first owner.
-describe.each([0, 1, 2])("with member %i", (member) => {
+describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
   test("restarted, the changes of a task that repeats its level are neither delayed nor lost", () => {
     const history = historyOf({
       members: 3,
@@ -139,7 +140,7 @@ test("an event in flight survives a crash of all members", () => {
   expect(ticks).toEqual([0, 1, 3]);
 });
 
-test.each([1, 3])(
+test.each(repeats([1, 3]))(
   "on %i members, the queue of a script's handler stays in order when its node is renumbered",
   (members) => {
     const ticks = ticksOf({
@@ -168,7 +169,7 @@ test("a silenced alert whose state was lost in a crash of all members is still r
   expect(history.at(-1)?.level ?? OK).toBe(OK);
 });
 
-test.each([1, 3])(
+test.each(repeats([1, 3]))(
   "on %i members, keep: all continues its queue while the handler is deleted",
   (members) => {
     const ticks = ticksOf({

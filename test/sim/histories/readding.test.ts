@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { silentLog } from "#lib/log.ts";
+import { repeats } from "#test/support/tier.ts";
 import { Client } from "./client.ts";
 import { DBRP, scriptOf, specOf } from "./definitions.ts";
 import { Receivers, SLOW_RESPONSE_MS } from "./receivers.ts";
@@ -129,18 +130,21 @@ test.each(["h", "inline"])(
   },
 );
 
-test.each([1, 20])("members that lag deliver what they raised meanwhile, at %i ms", (latencyMs) => {
-  const lagMs = 3 * TICK_MS;
-  const site = open({ lagMs, latencyMs });
-  const stop = site.flap();
-  site.cluster.run(1_000);
-  site.remove();
-  site.cluster.run(1_500);
-  const raised = site.ticks.slice(0, -2 - lagMs / TICK_MS);
-  site.add();
-  site.cluster.run(1_000);
-  stop();
-  const history = site.drain().map(({ tick }) => tick);
-  expect(history.slice(0, raised.length)).toEqual(raised);
-  expect(history.at(-1)).toBe(site.ticks.at(-1));
-});
+test.each(repeats([1, 20]))(
+  "members that lag deliver what they raised meanwhile, at %i ms",
+  (latencyMs) => {
+    const lagMs = 3 * TICK_MS;
+    const site = open({ lagMs, latencyMs });
+    const stop = site.flap();
+    site.cluster.run(1_000);
+    site.remove();
+    site.cluster.run(1_500);
+    const raised = site.ticks.slice(0, -2 - lagMs / TICK_MS);
+    site.add();
+    site.cluster.run(1_000);
+    stop();
+    const history = site.drain().map(({ tick }) => tick);
+    expect(history.slice(0, raised.length)).toEqual(raised);
+    expect(history.at(-1)).toBe(site.ticks.at(-1));
+  },
+);

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { silentLog } from "#lib/log.ts";
+import { repeats } from "#test/support/tier.ts";
 import { DBRP } from "./definitions.ts";
 import { Receivers, SLOW_RESPONSE_MS } from "./receivers.ts";
 import { SimCluster } from "./sim-cluster.ts";
@@ -57,7 +58,7 @@ function setUp(members: number, settings = {}) {
   };
 }
 
-describe.each([0, 1, 2])("a renamed task whose points reach only member %i", (index) => {
+describe.each(repeats([0, 1, 2]))("a renamed task whose points reach only member %i", (index) => {
   test.each([
     ["does not repeat its alert", CRITICAL, [CRITICAL]],
     ["resolves its alert", OK, [CRITICAL, OK]],
@@ -70,7 +71,7 @@ describe.each([0, 1, 2])("a renamed task whose points reach only member %i", (in
   });
 });
 
-describe.each([1, 3])("a renamed handler on %i members", (members) => {
+describe.each(repeats([1, 3]))("a renamed handler on %i members", (members) => {
   describe.each([{}, { keep: "all" }, { repeat: "1h" }])("with %j", (settings) => {
     test.each(["b", "bc", "ba", "bcd"])("sends each level once as %s", (ids) => {
       const { levels, renameHandler, write } = setUp(members, settings);

@@ -2,10 +2,11 @@
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
 import { playRouted, routedPlan } from "./routed.ts";
 
 for (const members of [1, 3]) {
-  test.each(seeds(3, 200))(
+  test.each(repeats(seeds(3, 200)))(
     `groups on ${members} members keep every promise with seed %i`,
     (seed) => {
       expect(playRouted(routedPlan(seed, members)).violations).toEqual([]);

@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { repeats } from "#test/support/tier.ts";
 import { violationsOf } from "./promises.ts";
 import { simulate } from "./simulation.ts";
 import { SCRIPT, task } from "./single-alert.ts";
@@ -49,7 +50,7 @@ test.each(MEMBERS)("a receiver that only member %i still notified gets its recov
   );
 });
 
-test.each([14, 16, 18])(
+test.each(repeats([14, 16, 18]))(
   "the old receiver gets its recovery after another crash %i ms into the restart",
   (ms) => {
     play(

@@ -2,10 +2,11 @@
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
 import { playMonth } from "./month.ts";
 import { randomPlan } from "./plan.ts";
 
-test.each(seeds(8, 1_000))("the rule holds on one member with seed %i", (seed) => {
+test.each(repeats(seeds(8, 1_000)))("the rule holds on one member with seed %i", (seed) => {
   expect(playMonth(randomPlan(seed, 1)).violations).toEqual([]);
 });
 

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { FORWARD_WAIT_MS, FORWARDS_AFTER_MISS } from "#ownership/limits.ts";
+import { repeats } from "#test/support/tier.ts";
 import { Crew, type Send, told } from "./crew.ts";
 
 /** From raising to sending where nothing waits: the way to the owner and back, ms. */
@@ -22,7 +23,7 @@ function started(members: number, redundancy = 0): { crew: Crew; others: number[
 }
 
 describe("members that all raise the same", () => {
-  test.each([2, 3])("%i: copies of all but the first owner stay at home", (members) => {
+  test.each(repeats([2, 3]))("%i: copies of all but the first owner stay at home", (members) => {
     const { crew } = started(members);
     const first = crew.ranking()[0] ?? 0;
     stream(crew, "id", 100, 200, crew.members);

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
 import { Crew, told, twice } from "./crew.ts";
 
 const SEEDS = seeds(1, 20);
@@ -149,15 +150,18 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
 });
 
 describe.each(SEEDS)("seed %i: silence", (seed) => {
-  test.each([500, 5000, 8000])("a cut of %i ms produces no duplicate and no loss", (length) => {
-    const crew = new Crew({ seed, members: 3 });
-    for (let i = 0; i < 100; i++) crew.raise({ id: `id${i}` }, 100 + i * 100);
-    crew.at(2000, () => crew.cut(seed % 3));
-    crew.at(2000 + length, () => crew.heal());
-    crew.run(60_000);
-    expect([told(crew).size, twice(crew)]).toEqual([100, []]);
-    expect(crew.busy).toEqual([]);
-  });
+  test.each(repeats([500, 5000, 8000]))(
+    "a cut of %i ms produces no duplicate and no loss",
+    (length) => {
+      const crew = new Crew({ seed, members: 3 });
+      for (let i = 0; i < 100; i++) crew.raise({ id: `id${i}` }, 100 + i * 100);
+      crew.at(2000, () => crew.cut(seed % 3));
+      crew.at(2000 + length, () => crew.heal());
+      crew.run(60_000);
+      expect([told(crew).size, twice(crew)]).toEqual([100, []]);
+      expect(crew.busy).toEqual([]);
+    },
+  );
 
   test("a long cut costs at most one send per side, and none after healing", () => {
     const crew = new Crew({ seed, members: 3 });
@@ -171,16 +175,19 @@ describe.each(SEEDS)("seed %i: silence", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test.each([1000, 9000])("a first owner paused for %i ms sends late, but once", (length) => {
-    const crew = new Crew({ seed, members: 3 });
-    const [first = 0, ...others] = crew.ranking();
-    for (let i = 0; i < 100; i++) crew.raise({ id: `id${i}` }, 100 + i * 100, others);
-    crew.at(2000, () => crew.pause(first));
-    crew.at(2000 + length, () => crew.resume(first));
-    crew.run(60_000);
-    expect([told(crew).size, twice(crew)]).toEqual([100, []]);
-    expect(crew.busy).toEqual([]);
-  });
+  test.each(repeats([1000, 9000]))(
+    "a first owner paused for %i ms sends late, but once",
+    (length) => {
+      const crew = new Crew({ seed, members: 3 });
+      const [first = 0, ...others] = crew.ranking();
+      for (let i = 0; i < 100; i++) crew.raise({ id: `id${i}` }, 100 + i * 100, others);
+      crew.at(2000, () => crew.pause(first));
+      crew.at(2000 + length, () => crew.resume(first));
+      crew.run(60_000);
+      expect([told(crew).size, twice(crew)]).toEqual([100, []]);
+      expect(crew.busy).toEqual([]);
+    },
+  );
 });
 
 describe.each(SEEDS)("seed %i: members that come and go under load", (seed) => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
+import { repeats } from "#test/support/tier.ts";
 import { differences } from "./compare.ts";
 import { STREAM, THRESHOLDS } from "./plan.ts";
 import { EPOCH_MS, Play } from "./play.ts";
@@ -65,7 +66,7 @@ describe("task state", () => {
     ]);
   });
 
-  test.each([29.9, 30.05, 30.2])(
+  test.each(repeats([29.9, 30.05, 30.2]))(
     "a member that returns waits for a peer that is busy from second %d",
     (from) => {
       const faults = [fault("kill", 1, 5, 30), fault("pause", 0, from, from + 3.8)];
@@ -86,7 +87,7 @@ describe("task state", () => {
     ]);
   });
 
-  test.each([0, 1, 2])(
+  test.each(repeats([0, 1, 2]))(
     "a task that moves during a partition of member %i resolves nothing",
     (member) => {
       const more = {
@@ -178,7 +179,7 @@ describe("task state", () => {
     expect(received(play.runUntil(75))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
-  test.each([1, 2, 3, 4])(
+  test.each(repeats([1, 2, 3, 4]))(
     "a task with one replica takes its window to a new member, seed %i",
     (seed) => {
       const more = { seed, redundancy: 1, faults: [fault("join", 1, 5, 20)] };
@@ -186,7 +187,7 @@ describe("task state", () => {
     },
   );
 
-  test.each([0, 1])(
+  test.each(repeats([0, 1]))(
     "no point counts twice or is lost if member %i gets its points late",
     (late) => {
       const faults = [fault("kill", 1, 10, 20), fault("kill", 0, 50, 99)];
@@ -220,7 +221,7 @@ describe("task state", () => {
 });
 
 describe("the cluster's level", () => {
-  test.each([0, 1])(
+  test.each(repeats([0, 1]))(
     "restarted member %i does not overtake a level of a peer that lags",
     (member) => {
       const plan = planOf(THRESHOLD, {
@@ -249,7 +250,7 @@ describe("the cluster's level", () => {
     expect(received(play)).toEqual(["CRITICAL 10", "OK 12"]);
   });
 
-  test.each(["restart", "unplug", "no data", "pause"])(
+  test.each(repeats(["restart", "unplug", "no data", "pause"]))(
     "a change is not repeated after: %s",
     (kind) => {
       const more = { valueAt: badBetween(20, 99), faults: [fault(kind, 1, 10, 40)] };
@@ -302,11 +303,14 @@ describe("the cost of catching up", () => {
 });
 
 describe("deadman", () => {
-  test.each(["unplug", "no data", "pause"])("no healthy host is reported after: %s", (kind) => {
-    expect(played(DEADMAN, { faults: [fault(kind, 1, 10, 50)] }).histories().size).toBe(0);
-  });
+  test.each(repeats(["unplug", "no data", "pause"]))(
+    "no healthy host is reported after: %s",
+    (kind) => {
+      expect(played(DEADMAN, { faults: [fault(kind, 1, 10, 50)] }).histories().size).toBe(0);
+    },
+  );
 
-  test.each(["kill", "power off"])(
+  test.each(repeats(["kill", "power off"]))(
     "a lone survivor reports hosts that fail with its peer: %s",
     (kind) => {
       const valueAt = (_host, second) => (second < 20 ? 0 : undefined);
@@ -421,7 +425,7 @@ describe("the wait for other members", () => {
     expect(levelAt(22.51)).toBe(3);
   });
 
-  test.each(["kill", "power off", "restart"])("a held event survives: %s", (kind) => {
+  test.each(repeats(["kill", "power off", "restart"]))("a held event survives: %s", (kind) => {
     const { play, writes } = raise(COUNTED, [0], [fault(kind, 0, 20.7, 25)]);
     expect(received(play.runUntil(20.69))).toEqual([]);
     expect(Bun.peek(writes[0]).kind).toBe("written");
@@ -446,12 +450,15 @@ describe("senders that retry and drop", () => {
     expect(play.outputs[1][0].timeouts).toBe(0);
   });
 
-  test.each([0, 1])("member %i does not fire because it lacks one point among many", (member) => {
-    const valueAt = (host, second) => (host === "a" && [10, 12, 15, 16].includes(second) ? 2 : 0);
-    const faults = [fault("lost host", member, 11, 12)];
-    const play = new Play(planOf(COUNTED, { agents: MANY, valueAt, faults }));
-    expect(received(play.runUntil(20))).toEqual(["CRITICAL 16", "OK 17"]);
-  });
+  test.each(repeats([0, 1]))(
+    "member %i does not fire because it lacks one point among many",
+    (member) => {
+      const valueAt = (host, second) => (host === "a" && [10, 12, 15, 16].includes(second) ? 2 : 0);
+      const faults = [fault("lost host", member, 11, 12)];
+      const play = new Play(planOf(COUNTED, { agents: MANY, valueAt, faults }));
+      expect(received(play.runUntil(20))).toEqual(["CRITICAL 16", "OK 17"]);
+    },
+  );
 
   test("deadman stays quiet if one host of many does not reach one member", () => {
     const faults = [fault("lost host", 1, 10, 99)];
@@ -487,7 +494,7 @@ describe("senders that retry and drop", () => {
     expect(received(play.runUntil(30))).toEqual(["CRITICAL 10", "OK 12", "CRITICAL 7", "OK 20"]);
   });
 
-  test.each([0, 1])(
+  test.each(repeats([0, 1]))(
     "members agree on a window's phase if only member %i got the first point",
     (early) => {
       const script = `${STREAM}|window().period(4s).every(4s)|min('v').as('v')${THRESHOLDS}`;
@@ -510,7 +517,7 @@ test("a query that was due before another member's does not resolve that member'
   expect(received(play)).toEqual(["CRITICAL 10", "OK 50"]);
 });
 
-test.each([20.57, 20.6, 20.7])(
+test.each(repeats([20.57, 20.6, 20.7]))(
   "a member that has missed a point and stops at second %d does not resolve the alert",
   (stop) => {
     const window = "|window().period(4s).every(2s).align()|sum('v').as('v')";
@@ -524,7 +531,7 @@ test.each([20.57, 20.6, 20.7])(
   },
 );
 
-test.each([0, 1])(
+test.each(repeats([0, 1]))(
   "an incident is sent at once if member %i gets its two writes swapped",
   (late) => {
     const script = `${STREAM}|alert().crit(lambda: "v" > 1).critReset(lambda: "v" < 1)`;

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
+import { repeats } from "#test/support/tier.ts";
 import { STREAM, THRESHOLDS } from "./plan.ts";
 import { EPOCH_MS, Play } from "./play.ts";
 
@@ -24,18 +25,21 @@ function received(play, host = "a") {
   );
 }
 
-test.each([0, 1])("member %i asks its peer although it stalls after raising an event", (member) => {
-  const script = `${STREAM}|stateCount(lambda: "v" > 0)|alert().crit(lambda: "state_count" >= 2)`;
-  const valueAt = (host, second) => (host === "a" && [10, 12].includes(second) ? 2 : 0);
-  const gets = (index, _host, second) => index !== member || second < 11 || second > 15;
-  const play = playOf(script, { valueAt, gets }).runUntil(12.9);
-  play.write(member, `m,host=a v=2 ${EPOCH_MS + 12_000}\n`);
-  play.sim.members[member].pause();
-  play.runUntil(15.4).sim.members[member].resume();
-  expect(received(play.runUntil(40))).toEqual([]);
-});
+test.each(repeats([0, 1]))(
+  "member %i asks its peer although it stalls after raising an event",
+  (member) => {
+    const script = `${STREAM}|stateCount(lambda: "v" > 0)|alert().crit(lambda: "state_count" >= 2)`;
+    const valueAt = (host, second) => (host === "a" && [10, 12].includes(second) ? 2 : 0);
+    const gets = (index, _host, second) => index !== member || second < 11 || second > 15;
+    const play = playOf(script, { valueAt, gets }).runUntil(12.9);
+    play.write(member, `m,host=a v=2 ${EPOCH_MS + 12_000}\n`);
+    play.sim.members[member].pause();
+    play.runUntil(15.4).sim.members[member].resume();
+    expect(received(play.runUntil(40))).toEqual([]);
+  },
+);
 
-test.each([0, 1])(
+test.each(repeats([0, 1]))(
   "member %i waits for a stalled peer once it knows that it lacks data",
   (member) => {
     const script = `${STREAM}|stateCount(lambda: "v" > 0)|alert().crit(lambda: "state_count" >= 3)`;
@@ -54,7 +58,7 @@ test("a slow first query does not resolve the alert of a later one", () => {
   expect(received(play.runUntil(60))).toEqual(["CRITICAL -10", "OK 30"]);
 });
 
-test.each([36, 42, 60])(
+test.each(repeats([36, 42, 60]))(
   "a member that lacks another group does not delay count() > %i",
   (count) => {
     const script = `${STREAM}|alert().crit(lambda: count() > ${count} AND "host" == 'b')`;
@@ -74,7 +78,7 @@ function stalls(members, from, to) {
   );
 }
 
-describe.each([1, 3])("deadman on %i members", (members) => {
+describe.each(repeats([1, 3]))("deadman on %i members", (members) => {
   test("reports no host whose points waited during a pause", () => {
     const faults = Array.from({ length: members }, (_, member) => fault("pause", member, 10, 22));
     const play = playOf(DEADMAN, { members, faults, isBuffered: () => true });

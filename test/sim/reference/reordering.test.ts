@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
 import { timeline } from "./compare.ts";
 import { HOSTS, randomPlan, STREAM } from "./plan.ts";
 import { EPOCH_MS, Play } from "./play.ts";
@@ -38,17 +39,20 @@ function historiesOf(seed, members, isSwapped) {
 
 const levelsOf = (history = []) => history.map(({ level }) => level).join();
 
-test.each(seeds(3, 100))("each history is that of one member's order with seed %i", (seed) => {
-  const random = new SeededRandom(seed);
-  const swaps = Object.fromEntries(HOSTS.map((host) => [host, 1 + random.below(7)]));
-  const actual = historiesOf(seed, 3, (member, host) => (swaps[host] >> member) & 1);
-  // A member that got the points in order is the most complete one.
-  const expected = historiesOf(seed, 1, (_member, host) => swaps[host] === 7);
-  const wrong = [...new Set([...expected.keys(), ...actual.keys()])]
-    .filter((key) => levelsOf(actual.get(key)) !== levelsOf(expected.get(key)))
-    .map((key) => [key, ...[expected, actual].map((all) => timeline(all.get(key) ?? []))]);
-  expect(wrong).toEqual([]);
-});
+test.each(repeats(seeds(3, 100)))(
+  "each history is that of one member's order with seed %i",
+  (seed) => {
+    const random = new SeededRandom(seed);
+    const swaps = Object.fromEntries(HOSTS.map((host) => [host, 1 + random.below(7)]));
+    const actual = historiesOf(seed, 3, (member, host) => (swaps[host] >> member) & 1);
+    // A member that got the points in order is the most complete one.
+    const expected = historiesOf(seed, 1, (_member, host) => swaps[host] === 7);
+    const wrong = [...new Set([...expected.keys(), ...actual.keys()])]
+      .filter((key) => levelsOf(actual.get(key)) !== levelsOf(expected.get(key)))
+      .map((key) => [key, ...[expected, actual].map((all) => timeline(all.get(key) ?? []))]);
+    expect(wrong).toEqual([]);
+  },
+);
 
 test("a late point resolves no alert if a peer with fewer points of other series had it in order", () => {
   const valueAt = (host, second) => (host === "a" && second > 20 ? 2 : 0);

@@ -1,0 +1,117 @@
+/** Plans with particular faults, and the seeds that have revealed a bug. `run.ts` replays a seed. */
+
+import { expect, test } from "bun:test";
+import { seeds } from "#test/support/seeds.ts";
+import { healingPlan, overloadedPlan, partitionedPlan, randomPlan } from "./plan.ts";
+import { violationsOf } from "./promises.ts";
+import { simulate } from "./simulation.ts";
+import { splitEditPlan } from "./split-edit-plan.ts";
+import { headline } from "./story.ts";
+
+function wrongHistories(seed: number, members: number): readonly string[] {
+  return violationsOf(simulate(randomPlan(seed, members))).map(headline);
+}
+
+test("an alert that was snapshotted while inhibited is resolved after a kill", () => {
+  expect(wrongHistories(280, 1)).toEqual([]);
+});
+
+test("an edit that reaches the first owner last does not repeat alerts at the former receiver", () => {
+  expect(wrongHistories(2, 3)).toEqual([]);
+});
+
+test("a graceful restart causes no recovery for an alert that was inhibited", () => {
+  expect(wrongHistories(527725092, 3)).toEqual([]);
+});
+
+test("editing a task while its receiver hangs does not repeat a recovery", () => {
+  expect(wrongHistories(527725076, 3)).toEqual([]);
+});
+
+test("three members keep every promise if they crash while a receiver hangs", () => {
+  expect(wrongHistories(900009, 3)).toEqual([]);
+});
+
+test("a new receiver gets no correction of a group message that was in flight to the former one", () => {
+  expect(wrongHistories(428833558, 1)).toEqual([]);
+});
+
+test("three members send each event once while their task gets another receiver", () => {
+  expect(wrongHistories(3, 3)).toEqual([]);
+});
+
+test.each([338, 386])(
+  "a receiver that was down before an edit gets one recovery with seed %i",
+  (seed) => {
+    expect(wrongHistories(seed, 3)).toEqual([]);
+  },
+);
+
+test.each([
+  ["an event that is left out stops counting as waiting", 65, 1],
+  ["the sweep does not count what waits for the next tick", 29, 3],
+])("%s", (_, seed, members) => {
+  expect(wrongHistories(seed, members).filter((text) => text.startsWith("at rest"))).toEqual([]);
+});
+
+// A member that was away may repeat a level here, which the manual allows.
+const LOSSES = ["last word", "gap", "order", "group level", "at rest"];
+
+// In seed 92, a member that had stalled took over before it read that the event was sent.
+const OVERLOADED_SEEDS = [...new Set([...seeds(1, 100), 92])];
+
+test.each(OVERLOADED_SEEDS)("overloaded members lose nothing with seed %i", (seed) => {
+  const violations = violationsOf(simulate(overloadedPlan(seed)));
+  expect(violations.filter(({ promise }) => LOSSES.includes(promise)).map(headline)).toEqual([]);
+});
+
+// In both, a member with the old script notifies a receiver after another has sent it the recovery.
+test.each([372, 374])(
+  "a script edit that spreads slowly leaves no alert open with seed %i",
+  (seed) => {
+    const violations = violationsOf(simulate(overloadedPlan(seed, { editsScripts: true })));
+    expect(
+      violations.filter(({ promise }) => !["duplicate", "order"].includes(promise)).map(headline),
+    ).toEqual([]);
+  },
+);
+
+const PARTITIONED_SEEDS = [
+  49, // The first owner misses a recovery, and the alert returns at a lower level.
+  527725066, // A stand-in sends an old recovery, and the owners do not see that.
+  527725078, // A stand-in's request fails just before the owners return.
+  527725105, // An old recovery arrives last, and its response is lost.
+];
+
+// Both sides of a partition send, so events can repeat or arrive out of order.
+test.each([...new Set([...seeds(2, 60), ...PARTITIONED_SEEDS])])(
+  "after partitions, every receiver has the right level with seed %i",
+  (seed) => {
+    const violations = violationsOf(simulate(partitionedPlan(seed)));
+    const final = ["last word", "group level", "at rest"];
+    expect(violations.filter(({ promise }) => final.includes(promise)).map(headline)).toEqual([]);
+  },
+);
+
+// In seeds 4, 16 and 78, a member sends an older level last, and only it can know that.
+test.each([...new Set([...seeds(2, 200), 4, 16, 78])])(
+  "a partition that heals during a backlog leaves the right level with seed %i",
+  (seed) => {
+    const violations = violationsOf(simulate(healingPlan(seed)));
+    expect(
+      violations.filter(({ promise }) => ["last word", "at rest"].includes(promise)).map(headline),
+    ).toEqual([]);
+  },
+);
+
+// In seed 20, a member moves an alert that the other side has already sent to the new receiver.
+test.each([...new Set([...seeds(4, 200), 8, 20, 40, 91])])(
+  "an edit during a partition leaves the right level at the old and new receivers with seed %i",
+  (seed) => {
+    const violations = violationsOf(simulate(splitEditPlan(seed)));
+    const repeats = ["duplicate", "order", "stray recovery"];
+    expect(violations.filter(({ promise }) => !repeats.includes(promise)).map(headline)).toEqual(
+      [],
+    );
+  },
+);

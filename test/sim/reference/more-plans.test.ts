@@ -1,0 +1,117 @@
+/** Plans with particular faults, and the seeds that have revealed a bug. `run.ts` replays a seed. */
+
+import { expect, test } from "bun:test";
+import { seeds } from "#test/support/seeds.ts";
+import { differences } from "./compare.ts";
+import { ORDER_PLANS } from "./order-plans.ts";
+import { backlogPlan, fleetPlan, randomPlan } from "./plan.ts";
+import { Play } from "./play.ts";
+
+test.each(seeds(1, 250))("five members alert like one server with seed %i", (seed) => {
+  expect(differences(randomPlan(seed, 5))).toEqual([]);
+});
+
+test("state does not come from a member whose data has just stopped", () => {
+  expect(differences(randomPlan(427, 5))).toEqual([]);
+});
+
+test.each(seeds(2, 100))("senders that retry and reorder change nothing with seed %i", (seed) => {
+  expect(differences(fleetPlan(seed, 2 + (seed % 2)))).toEqual([]);
+});
+
+test.each(seeds(1, 100))("members that lag and restart change nothing with seed %i", (seed) => {
+  expect(differences(backlogPlan(seed, 2 + (seed % 2)))).toEqual([]);
+});
+
+test("a member that copies state does not overrule the donor's held events", () => {
+  expect(differences(randomPlan(35, 3))).toEqual([]);
+});
+
+test("one task's copied state does not hide that the input's other tasks have lost points", () => {
+  expect(differences(randomPlan(105, 3))).toEqual([]);
+});
+
+/** Returns the differences, after checking that restarted members were soon ready. */
+function orderDifferences(name, seed) {
+  const plan = ORDER_PLANS[name](seed, 2 + (seed % 2));
+  const play = new Play(plan);
+  const wrong = differences(plan, play);
+  expect(play.unreadyMs).toBeLessThanOrEqual(5_000);
+  return wrong;
+}
+
+test.each([5, 7, 14, 17, 18, 26, 32, 48])("clocks that step hide no level with seed %i", (seed) => {
+  expect(orderDifferences("clocks", seed)).toEqual([]);
+});
+
+test.each([12, 14, 15, 18, 22, 44, 45, 64, 70, 93, 97])(
+  "overwrites hide no level with seed %i",
+  (seed) => {
+    expect(orderDifferences("overwrites", seed)).toEqual([]);
+  },
+);
+
+test.each([
+  ["clocks", 162, 2],
+  ["clocks", 246, 3],
+  ["clocks", 254, 3],
+  ["overwrites", 160, 2],
+  ["overwrites", 230, 2],
+])(
+  "an event waits for a peer's earlier one that is older than the topic: %s %i",
+  (name, seed, members) => {
+    expect(differences(ORDER_PLANS[name](seed, members))).toEqual([]);
+  },
+);
+
+test.each([90, 283])("a level that returns during a partition is sent with seed %i", (seed) => {
+  expect(orderDifferences("overwrites", seed)).toEqual([]);
+});
+
+test.each([1, 2, 7, 81, 105])(
+  "batches that arrive twice hide or add no level with seed %i",
+  (seed) => {
+    expect(orderDifferences("twice", seed)).toEqual([]);
+  },
+);
+
+test.each([11, 13, 23])(
+  "a task continues from a peer that has lost points with seed %i",
+  (seed) => {
+    expect(orderDifferences("outage", seed)).toEqual([]);
+  },
+);
+
+test("a task that has found no state at its start does not take a worse one later", () => {
+  expect(differences(backlogPlan(302, 2))).toEqual([]);
+});
+
+test("a restarted member keeps its state if its peer is working off a backlog", () => {
+  expect(differences(backlogPlan(306, 2))).toEqual([]);
+});
+
+test("a restarted member does not repeat the level that a peer has sent meanwhile", () => {
+  const play = new Play(ORDER_PLANS.overwrites(228, 2));
+  const history = play.runUntil(30).histories().get("threshold b");
+  const levels = history.map(({ level }) => level);
+  expect(levels.filter((level, i) => level === levels[i - 1])).toEqual([]);
+});
+
+test.each([237, 254])("an event waits for one that a peer has asked about with seed %i", (seed) => {
+  expect(differences(ORDER_PLANS.overwrites(seed, 2))).toEqual([]);
+});
+
+test("a member that has just copied a state evaluates an overwrite of its last point", () => {
+  expect(differences(ORDER_PLANS.overwrites(77, 2))).toEqual([]);
+});
+
+test("a member that was paused does not take its peer for unresponsive", () => {
+  expect(differences(ORDER_PLANS.twice(99, 3))).toEqual([]);
+});
+
+test.each([
+  [47, 3],
+  [48, 2],
+])("a peer without data does not overrule a restarted member with seed %i", (seed, members) => {
+  expect(differences(backlogPlan(seed, members))).toEqual([]);
+});
