@@ -46,7 +46,7 @@ export async function planState(
     team === undefined ? undefined : (teamNameError(team) ?? services.owners.unsupported);
   if (teamError !== undefined) throw invalid(teamError);
   const read = await readDesired(state, services);
-  const options = planOptionsOf({ cluster: services.sharesByDefault === true, ...state });
+  const options = planOptionsOf({ cluster: services.sharesByDefault, ...state });
   const hasRules = state.prune?.includes("rule") === true || read.some(({ isRule }) => isRule);
   const named = selectionOf(read);
   const isNeeded = (kind: Kind): boolean =>
@@ -176,7 +176,7 @@ export async function checkedSteps(
   changes: readonly Change[],
   services: DefinitionServices,
 ): Promise<readonly Step[]> {
-  const steps = stepsOf(changes, services, services.sharesByDefault === true);
+  const steps = stepsOf(changes, services, services.sharesByDefault);
   await validateSteps(steps, services);
   return steps;
 }

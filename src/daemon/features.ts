@@ -30,6 +30,8 @@ export interface MemberPorts
     AlertPorts,
     EnginePorts {
   readonly suspension: Suspension;
+  /** See `STARTUP_WAIT_MS`. */
+  readonly startupWaitMs: number;
   /** Hands off this member's work, announces its departure, and closes its connections. */
   leave(): Promise<void>;
   /** False if there are URLs, and none of their hosts is reachable. */
@@ -42,7 +44,7 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
   const member = openMember(base, ports);
   const alerting = openAlerting(base, ports, closers);
   followSuspension(ports, alerting.alerts);
-  const delivery = openDelivery(member, alerting);
+  const delivery = openDelivery(member, alerting, ports.startupWaitMs);
   const replicated = {
     member,
     alerting,

@@ -25,6 +25,7 @@ import { openUdpInputs } from "#ingest/inputs/udp-inputs.ts";
 import type { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { STARTUP_WAIT_MS } from "#ownership/limits.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { canConnect } from "./adapters/can-connect.ts";
 import { clusterStatistics } from "./cluster/cluster-statistics.ts";
@@ -85,6 +86,7 @@ export async function wire(
       functions,
       handlerKinds: HANDLER_KINDS,
       deliveryLimits: DELIVERY_LIMITS,
+      startupWaitMs: STARTUP_WAIT_MS,
       canConnect: (urls) => canConnect(urls, options),
     },
     closers,

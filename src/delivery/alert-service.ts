@@ -173,7 +173,7 @@ export class AlertService {
         Boolean(this.#context.routing.turns?.routeGroups.grouped(topic, id).length),
       removed: (topic, id, how) => {
         options.history?.forgetAlert(topic, id);
-        if (how === "purged") this.#ownership.forgetAlert?.(topic, id);
+        if (how === "purged") this.#ownership.forgetAlert(topic, id);
       },
     });
     this.#moved = new TopicMigration({

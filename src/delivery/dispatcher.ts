@@ -220,7 +220,7 @@ export class Dispatcher {
   }
 
   throttled({ ticket }: Send): void {
-    this.#context.ownership.sendThrottled?.(ticket);
+    this.#context.ownership.sendThrottled(ticket);
   }
 
   ended(send: Send, outcome: Outcome, why: EndReason): void {

@@ -19,7 +19,6 @@ import { StartupEvents } from "./dedup/startup-events.ts";
 import { Dispatch } from "./dispatch/dispatch.ts";
 import { EventStages } from "./event-stages.ts";
 import { Handoff } from "./handoff.ts";
-import { STARTUP_WAIT_MS } from "./limits.ts";
 import { Outputs } from "./outputs.ts";
 import { InlineTopicMembers } from "./owners/inline-topic-members.ts";
 import { InlineTopicSharing } from "./owners/inline-topic-sharing.ts";
@@ -134,7 +133,7 @@ export class CoreComponents {
   constructor(
     ports: CorePorts,
     random: Random,
-    { boot, delayMs, fullSyncMs, isInline, startupWaitMs = STARTUP_WAIT_MS }: CoreOptions,
+    { boot, delayMs, fullSyncMs, isInline, startupWaitMs }: CoreOptions,
     { completions, now, view }: Omit<CoreStart, "now"> & { now(): number },
   ) {
     this.self = view.localId;
@@ -144,7 +143,7 @@ export class CoreComponents {
     this.ports = ports;
     this.random = random;
     this.now = now;
-    this.isInline = (topic) => isInline?.(topic) === true;
+    this.isInline = isInline;
 
     this.inlineMembers = new InlineTopicMembers(this.self);
     this.rankings = new Rankings((topic) =>

@@ -31,11 +31,11 @@ export interface Ownership {
   openInline(topic: string, handlers: string): void;
   closeInline(topic: string): void;
   /** A task with an alert node has stopped on this member. */
-  taskStopped?(task: string): void;
+  taskStopped(task: string): void;
   /** This member no longer reads a partition. Its points may be read again, here or elsewhere. */
-  partitionLost?(part: number): void;
+  partitionLost(part: number): void;
   /** An alert node has a new inline topic. Its new events wait for those pending in the old one. */
-  renumberInline?(from: string, to: string): void;
+  renumberInline(from: string, to: string): void;
   /** The number of events of a topic for which this member may still have to send notifications. */
   pending(topic: string): number;
   /** True if this member currently owns the topic. */
@@ -67,7 +67,7 @@ export interface Ownership {
    */
   sendFinished(ticket: number, result: SendResult): void;
   /** The receiver has throttled the request, so the event has to wait and is written to disk. */
-  sendThrottled?(ticket: number): void;
+  sendThrottled(ticket: number): void;
   /**
    * Resolves when every event published so far is on disk here or at another live owner. Rejects if
    * the disk fails for an event that no other member has. `/write` waits for this, so that the
@@ -77,7 +77,7 @@ export interface Ownership {
   /** Forgets a deleted topic, except for events stamped after `before`. */
   forgetTopic(topic: string, before?: number): void;
   /** Forgets the completions of an alert that was purged. */
-  forgetAlert?(topic: string, id: string): void;
+  forgetAlert(topic: string, id: string): void;
   /** Makes one handler send a queued event, unless it has sent that or a newer one. */
   sendDeferred(event: AlertEvent, handlerId: string): void;
   /**
@@ -91,12 +91,12 @@ export interface Ownership {
   /** True if an event of this alert is queued for the handler, or being sent. */
   isSending(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): boolean;
   /** True if an event of the topic is pending here and shared with other members. */
-  hasSharedEvents?(topic: string): boolean;
+  hasSharedEvents(topic: string): boolean;
   /**
    * The alert's newest event, if this member has raised it and its topic may not show it yet. A
    * member that is not an owner stores the state only when the owners have finished the event.
    */
-  unaccepted?(topic: string, id: string): AlertEvent | undefined;
+  unaccepted(topic: string, id: string): AlertEvent | undefined;
   /** True if this exact event is still pending on this member. */
   holds(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): boolean;
 }
@@ -215,7 +215,7 @@ export interface EventSink {
    */
   acceptedEarlier(event: AlertEvent, levelBefore: Level): void;
   /** Returns the handler's log entry if this deferred event replaces the alert's earlier ones. */
-  entryIfReplacing?(event: AlertEvent, handlerId: string): LogEntry | undefined;
+  entryIfReplacing(event: AlertEvent, handlerId: string): LogEntry | undefined;
   /** Reports that other owners had this event first, and may have sent it. */
   takenOver(event: AlertEvent): void;
   /**

@@ -26,9 +26,9 @@ type Scope = "cluster" | "local";
 
 /** The parts that give an event its position. They need the clock, so the core does not own them. */
 export interface Ordering {
-  readonly outOfOrder: OutOfOrderEvents | undefined;
-  readonly order: EventSequencer | undefined;
-  readonly stamps: Pick<EventStamps, "stamped"> | undefined;
+  readonly outOfOrder: OutOfOrderEvents;
+  readonly order: EventSequencer;
+  readonly stamps: Pick<EventStamps, "stamped">;
 }
 
 type EventStagesDeps = Deps<
@@ -66,11 +66,10 @@ export class EventStages {
   /** Stage 2, for every event that this member publishes. A resumed event enters it again. */
   outOfOrderStage(event: AlertEvent, scope: Scope, { order, outOfOrder, stamps }: Ordering): void {
     const isAlone = this.#deps.isAlone() && event.isDivided !== true;
-    const result = isAlone ? "pass" : (outOfOrder?.admit(event, scope) ?? "pass");
+    const result = isAlone ? "pass" : outOfOrder.admit(event, scope);
     if (result !== "pass") return;
-    const placed = (isAlone ? order?.placedAlone(event) : order?.placed(event)) ?? event;
-    const isStamped = scope === "cluster" && stamps !== undefined;
-    this.deduplicate(isStamped ? stamps.stamped(placed) : placed, scope);
+    const placed = isAlone ? order.placedAlone(event) : order.placed(event);
+    this.deduplicate(scope === "cluster" ? stamps.stamped(placed) : placed, scope);
   }
 
   /** Drops a duplicate, and makes a new event pending. Late events enter here. */

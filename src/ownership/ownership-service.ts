@@ -37,28 +37,25 @@ export interface OwnershipDeps {
   readonly rpc: Rpc;
   readonly membership: OwnershipMembership;
   readonly receiver: EventSink;
-  /** Timestamps local events and clamps the timestamps of peers. If absent, neither happens. */
-  readonly stamps?: Pick<EventStamps, "stamped" | "taken">;
-  /** Reorders events from late points. If absent, events keep their timestamps. */
-  readonly order?: EventSequencer;
-  /** True for the inline topic of a task that is not running. Defaults to false. */
-  readonly isClosed?: (topic: string) => boolean;
-  /** See `Ownership`. Defaults to true. */
-  readonly peersKeepLog?: () => boolean;
+  /** Timestamps local events and clamps the timestamps of peers. */
+  readonly stamps: Pick<EventStamps, "stamped" | "taken">;
+  /** Reorders events from late points. */
+  readonly order: EventSequencer;
+  /** True for the inline topic of a task that is not running. */
+  readonly isClosed: (topic: string) => boolean;
+  /** See `Ownership`. */
+  readonly peersKeepLog: () => boolean;
   /** See `CorePorts`. */
-  readonly settledByOwners?: (event: AlertEvent) => void;
-  /** See `CorePorts`. Defaults to true. */
-  readonly peersKnowKeys?: () => boolean;
+  readonly settledByOwners: (event: AlertEvent) => void;
+  /** See `CorePorts`. */
+  readonly peersKnowKeys: () => boolean;
 }
 
 export interface OwnershipOptions extends Omit<CoreOptions, "boot"> {
   /** Boot number of this process. */
   readonly boot: bigint;
-  /**
-   * `[alert] deduplicate-inline`: whether inline topics are shared between members. Defaults to
-   * true.
-   */
-  readonly sharesInline?: boolean;
+  /** `[alert] deduplicate-inline`: whether inline topics are shared between members. */
+  readonly sharesInline: boolean;
 }
 
 /** Extra time for the handoff, on top of the timeout for sends in flight. */
@@ -72,7 +69,7 @@ export class OwnershipService implements Ownership {
   readonly #calls: PeerCalls;
   readonly #writer: JournalWriter;
   readonly #stored: StoredEvents;
-  readonly #outOfOrder: OutOfOrderEvents | undefined;
+  readonly #outOfOrder: OutOfOrderEvents;
   readonly #ordering: Ordering;
   /** Callbacks that wait for the handoff to complete. */
   readonly #leavers: (() => void)[] = [];
@@ -82,13 +79,13 @@ export class OwnershipService implements Ownership {
   constructor(deps: OwnershipDeps, options: OwnershipOptions) {
     this.#deps = deps;
     this.#options = options;
-    const { clock, membership, random, receiver, store, settledByOwners } = deps;
+    const { clock, membership, random, receiver, store } = deps;
     this.#core = new OwnershipCore(
       {
         accept: (...event) => receiver.accept(...event),
         record: (event) => receiver.record(event),
         overruled: (...seen) => receiver.overruled(...seen),
-        entryIfReplacing: (...deferred) => receiver.entryIfReplacing?.(...deferred),
+        entryIfReplacing: (...deferred) => receiver.entryIfReplacing(...deferred),
         takenOver: (event) => receiver.takenOver(event),
         levelBefore: (event) => receiver.levelBefore(event),
         waitOf: (ticket) => receiver.waitOf(ticket),
@@ -96,9 +93,9 @@ export class OwnershipService implements Ownership {
         adoptRate: (...rate) => receiver.adoptRate(...rate),
         ended: (...end) => receiver.ended(...end),
         learned: (...completion) => receiver.learned(...completion),
-        settledByOwners: (...settled) => settledByOwners?.(...settled),
-        peersKnowKeys: () => deps.peersKnowKeys?.() ?? true,
-        stateOf: (event) => deps.order?.stateOf(event),
+        settledByOwners: (...settled) => deps.settledByOwners(...settled),
+        peersKnowKeys: () => deps.peersKnowKeys(),
+        stateOf: (event) => deps.order.stateOf(event),
       },
       random,
       { ...options, boot: options.boot.toString(16) },
@@ -113,16 +110,14 @@ export class OwnershipService implements Ownership {
     });
     this.#calls = new PeerCalls(this.#runner, deps);
     this.#writer = new JournalWriter(this.#runner, deps);
-    this.#outOfOrder =
-      order &&
-      new OutOfOrderEvents({
-        log,
-        order,
-        self: () => membership.view().localId,
-        isPending: (event) => this.holds(event),
-        after: (ms, run) => void this.#core.parts.timers.set(this.#runner.now() + ms, run),
-        publish: (event, scope) => this.publish(event, scope),
-      });
+    this.#outOfOrder = new OutOfOrderEvents({
+      log,
+      order,
+      self: () => membership.view().localId,
+      isPending: (event) => this.holds(event),
+      after: (ms, run) => void this.#core.parts.timers.set(this.#runner.now() + ms, run),
+      publish: (event, scope) => this.publish(event, scope),
+    });
     this.#ordering = { order, outOfOrder: this.#outOfOrder, stamps: deps.stamps };
     this.#stored = new StoredEvents(this.#runner, deps);
   }
@@ -160,21 +155,21 @@ export class OwnershipService implements Ownership {
   }
 
   taskStopped(task: string): void {
-    this.#outOfOrder?.forgetTask(task);
+    this.#outOfOrder.forgetTask(task);
   }
 
   /** An alert node has raised a newer event, which it may leave to another member. */
   superseded(topic: string, id: string): void {
-    this.#outOfOrder?.forgetAlert(topic, id);
+    this.#outOfOrder.forgetAlert(topic, id);
   }
 
   partitionLost(part: number): void {
-    this.#deps.order?.forgetPartition(part);
-    this.#outOfOrder?.forgetPartition(part);
+    this.#deps.order.forgetPartition(part);
+    this.#outOfOrder.forgetPartition(part);
   }
 
   repeated(event: AlertEvent): AlertEvent {
-    return this.#deps.order?.placed(event) ?? event;
+    return this.#deps.order.placed(event);
   }
 
   sendDeferred(event: AlertEvent, handlerId: string): void {
@@ -217,8 +212,8 @@ export class OwnershipService implements Ownership {
   }
 
   openInline(topic: string, handlers: string): void {
-    const { isInline, sharesInline = true } = this.#options;
-    if (sharesInline && isInline?.(topic) === true) {
+    const { isInline, sharesInline } = this.#options;
+    if (sharesInline && isInline(topic)) {
       this.#runner.input(({ inline }) => inline.open(topic, handlers));
     }
     this.#stored.resumeTopic(topic);
@@ -314,7 +309,7 @@ export class OwnershipService implements Ownership {
   }
 
   peersKeepLog(): boolean {
-    return this.#deps.peersKeepLog?.() ?? true;
+    return this.#deps.peersKeepLog();
   }
 
   sendThrottled(ticket: number): void {

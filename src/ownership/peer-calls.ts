@@ -22,7 +22,7 @@ interface PeerCallsDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly rpc: Rpc;
-  readonly stamps?: Pick<EventStamps, "taken">;
+  readonly stamps: Pick<EventStamps, "taken">;
 }
 
 export class PeerCalls {
@@ -42,7 +42,7 @@ export class PeerCalls {
   open(stored: Pick<StoredEvents, "resumed">): void {
     const { rpc } = this.#deps;
     serve(rpc, deliverAlerts, (from, batch) => {
-      const taken = this.#deps.stamps?.taken(batch, from) ?? batch;
+      const taken = this.#deps.stamps.taken(batch, from);
       this.#runner.input(({ inbox }) => inbox.received(from, taken));
       return this.#runner.parts.inbox.isAwaited(from, taken) ? null : DELAYED_ACK;
     });

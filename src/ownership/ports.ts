@@ -29,22 +29,22 @@ export interface CorePorts
   /** Called when the owners have settled an event that this member raised. */
   settledByOwners(event: AlertEvent): void;
   /** False while a member lacks the messages `raised` and `want`. */
-  peersKnowKeys?(): boolean;
+  peersKnowKeys(): boolean;
   /** Returns the topic's state for the event's alert. */
-  stateOf?(event: AlertEvent): EventState | undefined;
+  stateOf(event: AlertEvent): EventState | undefined;
 }
 
 export interface CoreOptions {
   /** Identifies this run of the process. */
   readonly boot: string;
-  /** See `STARTUP_WAIT_MS`, which is the default. */
-  readonly startupWaitMs?: number;
+  /** See `STARTUP_WAIT_MS`. */
+  readonly startupWaitMs: number;
   /** `[alert] delay-per-member`, ms. */
   readonly delayMs: number;
   /** `[alert] full-sync-interval`, ms. */
   readonly fullSyncMs: number;
-  /** True for an inline topic that is shared between members. If absent, none is shared. */
-  readonly isInline?: (topic: string) => boolean;
+  /** True for an inline topic that is shared between members. */
+  readonly isInline: (topic: string) => boolean;
 }
 
 /** The stored form of a pending event. */

@@ -13,7 +13,7 @@ interface StoredEventsDeps {
   readonly log: Log;
   readonly store: Store;
   readonly receiver: Pick<EventSink, "acceptedEarlier">;
-  readonly isClosed?: (topic: string) => boolean;
+  readonly isClosed: (topic: string) => boolean;
 }
 
 export class StoredEvents {
@@ -40,7 +40,7 @@ export class StoredEvents {
 
   /** Resumes the events, except for those of inline topics whose task is not running. */
   resume(): void {
-    const { isClosed = () => false } = this.#deps;
+    const { isClosed } = this.#deps;
     const rows = this.#closedTopics.keep(
       this.#unsettled.map((row) => this.#renumbered(row)),
       isClosed,
@@ -83,7 +83,7 @@ export class StoredEvents {
 
   /** Moves a stored event to the topic that its alert node has now. */
   #renumbered(row: PendingRow): PendingRow {
-    const { isClosed = () => false, receiver } = this.#deps;
+    const { isClosed, receiver } = this.#deps;
     const { before, event, renumberedTo: topic } = row;
     if (topic === undefined || topic === event.topic) return row;
     // A second edit may have restored the old number.

@@ -33,8 +33,10 @@ export interface TaskSet extends Pick<DefinitionSet, "tasks" | "deleted-tasks"> 
   readonly templates?: readonly (TemplateBody & { readonly cluster?: boolean })[];
 }
 
+/** An offline validation has neither a cluster nor databases. */
 export interface SetDeps
-  extends Pick<TaskServices, "language" | "clock" | "random" | "shared" | "queryError"> {
+  extends Pick<TaskServices, "language" | "clock" | "random">,
+    Partial<Pick<TaskServices, "shared" | "queryError">> {
   readonly tasks: Pick<TaskService, "get" | "slices">;
   readonly templates: Pick<TemplateService, "get">;
 }

@@ -60,53 +60,47 @@ export interface TaskServices {
     EngineHost,
     "start" | "stop" | "replace" | "isRunning" | "stats" | "failure" | "failingTasks" | "dot"
   > & {
-    /**
-     * Starts a task from an already evaluated script. Absent if the engine runs in another process.
-     */
-    startScript?(task: TaskDefinition, script: ScriptResult): StartOutcome;
+    /** Starts a task from an already evaluated script. */
+    startScript(task: TaskDefinition, script: ScriptResult): StartOutcome;
   };
   /** For dropping a deleted task's anonymous topics. */
   readonly topics: Pick<Topics, "list" | "delete">;
   /** `[alert] task-topics`. The tasks of teams always have such topics. */
-  readonly hasTaskTopics?: boolean;
+  readonly hasTaskTopics: boolean;
   /** Returns the highest level in such a topic. */
-  readonly taskTopicLevel?: (topic: string) => Level;
-  /** Absent if there are no snapshots. */
-  readonly snapshots?: Pick<StoredSnapshots, "delete" | "rename">;
-  /** Called before a task is deleted. If absent, the alerts of deleted rules keep firing. */
-  readonly gone?: { expect(task: StoredTask): Promise<void> };
-  /** If absent, a task's inline topics are deleted with it, and its handlers get no recoveries. */
-  readonly deleted?: {
+  readonly taskTopicLevel: (topic: string) => Level;
+  readonly snapshots: Pick<StoredSnapshots, "delete" | "rename">;
+  /** Called before a task is deleted. */
+  readonly gone: { expect(task: StoredTask): Promise<void> };
+  /** Keeps a deleted task's inline topics until its handlers have got their recoveries. */
+  readonly deleted: {
     record(task: StoredTask): readonly Write[];
     retire(task: StoredTask, renamedTo?: string): Promise<void>;
   };
-  /**
-   * Refreshes this member's topic states before a task reads them, with a timeout. Absent if they
-   * are always current.
-   */
-  readonly refreshStates?: () => Promise<void>;
+  /** Refreshes this member's topic states before a task reads them, with a timeout. */
+  readonly refreshStates: () => Promise<void>;
   /**
    * Preloads the script's sideload sources, and keeps them until the returned function is called.
-   * Rejects if one cannot be read. If absent, nodes load their own.
+   * Rejects if one cannot be read.
    */
-  readonly holdSources?: (script: ScriptResult) => Promise<() => void>;
+  readonly holdSources: (script: ScriptResult) => Promise<() => void>;
   /** Runs a start that tolerates missing handler configuration. */
-  leniently?<T>(start: () => T): T;
-  /** The cluster tasks. If absent, creating one is rejected. */
-  readonly shared?: SharedTasks;
+  leniently<T>(start: () => T): T;
+  /** The cluster tasks. */
+  readonly shared: SharedTasks;
   /** Has the database check the syntax of a task's queries, and returns the first error. */
-  readonly queryError?: (task: {
+  readonly queryError: (task: {
     script: string;
     vars: Record<string, unknown>;
   }) => Promise<string | undefined>;
   /** `[cluster] share-by-default`: new tasks and templates belong to the cluster. */
-  readonly sharesByDefault?: boolean;
+  readonly sharesByDefault: boolean;
   readonly language: Language;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Aborted at shutdown. If absent, failed writes are not retried. */
-  readonly ending?: AbortSignal;
+  /** Aborted at shutdown, which ends the retries of failed writes. */
+  readonly ending: AbortSignal;
 }
 
 /** Fields of a definition; `null` = deleted. */
@@ -157,13 +151,13 @@ export interface LocalTasks {
   /** True if this is a local task rather than a cluster task. */
   owns(task: string): boolean;
   /** True if the task's input is partitioned, so that it must run on all members. */
-  isDivided?(task: string): boolean;
+  isDivided(task: string): boolean;
   show(task: string, view: "attributes" | "labels"): string | undefined;
   endpoint(task: string, endpoint: string): string | undefined;
   /** Returns the run state of the given tasks, or of all local tasks if the list is empty. */
-  runsOf?(tasks: readonly string[]): string;
+  runsOf(tasks: readonly string[]): string;
   /** Returns the status of this member's rules. */
-  statusOf?(query: StatusQuery): string;
+  statusOf(query: StatusQuery): string;
 }
 
 export type TaskQuery =

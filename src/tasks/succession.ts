@@ -41,7 +41,7 @@ function topicsOf(
   { index, services }: SuccessionDeps,
 ): string[] | undefined {
   const { hasTaskTopics, language, taskTopicLevel } = services;
-  if (taskTopicLevel === undefined || !(hasTaskTopics || task.team)) return undefined;
+  if (!(hasTaskTopics || task.team)) return undefined;
   if (old?.id === task.id && old.script === task.script) return old.topics;
   const taken = index.keptTopics(old?.id);
   if (old === undefined && taken.size === 0) return undefined;

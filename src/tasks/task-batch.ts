@@ -152,7 +152,7 @@ export class TaskBatch {
   ): Promise<readonly DefinitionError[]> {
     const added = tasks.filter(({ id, cluster }) => cluster !== undefined && !this.#isShared(id));
     if (check !== "checked" || added.length === 0) return [];
-    const taken = await this.#deps.rows.shared().takenIds(added.map(({ id }) => id));
+    const taken = await this.#services.shared.takenIds(added.map(({ id }) => id));
     return [...taken].map(([id, error]) => ({ kind: "task", id, error }));
   }
 
@@ -164,13 +164,13 @@ export class TaskBatch {
   ): Promise<ReadonlyMap<string, string>> {
     const { clock, engine, refreshStates, shared } = this.#services;
     const failures = new Map<string, string>();
-    if (tasks.length > 0) await refreshStates?.();
+    if (tasks.length > 0) await refreshStates();
     const slice = new TimeSlice(clock);
     for (const task of tasks) {
       await slice.yieldIfDue();
       const wasRunning = engine.isRunning(task.id);
       const runsHere =
-        task.cluster === undefined || wasRunning || shared?.runners.decide(task.id) === "run";
+        task.cluster === undefined || wasRunning || shared.runners.decide(task.id) === "run";
       if (task.status !== "enabled" || !runsHere) continue;
       const old = this.#row(task.id);
       const error = await this.#deps.launch(task, check, isAtomic && wasRunning ? old : undefined);
@@ -207,11 +207,11 @@ export class TaskBatch {
     deleted: readonly StoredTask[],
   ): Promise<Replicate | undefined> {
     const { deleted: deletions, gone, store } = this.#services;
-    await inGroups(deleted, async (task) => gone?.expect(task));
+    await inGroups(deleted, async (task) => gone.expect(task));
     const writes = [
       ...templates.map((template) => put(templateKind, template.id, template)),
       ...tasks.map((task) => put(taskKind, task.id, task)),
-      ...deleted.flatMap((task) => [remove(taskKind, task.id), ...(deletions?.record(task) ?? [])]),
+      ...deleted.flatMap((task) => [remove(taskKind, task.id), ...deletions.record(task)]),
     ];
     const local = tasks.filter(({ cluster }) => cluster === undefined);
     const shared = {
@@ -223,7 +223,7 @@ export class TaskBatch {
       await store.commit(writes);
       return undefined;
     }
-    const replicate = await this.#deps.rows.shared().save(shared, writes);
+    const replicate = await this.#services.shared.save(shared, writes);
     this.#deps.index.written(writes);
     return replicate;
   }

@@ -257,12 +257,12 @@ export class TaskService {
 
   async #recordDeletionIntent(id: string): Promise<void> {
     const task = this.get(id);
-    if (task !== undefined) await this.#services.gone?.expect(task);
+    if (task !== undefined) await this.#services.gone.expect(task);
   }
 
   /** Reconciles a cluster task with its replicated definition and its placement. */
   followShared(id: string): Promise<void> {
-    const previous = this.#services.shared?.task(id)?.renamedFrom ?? id;
+    const previous = this.#services.shared.task(id)?.renamedFrom ?? id;
     return this.#lock.run([id, previous], () => this.#rows.follow(id));
   }
 
@@ -310,9 +310,9 @@ export class TaskService {
         const task = this.get(id);
         if (task !== undefined && !this.isExecuting(id)) await this.#saveError(task, error);
       });
-    const { clock, ending: signal = AbortSignal.abort(), log } = this.#services;
+    const { clock, ending: signal, log } = this.#services;
     await untilStored(save, { clock, log: log.with({ task: id }), signal });
-    this.#services.shared?.runners.report();
+    this.#services.shared.runners.report();
   }
 
   /**
@@ -393,7 +393,7 @@ export class TaskService {
     const replicate =
       task.cluster === undefined
         ? undefined
-        : await this.#rows.shared().save({ deleted: [taskKey(task.id)] }, []);
+        : await this.#services.shared.save({ deleted: [taskKey(task.id)] }, []);
     const renamed = task.id !== old.id;
     await this.#services.store.commit([
       ...(renamed ? [remove(taskKind, task.id)] : []),
@@ -446,9 +446,9 @@ export class TaskService {
   async #rename(old: StoredTask, id: string, start: () => Promise<string>): Promise<string> {
     const { refreshStates, snapshots } = this.#services;
     // Refresh before stopping, to keep the gap between the old and the new task short.
-    await refreshStates?.();
+    await refreshStates();
     await this.#rows.stop(old.id);
-    const [, error] = await Promise.all([snapshots?.rename(old.id, id), start()]);
+    const [, error] = await Promise.all([snapshots.rename(old.id, id), start()]);
     await this.#retire(old, true, id);
     return error;
   }
@@ -466,7 +466,7 @@ export class TaskService {
    */
   async #startShadowedClusterTask(id: string): Promise<void> {
     const { shared } = this.#services;
-    if (shared?.task(id) === undefined || this.get(id) !== undefined) return;
+    if (shared.task(id) === undefined || this.get(id) !== undefined) return;
     // First tell the other members that this one can run the task now.
     shared.runners.report();
     await this.followShared(id);
@@ -475,7 +475,7 @@ export class TaskService {
 
   async #replicate(replicate: Replicate | undefined): Promise<void> {
     if (replicate === undefined) return;
-    this.#services.shared?.runners.report();
+    this.#services.shared.runners.report();
     await replicate();
   }
 
@@ -546,8 +546,8 @@ export class TaskService {
     if (task === undefined) return this.#rows.stop(id);
     // When a member leaves its cluster, the tasks continue there, so their alerts must not be
     // resolved.
-    const isOver = task.cluster === undefined || shared?.isDeleted(id) === true;
-    const record = isOver ? (deleted?.record(task) ?? []) : [];
+    const isOver = task.cluster === undefined || shared.isDeleted(id);
+    const record = isOver ? deleted.record(task) : [];
     await store.commit([remove(taskKind, id), ...record]);
     await this.#retire(task, isOver);
   }
@@ -556,8 +556,8 @@ export class TaskService {
   async #retire(task: StoredTask, isOver: boolean, renamedTo?: string): Promise<void> {
     const { deleted, snapshots, topics } = this.#services;
     await this.#rows.stop(task.id);
-    if (isOver && deleted !== undefined) return deleted.retire(task, renamedTo);
-    await snapshots?.delete(task.id);
+    if (isOver) return deleted.retire(task, renamedTo);
+    await snapshots.delete(task.id);
     await deleteInlineTopics(topics, { engine: "main", task: task.id });
   }
 
@@ -567,7 +567,7 @@ export class TaskService {
    * cannot be reused.
    */
   async #start(task: StoredTask, check: StartCheck, script?: ScriptResult): Promise<string> {
-    await this.#services.refreshStates?.();
+    await this.#services.refreshStates();
     const error = await this.#launch(task, check, { script });
     if (task.error !== error) await this.#saveError(task, error);
     return error;
@@ -591,7 +591,7 @@ export class TaskService {
     this.#rows.noteStart(task);
     try {
       // Few tasks use `sideload`, so skip the extra evaluation for the others.
-      if (holdSources !== undefined && /sideload/i.test(task.script)) {
+      if (/sideload/i.test(task.script)) {
         script ??= language.evaluate(task.script, this.#vars(task));
         release = await holdSources(script);
       }
@@ -608,7 +608,7 @@ export class TaskService {
   #startNow(task: StoredTask, check: StartCheck, evaluated?: ScriptResult): StartOutcome {
     const { engine, leniently } = this.#services;
     const start = (definition: TaskDefinition): StartOutcome =>
-      evaluated === undefined || engine.startScript === undefined
+      evaluated === undefined
         ? engine.start(definition)
         : engine.startScript(definition, evaluated);
     try {
@@ -623,7 +623,7 @@ export class TaskService {
         stateId,
         vars: varValues(this.#vars(task)),
       };
-      if (check === "checked" || leniently === undefined) return start(definition);
+      if (check === "checked") return start(definition);
       return leniently(() => start(definition));
     } catch (error) {
       return { kind: "refused", error: errorMessage(error) };

@@ -13,7 +13,7 @@ import { uuid4 } from "#lib/uuid.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
 import type { TaskType } from "#tick/environment.ts";
-import { type SharedTasks, templateKey, templateRow } from "./cluster/shared-tasks.ts";
+import { templateKey, templateRow } from "./cluster/shared-tasks.ts";
 import { checkTemplateScript } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
 import { KeyedLock } from "./keyed-lock.ts";
@@ -119,7 +119,7 @@ export class TemplateService {
    */
   followShared(id: string): Promise<void> {
     return this.#lock.run([id], async () => {
-      const template = this.#services.shared?.template(id);
+      const template = this.#services.shared.template(id);
       const row = this.get(id);
       if (template === undefined) await this.#unshare(row);
       else if (row === undefined) await this.#store(templateRow(template));
@@ -143,7 +143,7 @@ export class TemplateService {
     if (row?.cluster !== true) return;
     const { cluster: _, ...own } = row;
     const isNeeded =
-      this.#services.shared?.isDeletedTemplate(row.id) === false &&
+      !this.#services.shared.isDeletedTemplate(row.id) &&
       this.#tasks.associated(row).some((task) => task.cluster === undefined);
     if (isNeeded) await this.#store(own);
     else await this.#services.store.commit([remove(templateKind, row.id)]);
@@ -155,7 +155,7 @@ export class TemplateService {
       .associated(row)
       .filter(
         ({ id, cluster }) =>
-          cluster === undefined || cluster.run === this.#shared().task(id)?.cluster?.run,
+          cluster === undefined || cluster.run === this.#services.shared.task(id)?.cluster?.run,
       );
     try {
       await this.#replace(row, template, tasks);
@@ -187,13 +187,7 @@ export class TemplateService {
     const tasks = this.#clusterTasksOf(id)
       .filter((task) => task.script !== script)
       .map((task) => ({ ...task, script, type }));
-    return this.#shared().save({ tasks, deleted: [templateKey(id)] }, gone);
-  }
-
-  #shared(): SharedTasks {
-    const { shared } = this.#services;
-    if (shared === undefined) throw failed("cluster tasks are not available here");
-    return shared;
+    return this.#services.shared.save({ tasks, deleted: [templateKey(id)] }, gone);
   }
 
   async #create(id: string, { script, type: given }: TemplateChange): Promise<TemplateEdit> {
@@ -201,21 +195,25 @@ export class TemplateService {
     checkId("template", id);
     const old = this.get(id);
     // A script may create the same template through each member.
-    const isFromPeer = old?.cluster === true && this.#shared().table.isFromPeer(templateKey(id));
+    const isFromPeer =
+      old?.cluster === true && this.#services.shared.table.isFromPeer(templateKey(id));
     if (isFromPeer && old.script === script) return { template: old };
     if (old !== undefined) throw invalid(`template ${id} already exists`);
     const { type } = checkTemplateScript(language, script);
     checkType(given, type);
     const now = stamp(clock.now());
     const local = { id, type, script, error: "", created: now, modified: now };
-    if (sharesByDefault !== true) {
+    if (!sharesByDefault) {
       await store.commit([put(templateKind, id, local)]);
       return { template: local };
     }
-    this.#shared().checkCapabilities(script);
+    this.#services.shared.checkCapabilities(script);
     const template = templateRow(local);
     const row = put(templateKind, id, template);
-    return { template, replicate: await this.#shared().save({ templates: [template] }, [row]) };
+    return {
+      template,
+      replicate: await this.#services.shared.save({ templates: [template] }, [row]),
+    };
   }
 
   async #update(id: string, change: TemplateChange): Promise<TemplateEdit> {
@@ -228,7 +226,7 @@ export class TemplateService {
     const script = change.script === "" ? old.script : change.script;
     const { type } = checkTemplateScript(this.#services.language, script);
     checkType(change.type, type);
-    if (old.cluster === true) this.#shared().checkCapabilities(script);
+    if (old.cluster === true) this.#services.shared.checkCapabilities(script);
     const template: StoredTemplate = {
       ...old,
       error: "",
@@ -248,7 +246,10 @@ export class TemplateService {
     const tasks = after.flatMap((one, i) =>
       one === before[i] ? [] : (this.#tasks.get(one.id) ?? []),
     );
-    const replicate = await this.#shared().save({ templates: [template], tasks, deleted }, []);
+    const replicate = await this.#services.shared.save(
+      { templates: [template], tasks, deleted },
+      [],
+    );
     return { template, replicate };
   }
 
@@ -261,7 +262,7 @@ export class TemplateService {
   }
 
   #clusterTasksOf(template: string): readonly StoredTask[] {
-    const shared = this.#shared();
+    const shared = this.#services.shared;
     const tasks = shared.taskIds().flatMap((id) => shared.task(id) ?? []);
     return tasks.filter(({ templateId }) => templateId === template);
   }

@@ -197,6 +197,22 @@ export class LocalOwnership implements Ownership {
     return ticket;
   }
 
+  taskStopped(): void {}
+
+  partitionLost(): void {}
+
+  renumberInline(): void {}
+
+  sendThrottled(): void {}
+
+  forgetAlert(): void {}
+
+  hasSharedEvents(): boolean {
+    return false;
+  }
+
+  unaccepted(): undefined {}
+
   mayBePartitioned(): boolean {
     return false;
   }

@@ -1,53 +1,35 @@
 /**
- * Members with the real services and replication of everything that `apply` changes, over a fake
- * network, with a fake engine and a store that can be killed at any commit.
+ * The daemon's features over a fake network, with a store that can be killed at any commit.
  */
 
+import { SENT } from "#alert/outcome.ts";
 import type { DesiredState } from "#api/definitions.ts";
 import { applyState, planState } from "#apply/apply.ts";
-import { Owners } from "#apply/owners.ts";
-import { Transactions } from "#apply/transactions.ts";
-import { RecordReplication } from "#cluster/replication/record-replication.ts";
-import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
-import { offlineEnvironment } from "#daemon/offline/offline.ts";
-import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
+import type { Transactions } from "#apply/transactions.ts";
+import { type Features, startTasks } from "#daemon/features.ts";
+import { log as logKind } from "#handlers/kinds/log.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { OncallService } from "#oncall/oncall-service.ts";
-import { silencePlans } from "#silences/recurring-silence.ts";
-import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
-import { SILENCES } from "#silences/replication.ts";
-import { Silences } from "#silences/silence.ts";
-import { SilenceService } from "#silences/silence-service.ts";
-import { silences as silenceKind } from "#silences/table.ts";
 import { StorageError, type Store } from "#storage/store.ts";
-import { StoredRecords } from "#storage/stored-records.ts";
-import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
-import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
-import { TaskReplication } from "#tasks/cluster/task-replication.ts";
-import { TaskRunners } from "#tasks/cluster/task-runners.ts";
-import { TaskService } from "#tasks/task-service.ts";
-import { TemplateService } from "#tasks/template-service.ts";
-import { tickLanguage } from "#tasks/tick-language.ts";
+import { nodeSnapshots } from "#tasks/snapshots/node-snapshots.ts";
 import { FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
-import { FakeEngine, FakeTopics } from "#test/http/support/fake-services.ts";
-import { loneRoutes } from "#test/http/support/lone-routes.ts";
-import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
+import { ObservedEngine } from "#test/support/observed-engine.ts";
+import { configOf, wireMember } from "#test/support/wired-member.ts";
 
-const language = tickLanguage(offlineEnvironment());
-const fullSyncMs = 300_000;
+const DEFAULTS = configOf();
+const SHARING = configOf("cluster = { share-by-default = true }");
 
 export class ApplySite {
   readonly member;
   readonly disk: MemoryStore;
-  readonly engine = new FakeEngine();
+  readonly engine: ObservedEngine;
   readonly logs: LogEntry[] = [];
   readonly services;
   readonly transactions: Transactions;
-  readonly #clusterTasks: ClusterTasks;
-  /** Counts each commit twice: before and after it reaches the disk. */
+  readonly #features: Features;
+  /** Counts each commit twice: before and after it reaches the disk. Task snapshots do not count. */
   operations = 0;
   killAt = Number.POSITIVE_INFINITY;
   /** Commits fail from this operation on. */
@@ -60,74 +42,25 @@ export class ApplySite {
     if (numbers.length > 1) member.join("cluster", numbers);
     this.member = member;
     this.disk = disk;
-    const log = logTo((entry) => this.logs.push(entry));
-    const random = new SeededRandom(++cluster.starts);
-    const base = { clock, random, log, store: this.#store(), rpc: member, membership: member };
-    const table = new TaskReplication(base, { fullSyncMs });
-    const runners = new TaskRunners(
-      { ...base, fetchStates: async () => {} },
-      { goneMs: 10_000, returnMs: 30_000 },
-    );
-    const records = new SharedRecords(base, { fullSyncMs });
-    const handlers = new HandlerReplication(
-      {
-        ...base,
-        table: { check: () => undefined, set() {}, remove() {} } as never,
-        owners: () => member.view().members.map(({ id }) => id),
-        deleteTopic: async () => {},
-      },
-      { fullSyncMs },
-    );
-    const silences = new SilenceService({
-      ...base,
-      silences: new Silences(),
-      store: new StoredRecords(base.store, silenceKind),
-      self: () => member.id,
+    const { features } = wireMember({
+      clock,
+      random: new SeededRandom(++cluster.starts),
+      log: logTo((entry) => this.logs.push(entry)),
+      store: this.#store(),
+      rpc: member,
+      membership: member,
+      hostname: `host${n}`,
+      config: sharesByDefault ? SHARING : DEFAULTS,
+      handlerKinds: [{ ...logKind, open: () => ({ send: async () => SENT }) }],
     });
-    const silenceSync = new RecordReplication(base, silences, SILENCES);
-    handlers.onSynced((other) => void silenceSync.sync(other));
-    for (const part of [table, runners, records, handlers, silenceSync]) part.open();
-    const shared = new SharedTasks({ table, runners, log, language });
-    const parts = {
-      ...base,
-      engine: this.engine,
-      topics: new FakeTopics(),
-      shared,
-      language,
-      sharesByDefault,
-    };
-    const tasks = new TaskService(parts);
-    const templates = new TemplateService(parts, tasks);
-    this.#clusterTasks = new ClusterTasks({ ...parts, tasks, templates });
-    this.services = {
-      ...parts,
-      tasks,
-      templates,
-      handlers,
-      silences,
-      plans: new RecurringSilenceService({ ...base, plans: records.of(silencePlans), silences }),
-      records,
-      owners: new Owners({ ...base, records, tasks }),
-      routes: loneRoutes(base),
-      oncall: new OncallService({ ...base, ...WELL, ...tablesOf(records) }),
-    };
-    this.transactions = new Transactions({
-      ...this.services,
-      async syncWith(other, boundMs) {
-        const equal = [handlers, table, records].map((one) =>
-          one.untilEqual(other as never, boundMs),
-        );
-        return (await Promise.all(equal)).every(Boolean);
-      },
-    });
+    this.#features = features;
+    this.engine = new ObservedEngine(features.engine.engine);
+    this.services = features.tasks.definitions;
+    this.transactions = features.tasks.transactions;
   }
 
-  /** In the daemon's order. */
-  async open(): Promise<void> {
-    await this.transactions.recover();
-    await this.services.tasks.startEnabled();
-    await this.#clusterTasks.open();
-    this.transactions.open();
+  open(): Promise<void> {
+    return startTasks(this.#features);
   }
 
   apply(state: DesiredState) {
@@ -159,17 +92,19 @@ export class ApplySite {
 
   #store(): Store {
     const { disk } = this;
-    const survives = (): boolean => {
-      if (++this.operations >= this.killAt) this.kill();
+    const survives = (step: number): boolean => {
+      this.operations += step;
+      if (this.operations >= this.killAt) this.kill();
       return !this.isKilled;
     };
     return {
       table: (kind) => disk.table(kind),
       commit: async (writes) => {
-        if (!survives()) return new Promise(() => {});
+        const step = writes.some(({ kind }) => kind === nodeSnapshots) ? 0 : 1;
+        if (!survives(step)) return new Promise(() => {});
         if (this.operations >= this.failFrom) throw new StorageError("the disk is full");
         await disk.commit(writes);
-        if (!survives()) return new Promise(() => {});
+        if (!survives(step)) return new Promise(() => {});
       },
       backup: () => disk.backup(),
       close: () => disk.close(),

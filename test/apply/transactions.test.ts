@@ -28,7 +28,7 @@ function stateOf(version: number, more: Record<string, object> = {}): DesiredSta
     "task local": { script: script(`m${version}`), cluster: false },
     [`task local-${version}`]: { script: script("m"), cluster: false },
     "handler h": { topic: "cpu", kind: "log", options: { path: `/${version}` } },
-    [`handler h${version}`]: { topic: "cpu", kind: "log" },
+    [`handler h${version}`]: { topic: "cpu", kind: "log", options: { path: "/log" } },
     [`person ${person}`]: { zone: "UTC" },
     "rota web": { zone: "UTC", people: [person], turn: "weekly" },
     "silence s": { matchers: ["topic=cpu"], ends: "2030-01-01T00:00:00Z", comment: `${version}` },
@@ -320,7 +320,7 @@ describe("several members at once", () => {
     const create = async (n: number, name: string) => {
       const { tasks, templates, handlers, language } = cluster.at(n).services;
       const body = { id: "x", script: script(name) };
-      const spec = { topic: "t", id: "x", kind: "log", match: "", options: { name } };
+      const spec = { topic: "t", id: "x", kind: "log", match: "", options: { path: `/${name}` } };
       return [
         await cluster.run(tasks.create(parseTaskChange(body, language))),
         await cluster.run(templates.create(parseTemplateChange(body))),

@@ -11,17 +11,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { ALERT_KINDS } from "#alert/tables/registry.ts";
-import type { MemberId, Rpc } from "#cluster/ports.ts";
+import { startTasks } from "#daemon/features.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";
-import { AlertService } from "#delivery/alert-service.ts";
+import { STORED_KINDS } from "#daemon/start/base.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { silentLog } from "#lib/log.ts";
 import { timeFromNanos } from "#lib/time.ts";
-import { OwnershipService } from "#ownership/ownership-service.ts";
-import { alertCompletions, pendingAlerts } from "#ownership/tables.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import type { AnyTableCodec } from "#storage/store.ts";
+import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
+import { configOf, wireMember } from "#test/support/wired-member.ts";
 import { FLAKY, HUNG, type Report, wallMs } from "./alert-receivers.ts";
 
 const [events = 100_000, perSecond = 500, ids = 1_000] = process.argv.slice(2).map(Number);
@@ -39,32 +37,21 @@ const child = Bun.spawn([process.execPath, join(import.meta.dir, "alert-receiver
 const urls = await firstLine(child.stdout);
 
 const random = new SystemRandom();
-const OWN_KINDS = [alertCompletions, pendingAlerts] as readonly AnyTableCodec[];
-const store = SqliteStore.open(
-  join(folder, "soak.db"),
-  [...ALERT_KINDS, ...OWN_KINDS],
-  systemClock,
-  silentLog,
-);
-const common = { clock: systemClock, random, log: silentLog, store };
-const self = "6ba7b810-9dad-41d1-80b4-00c04fd430c8" as MemberId;
-const alerts = new AlertService({
-  ...common,
-  store: undefined,
-  database: store,
-  kinds: HANDLER_KINDS,
-  services: {
-    ...common,
-    server: { hostname: "soak", clusterId: "c", serverId: self },
-    section: () => undefined,
-  },
+const store = SqliteStore.open(join(folder, "soak.db"), STORED_KINDS, systemClock, silentLog);
+const member = new FakeNetwork().add(1);
+const { features } = wireMember({
+  clock: systemClock,
+  random,
+  log: silentLog,
+  store,
+  rpc: member,
+  membership: member,
+  hostname: "soak",
+  config: configOf('alert = { history-retention = "0s" }'),
+  handlerKinds: HANDLER_KINDS,
 });
-const ownership = new OwnershipService(
-  { ...common, rpc: noRpc(), membership: alone(), receiver: alerts.sink },
-  { boot: 1n, delayMs: 15_000, fullSyncMs: 300_000 },
-);
-ownership.open();
-alerts.setOwnership(ownership);
+const { alerts } = features.alerting;
+await startTasks(features);
 urls.forEach((url, i) => {
   alerts.handlers.set({ id: `h${i}`, topic: "soak", kind: "post", match: "", options: { url } });
 });
@@ -172,30 +159,4 @@ async function firstLine(stream: ReadableStream<Uint8Array>): Promise<readonly s
     if (text.includes("\n")) return JSON.parse(text);
   }
   throw new Error("the receivers did not start");
-}
-
-function noRpc(): Rpc {
-  return {
-    call: () => Promise.reject(new Error("alone")),
-    callAddress: () => Promise.reject(new Error("alone")),
-    notify: () => false,
-    handle: () => {},
-    onConnectionChange: () => {},
-  };
-}
-
-function alone() {
-  const member = {
-    id: self,
-    gossipAddress: "",
-    rpcAddress: "",
-    apiAddress: "",
-    roles: ["worker"],
-    joined: 0,
-    status: "alive" as const,
-    redundancy: 0,
-    crashEvidence: false,
-  } as const;
-  const view = { clusterId: "c", localId: self, initialized: false, members: [member] };
-  return { view: () => view, onChange: () => {} };
 }

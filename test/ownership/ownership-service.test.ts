@@ -10,6 +10,8 @@ import { type Clock, VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { EventSink, SendResult } from "#ownership/contract.ts";
+import { EventSequencer } from "#ownership/dedup/event-sequencer.ts";
+import { EventStamps } from "#ownership/event-stamps.ts";
 import {
   DISK_RETRY_MS,
   MESSAGE_BATCH_DELAY_MS,
@@ -67,8 +69,25 @@ class Site implements EventSink {
         rpc,
         membership,
         receiver: this,
+        stamps: new EventStamps({ clock, log: silentLog, store: readonlyStore, membership }),
+        order: new EventSequencer({
+          leavesGap: () => true,
+          stateOf: () => undefined,
+          now: () => clock.now(),
+        }),
+        isClosed: () => false,
+        settledByOwners() {},
+        peersKeepLog: () => true,
+        peersKnowKeys: () => true,
       },
-      { boot, delayMs: 10_000, fullSyncMs: 300_000, startupWaitMs: 0 },
+      {
+        boot,
+        delayMs: 10_000,
+        fullSyncMs: 300_000,
+        startupWaitMs: 0,
+        isInline: () => false,
+        sharesInline: true,
+      },
     );
     this.service.open();
   }
@@ -103,6 +122,8 @@ class Site implements EventSink {
   overruled(): void {}
 
   acceptedEarlier(): void {}
+
+  entryIfReplacing(): undefined {}
 
   takenOver(): void {}
 

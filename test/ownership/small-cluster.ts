@@ -1,31 +1,32 @@
 /**
- * Members with the real alert and ownership services, on one virtual clock, without gossip or
- * tasks. A test decides which member raises an event, has a silence, or reaches another member.
+ * The daemon's features on one virtual clock, without gossip or running tasks. A test decides which
+ * member raises an event, has a silence, or reaches another member.
  */
 
-import { OK } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
-import { AlertService } from "#delivery/alert-service.ts";
+import { type Features, startTasks } from "#daemon/features.ts";
+import type { AlertService } from "#delivery/alert-service.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { EventSequencer } from "#ownership/dedup/event-sequencer.ts";
-import { OwnershipService } from "#ownership/ownership-service.ts";
+import type { OwnershipService } from "#ownership/ownership-service.ts";
 import { call, event, FakeKind, spec } from "#test/alert/support.ts";
 import { FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
+import { configOf, wireMember } from "#test/support/wired-member.ts";
 
 /** `delay-per-member`. */
 export const DELAY_MS = 3_000;
 export const FAILED: Outcome = { kind: "retry", error: "503 Service Unavailable" };
 
 const STEP_MS = 10;
-const isInline = (topic) => topic.startsWith("main:");
+const config = configOf(`alert = { delay-per-member = "${DELAY_MS}ms", history-retention = "0s" }`);
 
 class Member {
   alerts: AlertService;
   ownership: OwnershipService;
+  features: Features;
   rpc;
   /** The inline topic of the member's task. It is opened at each start. */
   inline: string | undefined;
@@ -37,7 +38,6 @@ class Member {
   readonly latencyMs = new Map<Member, number>();
   readonly number: number;
   readonly #cluster: SmallCluster;
-  #boot = 0n;
   /** The timers that came due while the process is paused. */
   #overdue: (() => void)[] | undefined;
 
@@ -69,35 +69,30 @@ class Member {
       now: () => cluster.clock.now(),
       after: (ms, run) => cluster.after(ms, () => this.#whenResumed(() => rpc.reachable && run())),
     };
-    const common = { clock, log: silentLog, random: new SeededRandom(this.number) };
-    const server = { hostname: "box", clusterId: "c", serverId: rpc.id };
     const open = ({ to = "inline" }) => ({
       receiver: () => to,
       send: ({ event }) => (rpc.reachable ? cluster.request(this, to, event) : hang()),
     });
-    const alerts = new AlertService({
-      ...common,
-      kinds: [{ ...new FakeKind().kind(), open }],
-      services: { ...common, server, section: () => undefined },
-      database: store,
+    const { features } = wireMember({
+      clock,
+      log: silentLog,
+      random: new SeededRandom(this.number),
+      store,
+      rpc,
+      membership: rpc,
+      hostname: "box",
+      config,
+      // The test decides the order of events. `sim/owners/startup-events.test.ts` covers this wait.
+      startupWaitMs: 0,
+      handlerKinds: [{ ...new FakeKind().kind(), open }],
     });
+    const { alerts } = features.alerting;
+    const { ownership } = features.delivery;
     for (const one of cluster.handlers)
       alerts.handlers.set(spec({ ...one, options: { to: one.id } }));
     for (const silence of this.silences) alerts.silences.put(silence);
-    const order = new EventSequencer({
-      leavesGap: () => true,
-      stateOf: ({ topic, id }) => alerts.topics.event(topic, id),
-      now: clock.now,
-    });
-    const isClosed = (topic) => alerts.topics.isClosed(topic);
-    const ownership = new OwnershipService(
-      { ...common, store, rpc, membership: rpc, receiver: alerts.sink, order, isClosed },
-      { boot: ++this.#boot, delayMs: DELAY_MS, fullSyncMs: 300_000, startupWaitMs: 0, isInline },
-    );
-    alerts.setOwnership(ownership);
-    ownership.open();
     if (this.inline !== undefined) this.openTask(this.inline, alerts);
-    Object.assign(this, { alerts, ownership, rpc });
+    Object.assign(this, { alerts, features, ownership, rpc });
   }
 
   openTask(topic: string, alerts = this.alerts): void {
@@ -212,18 +207,12 @@ export class SmallCluster {
     for (const member of members) {
       const others = this.running;
       member.boot();
-      for (const other of others) {
-        this.network.link(member.rpc, other.rpc);
-        // This stands in for the topic sync, which a start waits for.
-        for (const state of other.alerts.nodes.statesOf("t", OK))
-          member.alerts.topics.mergeState("t", state);
-      }
+      for (const other of others) this.network.link(member.rpc, other.rpc);
     }
-    for (const { ownership, rpc } of members) {
+    for (const { features, rpc } of members) {
       for (const other of this.members) if (!other.isRunning) rpc.tell(other.rpc.id, "refused");
-      ownership.recover();
+      void startTasks(features);
     }
-    for (const { ownership } of this.running) ownership.handlersKnown();
     await this.pass(STEP_MS);
   }
 
@@ -272,7 +261,8 @@ export class SmallCluster {
   }
 
   async request(member: Member, handler: string, { level, message, time }): Promise<Outcome> {
-    const event = Number(message);
+    // A late notification may add that no task owns the alert.
+    const event = Number.parseInt(message, 10);
     const request = { member, handler, event, level, atMs: this.clock.monoMs() };
     this.requests.push(request);
     this.lastTime = time;

@@ -27,6 +27,7 @@ import { TestEngine } from "#test/support/engine.ts";
 import { FakeQueries } from "#test/support/fake-ports.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import { found } from "#test/support/until.ts";
+import { loneTaskServices } from "#test/tasks/lone-task-services.ts";
 
 export interface WorldOptions {
   readonly store?: Store;
@@ -78,7 +79,7 @@ export class RecordingWorld {
       random: new SeededRandom(3),
       log: logTo((entry) => this.log.push(entry)),
     };
-    this.tasks = new TaskService(services);
+    this.tasks = new TaskService(loneTaskServices(services));
     const more = { ...services, tasks: this.tasks, points: this.main.engine, queries, rawQueries };
     this.recordings = new RecordingService(more, this.dir);
     this.backtests = new BacktestService({

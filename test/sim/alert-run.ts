@@ -6,7 +6,6 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { formatHostPort } from "#cluster/messages/ip.ts";
 import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { type AlertPlan, DATA_TIME, type RaisedEvent } from "./faults/alert-plan.ts";
@@ -18,7 +17,6 @@ import { AlertChecker } from "./invariants/alert-checker.ts";
 import type { Checker } from "./invariants/checker.ts";
 import { allSayZones, crowded } from "./invariants/owner-domains.ts";
 import { Endpoints } from "./world/endpoints.ts";
-import { rpcPort } from "./world/rpc-wires.ts";
 import type { SimMember, World } from "./world/sim-member.ts";
 
 interface Frame {
@@ -98,10 +96,9 @@ export class AlertRun {
 
   readonly operator: Operator = {
     add: (adder, target) => {
-      const { address } = target;
       adder.run(() => {
         programOf(adder)
-          ?.join.add(formatHostPort({ host: address.host, port: rpcPort(address) }))
+          ?.membership.add(target)
           .catch((error: Error) => this.#frame.trace(`add failed: ${error.message}`));
       });
     },
@@ -109,7 +106,7 @@ export class AlertRun {
       by.run(() => {
         const epoch = by.swim?.entry(target.id)?.epoch;
         programOf(by)
-          ?.join.remove(target.id)
+          ?.membership.remove(target)
           .then(
             () => {
               if (by !== target) done(by, epoch);

@@ -57,7 +57,7 @@ describe("a cluster task", () => {
 
   test("is rejected while a member does not know what its script names, and can still be disabled", async () => {
     const cluster = await TaskCluster.open(2);
-    const script = `${good}|swarmAutoscale()`;
+    const script = `${good}|swarmAutoscale().serviceName('s').replicas(lambda: 1)`;
     await define(cluster.at(1), { script });
     cluster.at(2).member.words = 0;
     cluster.see();
@@ -125,7 +125,9 @@ describe("a cluster task", () => {
 
   test("that fails to start returns and shows the error on its assigned member", async () => {
     const cluster = await TaskCluster.open(2);
-    expect(define(cluster.at(1), { script: `${good}|REFUSE()` })).rejects.toThrow("not allowed");
+    expect(define(cluster.at(1), { script: `${good}|log().prefix('REFUSE')` })).rejects.toThrow(
+      "not allowed",
+    );
     await cluster.settle();
     for (const row of rows(cluster)) expect(row).toMatchObject({ status: "enabled" });
     expect(cluster.at(2).tasks.get("a")?.error).toContain("not allowed");
@@ -138,7 +140,7 @@ describe("a cluster task", () => {
   test("that died stays with its error and is reported as not running", async () => {
     const cluster = await TaskCluster.open(2);
     await define(cluster.at(1));
-    cluster.at(1).engine.running.delete("a");
+    await cluster.at(1).features.engine.engine.stop("a");
     await cluster.at(1).tasks.recordFailure("a", "from1: division by zero");
     await cluster.settle();
     expect(
@@ -190,7 +192,9 @@ describe("a cluster task", () => {
     const cluster = await TaskCluster.open(3);
     await define(cluster.at(1), { status: "disabled" });
     await Promise.all(
-      cluster.all.map((site, i) => edit(site, { script: `${good}|log${i}()`, status: "enabled" })),
+      cluster.all.map((site, i) =>
+        edit(site, { script: `${good}|log().prefix('${i}')`, status: "enabled" }),
+      ),
     );
     await cluster.settle();
     const [first, ...others] = rows(cluster);
@@ -290,7 +294,7 @@ describe("IDs that are taken", () => {
     const [one, two] = [cluster.at(1), cluster.at(2)];
     await cluster.kill(2);
     await define(one);
-    const own = await two.tasks.create(change({ id: "a", script: `${good}|own()` }));
+    const own = await two.tasks.create(change({ id: "a", script: `${good}|log().prefix('own')` }));
     two.member.reachable = true;
     await cluster.join();
     expect(two.tasks.get("a")).toEqual(own);
@@ -313,11 +317,11 @@ describe("IDs that are taken", () => {
     expect(edit(cluster.at(1), { cluster: false })).rejects.toThrow("belongs to the cluster");
   });
 
-  test("where nothing is shared, a cluster task is rejected", () => {
-    const services = fakeServices();
-    const { tasks } = services;
-    expect(tasks.create(change({ id: "a", script: good, cluster: true }))).rejects.toThrow(
-      "cluster tasks are not available here",
+  test("a local task of a standalone server is not replaced by a cluster task", async () => {
+    const cluster = await TaskCluster.open(1);
+    await define(cluster.at(1), { cluster: false });
+    await expect(define(cluster.at(1), { script: `${good}|log()` })).rejects.toThrow(
+      "task a already exists",
     );
   });
 });
@@ -390,17 +394,19 @@ describe("templates of cluster tasks", () => {
 
   test("a member's own template of the same ID stays, and the cluster's task runs with the cluster's script", async () => {
     const cluster = await TaskCluster.open(3, 0);
-    await cluster.at(3).templates.create(template({ id: "tm", script: `${script}|own()` }));
+    await cluster
+      .at(3)
+      .templates.create(template({ id: "tm", script: `${script}|log().prefix('own')` }));
     await cluster.at(1).templates.create(template({ id: "tm", script }));
     await define(cluster.at(1), made);
     await cluster.settle();
     const three = cluster.at(3);
-    expect(three.templates.get("tm")?.script).toBe(`${script}|own()`);
+    expect(three.templates.get("tm")?.script).toBe(`${script}|log().prefix('own')`);
     expect(three.engine.running.get("a")?.script).toBe(script);
     expect(
       three.logged("a local template shadows the cluster template with the same ID"),
     ).toBeDefined();
-    await three.templates.update("tm", template({ script: `${script}|other()` }));
+    await three.templates.update("tm", template({ script: `${script}|log().prefix('other')` }));
     expect(three.engine.running.get("a")?.script).toBe(script);
     expect(define(three, { ...made, id: "b" })).rejects.toThrow("differs from the cluster's");
   });

@@ -1,30 +1,32 @@
-/**
- * Members that share tasks, without sockets, processes or an engine: the real services, table and
- * runners over a fake network, each with its own store and a fake engine.
- */
+/** Members that share tasks: the daemon's features over a fake network, each with its own store. */
 
+import { type Features, startTasks } from "#daemon/features.ts";
 import type { HttpServices } from "#http/services.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
-import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
-import { TaskReplication } from "#tasks/cluster/task-replication.ts";
-import { TaskRunners } from "#tasks/cluster/task-runners.ts";
-import { TaskService } from "#tasks/task-service.ts";
-import { TemplateService } from "#tasks/template-service.ts";
+import type { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
+import { RETURN_DELAYS } from "#tasks/cluster/limits.ts";
+import type { TaskReplication } from "#tasks/cluster/task-replication.ts";
+import type { TaskRunners } from "#tasks/cluster/task-runners.ts";
+import type { TaskService } from "#tasks/task-service.ts";
+import type { TemplateService } from "#tasks/template-service.ts";
 import { type FakeMember, FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
-import { FakeEngine, fakeServices } from "#test/http/support/fake-services.ts";
+import { fakeServices } from "#test/http/support/fake-services.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
-import { fakeLanguage } from "./fake-language.ts";
+import { ObservedEngine } from "#test/support/observed-engine.ts";
+import { configOf, wireMember } from "#test/support/wired-member.ts";
 
 export const GONE_MS = 10_000;
-export const RETURN_MS = 30_000;
+export const RETURN_MS = RETURN_DELAYS * GONE_MS;
+
+const config = configOf(`alert = { delay-per-member = "${GONE_MS}ms", full-sync-interval = "1m" }`);
 
 export class TaskMemberSite {
   readonly member: FakeMember;
   readonly store: MemoryStore;
-  readonly engine = new FakeEngine();
+  readonly features: Features;
+  readonly engine: ObservedEngine;
   readonly logs: LogEntry[] = [];
   readonly forgotten: string[] = [];
   readonly tasks: TaskService;
@@ -32,52 +34,46 @@ export class TaskMemberSite {
   readonly clusterTasks: ClusterTasks;
   readonly table: TaskReplication;
   readonly runners: TaskRunners;
-  readonly services: HttpServices;
+  #services: HttpServices | undefined;
 
   constructor(member: FakeMember, clock: VirtualClock, seed: number, store = new MemoryStore()) {
     this.member = member;
     this.store = store;
-    const random = new SeededRandom(seed);
-    const log = logTo((entry) => this.logs.push(entry));
-    const base = { clock, random, log, store, rpc: member, membership: member };
-    this.table = new TaskReplication(base, { fullSyncMs: 60_000 });
-    this.runners = new TaskRunners(
-      { ...base, fetchStates: async () => {} },
-      { goneMs: GONE_MS, returnMs: RETURN_MS },
-    );
-    this.table.open();
-    this.runners.open();
-    const shared = new SharedTasks({
-      table: this.table,
-      runners: this.runners,
-      log,
-      language: fakeLanguage,
-    });
-    const fakes = fakeServices();
-    const services = {
-      store,
-      engine: this.engine,
-      topics: fakes.topics,
-      shared,
-      language: fakeLanguage,
+    this.features = wireMember({
       clock,
-      random,
-      log,
-      snapshots: {
-        delete: async (task: string) => void this.forgotten.push(task),
-        rename: async () => {},
-      },
+      random: new SeededRandom(seed),
+      log: logTo((entry) => this.logs.push(entry)),
+      store,
+      rpc: member,
+      membership: member,
+      hostname: `host${seed}`,
+      config,
+      handlerKinds: [],
+    }).features;
+    const { engine, placement, tasks } = this.features;
+    this.engine = new ObservedEngine(engine.engine);
+    this.table = placement.table;
+    this.runners = placement.runners;
+    this.tasks = tasks.tasks;
+    this.templates = tasks.templates;
+    this.clusterTasks = tasks.clusterTasks;
+    const forget = engine.snapshots.delete.bind(engine.snapshots);
+    engine.snapshots.delete = (task) => {
+      this.forgotten.push(task);
+      return forget(task);
     };
-    this.tasks = new TaskService(services);
-    this.templates = new TemplateService(services, this.tasks);
-    this.clusterTasks = new ClusterTasks({ ...this, ...services });
-    const { tasks, templates, clusterTasks } = this;
-    this.services = { ...fakes, ...services, tasks, templates, clusterTasks };
   }
 
-  async open(): Promise<void> {
-    await this.tasks.startEnabled();
-    await this.clusterTasks.open();
+  open(): Promise<void> {
+    return startTasks(this.features);
+  }
+
+  /** The API's dependencies. Those that have nothing to do with tasks are fakes. */
+  get services(): HttpServices {
+    const { tasks, templates, clusterTasks } = this;
+    const { services } = this.features.tasks;
+    this.#services ??= { ...fakeServices(), ...services, tasks, templates, clusterTasks };
+    return this.#services;
   }
 
   get running(): readonly string[] {
@@ -164,7 +160,7 @@ export class TaskCluster {
   /** Members whose engines run the task. */
   where(task: string): readonly number[] {
     return this.all.flatMap((site, i) =>
-      site.member.reachable && site.engine.isRunning(task) ? [i + 1] : [],
+      site.member.reachable && site.engine.running.has(task) ? [i + 1] : [],
     );
   }
 }

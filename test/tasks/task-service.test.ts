@@ -12,6 +12,7 @@ import { type FakeServices, fakeServices } from "#test/http/support/fake-service
 import { found } from "#test/support/until.ts";
 import type { ScriptResult } from "#tick/environment.ts";
 import { fakeLanguage } from "./fake-language.ts";
+import { TaskCluster } from "./task-cluster.ts";
 
 const change = (fields: object) => parseTaskChange(fields, fakeLanguage);
 const good = 'dbrp "d"."r" stream|from()';
@@ -336,20 +337,15 @@ describe("KeyedLock", () => {
 });
 
 describe("the saved state of a task", () => {
-  function saving() {
-    const deleted: string[] = [];
-    const fakes = fakeServices();
-    const snapshots = {
-      rename: async (from, to) => void deleted.push(`${from} to ${to}`),
-      delete: async (task: string): Promise<void> => {
-        deleted.push(task);
-      },
-    };
-    return { deleted, tasks: new TaskService({ ...fakes, language: fakeLanguage, snapshots }) };
+  async function saving() {
+    const { features, forgotten: deleted, tasks } = (await TaskCluster.open(1)).at(1);
+    const { snapshots } = features.engine;
+    snapshots.rename = async (from, to) => void deleted.push(`${from} to ${to}`);
+    return { deleted, tasks };
   }
 
   test("goes with the task", async () => {
-    const { deleted, tasks } = saving();
+    const { deleted, tasks } = await saving();
     await tasks.create(change({ id: "a", script: good, status: "enabled" }));
     await tasks.delete("a");
     await tasks.delete("unknown");
@@ -357,7 +353,7 @@ describe("the saved state of a task", () => {
   });
 
   test("moves to the task's new name, and stays when it is only disabled", async () => {
-    const { deleted, tasks } = saving();
+    const { deleted, tasks } = await saving();
     await tasks.create(change({ id: "a", script: good, status: "enabled" }));
     await tasks.update("a", change({ status: "disabled" }));
     expect(deleted).toEqual([]);

@@ -185,7 +185,7 @@ export class LoadRun {
     };
     // New tasks are not checked, so that the first start does not wait for the database.
     const error =
-      tasks.isExecuting(id) && status !== "disabled" ? await queryError?.(next) : undefined;
+      tasks.isExecuting(id) && status !== "disabled" ? await queryError(next) : undefined;
     if (error !== undefined) throw new Error(error);
     const keepsDbrps =
       old !== undefined &&

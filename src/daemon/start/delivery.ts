@@ -34,10 +34,14 @@ const ANONYMOUS_PREFIX = "main:";
 const isInline = (topic: string): boolean => topic.startsWith(ANONYMOUS_PREFIX);
 const isShared = (topic: string): boolean => !isInline(topic);
 
-export function openDelivery(member: Member, { alerts }: Alerting): Delivery {
+export function openDelivery(
+  member: Member,
+  { alerts }: Alerting,
+  startupWaitMs: number,
+): Delivery {
   const { registry, settings } = member;
   const parts = { ...member, alerts, stamps: new EventStamps(member) };
-  const ownership = makeOwnership(parts);
+  const ownership = makeOwnership(parts, startupWaitMs);
   registry.add({ open: () => alerts.setOwnership(ownership) });
   registry.add(ownership);
   const fullSyncMs = settings.fullSyncIntervalMs;
@@ -112,7 +116,7 @@ function syncStatistics({ membership }: Member, ownership: OwnershipService): re
     }));
 }
 
-function makeOwnership(parts: Deps): OwnershipService {
+function makeOwnership(parts: Deps, startupWaitMs: number): OwnershipService {
   const { alerts, clock, log, membership, settings } = parts;
   return new OwnershipService(
     {
@@ -133,6 +137,7 @@ function makeOwnership(parts: Deps): OwnershipService {
       boot: membership.boot,
       delayMs: settings.delayPerMemberMs,
       fullSyncMs: settings.fullSyncIntervalMs,
+      startupWaitMs,
       isInline,
       sharesInline: settings.deduplicateInline,
     },

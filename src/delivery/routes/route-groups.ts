@@ -234,7 +234,7 @@ export class RouteGroups {
       if (idleMs < keptMs) continue;
       this.records.remove(record);
       if (this.records.of(record.id).length === 0)
-        ownership.forgetAlert?.(RULES_TOPIC, TURN_PREFIX + record.id);
+        ownership.forgetAlert(RULES_TOPIC, TURN_PREFIX + record.id);
     }
   }
 

@@ -69,10 +69,7 @@ export class NodeTopics {
   }
 
   isBlank(topic: string): boolean {
-    return (
-      this.#context.topics.isBlank(topic) &&
-      this.#context.ownership.hasSharedEvents?.(topic) !== true
-    );
+    return this.#context.topics.isBlank(topic) && !this.#context.ownership.hasSharedEvents(topic);
   }
 
   takesSilentRecoveries(topic: string): boolean {
@@ -94,7 +91,7 @@ export class NodeTopics {
   /** Includes this member's own pending event, so that a task that starts now continues from it. */
   lastState(topic: string, id: string): EventState | undefined {
     const state = this.#context.topics.event(topic, id);
-    const own = this.#context.ownership.unaccepted?.(topic, id);
+    const own = this.#context.ownership.unaccepted(topic, id);
     return own && (state === undefined || isLater(own.time, state.time)) ? stateOf(own) : state;
   }
 
@@ -120,7 +117,7 @@ export class NodeTopics {
         if (state.level !== OK || !isFiring) this.#context.topics.restore(to, state);
       }
       putRecords(to);
-      this.#context.ownership.renumberInline?.(from, to);
+      this.#context.ownership.renumberInline(from, to);
     };
   }
 
@@ -140,11 +137,11 @@ export class NodeTopics {
   }
 
   taskStopped(task: string): void {
-    this.#context.ownership.taskStopped?.(task);
+    this.#context.ownership.taskStopped(task);
   }
 
   partitionLost(part: number): void {
-    this.#context.ownership.partitionLost?.(part);
+    this.#context.ownership.partitionLost(part);
   }
 
   closeInline(topic: string): void {

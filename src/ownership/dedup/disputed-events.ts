@@ -46,7 +46,7 @@ export class DisputedEvents {
     const { ports, self } = this.#deps;
     const { event, stamp } = pending;
     // A topic sync can show that a peer has raised the same event, before that peer's copy arrives.
-    const state = ports.stateOf?.(event);
+    const state = ports.stateOf(event);
     if (state && (state.raisedBy ?? self) !== self && compareStamps(stampOf(state), stamp) === 0) {
       pending.before = this.reportKnown(event);
       return "pass";

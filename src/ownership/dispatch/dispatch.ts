@@ -375,7 +375,7 @@ export class Dispatch {
     const { completions, persistence, ports, self } = this.#deps;
     // A removed member defers everything, while the cluster that it may rejoin still sends it.
     if (solo || this.#deps.isAlone() || event.resendTo !== undefined) return;
-    const entry = ports.entryIfReplacing?.(event, handler);
+    const entry = ports.entryIfReplacing(event, handler);
     if (entry === undefined) return;
     const { topic, id, time } = event;
     const stamp = { ...addDuration(time.ms, time.ns, -1), level: entry.sent?.level ?? OK };

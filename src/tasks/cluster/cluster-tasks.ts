@@ -30,11 +30,11 @@ export interface ClusterTasksDeps {
   readonly tasks: TaskService;
   readonly templates: TemplateService;
   readonly engine: Pick<EngineHost, "endpoint" | "nodeErrors" | "warnings" | "rules">;
-  /** True if the task's input is partitioned among members. Defaults to false. */
-  readonly isDivided?: (task: Pick<StoredTask, "dbrps">) => boolean;
+  /** True if the task's input is partitioned among members. */
+  readonly isDivided: (task: Pick<StoredTask, "dbrps">) => boolean;
   readonly clock: Clock;
   readonly log: Log;
-  readonly catchUp?: {
+  readonly catchUp: {
     awaitedTasks(): readonly string[];
     hasOutdatedAlerts(task: string): boolean;
     reasonOf(task: string): string;
@@ -100,11 +100,11 @@ export class ClusterTasks implements LocalTasks {
   }
 
   catchingUp(): readonly string[] {
-    return this.#deps.catchUp?.awaitedTasks().filter((id) => this.runs(id)) ?? [];
+    return this.#deps.catchUp.awaitedTasks().filter((id) => this.runs(id));
   }
 
   hasOutdatedAlerts(task: string): boolean {
-    return this.#deps.catchUp?.hasOutdatedAlerts(task) === true;
+    return this.#deps.catchUp.hasOutdatedAlerts(task);
   }
 
   blocked(): readonly string[] {
@@ -128,7 +128,7 @@ export class ClusterTasks implements LocalTasks {
 
   isDivided(id: string): boolean {
     const task = this.#deps.shared.task(id);
-    return task !== undefined && this.#deps.isDivided?.(task) === true;
+    return task !== undefined && this.#deps.isDivided(task);
   }
 
   show(id: string, view: View): string | undefined {

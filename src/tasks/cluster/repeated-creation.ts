@@ -12,10 +12,10 @@ export function repeatsCreation(
   task: StoredTask,
   { language, shared, sharesByDefault }: TaskServices,
 ): boolean {
-  if (task.cluster === undefined || (change.cluster ?? sharesByDefault) !== true) return false;
+  if (task.cluster === undefined || !(change.cluster ?? sharesByDefault)) return false;
   const [given, stored] = [change, task].map(({ dbrps }) => new Set(dbrps.map(formatDbrp)));
   return (
-    shared?.table.isFromPeer(taskKey(task.id)) === true &&
+    shared.table.isFromPeer(taskKey(task.id)) &&
     change.templateId === task.templateId &&
     (change.templateId !== "" || change.script === task.script) &&
     (change.status === "" || change.status === task.status) &&

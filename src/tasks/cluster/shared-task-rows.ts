@@ -7,7 +7,6 @@
  * lock.
  */
 
-import { failed } from "#lib/request-error.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { put, remove } from "#storage/store.ts";
 import type { Replicate, StartCheck, TaskServices } from "../ports.ts";
@@ -18,7 +17,7 @@ import {
   taskKind,
   templateKind,
 } from "../task-store.ts";
-import { type SharedTasks, taskKey, templateRow } from "./shared-tasks.ts";
+import { taskKey, templateRow } from "./shared-tasks.ts";
 
 /** A stored change. `replicate` sends it to the other members. */
 export interface TaskEdit {
@@ -77,7 +76,7 @@ export class SharedTaskRows {
     task: StoredTask,
     { check, again }: { readonly check: StartCheck; readonly again: boolean },
   ): Promise<TaskEdit> {
-    const shared = this.shared();
+    const shared = this.#services.shared;
     const renamed = old !== undefined && old.id !== task.id;
     const wasShared = old?.cluster !== undefined;
     if (!wasShared || renamed) await shared.checkIdIsFree(task.id);
@@ -109,7 +108,7 @@ export class SharedTaskRows {
 
   /** Deletes a cluster task for all members, and here. */
   async delete(id: string): Promise<Replicate> {
-    const replicate = await this.shared().save({ deleted: [taskKey(id)] }, []);
+    const replicate = await this.#services.shared.save({ deleted: [taskKey(id)] }, []);
     await this.#deps.forget(id);
     return replicate;
   }
@@ -120,7 +119,7 @@ export class SharedTaskRows {
   async follow(id: string): Promise<void> {
     const { store, shared, log } = this.#services;
     const row = store.table(taskKind).get(id);
-    const task = shared?.task(id);
+    const task = shared.task(id);
     if (row !== undefined && row.cluster === undefined) {
       if (task !== undefined) this.#reportShadowed(id);
       return;
@@ -141,16 +140,10 @@ export class SharedTaskRows {
 
   /** Returns this member's row of a task that another member has renamed. */
   #predecessorOf({ renamedFrom }: StoredTask): StoredTask | undefined {
-    if (renamedFrom === undefined || !this.shared().isDeleted(renamedFrom)) return undefined;
+    if (renamedFrom === undefined || !this.#services.shared.isDeleted(renamedFrom))
+      return undefined;
     const old = this.#services.store.table(taskKind).get(renamedFrom);
     return old?.cluster === undefined ? undefined : old;
-  }
-
-  /** Throws a `failed` `RequestError` if cluster tasks are not available. */
-  shared(): SharedTasks {
-    const { shared } = this.#services;
-    if (shared === undefined) throw failed("cluster tasks are not available here");
-    return shared;
   }
 
   /**
@@ -159,14 +152,14 @@ export class SharedTaskRows {
    */
   #templateToShare(id: string): StoredTemplate | undefined {
     const mine = this.#services.store.table(templateKind).get(id);
-    return mine !== undefined && this.shared().mustShare(mine) ? mine : undefined;
+    return mine !== undefined && this.#services.shared.mustShare(mine) ? mine : undefined;
   }
 
   /** A task made from a template uses the template version that is active on this member. */
   #scriptOf({ templateId, script, type }: StoredTask): Pick<StoredTask, "script" | "type"> {
     if (templateId === "") return { script, type };
     const mine = this.#services.store.table(templateKind).get(templateId);
-    const template = mine?.cluster === true ? mine : this.shared().template(templateId);
+    const template = mine?.cluster === true ? mine : this.#services.shared.template(templateId);
     return { script: template?.script ?? script, type: template?.type ?? type };
   }
 
@@ -175,7 +168,7 @@ export class SharedTaskRows {
    * start error, or "".
    */
   async #apply(task: StoredTask, check: StartCheck): Promise<string> {
-    const { runners } = this.shared();
+    const { runners } = this.#services.shared;
     const { engine, log } = this.#services;
     const isRunning = engine.isRunning(task.id);
     if (task.status === "disabled") {
@@ -209,7 +202,7 @@ export class SharedTaskRows {
 
   async #stopAndDropSnapshot(id: string): Promise<void> {
     await this.stop(id);
-    await this.#services.snapshots?.delete(id);
+    await this.#services.snapshots.delete(id);
   }
 
   #reportShadowed(id: string): void {

@@ -56,7 +56,7 @@ export interface LocalTasks {
   /**
    * True if the task's series are partitioned across members, so that it must run on all of them.
    */
-  isDivided?(task: string): boolean;
+  isDivided(task: string): boolean;
   /**
    * `show` and `endpoint` serve queries from other members. They return `undefined` if there is no
    * result.
@@ -64,8 +64,8 @@ export interface LocalTasks {
   show(task: string, view: "attributes" | "labels"): string | undefined;
   endpoint(task: string, endpoint: string): string | undefined;
   /** Returns the run state of the given tasks, or of all local tasks if the list is empty. */
-  runsOf?(tasks: readonly string[]): string;
-  statusOf?(query: StatusQuery): string;
+  runsOf(tasks: readonly string[]): string | undefined;
+  statusOf(query: StatusQuery): string | undefined;
 }
 
 export interface TaskRunnersDeps {
@@ -79,7 +79,7 @@ export interface TaskRunnersDeps {
   /** Fetches topic states from a member. Never rejects. */
   readonly fetchStates: (member: MemberId) => Promise<void>;
   /** Returns the first ID of a task that was renamed. */
-  readonly firstIdOf?: (task: string) => string | undefined;
+  readonly firstIdOf: (task: string) => string | undefined;
 }
 
 /**
@@ -100,8 +100,11 @@ const NO_TASKS: LocalTasks = {
   blocked: () => [],
   runs: () => false,
   owns: () => false,
+  isDivided: () => false,
   show: () => undefined,
   endpoint: () => undefined,
+  runsOf: () => undefined,
+  statusOf: () => undefined,
 };
 
 /** `tasks` are the only tasks that the change affects. Without it, the change affects all. */
@@ -216,7 +219,7 @@ export class TaskRunners {
 
   /** A renamed task stays on the members that have its state, provided that all members agree. */
   #placementKey(task: string): string {
-    const firstId = this.#deps.firstIdOf?.(task);
+    const firstId = this.#deps.firstIdOf(task);
     if (firstId === undefined) return task;
     const { members } = this.#deps.membership.view();
     return members.some((one) => firstMissingCapability(one, ["placement by first ID"]))
@@ -358,7 +361,7 @@ export class TaskRunners {
       const peerReport = this.#reports.get(member);
       return peerReport !== undefined && (peerReport.leaving || peerReport.blocked.has(task));
     };
-    const isEverywhere = this.#local.isDivided?.(task) === true;
+    const isEverywhere = this.#local.isDivided(task);
     return this.#placement.assignees(
       this.#placementKey(task),
       cannot,
@@ -431,9 +434,9 @@ export class TaskRunners {
       case "resolved":
         return { kind: "text", text: undefined };
       case "status":
-        return { kind: "text", text: local.statusOf?.(request.query) };
+        return { kind: "text", text: local.statusOf(request.query) };
       case "runs":
-        return { kind: "text", text: local.runsOf?.(request.tasks) };
+        return { kind: "text", text: local.runsOf(request.tasks) };
     }
   }
 

@@ -41,7 +41,7 @@ const OWN_MAX = 1_000;
 export interface TaskRunsDeps {
   readonly tasks: TaskService;
   readonly engine: Pick<EngineHost, "nodeErrors" | "warnings">;
-  readonly catchUp?: { reasonOf(task: string): string };
+  readonly catchUp: { reasonOf(task: string): string };
   readonly runners: Pick<TaskRunners, "present" | "askAll">;
 }
 
@@ -61,7 +61,7 @@ export class TaskRuns {
       if (task === undefined) return [];
       const { cluster, status, error } = task;
       const warnings = this.#deps.engine.warnings(id);
-      const catchingUp = this.#deps.catchUp?.reasonOf(id) ?? "";
+      const catchingUp = this.#deps.catchUp.reasonOf(id);
       return {
         id,
         isShared: cluster !== undefined,

@@ -12,12 +12,11 @@ import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
-import { FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
+import { promises } from "#test/cluster/rpc/fake-network.ts";
 import { fakeServices, withTransactions } from "#test/http/support/fake-services.ts";
 import { loneTasks } from "#test/http/support/lone-parts.ts";
 import { loneRoutes } from "#test/http/support/lone-routes.ts";
-import { MemoryStore } from "#test/support/memory-store.ts";
-import { TaskMemberSite } from "#test/tasks/task-cluster.ts";
+import { CAUGHT_UP } from "#test/tasks/lone-task-services.ts";
 import { type CliOptions, type Ran, runCli } from "../support.ts";
 
 const language = tickLanguage(offlineEnvironment());
@@ -110,16 +109,23 @@ export function definitionServices() {
 
 /** The same, for a member that supports cluster tasks. */
 export async function clusterServices(isRouted = false) {
-  const store = new MemoryStore();
   const base = servicesWithoutData();
   const routing = isRouted && { routes: loneRoutes(base, ["*"]), hasTaskTopics: true };
-  const services = { ...base, ...routing, language, store };
-  const site = new TaskMemberSite(new FakeNetwork().add(1), services.clock, 1, store);
-  const { table, runners } = site;
+  const services = { ...base, ...routing, language };
+  const { table, runners } = base.shared;
+  table.open();
+  runners.open();
   const shared = new SharedTasks({ table, runners, log: services.log, language });
   const tasks = new TaskService({ ...services, shared });
   const templates = new TemplateService({ ...services, shared }, tasks);
-  const clusterTasks = new ClusterTasks({ ...services, shared, tasks, templates });
+  const clusterTasks = new ClusterTasks({
+    ...services,
+    shared,
+    tasks,
+    templates,
+    catchUp: CAUGHT_UP,
+    isDivided: () => false,
+  });
   await clusterTasks.open();
   /** Waits until the cluster's definitions have become local tasks. */
   const settle = async (): Promise<void> => {

@@ -37,6 +37,8 @@ export class FakeMember implements Rpc {
   readonly id: MemberId;
   readonly answerers = new Map<string, Answerer>();
   readonly listeners: LinkListener[] = [];
+  readonly links = new Map<MemberId, "up" | "lost" | "refused">();
+  readonly boot: bigint;
   readonly changes: ((view: ClusterView) => void)[] = [];
   readonly #network: FakeNetwork;
   #view: ClusterView;
@@ -49,6 +51,7 @@ export class FakeMember implements Rpc {
 
   constructor(network: FakeNetwork, n: number) {
     this.#network = network;
+    this.boot = (network.get(memberId(n))?.boot ?? 0n) + 1n;
     this.id = memberId(n);
     this.#view = { clusterId: `own-${n}`, localId: this.id, initialized: false, members: [] };
     this.join(this.#view.clusterId, [n]);
@@ -123,7 +126,16 @@ export class FakeMember implements Rpc {
     this.listeners.push(listener);
   }
 
+  onClock(): void {}
+
+  isEncrypted(): boolean {
+    return false;
+  }
+
+  onEncrypted(): void {}
+
   tell(member: MemberId, state: "up" | "lost" | "refused"): void {
+    this.links.set(member, state);
     for (const listener of this.listeners) listener(member, state);
   }
 }

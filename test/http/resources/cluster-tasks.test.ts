@@ -4,6 +4,9 @@ import { TaskCluster, type TaskMemberSite } from "#test/tasks/task-cluster.ts";
 import { createApp } from "../support/checked-app.ts";
 
 const good = 'dbrp "d"."r" stream|from()';
+const dividing = `${good}|eval(lambda: 1 / "v").as('x')|httpOut('out')`;
+/** Three of the four points make `eval2` fail. */
+const POINTS = [0, 0, 0, 1].map((v, i) => `cpu v=${v}i ${i + 1}\n`).join("");
 
 async function call(
   site: TaskMemberSite,
@@ -22,6 +25,13 @@ async function call(
 
 type Json = Record<string, unknown>;
 
+async function write(cluster: TaskCluster, site: TaskMemberSite): Promise<void> {
+  const body = new TextEncoder().encode(POINTS);
+  const written = site.features.engine.engine.write({ db: "d", rp: "r", precision: "s", body });
+  await cluster.settle();
+  await written;
+}
+
 /** Three members, two of which run `a`; the third one. */
 async function opened(): Promise<{
   readonly cluster: TaskCluster;
@@ -29,12 +39,13 @@ async function opened(): Promise<{
   readonly other: TaskMemberSite;
 }> {
   const cluster = await TaskCluster.open(3);
-  const body = { id: "a", script: good, status: "enabled", cluster: true };
+  const body = { id: "a", script: dividing, status: "enabled", cluster: true };
   expect((await call(cluster.at(1), "POST", "/tasks", body)).status).toBe(200);
   await cluster.settle();
   const runners = cluster.all.filter(({ running }) => running.includes("a"));
   const other = cluster.all.find((site) => !runners.includes(site));
   if (other === undefined) throw new Error("three members with two runners have a third");
+  for (const site of runners) await write(cluster, site);
   return { cluster, runners, other };
 }
 
@@ -100,7 +111,7 @@ describe("a cluster task", () => {
 
   test("that does not start shows why on every member", async () => {
     const { cluster } = await opened();
-    await call(cluster.at(1), "PATCH", "/tasks/a", { script: `${good}|REFUSE()` });
+    await call(cluster.at(1), "PATCH", "/tasks/a", { script: `${good}|log().prefix('REFUSE')` });
     await call(cluster.at(1), "PATCH", "/tasks/a", { status: "disabled" });
     await call(cluster.at(1), "PATCH", "/tasks/a", { status: "enabled" });
     await cluster.settle();
@@ -153,6 +164,7 @@ describe("tasks of all members", () => {
   test("show where they run, with each member's statistics", async () => {
     const { cluster, other, runners } = await opened();
     await call(other, "POST", "/tasks", { id: "mine", script: good, status: "enabled" });
+    await write(cluster, other);
     for (const site of cluster.all) {
       const { json } = await call(site, "GET", "/cluster/tasks?task=a&task=mine&task=nope");
       const members = json["members"] as readonly (Json & { tasks: readonly Json[] })[];

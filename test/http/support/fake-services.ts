@@ -42,6 +42,7 @@ import { readChunk } from "#test/ingest/support/sent-points.ts";
 import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import { fakeLanguage } from "#test/tasks/fake-language.ts";
+import { loneTaskServices } from "#test/tasks/lone-task-services.ts";
 import { loneParts } from "./lone-parts.ts";
 
 export const CLUSTER_ID = "0b1c5e0e-7a1e-4b53-9a2e-2b8b7a3c1d11";
@@ -66,6 +67,10 @@ export class FakeEngine implements EngineHost {
     }
     this.running.set(task.id, task);
     return { kind: "started" as const };
+  }
+
+  startScript(task: TaskDefinition) {
+    return this.start(task);
   }
 
   async stop(id: string): Promise<void> {
@@ -352,11 +357,20 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
   const engine = new FakeEngine();
   const topics = fakeTopics();
   const random = new SeededRandom(7);
-  const taskServices = { store, engine, topics, language: fakeLanguage, clock, random, log };
+  const taskServices = loneTaskServices({
+    store,
+    engine,
+    topics,
+    language: fakeLanguage,
+    clock,
+    random,
+    log,
+  });
   const tasks = new TaskService(taskServices);
   const membership = new FakeMembership();
   const handlers = new FakeHandlers();
   return withTransactions({
+    ...taskServices,
     ...loneParts({ ...taskServices, tasks, membership }),
     engine,
     ackLinks: new AckLinks({ clock, random, log, publicUrl: "" }),

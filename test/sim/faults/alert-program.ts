@@ -1,37 +1,36 @@
 /**
- * The program that a member runs beside its membership, from the daemon's real parts: calls, joining, ownership, handlers,
- * topics.
+ * The process of one member in the alert simulator: the daemon's features over a virtual clock, disk
+ * and network. Handlers send to the simulation's endpoints.
  *
- * The parts are connected as in `daemon/start/delivery.ts`, over a virtual clock, disk and network; handlers send to the
- * simulation's endpoints. The checker sees the messages and answers of other members as they arrive, so that it knows what this
- * member knew without asking the parts that it checks.
+ * The checker sees the messages and answers of other members as they arrive, so that it knows what
+ * this member knew without asking the parts that it checks.
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
-import { defineHandler, type HandlerSpec } from "#alert/handler.ts";
+import type { HandlerKind } from "#alert/handler.ts";
+import { defineHandler } from "#alert/handler.ts";
 import { option, optionsSchema } from "#alert/option-schema.ts";
-import { Join } from "#cluster/join.ts";
-import { HANDOVER_MS } from "#cluster/limits.ts";
-import { memberView } from "#cluster/member-view.ts";
-import type { ClusterView, MemberId, MemberView, Rpc } from "#cluster/ports.ts";
-import { PeerPool } from "#cluster/rpc/peer-pool.ts";
+import type { MemberId, Rpc } from "#cluster/ports.ts";
+import type { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
-import type { Action, Input } from "#cluster/swim/io.ts";
-import { CALLS } from "#daemon/cluster/rpc-calls.ts";
-import { AlertService } from "#delivery/alert-service.ts";
+import type { Action } from "#cluster/swim/io.ts";
+import { startTasks } from "#daemon/features.ts";
+import type { AlertService } from "#delivery/alert-service.ts";
 import { DELIVERY_LIMITS } from "#delivery/limits.ts";
-import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
-import { TopicSync } from "#delivery/replication/topic-sync.ts";
+import type { HandlerReplication } from "#delivery/replication/handler-replication.ts";
+import type { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { EventStamps } from "#ownership/event-stamps.ts";
-import { OwnershipService } from "#ownership/ownership-service.ts";
+import type { EventSink } from "#ownership/contract.ts";
+import type { EventStamps } from "#ownership/event-stamps.ts";
+import type { OwnershipService } from "#ownership/ownership-service.ts";
 import type { Batch, LogSyncResponse } from "#ownership/protocol/peer-messages.ts";
 import { alertCompletions } from "#ownership/tables.ts";
+import { configOf, type WiredMember, wireMember } from "#test/support/wired-member.ts";
 import type { Endpoints } from "../world/endpoints.ts";
 import { MemberClock } from "../world/member-clock.ts";
 import { MemberStore, type Platter } from "../world/member-store.ts";
-import { RpcWires, rpcPort } from "../world/rpc-wires.ts";
+import { SimMembership } from "../world/membership.ts";
 import type { Program, SimMember, World } from "../world/sim-member.ts";
 
 /** The steps of a member's alerts that the checker sees. */
@@ -66,9 +65,13 @@ const BUSY_ONE_IN = 10;
 /** The calls that a busy member refuses; their callers have to repeat them. */
 const BUSY_CALLS: ReadonlySet<string> = new Set(["deliver-alerts", "pull-completions"]);
 
-interface Waiter {
-  readonly holds: () => boolean;
-  readonly resolve: (held: boolean) => void;
+const config = configOf('alert = { history-retention = "0s" }');
+
+interface Parts {
+  readonly platter: Platter;
+  readonly options: AlertOptions;
+  readonly endpoints: Endpoints;
+  readonly witness: AlertWitness;
 }
 
 export class AlertProgram implements Program {
@@ -78,200 +81,67 @@ export class AlertProgram implements Program {
   readonly replication: HandlerReplication;
   readonly topicSync: TopicSync;
   readonly rpc: PeerPool;
-  readonly join: Join;
+  readonly membership: SimMembership;
   readonly clock: MemberClock;
   readonly store: MemberStore;
   /** Tasks run: states were taken over and what was left unsettled is taken up. */
   ready = false;
-  readonly #member: SimMember;
-  readonly #wires: RpcWires;
-  readonly #listeners: ((view: ClusterView) => void)[] = [];
-  readonly #waiters = new Set<Waiter>();
-  #view: ClusterView | undefined;
-  #gone = false;
+  readonly #wired: WiredMember;
+  /** The checker polls the completions, and decoding them takes a tenth of a run. */
+  #completions: { readonly commits: number; readonly all: ReadonlyMap<string, string> } | undefined;
 
-  constructor(
-    world: World,
-    member: SimMember,
-    boot: number,
-    parts: {
-      readonly platter: Platter;
-      readonly options: AlertOptions;
-      readonly endpoints: Endpoints;
-      readonly witness: AlertWitness;
-    },
-  ) {
-    const { options, endpoints, witness } = parts;
-    this.#member = member;
+  constructor(world: World, member: SimMember, boot: number, parts: Parts) {
+    const { options, witness } = parts;
     const clock = new MemberClock(world.clock, member, boot);
-    this.clock = clock;
     const random = new SeededRandom(world.seed * 31 + member.index * 7907 + boot);
-    const log = silentLog;
-    const store = new MemberStore(world, member, boot, parts.platter);
-    this.store = store;
-    this.#wires = new RpcWires(world, member, boot);
-    const processBoot = member.swim?.boot ?? 0n;
-    this.rpc = new PeerPool(clock, random, log, {
-      bind: { host: "", port: rpcPort(member.address) },
-      boot: processBoot,
-      calls: CALLS,
-      isRemoved: (id) => member.swim?.entry(id)?.rank === 4,
-      onRemoved: (by) => member.input({ kind: "sync", with: by }),
-      sockets: this.#wires,
-    });
+    const common = { clock, random, log: silentLog };
+    // A removed member is not suspended, so the checker can require that it sends what it raises.
+    const membership = new SimMembership(world, member, { ...common, onRemoved: () => {} });
+    const { rpc } = membership;
     const dice = new SeededRandom(world.seed * 17 + member.index * 6151 + boot);
     const isBusy = (call: string): boolean =>
       world.mischief !== undefined && BUSY_CALLS.has(call) && dice.below(BUSY_ONE_IN) === 0;
-    const rpc = watched(this.rpc, member, { witness, isBusy });
-    const kind = defineHandler<{
-      readonly name?: string;
-      readonly set?: string;
-      readonly remind?: bigint | number;
-    }>({
-      kind: "endpoint",
-      doc: "An endpoint of the simulation.",
-      options: optionsSchema({
-        name: option.text("The endpoint."),
-        set: option.text("Tells sets of handlers apart."),
-        remind: option.duration("It forgets alerts that it does not hear of as often."),
-      }),
-      external: true,
-      tick: {
-        property: {
-          name: "endpoint",
-          params: ["string"],
-          doc: "Tells the endpoint h.",
-          opens: { goType: "*pipeline.EndpointHandler", properties: [] },
-        },
-        optionsOf: ({ args }) => ({ name: "h", set: JSON.stringify(args) }),
-      },
-      open: ({ name = "", remind }) => ({
-        ...(remind === undefined ? {} : { remindMs: () => Number(remind) / 1e6 }),
-        receiver: () => endpoints.receiverOf(name, member.index),
-        async send({ event }, signal) {
-          const outcome = await endpoints.request(member, boot, { name, event, signal });
-          // An answer to a send that was given up reaches nobody.
-          const isHeard = outcome.kind === "sent" && !signal.aborted;
-          if (isHeard) witness.finishedSend(member, event, name);
-          return outcome;
-        },
-      }),
-    });
-    const attemptTimeoutMs = Math.min(DELIVERY_LIMITS.attemptTimeoutMs, 3 * options.delayMs);
-    this.alerts = new AlertService({
-      kinds: [kind],
-      services: {
-        clock,
-        log,
-        server: { hostname: `m${member.index}`, clusterId: "", serverId: member.id },
-        section: () => undefined,
-      },
-      database: store,
-      clock,
-      random,
-      log,
+    watchCalls(rpc, member, { witness, isBusy });
+    this.clock = clock;
+    this.membership = membership;
+    this.rpc = rpc;
+    this.store = new MemberStore(world, member, boot, parts.platter);
+    this.#wired = wireMember({
+      ...common,
+      store: this.store,
+      hostname: `m${member.index}`,
+      membership,
+      rpc,
+      leave: (handOver) => membership.leave(handOver),
+      config: { ...config, alert: { ...config.alert, "topic-buffer-length": options.waitingMax } },
+      settings: { delayPerMemberMs: options.delayMs, fullSyncIntervalMs: options.fullSyncMs },
+      handlerKinds: [endpointKind(member, boot, parts)],
       limits: {
-        ...DELIVERY_LIMITS,
-        attemptTimeoutMs,
-        waitingMax: options.waitingMax,
+        attemptTimeoutMs: Math.min(DELIVERY_LIMITS.attemptTimeoutMs, 3 * options.delayMs),
         inFlightMax: options.inFlightMax,
       },
     });
-    const { fullSyncMs, delayMs } = options;
-    this.stamps = new EventStamps({ clock, log, store, membership: this });
-    const { stamps } = this;
-    const shared = { clock, random, log, store, rpc, membership: this, stamps };
-    const { alerts } = this;
-    this.ownership = new OwnershipService(
-      {
-        ...shared,
-        receiver: {
-          accept: (event, order, isShared, only) => {
-            if (order !== "own") witness.accepted(member, event);
-            return alerts.sink.accept(event, order === "own" ? order : "data time", isShared, only);
-          },
-          record: (event) => alerts.sink.record(event),
-          overruled: (...seen) => alerts.sink.overruled(...seen),
-          levelBefore: (event) => alerts.sink.levelBefore(event),
-          takenOver: (event) => alerts.sink.takenOver(event),
-          acceptedEarlier: (event, before) => alerts.sink.acceptedEarlier(event, before),
-          send: (ticket, event, handler, mayBeSent) => {
-            witness.started(member, event, handler);
-            alerts.sink.send(ticket, event, handler, mayBeSent);
-          },
-          cancel: (ticket) => alerts.sink.cancel(ticket),
-          waitOf: (ticket) => alerts.sink.waitOf(ticket),
-          adoptRate: (topic, handler, pace) => alerts.sink.adoptRate(topic, handler, pace),
-          ended: (...end) => alerts.sink.ended(...end),
-          learned: (...completion) => alerts.sink.learned(...completion),
-          ownersChanged: () => alerts.sink.ownersChanged(),
-          recovered: () => alerts.sink.recovered(),
-          leaving: (why) => alerts.sink.leaving(why),
-        },
-        settledByOwners: (...settled) => alerts.topics.settledByOwners(...settled),
-      },
-      {
-        boot: processBoot,
-        delayMs,
-        fullSyncMs,
-        isInline: (topic) => topic.startsWith("main:"),
-      },
-    );
-    this.replication = new HandlerReplication(
-      {
-        ...shared,
-        table: alerts.handlers,
-        owners: (topic) => this.ownership.owners(topic).home,
-        deleteTopic: (topic, deletion) => alerts.topics.delete(topic, deletion),
-        restoreDeletion: (topic, before) => alerts.topics.recallDeletion(topic, before),
-      },
-      { fullSyncMs },
-    );
-    this.topicSync = new TopicSync({ ...shared, states: alerts.topics, isShared: () => true });
-    this.replication.onSynced((other) => {
-      this.ownership.handlersKnown();
-      void this.topicSync.sync(other);
-    });
-    alerts.setOwnership(this.ownership);
-    this.ownership.open();
-    this.replication.open();
-    this.topicSync.open();
-    this.rpc.onConnectionChange((other, state) => witness.link(member, other, state));
-    this.rpc.open(this);
-    this.join = this.#makeJoin();
-    void this.topicSync.settled().then(() => {
-      this.ownership.recover();
+    const { features, registry } = this.#wired;
+    this.alerts = features.alerting.alerts;
+    this.stamps = features.delivery.stamps;
+    this.ownership = features.delivery.ownership;
+    this.replication = features.delivery.handlers;
+    this.topicSync = features.delivery.topicSync;
+    watchSink(this.alerts.sink, member, witness);
+    rpc.onConnectionChange((other, state) => witness.link(member, other, state));
+    membership.open(registry);
+    void startTasks(features).then(() => {
       this.ready = true;
     });
   }
 
-  view(): ClusterView {
-    this.#view ??= this.#makeView();
-    return this.#view;
-  }
-
-  onChange(listener: (view: ClusterView) => void): void {
-    this.#listeners.push(listener);
-  }
-
   stepped(actions: readonly Action[]): void {
-    for (const action of actions) {
-      if (action.kind === "gone") this.#gone = true;
-      if (action.kind !== "view") continue;
-      this.#view = undefined;
-      const view = this.view();
-      for (const listener of this.#listeners) listener(view);
-    }
-    for (const waiter of this.#waiters) {
-      if (!waiter.holds()) continue;
-      this.#waiters.delete(waiter);
-      waiter.resolve(true);
-    }
+    this.membership.stepped(actions);
   }
 
   killed(withHost: boolean): void {
     if (!withHost) this.store.keepWritten();
-    this.#wires.kill();
+    this.membership.killed();
   }
 
   unsynced(): ReturnType<Program["unsynced"]> {
@@ -283,12 +153,9 @@ export class AlertProgram implements Program {
   }
 
   /** SIGTERM: leaves as the daemon does; the process ends after it. */
-  async stop(): Promise<void> {
-    const member = this.#member;
-    member.input({ kind: "leave" });
-    await this.#within(HANDOVER_MS, this.ownership.handOver("leaving"));
-    member.input({ kind: "depart" });
-    await this.#until(() => this.#gone, 1_500);
+  stop(): Promise<void> {
+    this.ready = false;
+    return this.#wired.close();
   }
 
   /** A task with handlers of its own runs here. */
@@ -299,13 +166,12 @@ export class AlertProgram implements Program {
     ]);
   }
 
-  createHandler(spec: HandlerSpec, force = true): Promise<unknown> {
-    return this.replication.create(spec, force);
-  }
-
   /** Newest completion per (topic, event ID, handler), as this member has it on disk. */
-  completions(): Map<string, string> {
+  completions(): ReadonlyMap<string, string> {
+    const { commits } = this.store;
+    if (this.#completions?.commits === commits) return this.#completions.all;
     const all = new Map<string, string>();
+    this.#completions = { commits, all };
     for (const [, { topic, id, handlers }] of this.store.table(alertCompletions).entries()) {
       for (const [handler, { stamp }] of Object.entries(handlers)) {
         all.set(`${topic}/${id}/${handler}`, `${stamp.ms}.${stamp.ns}.${stamp.level}`);
@@ -323,105 +189,89 @@ export class AlertProgram implements Program {
     }
     return all;
   }
-
-  #makeJoin(): Join {
-    const member = this.#member;
-    const { swim } = member;
-    if (swim === undefined) throw new Error("no process");
-    return new Join({
-      swim,
-      clock: this.clock,
-      log: silentLog,
-      rpc: this.rpc,
-      listen: async () => {},
-      input: (input) => member.input(input),
-      durable: (input) => this.#durable(input),
-      until: (holds, waitMs) => this.#until(holds, waitMs),
-      clusterIdChanged: () => Promise.resolve(),
-      caughtUp: async (other) => {
-        if (!(await this.replication.untilEqual(other, 30_000))) throw new Error("lacks handlers");
-      },
-      rejectJoin: () => undefined,
-      handOver: (why) => this.#within(HANDOVER_MS, this.ownership.handOver(why)),
-    });
-  }
-
-  #durable(input: Input): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#member.whenDurable(resolve);
-    this.#member.input(input);
-    return promise;
-  }
-
-  #until(holds: () => boolean, waitMs: number): Promise<boolean> {
-    if (holds()) return Promise.resolve(true);
-    const { promise, resolve } = Promise.withResolvers<boolean>();
-    const waiter = { holds, resolve };
-    this.#waiters.add(waiter);
-    this.clock.after(waitMs, () => {
-      if (this.#waiters.delete(waiter)) resolve(holds());
-    });
-    return promise;
-  }
-
-  async #within(ms: number, work: Promise<void>): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const cancel = this.clock.after(ms, resolve);
-    work.then(resolve, resolve);
-    await promise;
-    cancel();
-  }
-
-  #makeView(): ClusterView {
-    const { swim } = this.#member;
-    if (swim === undefined) throw new Error("no process");
-    const members: MemberView[] = [];
-    for (const entry of swim.entries()) {
-      const view = memberView(entry);
-      if (view !== undefined) members.push(view);
-    }
-    members.sort((a, b) => a.joined - b.joined || (a.id < b.id ? -1 : 1));
-    const { clusterId, id, initialized } = swim;
-    return { clusterId, localId: id, initialized, members };
-  }
 }
 
 function text({ time, level }: EventState): string {
   return `${time.ms}.${time.ns}.${level}`;
 }
 
+function endpointKind(member: SimMember, boot: number, { endpoints, witness }: Parts): HandlerKind {
+  return defineHandler<{
+    readonly name?: string;
+    readonly set?: string;
+    readonly remind?: bigint | number;
+  }>({
+    kind: "endpoint",
+    doc: "An endpoint of the simulation.",
+    options: optionsSchema({
+      name: option.text("The endpoint."),
+      set: option.text("Tells sets of handlers apart."),
+      remind: option.duration("It forgets alerts that it does not hear of as often."),
+    }),
+    external: true,
+    tick: {
+      property: {
+        name: "endpoint",
+        params: ["string"],
+        doc: "Tells the endpoint h.",
+        opens: { goType: "*pipeline.EndpointHandler", properties: [] },
+      },
+      optionsOf: ({ args }) => ({ name: "h", set: JSON.stringify(args) }),
+    },
+    open: ({ name = "", remind }) => ({
+      ...(remind === undefined ? {} : { remindMs: () => Number(remind) / 1e6 }),
+      receiver: () => endpoints.receiverOf(name, member.index),
+      async send({ event }, signal) {
+        const outcome = await endpoints.request(member, boot, { name, event, signal });
+        // An answer to a send that was given up reaches nobody.
+        const isHeard = outcome.kind === "sent" && !signal.aborted;
+        if (isHeard) witness.finishedSend(member, event, name);
+        return outcome;
+      },
+    }),
+  });
+}
+
+/** Shows the witness which events the member accepts, and which sends it starts. */
+function watchSink(sink: EventSink, member: SimMember, witness: AlertWitness): void {
+  const { accept, send } = sink;
+  sink.accept = (event, order, ...rest) => {
+    if (order !== "own") witness.accepted(member, event);
+    return accept.call(sink, event, order, ...rest);
+  };
+  sink.send = (ticket, event, handler, ...rest) => {
+    witness.started(member, event, handler);
+    send.call(sink, ticket, event, handler, ...rest);
+  };
+}
+
 /**
- * The same calls; what comes in about completions is shown to the witness before the parts get it. In runs with mischief a
- * call may be refused for now: the one way in which a batch is not delivered while its connection lasts.
+ * Shows the witness what arrives about completions, before the member gets it. In runs with mischief,
+ * a call may be refused as busy, which is the only way to lose a batch while its connection lasts.
  */
-function watched(
-  rpc: PeerPool,
+function watchCalls(
+  rpc: Rpc,
   member: SimMember,
   how: { readonly witness: AlertWitness; readonly isBusy: (call: string) => boolean },
-): Rpc {
+): void {
   const { witness, isBusy } = how;
-  return {
-    async call(to, type, payload, timeoutMs) {
-      const answer = await rpc.call(to, type, payload, timeoutMs);
-      if (type === "pull-completions") {
-        const page = answer as LogSyncResponse;
-        witness.heard(member, page);
-        if (page.next === 0) witness.pulled(member);
-      }
-      return answer;
-    },
-    callAddress: (address, type, payload, timeoutMs) =>
-      rpc.callAddress(address, type, payload, timeoutMs),
-    notify: (to, type, payload) => rpc.notify(to, type, payload),
-    handle: (type, answer) =>
-      rpc.handle(type, (from, payload) => {
-        if (isBusy(type)) {
-          witness.busy(member, from);
-          throw new RpcError("busy", `${type}: too many calls in flight`);
-        }
-        if (type === "deliver-alerts") witness.heard(member, payload as Batch);
-        return answer(from, payload);
-      }),
-    onConnectionChange: (listener) => rpc.onConnectionChange(listener),
+  const { call, handle } = rpc;
+  rpc.call = async (to, type, ...rest) => {
+    const answer = await call.call(rpc, to, type, ...rest);
+    if (type === "pull-completions") {
+      const page = answer as LogSyncResponse;
+      witness.heard(member, page);
+      if (page.next === 0) witness.pulled(member);
+    }
+    return answer;
   };
+  rpc.handle = (type, answer) =>
+    handle.call(rpc, type, (from, payload) => {
+      if (isBusy(type)) {
+        witness.busy(member, from);
+        throw new RpcError("busy", `${type}: too many calls in flight`);
+      }
+      if (type === "deliver-alerts") witness.heard(member, payload as Batch);
+      return answer(from, payload);
+    });
 }

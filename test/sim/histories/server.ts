@@ -1,36 +1,27 @@
 /** The process of one member: the daemon's features over a virtual clock, disk and network. */
 
 import type { ClusterSettings } from "#config/cluster-settings.ts";
-import { clusterSettings } from "#config/cluster-settings.ts";
-import { loadConfig } from "#config/load.ts";
-import { ConfigService } from "#config/overrides/overrides.ts";
-import { openFeatures, startTasks } from "#daemon/features.ts";
-import { Registry } from "#daemon/member.ts";
+import { startTasks } from "#daemon/features.ts";
 import type { Tasks } from "#daemon/start/tasks.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
-import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { BatchSource } from "#engine/io-ports.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
 import { publish } from "#handlers/kinds/publish.ts";
-import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import { Suspension } from "#ownership/suspension.ts";
-import { OfflinePorts } from "#replay/test-runner/offline-ports.ts";
 import type { SilenceService } from "#silences/silence-service.ts";
+import { configOf, type WiredMember, wireMember } from "#test/support/wired-member.ts";
 import { MemberClock } from "../world/member-clock.ts";
+import { SimMembership } from "../world/membership.ts";
 import type { Program, SimMember, World } from "../world/sim-member.ts";
 import { KillableStore } from "./disk.ts";
-import { SimMembership } from "./membership.ts";
 import type { Receivers } from "./receivers.ts";
 
-const CONFIG = `data_dir = "/unused"
+const config = configOf(`
 alert = { delay-per-member = "5s", full-sync-interval = "20s", history-retention = "0s", task-topics = true }
-task = { snapshot-interval = "7s" }`;
-const { config } = loadConfig({ file: { path: "kapacitor.conf", text: CONFIG } });
-const SETTINGS = clusterSettings(config);
+task = { snapshot-interval = "7s" }`);
 const ATTEMPT_TIMEOUT_MS = 10_000;
 
 export interface ServerDeps {
@@ -56,49 +47,36 @@ export class Server implements Program {
   /** The API would be listening. */
   isReady = false;
   readonly #store: KillableStore;
-
-  readonly #closers = new Closers();
+  readonly #wired: WiredMember;
 
   constructor(world: World, member: SimMember, deps: ServerDeps) {
     const { receivers, log, partitioned = [], onStorageOperation } = deps;
     const clock = new MemberClock(world.clock, member, member.boot);
     const random = new SeededRandom(world.seed * 31 + member.index * 7907 + member.boot);
     const store = new KillableStore(member.platter, clock, onStorageOperation);
-    const server = { hostname: `m${member.index}`, clusterId: "", serverId: member.id };
     const common = { clock, random, log };
-    const closers = this.#closers;
     this.clock = clock;
     this.#store = store;
-    const suspension = new Suspension({ store, log, clock });
-    const onRemoved = (): void => suspension.begin();
+    const onRemoved = (): void => this.#wired.suspension.begin();
     this.membership = new SimMembership(world, member, { ...common, onRemoved });
 
-    const base = {
-      run: { clock, random },
-      log,
+    const { membership } = this;
+    this.#wired = wireMember({
+      ...common,
       store,
       config,
-      server: { ...server, publicUrl: "" },
-      identity: { serverId: member.id },
-      overrides: new ConfigService({ config, store, clock, log }),
-    };
-    const { membership } = this;
-    const registry = new Registry(closers);
-    const ports = {
+      hostname: `m${member.index}`,
       membership,
       rpc: membership.rpc,
-      registry,
-      settings: { ...SETTINGS, ...deps.settings },
-      suspension,
-      leave: () => membership.leave(() => registry.handOver("leaving")),
-      canConnect: deps.canConnect ?? (async () => true),
+      settings: deps.settings,
+      leave: (handOver) => membership.leave(handOver),
+      canConnect: deps.canConnect,
       handlerKinds: [receivers.kindFor(member, clock), oncall, publish],
-      deliveryLimits: { ...DELIVERY_LIMITS, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS },
-      functions: { nodes: new Map(), infos: new Map() },
-      io: { ...new OfflinePorts(false), ...(deps.queries && { queries: deps.queries(clock) }) },
+      limits: { attemptTimeoutMs: ATTEMPT_TIMEOUT_MS },
+      io: deps.queries && { queries: deps.queries(clock) },
       partitioned,
-    };
-    const features = openFeatures(base, ports, closers);
+    });
+    const { features, registry } = this.#wired;
     this.alerts = features.alerting.alerts;
     this.silences = features.silencing.silences;
     this.engine = features.engine.engine;
@@ -122,7 +100,7 @@ export class Server implements Program {
   /** Shuts down as on SIGTERM. The caller then ends the process. */
   async stop(): Promise<void> {
     this.isReady = false;
-    await this.#closers.close();
+    await this.#wired.close();
     this.#store.commitNow();
   }
 

@@ -25,6 +25,7 @@ export function copyPlatter(platter: Platter): Platter {
 }
 
 export class MemberStore implements Store {
+  commits = 0;
   readonly #world: World;
   readonly #member: SimMember;
   readonly #boot: number;
@@ -58,6 +59,7 @@ export class MemberStore implements Store {
     if (writes.length === 0) return;
     const { clock } = this.#world;
     const encoded = encodeWrites(writes, () => true);
+    this.commits++;
     void this.#live.commit(writes);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.#durableAt = Math.max(this.#durableAt, clock.now + this.#member.diskDelayMs);

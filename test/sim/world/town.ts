@@ -195,7 +195,7 @@ export class Town {
 
   /** `member remove`, as typed at `by`. */
   remove(by: SimMember, member: SimMember): Error | undefined {
-    const result = this.do(by, (program) => program.join.remove(member.id));
+    const result = this.do(by, (program) => program.membership.remove(member));
     return result instanceof Error ? result : undefined;
   }
 

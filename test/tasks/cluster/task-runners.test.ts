@@ -36,6 +36,7 @@ class Site implements LocalTasks {
         log: logTo(() => {}),
         rpc: member,
         membership: member,
+        firstIdOf: () => undefined,
         fetchStates: (from) => {
           this.synced.push(from);
           return this.fetched;
@@ -44,6 +45,10 @@ class Site implements LocalTasks {
       { goneMs: GONE, returnMs: RETURN },
     );
     this.runners.open();
+  }
+
+  isDivided(): boolean {
+    return false;
   }
 
   async join(): Promise<void> {

@@ -12,8 +12,8 @@ import type { Registry } from "#daemon/member.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import { RpcWires, rpcPort } from "../world/rpc-wires.ts";
-import type { SimMember, World } from "../world/sim-member.ts";
+import { RpcWires, rpcPort } from "./rpc-wires.ts";
+import type { SimMember, World } from "./sim-member.ts";
 
 const POLL_MS = 5;
 const DEPART_MS = 1_500;
@@ -70,7 +70,9 @@ export class SimMembership {
         }),
       until: (holds, waitMs) => this.#until(holds, waitMs),
       clusterIdChanged: () => Promise.resolve(),
-      caughtUp: async (other) => void (await registry.syncWith(other, 30_000)),
+      caughtUp: async (other) => {
+        if (!(await registry.syncWith(other, 30_000))) throw new Error("the tables still differ");
+      },
       rejectJoin: () => undefined,
       handOver: (why) => registry.handOver(why),
     });

@@ -1,0 +1,73 @@
+/** A member that is wired by `openFeatures`, as in the daemon. A test supplies only its ports. */
+
+import type { HandlerKind } from "#alert/handler.ts";
+import { type ClusterSettings, clusterSettings } from "#config/cluster-settings.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import { loadConfig } from "#config/load.ts";
+import { ConfigService } from "#config/overrides/overrides.ts";
+import { type Features, type MemberPorts, openFeatures } from "#daemon/features.ts";
+import { type Member, Registry } from "#daemon/member.ts";
+import { DELIVERY_LIMITS, type DeliveryLimits } from "#delivery/limits.ts";
+import { Closers } from "#lib/closers.ts";
+import { STARTUP_WAIT_MS } from "#ownership/limits.ts";
+import { Suspension } from "#ownership/suspension.ts";
+import { OfflinePorts } from "#replay/test-runner/offline-ports.ts";
+
+export interface TestPorts
+  extends Pick<Member, "clock" | "random" | "log" | "store" | "membership" | "rpc">,
+    Partial<Pick<MemberPorts, "canConnect" | "io" | "partitioned" | "startupWaitMs">> {
+  readonly hostname: string;
+  readonly config: DaemonConfig;
+  /** Replaces settings of `config`. */
+  readonly settings?: Partial<ClusterSettings>;
+  readonly handlerKinds: readonly HandlerKind[];
+  readonly limits?: Partial<DeliveryLimits>;
+  /** Announces the member's departure, and calls `handOver` meanwhile. */
+  leave?(handOver: () => Promise<void>): Promise<void>;
+}
+
+export interface WiredMember {
+  readonly features: Features;
+  readonly registry: Registry;
+  readonly suspension: Suspension;
+  /** Shuts down as on SIGTERM. */
+  close(): Promise<void>;
+}
+
+export function configOf(text = ""): DaemonConfig {
+  const file = { path: "kapacitor.conf", text: `data_dir = "/unused"\n${text}` };
+  return loadConfig({ file }).config;
+}
+
+/** The caller then connects the member, and calls `startTasks`. */
+export function wireMember(ports: TestPorts): WiredMember {
+  const { clock, config, hostname, log, membership, random, store } = ports;
+  const { canConnect = async () => true, leave = (handOver) => handOver() } = ports;
+  const serverId = membership.view().localId;
+  const closers = new Closers();
+  const registry = new Registry(closers);
+  const suspension = new Suspension({ store, log, clock });
+  const base = {
+    run: { clock, random },
+    log,
+    store,
+    config,
+    server: { hostname, clusterId: "", serverId, publicUrl: "" },
+    identity: { serverId },
+    overrides: new ConfigService({ config, store, clock, log }),
+  };
+  const memberPorts = {
+    startupWaitMs: STARTUP_WAIT_MS,
+    ...ports,
+    registry,
+    suspension,
+    canConnect,
+    settings: { ...clusterSettings(config), ...ports.settings },
+    leave: () => leave(() => registry.handOver("leaving")),
+    deliveryLimits: { ...DELIVERY_LIMITS, ...ports.limits },
+    functions: { nodes: new Map(), infos: new Map() },
+    io: { ...new OfflinePorts(false), ...ports.io },
+  };
+  const features = openFeatures(base, memberPorts, closers);
+  return { features, registry, suspension, close: () => closers.close() };
+}
