@@ -172,10 +172,18 @@ export class AlertRun {
     return undefined;
   }
 
+  /**
+   * A producer may lag, but raises the events of one alert in order. It would otherwise treat the
+   * older event as a late point, which is a new change. `reference/` simulates late points.
+   */
   begin(start: number): void {
+    const lastAt = new Map<string, number>();
     for (const event of this.plan.events) {
       for (const { member, after } of event.by) {
-        this.#world?.clock.at(start + event.at + after, () => this.raise(member, event));
+        const key = `${member} ${event.topic} ${event.id}`;
+        const at = Math.max(start + event.at + after, lastAt.get(key) ?? 0);
+        lastAt.set(key, at);
+        this.#world?.clock.at(at, () => this.raise(member, event));
       }
     }
   }

@@ -65,7 +65,7 @@ export function drawAlertPlan(random: Random, frame: Frame): AlertPlan {
     const id = `id${random.below(ids)}`;
     const last = events.findLast((event) => event.topic === topic && event.id === id);
     const level = nextLevel(random, last?.level ?? 0);
-    // Simulated members have no event sequencer, which moves an event that would sort too early.
+    // The checker orders events by data time and level, so a lower level needs a later time.
     const at = last !== undefined && time <= last.at && level < last.level ? last.at + 1 : time;
     const all = producers.get(topic) ?? [0];
     const by = all.filter(() => random.float() >= misses);

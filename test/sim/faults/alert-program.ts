@@ -153,9 +153,10 @@ export class AlertProgram implements Program {
   }
 
   /** SIGTERM: leaves as the daemon does; the process ends after it. */
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.ready = false;
-    return this.#wired.close();
+    await this.#wired.close();
+    this.store.commitNow();
   }
 
   /** A task with handlers of its own runs here. */

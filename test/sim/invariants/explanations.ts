@@ -144,12 +144,24 @@ export class Explanations {
     if (older.some(({ acceptedAt = 0 }) => acceptedAt > lastAt)) return true;
     const [first, ...others] = earlier;
     if (first === undefined || others.length > 0) return false;
+    if (older.some((one) => this.#seemsCrossed(one, first))) return true;
     return older.some(
       ({ answeredAt = Number.POSITIVE_INFINITY, member, startedAt }) =>
         member !== first.member &&
         DATA_TIME + answeredAt >= send.time &&
         this.#happened.some(({ from, to }) => from <= first.startedAt && to >= startedAt),
     );
+  }
+
+  /**
+   * A request began on one member just after an older one had ended on another, but earlier by their
+   * drifting clocks. The members cannot tell this from crossed requests.
+   */
+  #seemsCrossed({ answeredAt, member }: Send, next: Send): boolean {
+    if (answeredAt === undefined || answeredAt > next.startedAt) return false;
+    const drifted = (at: number, index: number): number =>
+      at * (1 + (this.#frame.members[index]?.driftPpm ?? 0) / 1e6);
+    return drifted(answeredAt, member) > drifted(next.startedAt, next.member);
   }
 
   /**

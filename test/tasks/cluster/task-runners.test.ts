@@ -51,6 +51,8 @@ class Site implements LocalTasks {
     return false;
   }
 
+  runsOf(): undefined {}
+
   async join(): Promise<void> {
     await this.runners.join(this);
     this.runners.onChange(() => this.carryOut());
