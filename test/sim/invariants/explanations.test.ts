@@ -76,3 +76,17 @@ test.each([
   const repeat = { ...newer, startedAt: 60_000 };
   expect(explanations.explains([newer], repeat, raisedBy([0], 12_000))).toBe(is);
 });
+
+test.each([
+  ["its clock is ahead by more than the gap", 500, 1, true],
+  ["the gap is longer than the drift", 500, 10, false],
+  ["its clock is behind", -500, 1, false],
+] as const)("another member has just ended an older request: %s", (_what, driftPpm, gapMs, is) => {
+  const older = { ...sendBy(1, 9_990), time: -1, level: 2 };
+  const members = [{ driftPpm: 0 }, { driftPpm }];
+  const explanations = new Explanations({ ...frameOf(2, [0, 1], [older]), members } as AlertFrame);
+  const [first, second, third] = [10_000 + gapMs, 11_000, 12_000].map((at) => sendBy(0, at));
+  const event = raisedBy([0], 9_000);
+  expect(explanations.explains([first], second, event)).toBe(is);
+  expect(explanations.explains([first, second], third, event)).toBe(false);
+});
