@@ -110,7 +110,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   },
   // Events are sent although a newer one of their ID was sent already.
   "no-order": {
-    seed: ["alerts", 12],
+    seed: ["alerts", 14],
     replacements: [
       [
         "ownership/dispatch/send-queue-runner.ts",
@@ -121,7 +121,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   },
   // Completions from other owners are ignored.
   "ignores-done": {
-    seed: ["alerts", 3],
+    seed: ["alerts", 1],
     replacements: [["ownership/protocol/inbox.ts", "this.#done(from, message);", ""]],
   },
   // A slow send is never announced to the waiting owners, not even in a log sync.
@@ -171,7 +171,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   },
   // An older completion replaces a newer one.
   "older-completion-wins": {
-    seed: ["alerts", 16],
+    seed: ["alerts", 10],
     replacements: [["ownership/pending/completions.ts", "if (isOlder) return false;", ""]],
   },
   // Producers that are not owners never drop their copies.
