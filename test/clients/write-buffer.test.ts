@@ -200,7 +200,7 @@ describe.skipIf(missing !== undefined)(
       const word = text.filter((word) => !/[\r\n]|\\(["= ,\\]|$)/.test(word));
       let at = 0;
       let compared = 0;
-      await fc.assert(
+      await fc.assertEveryRun(
         fc.asyncProperty(word, word, text, async (name, tag, value) => {
           const written = point(`m${name}`, { t: tag }, { f: value }, ++at);
           const line = formatPoint(written);

@@ -64,7 +64,7 @@ test("all fields of a point, whatever was read before", () => {
     // One byte that makes a line no UTF-8.
     fc.option(fc.nat(200), { freq: 6 }),
   );
-  fc.assert(
+  fc.assertEveryRun(
     fc.property(body, ([lines, end, comment, latin]) => {
       const bytes = encoder.encode(`${comment}${lines.join("\n")}${end}`);
       if (latin !== null && latin < bytes.length) bytes[latin] = 0xfc;

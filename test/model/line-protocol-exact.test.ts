@@ -39,7 +39,7 @@ function readBack(lines: string): readonly Point[] {
 
 test("a point is read back as it was, or there is a reason", () => {
   let held = 0;
-  fc.assert(
+  fc.assertEveryRun(
     fc.property(text, fc.dictionary(text, text, { maxKeys: 3 }), text, (name, tags, field) => {
       const point = pointOf(name, tags, field, SAID);
       if ((unwritableReason(point.series) ?? unwritableFields(point.shape)) !== undefined) return;

@@ -15,4 +15,5 @@ function assert(property, parameters: { numRuns?: number } = {}) {
   });
 }
 
-export default { ...fc, assert };
+/** `assertEveryRun` is for tests that count how many runs have reached a case. */
+export default { ...fc, assert, assertEveryRun: fc.assert };

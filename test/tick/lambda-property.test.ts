@@ -118,7 +118,7 @@ function text(run: () => unknown): string {
 
 test("compiled and interpreted lambdas agree", () => {
   let values = 0;
-  fc.assert(
+  fc.assertEveryRun(
     fc.property(
       expression,
       fc.array(fc.tuple(point, extra), { minLength: 1, maxLength: 3 }),
