@@ -7,7 +7,7 @@ export const LISTED_ONLY_TAG = "kapacitor_listed_only";
 
 const NOT_SENT: MatchVerdict = {
   kind: "differs",
-  why: "this health alert is sent only with notify-all-health-alerts = true in [alert]",
+  why: "this health alert is sent only with notify-all-health-alerts or report-unreached in [alert]",
 };
 
 export function isListedOnly(tags: AlertEvent["tags"] | undefined): boolean {

@@ -15,3 +15,18 @@ export interface Recipient {
   /** The escalation of an on-call handler, including its fallback. */
   readonly people: readonly { readonly person: string; readonly afterMs: number }[];
 }
+
+/** One reason why a firing alert does not get to a receiver. */
+export interface Obstacle {
+  readonly cause:
+    | "silence"
+    | "inhibition"
+    | "time-interval"
+    | "no-receiver"
+    | "no-handler"
+    | "match";
+  /** Such as `the receiver null notifies nobody`. */
+  readonly text: string;
+  /** The ID of the silence. */
+  readonly silence?: string;
+}

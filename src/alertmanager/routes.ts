@@ -29,6 +29,8 @@ export interface Route {
   readonly groupWaitMs: number;
   readonly groupIntervalMs: number;
   readonly repeatIntervalMs: number;
+  /** `daily_summary`. */
+  readonly isSummarized: boolean;
   /** The templates of the route's `labels`. */
   readonly labels: Labels;
   /** Time intervals are not inherited. */

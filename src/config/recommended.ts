@@ -42,7 +42,14 @@ const SINCE_1_4: Sections = {
 `,
 };
 
-const SINCE_1_5: Sections = {};
+const SINCE_1_5: Sections = {
+  alert: `  # Critical alerts that reach nobody are summarized daily, and health alerts that do fail the heartbeat.
+  report-unreached = true
+`,
+  task: `  # With .missingData('fire', DURATION), a host that stops while others report raises the alert.
+  compare-hosts = true
+`,
+};
 
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [

@@ -173,6 +173,7 @@ export async function wire(
     reloadStatus,
     remoteWrite: { isUsed: false },
     rejectedWrites: new RejectedWrites(5 * milliseconds(config.alert["trouble-after"])),
+    rejectedAlerts: new RejectedWrites(5 * milliseconds(config.alert["trouble-after"]), "alerts"),
     udp,
     subscribing,
     sharedOverrides,

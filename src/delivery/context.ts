@@ -74,6 +74,7 @@ export interface Routing {
   replacesGlobals(topic: string, tags: AlertEvent["tags"]): boolean;
   /** Returns the route by which an alert reaches a handler. */
   routeOf(handler: Routed, topic: string, alert: Routable): Route | undefined;
+  routesOf(event: AlertEvent): readonly Route[];
   /** Returns the receivers without integrations that the alert is routed to. */
   emptyReceiversOf(event: AlertEvent): readonly string[];
   /** Returns the ID of an alert that inhibits this one. */
@@ -91,6 +92,7 @@ export const NO_ROUTING: Routing = {
   attachHandler() {},
   replacesGlobals: () => false,
   routeOf: () => undefined,
+  routesOf: () => [],
   emptyReceiversOf: () => [],
   inhibitorOf: () => undefined,
   inhibitionVersion: 0,

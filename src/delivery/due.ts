@@ -214,7 +214,7 @@ function refreshDue(s: Situation, otherwise: Decision): Decision {
   return wait(otherwise.reason, Math.min(otherwise.untilMs ?? atMs, atMs));
 }
 
-function unlessMuted(s: Situation, reason: SendReason): Decision {
+export function unlessMuted(s: Situation, reason: SendReason): Decision {
   if (s.isSilenced) return wait("silenced");
   // Time intervals begin and end on full minutes.
   if (s.isOffHours) return wait("off-hours", (Math.floor(s.nowMs / MINUTE_MS) + 1) * MINUTE_MS);

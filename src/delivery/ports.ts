@@ -6,7 +6,7 @@ import type { HandlerReport } from "#alert/handler-report.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
-import type { Recipient } from "#alert/recipient.ts";
+import type { Obstacle, Recipient } from "#alert/recipient.ts";
 import type { TraceEvaluation } from "#alert/trace.ts";
 import type { Wait } from "#alert/waits.ts";
 import type { PropertyCall } from "#tick/environment.ts";
@@ -66,12 +66,23 @@ export interface DeliveryAudit {
   readonly stranded?: number;
 }
 
+/** Answers for firing alerts. It knows the handlers of the scripts that ran when it was made. */
+export interface Reach {
+  /** Empty if a receiver would get the alert now, or after its handler's delay. */
+  obstacles(event: AlertEvent): readonly Obstacle[];
+  /** True if a receiver has accepted the alert at this level, or somebody has acknowledged it. */
+  hasReached(event: AlertEvent): boolean;
+  /** False if a silence, or all routes of the alert, keep it out of the daily summary. */
+  isSummarized(event: AlertEvent): boolean;
+}
+
 /** This member's delivery outcomes and handler statistics, for the API. */
 export interface DeliveryReports {
   /** Sweeps the notification log now. */
   audit(): Promise<DeliveryAudit>;
   /** Returns what each handler and route would do with the event. */
   recipients(event: AlertEvent): readonly Recipient[];
+  reach(): Reach;
   /** The last evaluations of an event ID, oldest first; empty when nothing is remembered. */
   trace(topic: string, id: string): readonly TraceEvaluation[];
   /**

@@ -130,6 +130,8 @@ export interface TaskWork {
   readonly measurements: ReadonlySet<string>;
   /** Points or batches that came in since its start. */
   readonly received: number;
+  /** True once a query of the task has ended, even without a result. */
+  readonly hasQueried?: boolean;
   /** The number of points that caused an error in a node. */
   readonly errors: number;
   readonly runsMs: number;
@@ -323,6 +325,8 @@ export interface EngineServices extends IoPorts {
   readonly isOffline?: boolean;
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;
+  /** `[task] compare-hosts`. */
+  readonly comparesHosts?: boolean;
   /** If absent, tasks always start without state. */
   readonly snapshots?: SnapshotStore;
   /**

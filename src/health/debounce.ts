@@ -3,11 +3,21 @@
 export class Debouncer {
   readonly #since = new Map<string, number>();
 
-  /** Returns those of `keys` that have been present for at least `afterMs`. Times are monotonic. */
-  of(keys: Iterable<string>, afterMs: number, nowMs: number): ReadonlySet<string> {
+  /**
+   * Returns those of `keys` that have been present for at least `afterMs`, or for which `isOld` was
+   * true when they appeared. Times are monotonic.
+   */
+  of(
+    keys: Iterable<string>,
+    afterMs: number,
+    nowMs: number,
+    isOld = (_key: string): boolean => false,
+  ): ReadonlySet<string> {
     const now = new Set(keys);
     for (const key of this.#since.keys()) if (!now.has(key)) this.#since.delete(key);
-    for (const key of now) if (!this.#since.has(key)) this.#since.set(key, nowMs);
+    for (const key of now)
+      if (!this.#since.has(key))
+        this.#since.set(key, isOld(key) ? Number.NEGATIVE_INFINITY : nowMs);
     return new Set(
       [...this.#since].filter(([, since]) => nowMs - since >= afterMs).map(([key]) => key),
     );

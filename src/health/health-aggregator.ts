@@ -2,12 +2,16 @@
  * Merges the health issues that all members report, and decides which alerts to raise or resolve.
  *
  * One member aggregates at a time. The topic's state tells it what has been raised, including by a
- * previous aggregator. An alert resolves when no member has reported its issue for a while. An
- * alert about a member's own machine stays until that member returns or is removed.
+ * previous aggregator. An alert resolves when no member has reported its issue for a while. A
+ * member that is restarting may still have its issues, so they wait for its next report. An alert
+ * about a member's own machine stays until that member returns or is removed.
  */
 
+import { isDailySummary } from "#alert/health-alerts.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { type HealthIssue, issueId } from "./health-issue.ts";
 
 /**
@@ -17,12 +21,16 @@ import { type HealthIssue, issueId } from "./health-issue.ts";
 export const QUIET_MS = 15_000;
 /** How long a report stays valid without a new one, in ms, since a call can fail. */
 const REPORT_HOLDS_MS = 60_000;
+/** A member that has not reported for this long is no longer taken to be restarting, in ms. */
+export const RESTART_MS = 5 * MINUTE_MS;
 
 /** A firing health alert, as stored in the topic. */
 export interface FiringIssue {
   readonly id: string;
   readonly level: Level;
   readonly member?: string | undefined;
+  /** The time since its last event, in ms. */
+  readonly ageMs?: number;
 }
 
 export interface AggregatedMember {
@@ -77,13 +85,17 @@ export class HealthAggregator {
     const changes: HealthChange[] = [];
     for (const [id, issue] of now) {
       this.#seen.set(id, nowMs);
-      if (this.#levelOf(id, known.get(id)?.level ?? OK, nowMs) === issue.level) continue;
+      const { ageMs = 0, level = OK } = known.get(id) ?? {};
+      const isDue = isDailySummary(HEALTH_TOPIC, id) && ageMs >= DAY_MS && !this.#raised.has(id);
+      if (this.#levelOf(id, level, nowMs) === issue.level && !isDue) continue;
       changes.push({ id, level: issue.level, issue });
     }
+    const undecided = this.#undecided(members, nowMs);
     for (const { id, level, member } of raised) {
       if (now.has(id) || this.#levelOf(id, level, nowMs) === OK) continue;
       if (member !== undefined && !canResolve(member, members)) continue;
-      if (nowMs - Math.max(this.#seen.get(id) ?? 0, this.#sinceMs) < QUIET_MS) continue;
+      if (undecided(id) || nowMs - Math.max(this.#seen.get(id) ?? 0, this.#sinceMs) < QUIET_MS)
+        continue;
       changes.push({ id, level: OK });
       this.#seen.delete(id);
     }
@@ -91,18 +103,35 @@ export class HealthAggregator {
     return changes;
   }
 
+  /**
+   * Returns a test for the alerts that a restarting member may still have: those of its last report,
+   * and, if it has not reported here yet, all that an earlier aggregator has raised.
+   */
+  #undecided(members: readonly AggregatedMember[], nowMs: number): (id: string) => boolean {
+    const isNew = nowMs - (this.#sinceMs ?? nowMs) < RESTART_MS;
+    const lacksReport = isNew && members.some(({ id }) => !this.#reports.has(id));
+    const reported = new Set(
+      members.flatMap(({ id }) => {
+        const { atMs = 0, issues = [] } = this.#reports.get(id) ?? {};
+        return nowMs - atMs < RESTART_MS ? issues.map(issueId) : [];
+      }),
+    );
+    return (id) => reported.has(id) || (lacksReport && !this.#seen.has(id));
+  }
+
   /** Returns the reported issues by ID, each at its highest level. */
   #current(members: readonly AggregatedMember[], nowMs: number): ReadonlyMap<string, HealthIssue> {
     const there = new Set(members.filter(({ isThere }) => isThere).map(({ id }) => id));
     const all = new Map<string, HealthIssue>();
     for (const [member, { atMs, issues }] of this.#reports) {
-      if (!there.has(member) || nowMs - atMs > REPORT_HOLDS_MS) {
-        this.#reports.delete(member);
-        continue;
-      }
+      if (nowMs - atMs > RESTART_MS) this.#reports.delete(member);
+      if (!there.has(member) || nowMs - atMs > REPORT_HOLDS_MS) continue;
       for (const issue of issues) {
         const id = issueId(issue);
-        if (issue.level > (all.get(id)?.level ?? OK)) all.set(id, issue);
+        const other = all.get(id);
+        const worst = issue.level > (other?.level ?? OK) ? issue : other;
+        const items = other?.items && [...new Set([...other.items, ...(issue.items ?? [])])];
+        if (worst !== undefined) all.set(id, items ? { ...worst, items } : worst);
       }
     }
     return all;

@@ -2,24 +2,13 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import type { EventState } from "#alert/event.ts";
+import { HEALTH_KINDS } from "#alert/health-alerts.ts";
 import type { Level } from "#alert/level.ts";
-import { Count, convert, Text } from "#lib/decoder.ts";
+import { Count, convert, listOf, Text } from "#lib/decoder.ts";
 
-/** The first part of event IDs, before their first colon. */
-export const ISSUE_KINDS: readonly string[] = [
-  "handler",
-  "task",
-  "input",
-  "member",
-  "disk",
-  "memory",
-  "limit",
-  "clock",
-  "rule",
-  "rota",
-  "person",
-  "file",
-];
+/** Maximum items of one issue, and how many of them its alert names. */
+export const ITEMS_MAX = 1_000;
+const NAMED_ITEMS_MAX = 20;
 
 export const HealthIssue = Type.Object({
   kind: Text,
@@ -27,12 +16,19 @@ export const HealthIssue = Type.Object({
   name: Text,
   level: convert(Count, (level) => Math.min(3, level) as Level),
   message: Text,
+  /** A list that follows the message. The lists of all members are merged. */
+  items: Type.Optional(listOf(Text, ITEMS_MAX)),
   /** The member whose machine is affected. Only that member can resolve the issue. */
   member: Type.Optional(Text),
   /** The alert is listed, but sent to nobody. */
   isListedOnly: Type.Optional(Type.Boolean()),
 });
 export type HealthIssue = Static<typeof HealthIssue>;
+
+export interface FoundIssue extends HealthIssue {
+  /** How long its check may need to find it again after a restart, in ms. See `inherited-issues.ts`. */
+  readonly redetectMs?: number;
+}
 
 /** Maximum issues per report. More notifications than this would be useless. */
 export const ISSUES_MAX = 1_000;
@@ -41,8 +37,14 @@ export function issueId({ kind, name }: Pick<HealthIssue, "kind" | "name">): str
   return `${kind}:${name}`;
 }
 
+export function issueText({ items = [], message }: HealthIssue): string {
+  if (items.length === 0) return message;
+  const more = items.length - NAMED_ITEMS_MAX;
+  return `${message}: ${items.slice(0, NAMED_ITEMS_MAX).join("; ")}${more > 0 ? `; and ${more} more` : ""}`;
+}
+
 /** The kind of an alert of the health topic, or `undefined` if a user's task published it there. */
 export function issueKindOf({ id, tags }: Pick<EventState, "id" | "tags">): string | undefined {
   const kind = tags?.["kind"] ?? "";
-  return ISSUE_KINDS.includes(kind) && id.includes(":") ? kind : undefined;
+  return HEALTH_KINDS.includes(kind) && id.includes(":") ? kind : undefined;
 }

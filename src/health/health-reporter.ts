@@ -3,7 +3,7 @@
  *
  * Every few seconds, each member runs its checks and reports the issues to the aggregator, which is
  * the first owner of the health topic that supports reports. The aggregator raises and resolves the
- * alerts. A healthy cluster sends nothing.
+ * alerts. In a healthy cluster, members report only after a start and to a new aggregator.
  */
 
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
@@ -60,6 +60,8 @@ export class HealthReporter {
   #lastReportMs = Number.NEGATIVE_INFINITY;
   /** Number of empty reports still to send. */
   #emptyReportsLeft = 0;
+  /** The aggregator at the last check. */
+  #first: MemberId | undefined;
   #isAggregator = false;
   #cancel: Cancel = () => {};
 
@@ -93,7 +95,8 @@ export class HealthReporter {
     for (const [id, nextMs] of this.#unsupported) if (nowMs >= nextMs) void this.#report(id, []);
     const first = this.#deps.ranking().find((id) => there.has(id) && !this.#unsupported.has(id));
     const issues = watch.check().slice(0, ISSUES_MAX);
-    if (issues.length > 0) this.#emptyReportsLeft = EMPTY_REPORTS;
+    if (issues.length > 0 || first !== this.#first) this.#emptyReportsLeft = EMPTY_REPORTS;
+    this.#first = first;
     const isFirst = first === undefined || first === localId;
     if (!isFirst && this.#emptyReportsLeft > 0) {
       this.#emptyReportsLeft--;

@@ -43,6 +43,8 @@ export interface HeartbeatDeps {
   readonly sourcesDown: () => number;
   /** True if the configured `alertmanager.yml` was rejected, and there are no earlier routes. */
   readonly lacksRoutes?: () => boolean;
+  /** The number of firing health alerts that cannot reach anybody. */
+  readonly unreachableAlerts?: () => number;
 }
 
 export interface HeartbeatStatus {
@@ -52,6 +54,7 @@ export interface HeartbeatStatus {
   readonly "disk-writable": boolean;
   /** Absent if there are none. */
   readonly "sources-down"?: number;
+  readonly "unreachable-health-alerts"?: number;
   readonly "routes-missing"?: true;
 }
 
@@ -98,12 +101,17 @@ export class Heartbeat {
     const isQuiet = settings.pointsWithinMs > 0 && ageMs > settings.pointsWithinMs;
     const down = this.#deps.sourcesDown();
     const lacksRoutes = this.#deps.lacksRoutes?.() === true;
+    const unreachable = this.#deps.unreachableAlerts?.() ?? 0;
     return {
-      status: !isQuiet && late === 0 && down === 0 && isWritable && !lacksRoutes ? "ok" : "failing",
+      status:
+        !isQuiet && late + down + unreachable === 0 && isWritable && !lacksRoutes
+          ? "ok"
+          : "failing",
       "points-age-s": Math.floor(ageMs / 1000),
       "late-alerts": late,
       "disk-writable": isWritable,
       ...(down === 0 ? {} : { "sources-down": down }),
+      ...(unreachable === 0 ? {} : { "unreachable-health-alerts": unreachable }),
       ...(lacksRoutes ? { "routes-missing": true } : {}),
     };
   }

@@ -7,7 +7,8 @@
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
-import { INFO, type Level, levelName, OK, WARNING } from "#alert/level.ts";
+import { healthEvent } from "#alert/health-alerts.ts";
+import { INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { isListedOnly, LISTED_ONLY_TAG } from "#alert/listed-only.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { DeliveryReports } from "#delivery/ports.ts";
@@ -15,9 +16,10 @@ import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
 import { Debouncer } from "./debounce.ts";
 import type { FiringIssue, HealthChange } from "./health-aggregator.ts";
-import type { HealthIssue } from "./health-issue.ts";
-import { issueId, issueKindOf } from "./health-issue.ts";
+import type { FoundIssue, HealthIssue } from "./health-issue.ts";
+import { ISSUES_MAX, issueId, issueKindOf, issueText } from "./health-issue.ts";
 import type { HealthSource } from "./health-reporter.ts";
+import { InheritedIssues, type InheritedIssuesDeps } from "./inherited-issues.ts";
 
 export interface SelfMonitoringSettings {
   /** A notification that is pending for longer than this is a health issue, in ms. */
@@ -26,6 +28,8 @@ export interface SelfMonitoringSettings {
   readonly lastingMs: number;
   /** `[alert] notify-all-health-alerts`. */
   readonly notifiesAll: boolean;
+  /** `[alert] report-unreached`. */
+  readonly reportsUnreached: boolean;
 }
 
 /** The part of the alert core that is watched and used. */
@@ -49,47 +53,69 @@ export interface SelfMonitoringDeps {
    * that an upgrade pages nobody about an old condition.
    */
   readonly optIn: readonly HealthCheck[];
+  /** Like `optIn`, for `reportsUnreached`. */
+  readonly unreached: readonly HealthCheck[];
+  readonly restarts: Omit<InheritedIssuesDeps, "isResolved">;
   /** False while a member runs a release that would send an alert that is only listed. */
   canListOnly(): boolean;
 }
 
-type HealthCheck = (nowMs: number) => Iterable<HealthIssue>;
+type HealthCheck = (nowMs: number) => Iterable<FoundIssue>;
+
+/** Declares how long after a restart a check finds its issues again, whether or not data arrives. */
+export function redetectsIn(redetectMs: number, check: HealthCheck): HealthCheck {
+  return (nowMs) => [...check(nowMs)].map((issue) => ({ redetectMs, ...issue }));
+}
 
 export class SelfMonitoring implements HealthSource {
   readonly #deps: SelfMonitoringDeps;
   readonly #debouncer = new Debouncer();
+  readonly #inherited: InheritedIssues;
 
   constructor(deps: SelfMonitoringDeps) {
     this.#deps = deps;
+    const isResolved = (id: string): boolean => deps.alerts.event(HEALTH_TOPIC, id)?.level === OK;
+    this.#inherited = new InheritedIssues({ ...deps.restarts, isResolved }, deps.clock.monoMs());
   }
 
   check(): readonly HealthIssue[] {
-    const { clock, settings, lasting, immediate } = this.#deps;
+    const { clock, settings, lasting, immediate, optIn, unreached } = this.#deps;
     const nowMs = clock.monoMs();
     const some = [
       ...this.#handlers(),
       ...lasting.flatMap((source) => [...source(nowMs)]),
-      ...this.#optInIssues(nowMs),
+      ...this.#listedUnless(settings.notifiesAll, optIn, nowMs),
+      ...this.#listedUnless(settings.reportsUnreached, unreached, nowMs),
     ];
-    const long = this.#debouncer.of(some.map(issueId), settings.lastingMs, nowMs);
-    return [
+    const ids = some.map(issueId);
+    const long = this.#debouncer.of(ids, settings.lastingMs, nowMs, (id) =>
+      this.#inherited.has(id),
+    );
+    const found = [
       ...some.filter((issue) => long.has(issueId(issue))),
       ...immediate.flatMap((source) => [...source(nowMs)]),
     ];
+    return this.#inherited.addTo(found.slice(0, ISSUES_MAX), nowMs);
   }
 
   raised(): readonly FiringIssue[] {
     const events = this.#deps.alerts.events(HEALTH_TOPIC, INFO) ?? [];
+    const nowMs = this.#deps.clock.now().ms;
     return events
       .filter((event) => issueKindOf(event) !== undefined)
-      .map(({ id, level, tags }) => ({ id, level, member: tags?.["member"] }));
+      .map(({ id, level, tags, time }) => ({
+        id,
+        level,
+        member: tags?.["member"],
+        ageMs: nowMs - time.ms,
+      }));
   }
 
   raise({ id, level, issue }: HealthChange): void {
     const { alerts, clock } = this.#deps;
     const before = alerts.event(HEALTH_TOPIC, id);
     const time = clock.now();
-    const message = issue?.message ?? `Over: ${before?.message ?? id}`;
+    const message = issue ? issueText(issue) : `Over: ${before?.message ?? id}`;
     const kind = issue?.kind ?? before?.tags?.["kind"] ?? "";
     const member = issue?.member ?? before?.tags?.["member"];
     const isListed = issue === undefined ? isListedOnly(before?.tags) : issue.isListedOnly;
@@ -97,39 +123,30 @@ export class SelfMonitoring implements HealthSource {
       before === undefined || before.level === OK
         ? 0n
         : timeToNanos(time.ms, time.ns) - timeToNanos(before.time.ms, before.time.ns);
+    const tags = {
+      kind,
+      ...(member === undefined ? {} : { member }),
+      ...(isListed ? { [LISTED_ONLY_TAG]: "true" } : {}),
+    };
     alerts.publish(
-      {
-        topic: HEALTH_TOPIC,
-        id,
-        time,
-        level,
-        message,
-        details: `<p>${Bun.escapeHTML(message)}</p>`,
-        duration: Number(lasted),
-        name: "kapacitor",
-        taskName: "kapacitor",
-        category: "",
-        group: "nil",
-        tags: {
-          kind,
-          ...(member === undefined ? {} : { member }),
-          ...(isListed ? { [LISTED_ONLY_TAG]: "true" } : {}),
-        },
-        fields: { level: levelName(level) },
-        recoverable: true,
-        series: null,
-        hops: 0,
-      },
+      healthEvent(
+        { id, time, level, message, tags, duration: Number(lasted) },
+        `<p>${Bun.escapeHTML(message)}</p>`,
+      ),
       "cluster",
     );
   }
 
   /** A listed alert has the level INFO, so setting the key changes its level, which sends it. */
-  #optInIssues(nowMs: number): readonly HealthIssue[] {
-    const { canListOnly, optIn, settings } = this.#deps;
-    const issues = optIn.flatMap((source) => [...source(nowMs)]);
-    if (settings.notifiesAll || issues.length === 0) return issues;
-    return canListOnly() ? issues.map((one) => ({ ...one, level: INFO, isListedOnly: true })) : [];
+  #listedUnless(
+    isSent: boolean,
+    checks: readonly HealthCheck[],
+    nowMs: number,
+  ): readonly FoundIssue[] {
+    const issues = checks.flatMap((source) => [...source(nowMs)]);
+    if (isSent || issues.length === 0) return issues;
+    if (!this.#deps.canListOnly()) return [];
+    return issues.map((one) => ({ ...one, level: INFO, isListedOnly: true }));
   }
 
   *#handlers(): Generator<HealthIssue> {

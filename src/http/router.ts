@@ -16,6 +16,7 @@ import { editOwned, kindEditedBy } from "./middleware/owned-edits.ts";
 import { pathParams, requestPath, restParts, stableUri } from "./middleware/request-path.ts";
 import { ResponseCache } from "./middleware/response-cache.ts";
 import { bodyValidator, queryValidator } from "./middleware/validate.ts";
+import { recordRejection } from "./middleware/write-errors.ts";
 import { resources } from "./resources/registry.ts";
 import { jsonResponse } from "./response.ts";
 import { pathsOf, type Route, type RouteRequest } from "./route.ts";
@@ -26,6 +27,8 @@ export type Router = (visit: Visit) => Promise<Response>;
 interface RoutedVisit extends Visit {
   /** Set once the caller has been admitted to it. */
   operation?: Operation;
+  /** Set also if the caller is refused. */
+  postsAlerts?: boolean;
 }
 
 /** What the plugins of one router share. */
@@ -59,6 +62,8 @@ export function createRouter(services: HttpServices): Router {
     if (isUnexpected(cause)) {
       services.log.error("request failed", { service: "http", uri: path, err: cause });
     }
+    if (visit.postsAlerts && services.rejectedAlerts)
+      recordRejection(thrown, visit.peer.address, services, services.rejectedAlerts);
     const isString = visit.operation?.stringErrors;
     return errorResponse(isString ? asJsonString(cause) : cause);
   });
@@ -87,6 +92,7 @@ async function admit(
   if (visit.operation === operation) return;
   // Elysia gives HEAD requests to GET routes.
   if (request.method !== operation.method) throw notFound();
+  visit.postsAlerts = operation.access === "post_alerts";
   if (checksAccess(services)) visit.user = await checkAccess(visit, operation, services);
   visit.operation = operation;
 }

@@ -206,6 +206,7 @@ interface EngineFeature {
   /** The events that yielded to another member. */
   readonly overruled: Pick<OverruledEvents, "of">;
   readonly rejectedWrites?: Pick<RejectedWrites, "record">;
+  readonly rejectedAlerts?: Pick<RejectedWrites, "record">;
   /** The functions that scripts may call with `@`. */
   readonly udfs: ReadonlyMap<string, UdfInfo>;
   /** `reload` rejects with the first source's error, after it tried all. */

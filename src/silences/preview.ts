@@ -1,7 +1,9 @@
 /** Tells a correct matcher for planned work from a wrong one, although no alert is firing yet. */
 
-import { alertView } from "#alert/alert-view.ts";
+import { alertView, ruleOf } from "#alert/alert-view.ts";
 import type { AlertEvent } from "#alert/event.ts";
+import { HEALTH_KINDS } from "#alert/health-alerts.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { invalid } from "#lib/request-error.ts";
@@ -20,7 +22,8 @@ export interface KnownNames {
   alerts(): Promise<readonly RecentAlert[]>;
   series(): Iterable<Pick<Series, "tagKeys" | "tagValues">>;
   topics(): readonly string[];
-  tasks(): readonly string[];
+  /** All stored tasks, in slices. */
+  tasks(): Iterable<readonly { readonly id: string; readonly script: string }[]>;
   teams(): readonly string[];
 }
 
@@ -28,6 +31,14 @@ type RecentAlert = Pick<AlertEvent, "topic" | "id" | "level" | "tags"> & { reado
 
 /** More values of one tag are not considered for a suggestion. */
 const SUGGESTED_FROM = 5_000;
+
+/** Evaluating every script would be slow, and a name that is missed costs only a hint. */
+const RULE_NAME = /\.label\('alertname', '(.*)'\)/g;
+const TOPIC_NAME = /\.topic\('([^']*)'\)/g;
+
+function literalsIn(script: string, pattern: RegExp): readonly string[] {
+  return [...script.matchAll(pattern)].map(([, name = ""]) => name);
+}
 
 /** Throws `invalid` for an invalid matcher. */
 export async function previewSilence(terms: readonly string[], known: KnownNames, clock: Clock) {
@@ -43,9 +54,18 @@ export async function previewSilence(terms: readonly string[], known: KnownNames
     for (const one of checks) one.see(own[one.matcher.name] ?? labels[one.label]);
     if (covers(alert)) alerts.add(`${alert.topic} ${alert.id}`);
   });
+  const rules = HEALTH_KINDS.map((kind) => ruleOf(HEALTH_TOPIC, { tags: { kind } }));
+  const topics = [...known.topics()];
+  const namesRules = checks.some(({ label }) => label === "alertname" || label === "topic");
+  for (const tasks of namesRules ? known.tasks() : []) {
+    await slice.each(tasks, ({ id, script }) => {
+      rules.push(id, ...literalsIn(script, RULE_NAME));
+      topics.push(...literalsIn(script, TOPIC_NAME));
+    });
+  }
   const names = {
-    topic: known.topics(),
-    "tag:alertname": known.tasks(),
+    topic: topics,
+    "tag:alertname": rules,
     "tag:severity": ["critical", "warning", "info"],
     "tag:team": known.teams(),
   };

@@ -27,6 +27,8 @@ export interface AlertTarget {
   readonly category: string;
   /** The categories that its alerts inhibit. */
   readonly inhibits: readonly string[];
+  /** It has `.missingData('fire', DURATION)`. */
+  readonly firesWhenStopped: boolean;
 }
 
 export interface TargetDeps {
@@ -65,6 +67,7 @@ export function alertTargets(
           groupBy: groupingTags(node),
           category,
           inhibits: inhibits.map((rule) => rule.category),
+          firesWhenStopped: options.missingData === "fire" && options.missingAfter !== undefined,
         };
       });
   } catch {

@@ -17,4 +17,6 @@ export interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefa
   readonly language: Language;
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;
+  /** `[task] compare-hosts`. */
+  readonly comparesHosts?: boolean;
 }

@@ -3,7 +3,12 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { type FiringIssue, HealthAggregator, QUIET_MS } from "#health/health-aggregator.ts";
+import {
+  type FiringIssue,
+  HealthAggregator,
+  QUIET_MS,
+  RESTART_MS,
+} from "#health/health-aggregator.ts";
 import type { HealthIssue } from "#health/health-issue.ts";
 
 const [A, B] = ["a", "b"] as MemberId[] as [MemberId, MemberId];
@@ -72,14 +77,34 @@ test("an issue about a member's machine stays while it is down, and resolves on 
   const disk = trouble("b", { kind: "disk", member: "b" });
   world.step({ b: [disk, trouble("h")] });
   world.there.set(B, false);
+  expect(world.step({ a: [] }, RESTART_MS / STEP_MS - 1)).toEqual([]);
   expect(world.step({ a: [] }, 9)).toEqual(["handler:h 0"]);
   world.there.delete(B);
   expect(world.step({ a: [] }, 9)).toEqual(["disk:b 0"]);
 });
 
-test("an occasional missed report resolves nothing", () => {
+test("a new aggregator keeps the alerts of a member that is restarting until it reports", () => {
+  const world = new World();
+  world.step({ b: [trouble("stays"), trouble("fixed")] });
+  world.board = new HealthAggregator();
+  world.there.set(B, false);
+  expect(world.step({ a: [] }, 20)).toEqual([]);
+  world.there.set(B, true);
+  expect(world.step({ a: [] }, 20)).toEqual([]);
+  expect(world.step({ a: [], b: [trouble("stays")] }, 9)).toEqual(["handler:fixed 0"]);
+});
+
+test("the items that members report for one issue are merged", () => {
+  const board = new HealthAggregator();
+  board.report(A, [trouble("x", { items: ["1", "2"] })], 0);
+  board.report(B, [trouble("x", { items: ["2", "3"] })], 0);
+  const members = [A, B].map((id) => ({ id, isThere: true }));
+  expect(board.changes([], members, 0)[0].issue.items).toEqual(["1", "2", "3"]);
+});
+
+test("missed reports resolve nothing for as long as a restart can take", () => {
   const world = new World();
   world.step({ b: [trouble("h")] });
-  expect(world.step({ a: [] }, 9)).toEqual([]);
+  expect(world.step({ a: [] }, RESTART_MS / STEP_MS - 1)).toEqual([]);
   expect(world.step({ a: [] }, 9)).toEqual(["handler:h 0"]);
 });

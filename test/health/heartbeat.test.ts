@@ -85,3 +85,8 @@ test("a Prometheus that is down fails the heartbeat", async () => {
   await heartbeat({ sourcesDown: () => 1 }, { url: at("/ok"), failUrl: at("/fail") }).beat();
   expect(calls.join()).toMatch(/^\/fail .*"sources-down":1/);
 });
+
+test("a health alert that cannot reach anybody fails the heartbeat", async () => {
+  await heartbeat({ unreachableAlerts: () => 2 }, { url: at("/ok"), failUrl: at("/fail") }).beat();
+  expect(calls).toEqual([expect.stringMatching(/^\/fail .*"unreachable-health-alerts":2/)]);
+});

@@ -38,6 +38,8 @@ function start(members) {
       lasting: [],
       immediate: [],
       optIn: [() => [ISSUE]],
+      unreached: [],
+      restarts: { store: { table: () => ({ entries: () => [] }), commit: async () => {} } },
       canListOnly: () => canListOnly,
     });
   const step = (work) => {

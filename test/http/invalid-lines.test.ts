@@ -94,3 +94,20 @@ test("writes without credentials are reported as another cause", async () => {
   for (let i = 0; i < 3; i++) expect((await post("/write?db=db", full("a")))[0]).toBe(401);
   expect(issues().map(({ name }) => name)).toEqual(["rejected:denied"]);
 });
+
+test.each([
+  ["denied", { authEnabled: true }, "/api/v2/alerts", '[{"labels": {"alertname": "A"}}]'],
+  ["denied", { authEnabled: true }, "/kapacitor/v1/check-ins/backup?every=1d", ""],
+  ["invalid", {}, "/api/v2/alerts", "{"],
+  ["invalid", {}, "/kapacitor/v1/alerts/webhook", "[1]"],
+])("posts of alerts that are %s are reported: %j %s", async (cause, settings, path, body) => {
+  const rejectedAlerts = new RejectedWrites(1000, "alerts");
+  const services = { ...fakeServices(settings), rejectedAlerts };
+  const { handle } = createApp(services);
+  const post = (to) => handle(new Request(`http://localhost${to}`, { method: "POST", body }));
+  const names = () => [...rejectedAlerts.check(services.clock.monoMs())].map(({ name }) => name);
+  for (let i = 0; i < 3; i++) await post("/kapacitor/v1/tasks");
+  expect(names()).toEqual([]);
+  for (let i = 0; i < 3; i++) await post(path);
+  expect(names()).toEqual([`rejected-alerts:${cause}`]);
+});

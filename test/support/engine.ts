@@ -54,6 +54,7 @@ export interface TestEngineOptions {
   readonly name?: string;
   readonly takesBatches?: boolean;
   readonly isReplay?: boolean;
+  readonly comparesHosts?: boolean;
   readonly partitioned?: readonly Dbrp[];
   taskFailed?(task: string, error: string): void;
 }
@@ -77,6 +78,7 @@ export class TestEngine {
       alerts: this.alerts,
       server: { hostname: "localhost", clusterId: "cluster", serverId: "server" },
       ...this.outside,
+      comparesHosts: options.comparesHosts === true,
       zoneOffsetMs: (ms) => options.zoneOffsetMs?.(ms) ?? 0,
       taskFailed: (task, error) => {
         this.failed.push({ task, error });

@@ -54,6 +54,7 @@ function plain(value: ConfigValue): unknown {
       ([key]) =>
         !/^(rota|service)_configs$/.test(key) &&
         !(key === "tracing" && value.path === "") &&
+        !(key === "daily_summary" && /^route(\.routes\[\d+\])*$/.test(value.path)) &&
         !(key === "teams" && /^route\.routes\[\d+\]$/.test(value.path)),
     );
     return Object.fromEntries(entries.map(([key, one]) => [key, plain(one)]));

@@ -25,6 +25,7 @@ export const KEYS = [
   "repeat_interval",
   "routes",
   "teams",
+  "daily_summary",
 ] as const;
 
 type RouteMap = ConfigMap<(typeof KEYS)[number]>;
@@ -47,6 +48,7 @@ const DEFAULTS: Inherited = {
   groupWaitMs: 30_000,
   groupIntervalMs: 5 * MINUTE_MS,
   repeatIntervalMs: 4 * HOUR_MS,
+  isSummarized: true,
   labels: {},
 };
 
@@ -86,6 +88,7 @@ function readRoute(map: RouteMap, parent: Inherited, targets: RouteTargets, lane
     groupWaitMs: map.durationMs("group_wait") ?? parent.groupWaitMs,
     groupIntervalMs: readInterval(map, "group_interval") ?? parent.groupIntervalMs,
     repeatIntervalMs: readInterval(map, "repeat_interval") ?? parent.repeatIntervalMs,
+    isSummarized: map.flag("daily_summary") ?? parent.isSummarized,
     labels: { ...parent.labels, ...map.textMap("labels") },
   };
   const intervalOf = (name: ConfigValue): TimeInterval =>

@@ -14,6 +14,11 @@ import { SeenData } from "#rules/lint/seen-data.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { DefinitionServices } from "../ports.ts";
+import {
+  healthRouteAdvisories,
+  silenceAdvisories,
+  silentHostAdvisories,
+} from "./missed-page-advisories.ts";
 import { pagingAdvisories } from "./paging-advisories.ts";
 import { senderAdvisories } from "./sender-advisories.ts";
 
@@ -28,6 +33,8 @@ export interface Subjects {
   readonly handlers: readonly HandlerSpec[];
   /** The definitions of a plan or an apply, of every kind. Empty when one object is saved. */
   readonly definitions: readonly Definition[];
+  /** All definitions of an apply that has ended, including the unchanged ones. */
+  readonly inEffect?: readonly Definition[];
 }
 
 /** Each message starts with its subject, as in `task cpu, line 3: …` or `handler ops: …`. */
@@ -48,13 +55,20 @@ const checkAgainstData: Advisor = async ({ tasks }, { clock, engine, language })
   return found;
 };
 
-const ADVISORS: readonly Advisor[] = [checkAgainstData, senderAdvisories, pagingAdvisories];
+const ADVISORS: readonly Advisor[] = [
+  checkAgainstData,
+  senderAdvisories,
+  pagingAdvisories,
+  healthRouteAdvisories,
+  silenceAdvisories,
+  silentHostAdvisories,
+];
 
 export async function advisoriesOf(
-  { tasks = [], handlers = [], definitions = [] }: Partial<Subjects>,
+  { tasks = [], handlers = [], definitions = [], inEffect = [] }: Partial<Subjects>,
   services: AdvisorServices,
 ): Promise<readonly string[]> {
-  const subjects = { tasks, handlers, definitions };
+  const subjects = { tasks, handlers, definitions, inEffect };
   const found = new Set<string>();
   for (const advise of ADVISORS) {
     try {

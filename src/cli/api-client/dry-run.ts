@@ -62,6 +62,7 @@ export class DryRun {
 }
 
 const READS_ONLY: ReadonlySet<EndpointKey> = new Set([
+  "POST /alerts/silences/preview",
   "POST /definitions/check",
   "POST /definitions/plan",
 ]);

@@ -20,7 +20,10 @@ import { userName } from "../user-name.ts";
 const COMMON = {
   matchers: positional("MATCHER..."),
   author: string("NAME", "Default: the USER environment variable."),
-  comment: string("TEXT", "Reason for the silence."),
+  comment: string(
+    "TEXT",
+    "Reason for the silence. With [no-summary] in it, the daily summary omits its alerts.",
+  ),
 };
 
 const ADD_ARGS = {
@@ -103,11 +106,17 @@ async function printMatches(
   // Resolved alerts count too, and the level is ignored, because a silence may be for a later alert.
   const anyLevel = matchers.filter(({ name }) => name !== "level");
   const known = anyLevel.length === matchers.length ? matched : await count(anyLevel);
-  if (known?.total === 0)
-    await printWarning(
-      environment,
-      "the silence matches no known alert; compare it with: kapacitor alert list -all",
-    );
+  if (known?.total !== 0) return;
+  // A silence for planned work names rules and hosts that exist, but have no alert yet.
+  const preview = await api
+    .call("POST /alerts/silences/preview", { body: { matchers: anyLevel.map(formatMatcher) } })
+    .catch(() => undefined);
+  if (preview?.hints.length === 0) return;
+  await printWarning(
+    environment,
+    "the silence matches no known alert; compare it with: kapacitor alert list -all",
+  );
+  for (const hint of preview?.hints ?? []) await printMessage(environment, "info", hint);
 }
 
 function readMatcher(arg: string): Matcher {

@@ -97,6 +97,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "node querySQL",
   ["route-key route.teams", "secrets from the environment"],
   "silent recoveries",
+  "route-key route.daily_summary",
 ];
 
 /**

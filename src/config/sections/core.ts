@@ -55,6 +55,9 @@ export const alert = defineSection({
     "notify-all-health-alerts": flag(false, {
       doc: "Also send the health alerts about unusable data and incomplete notifications. Otherwise they are only listed.",
     }),
+    "report-unreached": flag(false, {
+      doc: "Send a daily summary of critical alerts that reach nobody, and a health alert about rejected posts of alerts. Otherwise both are only listed. Also fail the heartbeat while a health alert cannot reach anybody.",
+    }),
     "silent-after": duration(24 * HOUR, {
       doc: "Raise a health alert when a database or a stream task has received no points for this long. 0 disables the check.",
     }),
@@ -225,6 +228,9 @@ export const task = defineSection({
     }),
     "forget-silent": flag(false, {
       doc: "Evict groups that are idle for far longer than usual, even if that changes a result. Groups with a firing alert stay.",
+    }),
+    "compare-hosts": flag(false, {
+      doc: "Let `.missingData('fire', DURATION)` fire for a host that stops while others report, in a rule that groups only by `host`.",
     }),
     "memory-limit": text("0", {
       numbers: true,

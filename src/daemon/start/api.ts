@@ -43,6 +43,7 @@ export interface ApiDeps
     Pick<HttpServices, "doctor" | "load" | "settingsChanges"> {
   readonly remoteWrite: { isUsed: boolean };
   readonly rejectedWrites: NonNullable<HttpServices["rejectedWrites"]>;
+  readonly rejectedAlerts: NonNullable<HttpServices["rejectedAlerts"]>;
   readonly base: Base;
 
   readonly cluster: OpenCluster;
@@ -124,12 +125,14 @@ function apiServices(parts: ApiDeps): HttpServices {
     shared: tasks.shared,
     sharesByDefault: config.cluster["share-by-default"],
     hasTaskTopics: config.alert["task-topics"],
+    comparesHosts: config.task["compare-hosts"],
     transactions: tasks.transactions,
     language: tasks.services.language,
     topics: delivery.topics,
     topicReads: delivery.topicReads,
     remoteWrite: parts.remoteWrite,
     rejectedWrites: parts.rejectedWrites,
+    rejectedAlerts: parts.rejectedAlerts,
     handlers: tasks.handlers,
     delivery: alerts.reports,
     advice: (task) => taskHints(task, config, engine.options.environment, engine.outside),

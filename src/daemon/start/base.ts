@@ -25,6 +25,7 @@ import {
   markRestored,
   watchRestoredSettings,
 } from "#health/doctor/restored-settings.ts";
+import { healthIssueKind } from "#health/inherited-issues.ts";
 import { spooledWrites } from "#ingest/subscriptions/write-spool.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
@@ -96,6 +97,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...GROUP_KINDS,
   ...REPLICATION_KINDS,
   suspensionTable,
+  healthIssueKind,
 
   alertSenders,
   heldAlerts,

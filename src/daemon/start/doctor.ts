@@ -4,6 +4,7 @@ import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { UserService } from "#auth/user-service.ts";
 import { withTimeout } from "#clients/http.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
+import { healthAlertLosses } from "#delivery/reports/reach.ts";
 import { withAlertFindings } from "#health/doctor/alert-findings.ts";
 import { trustsLocalRequests, usersState } from "#health/doctor/api-exposure.ts";
 import { Doctor } from "#health/doctor/doctor.ts";
@@ -66,7 +67,11 @@ export function openDoctor(parts: DoctorParts): ClusterDoctor {
   });
   registry.findings.push(() => sqlFindings(parts));
   doctor.open();
-  return withAlertFindings(doctor, parts.tasks);
+  return withAlertFindings(doctor, {
+    ...parts.tasks,
+    healthLosses: () =>
+      healthAlertLosses(parts.alerting.alerts.reports.reach(), parts.base.run.clock.now()),
+  });
 }
 
 function inventory(parts: DoctorParts): Inventory {

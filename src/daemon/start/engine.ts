@@ -109,6 +109,7 @@ export function openEngine(
     alerts: alerts.nodes,
     server,
     hasTaskTopics: config.alert["task-topics"],
+    comparesHosts: config.task["compare-hosts"],
     ...outside,
     ...io,
     zoneOffsetMs,

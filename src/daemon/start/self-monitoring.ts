@@ -28,9 +28,12 @@ import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
 import { ISSUES_MAX } from "#health/health-issue.ts";
 import { Heartbeat } from "#health/heartbeat.ts";
-import { SelfMonitoring } from "#health/self-monitoring.ts";
+import { idleSubjects } from "#health/idle-subjects.ts";
+import { redetectsIn, SelfMonitoring, type SelfMonitoringDeps } from "#health/self-monitoring.ts";
+import { countUnreachable } from "#health/unreachable-alerts.ts";
 import type { PointInputs } from "#ingest/inputs/point-inputs.ts";
 import type { Closers } from "#lib/closers.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
@@ -39,6 +42,7 @@ import { unsupported } from "../member.ts";
 import { sourcePortOf } from "./alerting.ts";
 import type { Base } from "./base.ts";
 import type { Subscribing } from "./subscriptions.ts";
+import { unreachedCheck } from "./unreached-check.ts";
 
 export interface MonitoredComponents extends Features {
   readonly base: Base;
@@ -50,6 +54,7 @@ export interface MonitoredComponents extends Features {
   readonly inputs: PointInputs;
   readonly udp: Pick<PointInputs, "statistics">;
   readonly rejectedWrites: RejectedWrites;
+  readonly rejectedAlerts: RejectedWrites;
   readonly clicks: Pick<ClickListeners, "problems">;
 }
 
@@ -73,54 +78,91 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   const limits = limitCheck(parts);
   const lateMs = milliseconds(alert["late-after"]);
   const members = { watch: parts.health.watch, view: () => cluster.membership.view() };
+  const lastingMs = milliseconds(alert["trouble-after"]);
   const watch = new SelfMonitoring({
     clock: run.clock,
     alerts: sourcePortOf(alerting.alerts),
     settings: {
       lateMs,
-      lastingMs: milliseconds(alert["trouble-after"]),
+      lastingMs,
       notifiesAll: alert["notify-all-health-alerts"],
+      reportsUnreached: alert["report-unreached"],
     },
+    restarts: restartSettings(parts),
     canListOnly: () => unsupported(cluster, ["listed health alerts"]) === undefined,
     lasting: [
       (nowMs) => tasks.check(nowMs),
       // Not opt-in, because it stands in for alerts that a release without the limit would send.
-      () => skippedWorkIssues(parts.engine.engine.skippedWork()),
+      redetectsIn(HOUR_MS, () => skippedWorkIssues(parts.engine.engine.skippedWork())),
       (nowMs) => {
         const symptoms = [...inputs.check(nowMs), ...noData(nowMs)];
         const cause = silentMemberIssues(parts.tasks.catchUp.silentInputs(), localMember(cluster));
         return cause.length > 0 ? cause : symptoms;
       },
-      receiverCheck(parts),
-      () => omissionIssues(alerting.alerts.reports, "recipient"),
+      redetectsIn(lastingMs, receiverCheck(parts)),
+      redetectsIn(DAY_MS, () => omissionIssues(alerting.alerts.reports, "recipient")),
       (nowMs) => prometheus.check(nowMs),
-      () => memberIssues(members, milliseconds(alert["clock-difference-max"])),
+      redetectsIn(lastingMs, () =>
+        memberIssues(members, milliseconds(alert["clock-difference-max"])),
+      ),
       () =>
         peerIssues(
           (run.alertmanager && cluster.membership.autoJoin?.lastPoll.unjoined) ?? [],
           members.view(),
         ),
-      () => fileIssues(parts.load, localMember(cluster).name),
+      redetectsIn(0, () => fileIssues(parts.load, localMember(cluster).name)),
     ],
     immediate: [
-      () => machine.check(),
-      () => evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
-      (nowMs) => limits.check(nowMs),
-      (nowMs) => rotas.check(nowMs),
-      () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"]),
+      redetectsIn(lastingMs, () => machine.check()),
+      redetectsIn(HOUR_MS, () =>
+        evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
+      ),
+      redetectsIn(HOUR_MS, (nowMs) => limits.check(nowMs)),
+      redetectsIn(lastingMs, (nowMs) => rotas.check(nowMs)),
+      redetectsIn(HOUR_MS, () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"])),
     ],
     optIn: [
-      () => omissionIssues(alerting.alerts.reports, "detail"),
-      (nowMs) => futurePointIssues(parts.engine.engine.futurePoint(), nowMs),
+      redetectsIn(DAY_MS, () => omissionIssues(alerting.alerts.reports, "detail")),
+      redetectsIn(HOUR_MS, (nowMs) => futurePointIssues(parts.engine.engine.futurePoint(), nowMs)),
       () => idleGroupIssues(parts.engine.engine.keptIdleGroups(), localMember(cluster)),
       rejectedWriteCheck(parts),
       () => chatButtonIssues(parts.clicks.problems(), localMember(cluster).name),
       failingSeriesCheck(parts, tasks),
     ],
+    unreached: [(nowMs) => parts.rejectedAlerts.check(nowMs), summaryCheck(parts)],
   });
   parts.health.reporter.start(watch);
   closers.push(() => parts.health.reporter.close());
   openHeartbeat(parts, { inputs, prometheus }, lateMs, closers);
+}
+
+function restartSettings({
+  alerting,
+  base,
+  engine,
+}: MonitoredComponents): SelfMonitoringDeps["restarts"] {
+  const { alert } = base.config;
+  const subjects = {
+    works: () => engine.engine.works(),
+    ingress: () => engine.engine.ingress(),
+    handlers: () => alerting.alerts.reports.handlerReports(),
+  };
+  return {
+    store: base.store,
+    // Tasks are visited once a minute, and an error rate needs two visits.
+    redetectMs: 2 * MINUTE_MS + 3 * milliseconds(alert["trouble-after"]),
+    awaitMs: milliseconds(alert["silent-after"]),
+    idleSubjects: (issues) => idleSubjects(subjects, issues),
+  };
+}
+
+function summaryCheck(parts: MonitoredComponents) {
+  const unreached = unreachedCheck(parts, parts.base.run.clock);
+  const intervalMs = 10 * backgroundIntervalMs(parts.base);
+  return redetectsIn(
+    3 * intervalMs,
+    inBackground(intervalMs, () => unreached.check()),
+  );
 }
 
 /** Each member reports the contact methods for which its own sends fail. */
@@ -244,7 +286,7 @@ function receiverCheck({ base, alerting, cluster }: MonitoredComponents) {
 }
 
 function openHeartbeat(
-  { base, alerting, engine, tasks, load }: MonitoredComponents,
+  { base, alerting, engine, tasks, load, silencing }: MonitoredComponents,
   { inputs, prometheus }: { readonly inputs: InputCheck; readonly prometheus: PrometheusCheck },
   lateMs: number,
   closers: Closers,
@@ -270,6 +312,14 @@ function openHeartbeat(
       return clock.monoMs() - Math.max(...times.map((ms) => ms ?? startMs));
     },
     lacksRoutes: () => load?.missingRoutesFile !== undefined,
+    unreachableAlerts: () =>
+      config.alert["report-unreached"]
+        ? countUnreachable({
+            alerts: alerting.alerts.topics,
+            reach: alerting.alerts.reports.reach(),
+            matchersOf: (id) => silencing.silences.get(id)?.matchers ?? [],
+          })
+        : 0,
     sourcesDown: () => prometheus.downCount,
     lateAlerts: () =>
       [...alerting.alerts.reports.handlerIssues(lateMs)].filter(({ waitedMs }) => waitedMs > lateMs)

@@ -12,25 +12,48 @@ import { startEscalation } from "../escalation/timers.ts";
 import { LogRecord } from "../log/record.ts";
 import { forecast } from "./forecast.ts";
 
-/** The handlers in a script are known only if this member runs its task. */
+/** A handler that an alert comes to, with the event as that handler gets it. */
+export interface Path {
+  readonly handler: ActiveHandler;
+  readonly event: AlertEvent;
+  readonly recipient: Recipient;
+  /** The handler that has published the alert to this one's topic. */
+  readonly via?: Path | undefined;
+}
+
 export function recipientsOf(context: DeliveryContext, event: AlertEvent): readonly Recipient[] {
-  const inline = context.registry
-    .all()
-    .filter(
-      ({ identity: { shownIn, topic } }) =>
-        shownIn === event.topic && isInlineTopicId(topic) && topic.split(":")[1] === event.taskName,
-    );
-  const ofScript = inline.map((handler) =>
-    recipientOf(context, handler, { ...event, topic: handler.log.topic, shownIn: event.topic }),
-  );
+  return pathsOf(context, event).map(({ recipient }) => recipient);
+}
+
+/** The handlers in a script are known only if this member runs its task. */
+export function pathsOf(
+  context: DeliveryContext,
+  event: AlertEvent,
+  byTask = scriptHandlers(context),
+): readonly Path[] {
+  const inline =
+    byTask.get(event.taskName)?.filter(({ identity }) => identity.shownIn === event.topic) ?? [];
+  const ofScript = inline.map((handler) => {
+    const copy = { ...event, topic: handler.log.topic, shownIn: event.topic };
+    return { handler, event: copy, recipient: recipientOf(context, handler, copy) };
+  });
   return [...ofTopic(context, event, new Set()), ...ofScript];
+}
+
+/** Returns the inline handlers by task. It visits all handlers, so many calls should share its result. */
+export function scriptHandlers({
+  registry,
+}: DeliveryContext): ReadonlyMap<string | undefined, readonly ActiveHandler[]> {
+  const inline = registry.all().filter(({ identity }) => isInlineTopicId(identity.topic));
+  return Map.groupBy(inline, ({ identity }) => identity.topic.split(":")[1]);
 }
 
 function* ofTopic(
   context: DeliveryContext,
   event: AlertEvent,
   seen: Set<string>,
-): Generator<Recipient> {
+  via?: Path,
+): Generator<Path> {
   const { registry, routing } = context;
   if (seen.has(event.topic)) return;
   seen.add(event.topic);
@@ -41,19 +64,15 @@ function* ofTopic(
     : []) {
     const { routed } = handler;
     const route = routed && routing.routeOf(routed, event.topic, event);
-    if (route)
-      yield recipientOf(
-        context,
-        handler,
-        event,
-        routed.groups || routed.pages ? route.groupWaitMs : 0,
-      );
+    if (!route) continue;
+    const waitMs = routed.groups || routed.pages ? route.groupWaitMs : 0;
+    yield { handler, event, via, recipient: recipientOf(context, handler, event, waitMs) };
   }
   for (const handler of registry.of(event.topic).filter((one) => isListed(one) && !one.routed)) {
-    const recipient = recipientOf(context, handler, event);
-    yield recipient;
-    for (const topic of recipient.isNotified === false ? [] : handler.passesTo)
-      yield* ofTopic(context, { ...event, topic, hops: event.hops + 1 }, seen);
+    const path = { handler, event, via, recipient: recipientOf(context, handler, event) };
+    yield path;
+    for (const topic of path.recipient.isNotified === false ? [] : handler.passesTo)
+      yield* ofTopic(context, { ...event, topic, hops: event.hops + 1 }, seen, path);
   }
 }
 

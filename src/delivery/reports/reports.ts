@@ -21,10 +21,11 @@ import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import { IDLE_CONTACT_METRICS_MAX } from "../limits.ts";
-import type { DeliveryAudit, DeliveryReports, HandlerIssue } from "../ports.ts";
+import type { DeliveryAudit, DeliveryReports, HandlerIssue, Reach } from "../ports.ts";
 import { handlerKey } from "../retry/receiver-backoff.ts";
 import { testHandler } from "./handler-tests.ts";
 import type { KindCounts } from "./kind-counts.ts";
+import { reachOf } from "./reach.ts";
 import { recipientsOf } from "./recipients.ts";
 import { deferredCounts, failureAges, plannedOf, waitsOf } from "./record-reports.ts";
 
@@ -113,6 +114,10 @@ export class Reports implements DeliveryReports {
 
   recipients(event: AlertEvent): readonly Recipient[] {
     return recipientsOf(this.#context, event);
+  }
+
+  reach(): Reach {
+    return reachOf(this.#context);
   }
 
   receiverUrls(): readonly string[] {

@@ -2,6 +2,7 @@
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { isDailySummary } from "#alert/health-alerts.ts";
 import { OK } from "#alert/level.ts";
 import { INHIBITOR_PREFIX, OFF_HOURS_PREFIX } from "#alert/trace-reasons.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
@@ -100,6 +101,8 @@ export function planOf(
   const sendsResolved = target.handler.routed?.groups?.sendsResolved === true;
   const needsRepeat = ({ alert, state }: PlannedAlert): boolean =>
     !isSuperseded(alert, state.level) &&
+    // The summary is raised again once a day, and only that is worth a repeat.
+    (!isDailySummary(alert.topic, state.id) || state.time.ms > entry.sentMs) &&
     acks.of(alert.topic, state.id) === undefined &&
     !confirmation.isUnconfirmed(alert.topic, state);
   const { ackMs } = entry;

@@ -1,6 +1,7 @@
 /** Reports the alerts that wait in the groups of routes. */
 
 import { RULES_TOPIC } from "#alert/event.ts";
+import type { Level } from "#alert/level.ts";
 import type { Waiting } from "#alert/waits.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { FailedNotification } from "../retry/receiver-backoff.ts";
@@ -56,6 +57,20 @@ export class GroupReports {
       if (sent !== undefined) return sent.sentMs;
     }
     return undefined;
+  }
+
+  /** True if the last message of any integration had the alert as firing at this level. */
+  hasSent(topic: string, id: string, wanted: Level): boolean {
+    const { records } = this.#routeGroups;
+    return this.#routeGroups
+      .grouped(topic, id)
+      .some(
+        ({ groups, hash, level = wanted }) =>
+          level >= wanted &&
+          groups
+            .flatMap((group) => records.of(group.id))
+            .some(({ entry }) => entry.alerts.get(hash) === FIRING),
+      );
   }
 
   #count(target: GroupTarget): Counts {

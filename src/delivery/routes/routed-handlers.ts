@@ -228,6 +228,10 @@ export class RoutedHandlers implements Routing {
     return undefined;
   }
 
+  routesOf(event: AlertEvent): readonly Route[] {
+    return [...this.#routesOf(this.#labelsOf(event.topic, event)).values()];
+  }
+
   emptyReceiversOf(event: AlertEvent): readonly string[] {
     if (event.level === OK && this.#deps.routedTopics.hasLevelLabels(event.topic, event)) return [];
     return this.#destinationsOf(this.#labelsOf(event.topic, event)).emptyReceivers;

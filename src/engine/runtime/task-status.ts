@@ -21,7 +21,8 @@ export function noDataReasonOf(task: Task, ingress: () => readonly IngressCount[
 export function workOf(task: Task, nowMs: number): TaskWork {
   const { id, dbrps, measurements, received, startedMs, pipeline } = task;
   const errors = pipeline.nodes.reduce((sum, node) => sum + node.errors, 0);
-  return { id, dbrps, measurements, received, errors, runsMs: nowMs - startedMs };
+  const hasQueried = pipeline.nodes.some(({ hasOutcome }) => hasOutcome);
+  return { id, dbrps, measurements, received, hasQueried, errors, runsMs: nowMs - startedMs };
 }
 
 export function failureOf({ pipeline }: Task): string {

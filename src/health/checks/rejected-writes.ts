@@ -1,13 +1,18 @@
-/** Reports senders whose writes keep being rejected, with one issue per cause. */
+/** Reports senders whose points or alerts keep being rejected, with one issue per cause. */
 
 import { WARNING } from "#alert/level.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
-import type { HealthIssue } from "../health-issue.ts";
+import type { FoundIssue } from "../health-issue.ts";
 
 const CAUSES = {
   invalid: "because of invalid data",
   "too-large": "because they are too large",
   denied: "because of their credentials",
+} as const;
+
+const SUBJECTS = {
+  points: { name: "rejected", noun: "Writes" },
+  alerts: { name: "rejected-alerts", noun: "Posted alerts" },
 } as const;
 
 export type RejectionCause = keyof typeof CAUSES;
@@ -39,12 +44,14 @@ interface Rejections {
 
 export class RejectedWrites {
   readonly #quietMs: number;
+  readonly #subject: keyof typeof SUBJECTS;
   /** The senders of each cause, in the order of their last rejection. */
   readonly #senders = new Map<RejectionCause, Map<string, Rejections>>();
   readonly #listenerCounts = new Map<string, number>();
 
   /** A sender is reported until it has had no rejection for `quietMs`, or for longer if it is slow. */
-  constructor(quietMs: number) {
+  constructor(quietMs: number, subject: keyof typeof SUBJECTS = "points") {
+    this.#subject = subject;
     this.#quietMs = quietMs;
   }
 
@@ -78,7 +85,7 @@ export class RejectedWrites {
     }
   }
 
-  *check(nowMs: number): Generator<HealthIssue> {
+  *check(nowMs: number): Generator<FoundIssue> {
     for (const [cause, senders] of this.#senders) {
       for (const [sender, rejections] of senders)
         if (nowMs - rejections.lastMs > this.#retentionMs(rejections)) senders.delete(sender);
@@ -88,8 +95,11 @@ export class RejectedWrites {
       const names = reported.slice(0, NAMED_SENDERS_MAX).map(([sender]) => sender);
       const others = reported.length - names.length;
       const who = `${names.join(", ")}${others > 0 ? ` and ${others} more` : ""}`;
-      const message = `Writes from ${who} are rejected ${CAUSES[cause]}: ${latest[1].reason}`;
-      yield { kind: "input", name: `rejected:${cause}`, level: WARNING, message };
+      const { name, noun } = SUBJECTS[this.#subject];
+      const message = `${noun} from ${who} are rejected ${CAUSES[cause]}: ${latest[1].reason}`;
+      // A slow sender needs three more intervals to be reported again.
+      const redetectMs = 2 * Math.max(...reported.map(([, one]) => this.#retentionMs(one)));
+      yield { kind: "input", name: `${name}:${cause}`, level: WARNING, message, redetectMs };
     }
   }
 

@@ -1,5 +1,6 @@
 /** Adds orphaned alerts and firing health alerts to the doctor's report. */
 
+import { HEALTH_LOSS_ADVICE } from "#delivery/reports/reach.ts";
 import type { OpenAlert, OpenAlerts } from "#orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import { few } from "./few.ts";
@@ -9,6 +10,8 @@ import type { ClusterDoctor, Problem } from "./report.ts";
 export interface AlertFindingsDeps {
   readonly openAlerts: Pick<OpenAlerts, "all">;
   readonly orphans: Pick<OrphanedAlerts, "learn" | "why">;
+  /** See `healthAlertLosses`. */
+  healthLosses?(): readonly string[];
 }
 
 /** Wraps a doctor so that its report includes these findings. */
@@ -16,7 +19,8 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
   return {
     async examine() {
       const [report, open] = await Promise.all([doctor.examine(), deps.openAlerts.all()]);
-      const { notes, problems } = healthFindings(open);
+      const { notes: listed, problems } = healthFindings(open);
+      const notes = [...listed, ...(deps.healthLosses?.() ?? []).map(lossFinding)];
       const orphans = await orphanFindings(open, deps.orphans);
       return {
         ...report,
@@ -25,6 +29,10 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
       };
     },
   };
+}
+
+function lossFinding(problem: string): Problem {
+  return { from: "all", to: "all", check: "receiver", problem, advice: HEALTH_LOSS_ADVICE };
 }
 
 /** Returns one finding per reason, because a single task can leave thousands of alerts. */

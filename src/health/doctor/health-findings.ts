@@ -3,6 +3,7 @@
  * report can be trusted.
  */
 
+import { isDailySummary } from "#alert/health-alerts.ts";
 import { INFO } from "#alert/level.ts";
 import { isListedOnly } from "#alert/listed-only.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
@@ -25,14 +26,16 @@ const HINT: Readonly<Record<string, string>> = {
   memory: "give it more memory, or set [task] groups-max",
 };
 
-/** Alerts that are only listed become notes, because they must not fail a report either. */
+/** Alerts that are only listed, and the summary of what is usually deliberate, must not fail a report. */
 export function healthFindings(open: readonly OpenAlert[]): {
   readonly problems: readonly Problem[];
   readonly notes: readonly Problem[];
 } {
+  const isNote = ({ state, topic }: OpenAlert): boolean =>
+    isListedOnly(state.tags) || isDailySummary(topic, state.id);
   return {
-    problems: findingsOf(open.filter(({ state }) => state.level !== INFO)),
-    notes: findingsOf(open.filter(({ state }) => isListedOnly(state.tags))),
+    problems: findingsOf(open.filter((one) => one.state.level !== INFO && !isNote(one))),
+    notes: findingsOf(open.filter(isNote)),
   };
 }
 

@@ -127,7 +127,7 @@ export interface DoctorReport {
   readonly checks: readonly (PathCheck & { readonly from: MemberId })[];
   readonly clocks: readonly (ClockOffset & { readonly from: MemberId })[];
   readonly problems: readonly Problem[];
-  /** The health alerts that are only listed. */
+  /** The health alerts that are only listed, and the reasons why health alerts reach nobody. */
   readonly notes?: readonly Problem[];
   /** The steps of the production guide that are left out. `check` names the step. */
   readonly production?: readonly Problem[];

@@ -72,12 +72,13 @@ const CAUSES: ReadonlyMap<number, RejectionCause> = new Map([
 export function recordRejection(
   error: unknown,
   sender: string,
-  { clock, rejectedWrites }: Services<"tasks">,
+  services: Services<"tasks">,
+  rejections = services.rejectedWrites,
 ): void {
   if (!(error instanceof ApiError)) return;
   const cause = CAUSES.get(error.status);
   if (cause === undefined) return;
-  rejectedWrites?.record(cause, sender, reasonOf(error.message), clock.monoMs());
+  rejections?.record(cause, sender, reasonOf(error.message), services.clock.monoMs());
 }
 
 /** The first error, without the fields of its line: health alerts go to third parties. */

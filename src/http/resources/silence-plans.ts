@@ -2,6 +2,7 @@
 
 import { authorOf } from "#auth/author.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
+import { mutedHealthWarnings } from "#silences/health-warning.ts";
 import type { RecurringSilence } from "#silences/recurring-silence.ts";
 import { unknown } from "../errors.ts";
 import { definitionBody } from "../middleware/validate.ts";
@@ -23,7 +24,7 @@ export const silencePlans = [
       const author =
         call.body.author || (settings.authEnabled ? authorOf(call.user, services) : "");
       const plan = unwrapEdit(await plans.save({ ...definitionOf(call), author }));
-      call.warn(...matcherWarnings(plan.matchers));
+      call.warn(...matcherWarnings(plan.matchers), ...mutedHealthWarnings(plan));
       return plan;
     },
     definitionBody("plan"),

@@ -5,10 +5,12 @@ import type { Silence as SilenceJson } from "#api/silences.ts";
 import { recentAlerts } from "#apply/advice/effects.ts";
 import { draftOf } from "#apply/definition-bodies.ts";
 import { authorOf } from "#auth/author.ts";
+import { taskTopic } from "#engine/alert-node/task-topics.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { matcherFromJson } from "#matchers/matcher.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
 import type { SilenceEdit } from "#silences/feature.ts";
+import { mutedHealthWarnings } from "#silences/health-warning.ts";
 import type { KnownNames } from "#silences/preview.ts";
 import { recurringSilenceOf } from "#silences/recurring-silence.ts";
 import { type Silence, silenceStatus } from "#silences/silence.ts";
@@ -26,8 +28,13 @@ export const silences = [
     const known: KnownNames = {
       alerts: () => recentAlerts(services),
       series: () => services.engine.series(),
-      topics: () => services.topics.list("", OK).map(({ id }) => id),
-      tasks: () => [...services.engine.works()].map(({ id }) => id),
+      topics: () => [
+        ...services.topics.list("", OK).map(({ id }) => id),
+        ...[...(services.hasTaskTopics ? services.engine.works() : [])].map(({ id }) =>
+          taskTopic(id, 0),
+        ),
+      ],
+      tasks: () => services.tasks.slices({ pattern: "", offset: 0, limit: -1 }),
       teams: () => [...services.tasks.teams().values()],
     };
     return previewSilence(body.matchers, known, services.clock);
@@ -52,7 +59,7 @@ export const silences = [
       // The author defaults to the authenticated user.
       const author = call.body.author || (authEnabled ? authorOf(call.user, services) : "");
       const silence = edited(await definitions.create(draftOf({ ...call.body, author }, now)));
-      call.warn(...matcherWarnings(silence.matchers));
+      call.warn(...matcherWarnings(silence.matchers), ...mutedHealthWarnings(silence));
       return silenceJson(silence, now);
     },
     bodyOf("silence"),

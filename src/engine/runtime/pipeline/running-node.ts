@@ -340,7 +340,11 @@ export class RunningNode implements NodeContext {
     return this.#journal?.warning;
   }
 
+  /** True once a query or an output of the node has succeeded or failed. */
+  hasOutcome = false;
+
   setFailure(error: Error | undefined): void {
+    this.hasOutcome = true;
     if (error !== undefined) this.#openJournal.failure = error;
     else if (this.#journal !== undefined) this.#journal.failure = undefined;
   }

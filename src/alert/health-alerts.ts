@@ -1,0 +1,67 @@
+/** The events of the health topic, and samples of them for asking where health alerts would go. */
+
+import type { Time } from "#lib/time.ts";
+import type { AlertEvent } from "./event.ts";
+import { CRITICAL, levelName, WARNING } from "./level.ts";
+import { HEALTH_TOPIC } from "./topic-table.ts";
+
+/** The first part of event IDs, before their first colon. */
+export const HEALTH_KINDS: readonly string[] = [
+  "handler",
+  "task",
+  "input",
+  "member",
+  "disk",
+  "memory",
+  "limit",
+  "clock",
+  "rule",
+  "rota",
+  "person",
+  "file",
+];
+
+/** The daily summary. Older members resolve only the kinds that they know, so it has none of its own. */
+export const SUMMARY = { kind: "rule", name: "unreached:summary" } as const;
+const SUMMARY_ID = `${SUMMARY.kind}:${SUMMARY.name}`;
+
+export function isDailySummary(topic: string, id: string): boolean {
+  return topic === HEALTH_TOPIC && id === SUMMARY_ID;
+}
+
+export function healthEvent(
+  own: Pick<AlertEvent, "duration" | "id" | "level" | "message" | "tags" | "time">,
+  details = "",
+): AlertEvent {
+  return {
+    ...own,
+    topic: HEALTH_TOPIC,
+    details,
+    name: "kapacitor",
+    taskName: "kapacitor",
+    category: "",
+    group: "nil",
+    fields: { level: levelName(own.level) },
+    recoverable: true,
+    series: null,
+    hops: 0,
+  };
+}
+
+/** One event of each kind, at each level that is sent. */
+export function sampleHealthEvents(time: Time): readonly AlertEvent[] {
+  return [WARNING, CRITICAL].flatMap((level) =>
+    HEALTH_KINDS.map((kind) =>
+      healthEvent({ id: `${kind}:sample`, level, time, message: "", duration: 0, tags: { kind } }),
+    ),
+  );
+}
+
+/** Names some of the samples, as in `WARNING health alerts of the kind disk`. */
+export function describeSamples(samples: readonly AlertEvent[]): string {
+  const [level, otherLevel] = new Set(samples.map((one) => levelName(one.level)));
+  const kinds = new Set(samples.map(({ tags }) => tags["kind"]));
+  const alerts = otherLevel === undefined ? `${level} health alerts` : "health alerts";
+  if (kinds.size === HEALTH_KINDS.length) return alerts;
+  return `${alerts} of the kind${kinds.size === 1 ? "" : "s"} ${[...kinds].join(", ")}`;
+}

@@ -1,0 +1,121 @@
+/** Tells whether an alert has reached anybody, whether it can, and what is in its way. */
+
+import type { AlertEvent } from "#alert/event.ts";
+import { describeSamples, sampleHealthEvents } from "#alert/health-alerts.ts";
+import type { Obstacle } from "#alert/recipient.ts";
+import type { Time } from "#lib/time.ts";
+import type { ActiveHandler } from "../active-handler.ts";
+import type { DeliveryContext } from "../context.ts";
+import { unlessMuted } from "../due.ts";
+import { explain, inhibited } from "../explain.ts";
+import { LogRecord } from "../log/record.ts";
+import type { Reach } from "../ports.ts";
+import { RecordSituation } from "../situation.ts";
+import { type Path, pathsOf, scriptHandlers } from "./recipients.ts";
+
+const NO_HANDLER: Obstacle = { cause: "no-handler", text: "no route or handler takes the topic" };
+
+/** A silence with this in its comment keeps its alerts out of the daily summary. */
+const NO_SUMMARY = /\[no-summary\]/i;
+
+export function reachOf(context: DeliveryContext): Reach {
+  const byTask = scriptHandlers(context);
+  return {
+    obstacles: (event) => obstaclesOf(context, event, pathsOf(context, event, byTask)),
+    hasReached: (event) =>
+      isInLog(context, event, event.topic) ||
+      pathsOf(context, event, byTask).some(
+        ({ event: { topic } }) => topic !== event.topic && isInLog(context, event, topic),
+      ),
+    isSummarized: (event) => isSummarized(context, event),
+  };
+}
+
+function obstaclesOf(
+  context: DeliveryContext,
+  event: AlertEvent,
+  paths: readonly Path[],
+): readonly Obstacle[] {
+  const found: Obstacle[] = [];
+  for (const path of paths) {
+    const obstacle = obstacleOn(context, path);
+    // The handlers of the next topic decide for a handler that only publishes.
+    if (obstacle === undefined && path.handler.passesTo.length === 0) return [];
+    if (obstacle !== undefined) found.push(obstacle);
+  }
+  const { inhibition, routing } = context;
+  if (found.length === 0 && inhibition.inhibits(event))
+    found.push({ cause: "inhibition", text: inhibited(event).reason });
+  const empty = routing.isRouted(event.topic) ? routing.emptyReceiversOf(event) : [];
+  for (const receiver of empty)
+    found.push({ cause: "no-receiver", text: `the receiver ${receiver} notifies nobody` });
+  // A handler that is meant for other alerts explains nothing beside a more specific cause.
+  const specific = found.filter(({ cause }) => cause !== "match");
+  const all = specific.length > 0 ? specific : found.length > 0 ? found : [NO_HANDLER];
+  return [...new Map(all.map((one) => [one.text, one])).values()];
+}
+
+function obstacleOn(context: DeliveryContext, path: Path): Obstacle | undefined {
+  const { handler, isNotified, reason } = path.recipient;
+  if (isNotified === false && path.handler.checked?.kind.onCall === undefined)
+    return {
+      cause: "match",
+      text: `the handler ${handler} does not match${reason && `: ${reason}`}`,
+    };
+  // The forecast for a rota is also empty under a long silence, so muting is checked first.
+  const muted = mutingOn(context, path);
+  if (muted !== undefined || isNotified !== false) return muted;
+  return { cause: "match", text: `the handler ${handler} pages nobody${reason && `: ${reason}`}` };
+}
+
+function mutingOn(context: DeliveryContext, { event, handler, via }: Path): Obstacle | undefined {
+  const earlier = via && mutingOn(context, via);
+  if (earlier !== undefined) return earlier;
+  const record = Object.assign(new LogRecord(handler.log, event.id), { event, decided: event });
+  const situation = new RecordSituation(context, record, handler);
+  const decision = unlessMuted(situation, "event");
+  if (decision.action === "send") return undefined;
+  const { reason: text } = explain(decision, situation);
+  if (decision.reason === "silenced")
+    return { cause: "silence", text: `muted by ${text}`, silence: situation.silence ?? "" };
+  return { cause: decision.reason === "inhibited" ? "inhibition" : "time-interval", text };
+}
+
+function isInLog(
+  { acks, registry, routing }: DeliveryContext,
+  { id, level }: AlertEvent,
+  topic: string,
+): boolean {
+  const hasSent = ({ log, passesTo }: ActiveHandler): boolean => {
+    const sent = passesTo.length === 0 ? log.records.get(id)?.sent : undefined;
+    return sent !== undefined && Math.max(sent.level, sent.worst) >= level;
+  };
+  return (
+    acks.of(topic, id) !== undefined ||
+    routing.turns?.reports.hasSent(topic, id, level) === true ||
+    registry.of(topic).some(hasSent)
+  );
+}
+
+function isSummarized({ clock, routing, silences }: DeliveryContext, event: AlertEvent): boolean {
+  const comments = silences.matching(event, clock.now()).map((id) => silences.get(id)?.comment);
+  if (comments.some((comment = "") => NO_SUMMARY.test(comment))) return false;
+  const routes = routing.isRouted(event.topic) ? routing.routesOf(event) : [];
+  return routes.length === 0 || routes.some(({ isSummarized }) => isSummarized);
+}
+
+/** Returns one sentence for each reason why health alerts would reach nobody now. */
+export function healthAlertLosses(reach: Reach, now: Time): readonly string[] {
+  const byReason = Map.groupBy(sampleHealthEvents(now), (event) =>
+    reach
+      .obstacles(event)
+      // The doctor has a finding of its own for a health topic without handlers.
+      .flatMap(({ cause, text }) => (cause === "no-handler" ? [] : text))
+      .join(", and "),
+  );
+  byReason.delete("");
+  return [...byReason].map(([why, events]) => `${describeSamples(events)} reach nobody: ${why}`);
+}
+
+export const HEALTH_LOSS_ADVICE =
+  "route kapacitor_topic = kapacitor to a receiver, and exclude that topic from wide silences";

@@ -1,0 +1,135 @@
+/** The daily summary of critical alerts that have reached nobody, and of rules that stay disabled. */
+
+import { ruleOf } from "#alert/alert-view.ts";
+import { type AlertEvent, eventOf, firingSince, startOf } from "#alert/event.ts";
+import { SUMMARY } from "#alert/health-alerts.ts";
+import { CRITICAL, WARNING } from "#alert/level.ts";
+import { isInlineTopicId } from "#alert/topic-table.ts";
+import type { DeliveryReports, Reach } from "#delivery/ports.ts";
+import type { RuleStatuses } from "#engine/status/rule-status.ts";
+import type { Clock } from "#lib/clock.ts";
+import { DAY_MS } from "#lib/time-units.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import type { AlertTarget } from "#tasks/alert-targets.ts";
+import { NEVER, type StoredTask } from "#tasks/task-store.ts";
+import { type HealthIssue, ITEMS_MAX } from "../health-issue.ts";
+import type { WatchedAlerts } from "../self-monitoring.ts";
+
+/** Scripts are slow to evaluate, so a check looks at this many disabled rules at most. */
+const DISABLED_MAX = 1_000;
+/** The number of firing series of one task that are checked for `.inhibit()`. */
+const SERIES_MAX = 1_000;
+
+const MESSAGE = "Daily summary of what has notified nobody for a day";
+
+export interface UnreachedCheckDeps {
+  readonly clock: Clock;
+  readonly alerts: Pick<WatchedAlerts, "event" | "events">;
+  readonly reports: Pick<DeliveryReports, "reach">;
+  readonly rules: Pick<RuleStatuses, "query">;
+  /** The topics with a critical alert, of which this member has the notification log. */
+  topics(): readonly string[];
+  tasks(): Iterable<readonly StoredTask[]>;
+  targetsOf(task: StoredTask): readonly AlertTarget[];
+  /** True if the task has handlers that only the members which run it know. */
+  hasUnknownHandlers(task: string): boolean;
+}
+
+export class UnreachedCheck {
+  readonly #deps: UnreachedCheckDeps;
+  /** The log forgets that a route's group had an alert once a later message leaves the alert out. */
+  #reached: ReadonlySet<string> = new Set();
+
+  constructor(deps: UnreachedCheckDeps) {
+    this.#deps = deps;
+  }
+
+  async check(): Promise<readonly HealthIssue[]> {
+    const { clock, reports } = this.#deps;
+    const reach = reports.reach();
+    const slice = new TimeSlice(clock);
+    const beforeMs = clock.now().ms - DAY_MS;
+    const { disabled, unpublished } = await this.#readTasks(reach, beforeMs, slice);
+    const unsent = [...(await this.#unsent(reach, beforeMs, slice)), ...unpublished];
+    const found: { readonly id: string; readonly rule: string; readonly why: string }[] = [];
+    await slice.each(unsent, (event) => {
+      if (!reach.isSummarized(event)) return;
+      const why = reach.obstacles(event).map(({ text }) => text);
+      if (why.length > 0)
+        found.push({ id: event.id, rule: ruleOf(event.topic, event), why: why.join(", and ") });
+    });
+    // The inhibiting alert can differ for each alert, so a rule's first cause stands for the rest.
+    const ofAlerts = [...Map.groupBy(found, ({ rule }) => rule)].map(([rule, own]) => {
+      const { why } = own.reduce((a, b) => (a.id <= b.id ? a : b));
+      return `${rule} has ${own.length} critical alert${own.length === 1 ? "" : "s"}: ${why}`;
+    });
+    const items = [...ofAlerts, ...disabled.map((id) => `${id} is disabled`)].slice(0, ITEMS_MAX);
+    return items.length === 0 ? [] : [{ ...SUMMARY, level: WARNING, message: MESSAGE, items }];
+  }
+
+  /** Returns the critical alerts that began before this time, and that no receiver has got. */
+  async #unsent(reach: Reach, beforeMs: number, slice: TimeSlice): Promise<readonly AlertEvent[]> {
+    const { alerts, hasUnknownHandlers, topics } = this.#deps;
+    const reached = new Set<string>();
+    const unsent: AlertEvent[] = [];
+    for (const topic of topics()) {
+      await slice.each(alerts.events(topic, CRITICAL) ?? [], (state) => {
+        // The copy in the script's named topic stands for both.
+        if (isInlineTopicId(topic) && state.shownIn !== undefined) return;
+        const key = JSON.stringify([topic, state.id, firingSince(state).ms]);
+        const event = eventOf(topic, state);
+        if (this.#reached.has(key) || reach.hasReached(event)) reached.add(key);
+        else if (startOf(state).ms <= beforeMs) unsent.push(event);
+      });
+    }
+    this.#reached = reached;
+    const tasks = [...new Set(unsent.map(({ taskName }) => taskName))];
+    const unknown = new Set<string>();
+    await slice.each(tasks, (task) => void (hasUnknownHandlers(task) && unknown.add(task)));
+    return unsent.filter(({ taskName }) => !unknown.has(taskName));
+  }
+
+  async #readTasks(reach: Reach, beforeMs: number, slice: TimeSlice) {
+    const disabled: string[] = [];
+    const unpublished: AlertEvent[] = [];
+    let left = DISABLED_MAX;
+    for (const tasks of this.#deps.tasks()) {
+      await slice.each(tasks, (task) => {
+        const { id, lastEnabled, modified, script, status } = task;
+        if (status === "enabled") {
+          if (script.includes("category")) unpublished.push(...this.#unpublished(task, beforeMs));
+        } else if (lastEnabled !== NEVER && Date.parse(modified) <= beforeMs && left-- > 0) {
+          // A task without alerts, such as one that only writes points, has no targets.
+          const samples = this.#deps.targetsOf(task).map((target) => this.#sample(task, target));
+          if (samples.some(reach.isSummarized)) disabled.push(id);
+        }
+      });
+    }
+    return { disabled, unpublished };
+  }
+
+  /** An alert that `.inhibit()` suppresses from its start never reaches a topic. */
+  #unpublished(task: StoredTask, beforeMs: number): readonly AlertEvent[] {
+    const { alerts, rules, targetsOf } = this.#deps;
+    const series = rules
+      .query({ tasks: [task.id], examples: SERIES_MAX })
+      .flatMap(({ examples }) => examples)
+      .filter(
+        ({ id, level, sinceMs = Number.POSITIVE_INFINITY, state, topic }) =>
+          state === "firing" &&
+          level === CRITICAL &&
+          sinceMs <= beforeMs &&
+          alerts.event(topic, id)?.level !== CRITICAL,
+      );
+    const targets = series.length === 0 ? [] : targetsOf(task).filter(({ category }) => category);
+    return series.flatMap(({ id, tags, topic }) => {
+      const target = targets.find((one) => one.topic === topic) ?? targets[0];
+      return target ? { ...this.#sample(task, target), id, tags, topic } : [];
+    });
+  }
+
+  #sample({ id: task }: StoredTask, { category, levels, tags, topic }: AlertTarget): AlertEvent {
+    const state = { id: "", message: "", details: "", duration: 0, time: this.#deps.clock.now() };
+    return eventOf(topic, { ...state, category, level: levels.at(-1) ?? CRITICAL, tags, task });
+  }
+}

@@ -1,0 +1,32 @@
+/** Finds the health issues about a task, a database or a handler that has had no work since the start. */
+
+import type { HandlerReport } from "#alert/handler-report.ts";
+import type { IngressCount, TaskWork } from "#engine/ports.ts";
+import { formatDbrp } from "#model/dbrp.ts";
+import { type HealthIssue, issueId } from "./health-issue.ts";
+
+export interface Subjects {
+  works(): Iterable<TaskWork>;
+  ingress(): readonly IngressCount[];
+  handlers(): readonly Pick<HandlerReport, "failed" | "id" | "retried" | "sent" | "topic">[];
+}
+
+export function idleSubjects(
+  subjects: Subjects,
+  issues: readonly HealthIssue[],
+): (issue: HealthIssue) => boolean {
+  const kinds = new Set(issues.map(({ kind }) => kind));
+  const idle = new Set<string>();
+  const written = new Set(subjects.ingress().map(formatDbrp));
+  const works = kinds.has("task") || kinds.has("input") ? subjects.works() : [];
+  for (const { dbrps, hasQueried, id, received } of works) {
+    if (received > 0 || hasQueried) continue;
+    idle.add(`task:${id}`);
+    for (const name of dbrps.map(formatDbrp)) if (!written.has(name)) idle.add(`input:${name}`);
+  }
+  for (const { failed, id, retried, sent, topic } of kinds.has("handler")
+    ? subjects.handlers()
+    : [])
+    if (sent + failed + retried === 0) idle.add(`handler:${topic}:${id}`);
+  return (issue) => idle.has(issueId(issue));
+}

@@ -1,0 +1,84 @@
+/**
+ * Carries this member's health issues over a restart, which makes the checks forget what they saw.
+ *
+ * An inherited issue is reported until a check finds it again, or has had the time and the data to.
+ */
+
+import { Type } from "@sinclair/typebox";
+import { jsonCodec, put, remove, type Store, type TableCodec } from "#storage/store.ts";
+import { type FoundIssue, HealthIssue, issueId } from "./health-issue.ts";
+
+export const healthIssueKind: TableCodec<FoundIssue> = jsonCodec(
+  "health_issues",
+  Type.Object({ ...HealthIssue.properties, redetectMs: Type.Optional(Type.Number()) }),
+);
+
+export interface InheritedIssuesDeps {
+  readonly store: Pick<Store, "commit" | "table">;
+  /** How long the checks need to find an issue without `redetectMs` once they have data, in ms. */
+  readonly redetectMs: number;
+  /** How long such an issue waits for that data, in ms. */
+  readonly awaitMs: number;
+  /** Returns a test for the issues whose subject has had nothing to do since the start. */
+  idleSubjects(issues: readonly HealthIssue[]): (issue: HealthIssue) => boolean;
+  /** True if the alert was resolved by hand, or while this member was down. */
+  isResolved(id: string): boolean;
+}
+
+export class InheritedIssues {
+  readonly #deps: InheritedIssuesDeps;
+  /** Each with the monotonic time since which the checks could have found it. */
+  readonly #inherited = new Map<string, { readonly issue: FoundIssue; sinceMs: number }>();
+  #stored: ReadonlyMap<string, FoundIssue>;
+  readonly #startMs: number;
+
+  constructor(deps: InheritedIssuesDeps, nowMs: number) {
+    this.#deps = deps;
+    this.#startMs = nowMs;
+    this.#stored = new Map(deps.store.table(healthIssueKind).entries());
+    for (const [id, issue] of this.#stored) this.#inherited.set(id, { issue, sinceMs: nowMs });
+  }
+
+  /** An issue that has already lasted before the restart needs no debouncing. */
+  has(id: string): boolean {
+    return this.#inherited.has(id);
+  }
+
+  /** Returns the issues that the checks have found with the inherited ones, and stores them all. */
+  addTo(found: readonly FoundIssue[], nowMs: number): readonly FoundIssue[] {
+    const all = [...found, ...this.#undecided(found, nowMs)];
+    this.#store(new Map(all.map((issue) => [issueId(issue), issue])));
+    return all;
+  }
+
+  #undecided(found: readonly FoundIssue[], nowMs: number): readonly FoundIssue[] {
+    if (this.#inherited.size === 0) return [];
+    const { awaitMs, idleSubjects, isResolved, redetectMs } = this.#deps;
+    const issues = () => [...this.#inherited.values()].map(({ issue }) => issue);
+    for (const issue of found) this.#inherited.delete(issueId(issue));
+    const isIdle = nowMs - this.#startMs < awaitMs ? idleSubjects(issues()) : () => false;
+    for (const [id, one] of this.#inherited) {
+      if (one.issue.redetectMs === undefined && isIdle(one.issue)) one.sinceMs = nowMs;
+      const isDecided = nowMs - one.sinceMs >= (one.issue.redetectMs ?? redetectMs);
+      if (isDecided || isResolved(id)) this.#inherited.delete(id);
+    }
+    return issues();
+  }
+
+  /** Messages contain counts and ages, so a new text alone is not worth a write. */
+  #store(issues: ReadonlyMap<string, FoundIssue>): void {
+    const before = this.#stored;
+    const writes = [
+      ...[...issues].flatMap(([id, issue]) =>
+        before.get(id)?.level === issue.level ? [] : put(healthIssueKind, id, issue),
+      ),
+      ...[...before.keys()].flatMap((id) => (issues.has(id) ? [] : remove(healthIssueKind, id))),
+    ];
+    if (writes.length === 0) return;
+    this.#stored = issues;
+    // The next check tries again. A full disk has a health alert of its own.
+    this.#deps.store.commit(writes).catch(() => {
+      this.#stored = before;
+    });
+  }
+}

@@ -1,0 +1,115 @@
+/** A restart makes the checks forget what they saw, and must not resolve their alerts. */
+
+import { expect, test } from "bun:test";
+import { OK, WARNING } from "#alert/level.ts";
+import { issueId } from "#health/health-issue.ts";
+import { idleSubjects } from "#health/idle-subjects.ts";
+import { redetectsIn, SelfMonitoring } from "#health/self-monitoring.ts";
+import { VirtualClock } from "#lib/clock.ts";
+
+const MINUTE = 60_000;
+const issue = (kind, name) => ({ kind, name, level: WARNING, message: "broken" });
+
+class Member {
+  clock = new VirtualClock();
+  rows = new Map();
+  states = new Map();
+  found = [];
+  works = [];
+  ingress = [];
+  handlers = [];
+
+  constructor(found, wrap = (check) => check) {
+    this.wrap = wrap;
+    this.restart();
+    this.found = found;
+    expect(this.after(0)).toEqual([]);
+    expect(this.after(1)).toEqual(found.map(issueId));
+    this.restart();
+  }
+
+  restart() {
+    const store = {
+      table: (kind) => ({
+        entries: () => [...this.rows].map(([key, text]) => [key, kind.decode(text)]),
+      }),
+      commit: async (writes) => {
+        for (const { key, kind, value } of writes)
+          if (value === undefined) this.rows.delete(key);
+          else this.rows.set(key, kind.encode(value));
+      },
+    };
+    const subjects = {
+      works: () => this.works,
+      ingress: () => this.ingress,
+      handlers: () => this.handlers,
+    };
+    this.found = [];
+    this.watch = new SelfMonitoring({
+      clock: this.clock,
+      alerts: { reports: { handlerIssues: () => [] }, event: (_, id) => this.states.get(id) },
+      settings: { lateMs: MINUTE, lastingMs: MINUTE },
+      lasting: [this.wrap(() => this.found)],
+      immediate: [],
+      optIn: [],
+      unreached: [],
+      restarts: {
+        store,
+        redetectMs: 5 * MINUTE,
+        awaitMs: 600 * MINUTE,
+        idleSubjects: (issues) => idleSubjects(subjects, issues),
+      },
+    });
+  }
+
+  after(minutes) {
+    this.clock.advance(minutes * MINUTE);
+    return this.watch.check().map(issueId);
+  }
+}
+
+test("an issue that is found again is reported without a gap, and then ends as usual", () => {
+  const member = new Member([issue("task", "a")]);
+  expect(member.after(4.9)).toEqual(["task:a"]);
+  member.found = [issue("task", "a")];
+  expect([member.after(0), member.after(0.5)]).toEqual([["task:a"], ["task:a"]]);
+  member.found = [];
+  expect(member.after(0)).toEqual([]);
+  expect(member.rows.size).toBe(0);
+});
+
+test("an issue that is not found again survives further restarts, and ends after the wait", () => {
+  const member = new Member([issue("task", "a")]);
+  member.after(4);
+  member.restart();
+  expect([member.after(4), member.after(1)]).toEqual([["task:a"], []]);
+});
+
+test("a check can declare its own wait", () => {
+  const member = new Member([issue("limit", "a")], (check) => redetectsIn(60 * MINUTE, check));
+  expect([member.after(59), member.after(1)]).toEqual([["limit:a"], []]);
+});
+
+test.each([
+  ["gets data", 100, { received: 1 }],
+  ["runs a query", 100, { hasQueried: true }],
+  ["stays idle for silent-after", 599, {}],
+])(
+  "the wait for a task, its database and a handler starts when the task %s",
+  (_, minutes, work) => {
+    const issues = [issue("task", "a"), issue("input", '"d"."r"'), issue("handler", "t:h")];
+    const member = new Member(issues);
+    member.works = [{ id: "a", dbrps: [{ db: "d", rp: "r" }], received: 0 }];
+    member.handlers = [{ topic: "t", id: "h", sent: 0, failed: 0, retried: 0 }];
+    expect(member.after(minutes)).toEqual(issues.map(issueId));
+    Object.assign(member.works[0], work);
+    member.handlers[0].sent = 1;
+    expect([member.after(4).length, member.after(1).length]).toEqual([3, 0]);
+  },
+);
+
+test("an alert that somebody has resolved does not return", () => {
+  const member = new Member([issue("task", "a")]);
+  member.states.set("task:a", { level: OK });
+  expect(member.after(0)).toEqual([]);
+});
