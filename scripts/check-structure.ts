@@ -92,7 +92,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   config: LOWER,
   clients: above("type:engine"),
   ingest: above("engine config clients storage handlers"),
-  sources: above("tick engine config clients"),
+  sources: above("tick engine config clients storage"),
   engine: above("template tick alert"),
   udf: above("engine"),
   tasks: above("tick alert engine storage cluster definitions api"),

@@ -25,6 +25,8 @@ const SLOW: readonly string[] = [
   "test/clients/kafka-consumer.test.ts",
   "test/clients/kafka-secured.test.ts",
   "test/conformance/other-protocols.test.ts",
+  "test/conformance/sources/numbered-rows.test.ts",
+  "test/conformance/sources/real-sql.test.ts",
   "test/delivery/retry/deferred-events.test.ts",
   "test/handlers/mqtt.test.ts",
   "test/handlers/real-services.test.ts",

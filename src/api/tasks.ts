@@ -103,6 +103,7 @@ export const TaskErrors = named("TaskErrors", {
   nodes: list(object({ node: string(), errors: integer(), message: string("The last error.") })),
   empty: optional(string("Why the task has received no points on this member.")),
   warnings: optional(list(string("A likely mistake in the script."))),
+  sources: optional(list(string("A database that the task queries."))),
   "catching-up": optional(list(string("Why a member lacks part of the task's state."))),
 });
 export type TaskErrors = Static<typeof TaskErrors>;

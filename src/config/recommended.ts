@@ -45,6 +45,8 @@ const SINCE_1_4: Sections = {
 const SINCE_1_5: Sections = {
   alert: `  # Critical alerts that reach nobody are summarized daily, and health alerts that do fail the heartbeat.
   report-unreached = true
+  # A database that is down raises one critical health alert, and the deadman alerts of its rules keep their levels.
+  source-alerts = true
 `,
   task: `  # With .missingData('fire', DURATION), a host that stops while others report raises the alert.
   compare-hosts = true

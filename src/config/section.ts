@@ -12,6 +12,8 @@ export interface ListRule {
   readonly key: string;
   /** True when a file that does not name the section has one default element. */
   readonly lone: boolean;
+  /** Returns an element that is in use beside the listed ones. An override adds it to the list. */
+  builtIn?(elements: readonly unknown[]): object | undefined;
   /** Environment variables may leave out the index while there is exactly one element. */
   readonly implicitIndex?: true;
 }

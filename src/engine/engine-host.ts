@@ -12,8 +12,10 @@ import type { Result } from "#model/result.ts";
 import type { Series } from "#model/series.ts";
 import type { KnownMeasurement, SeriesTable } from "#model/series-table.ts";
 import type { ScriptResult } from "#tick/environment.ts";
+import type { QueryProblem } from "./batches/query-report.ts";
 import type { Evictions } from "./groups/idle-groups.ts";
 import { PartitionSeries } from "./groups/partition-series.ts";
+import type { SourceError } from "./io-ports.ts";
 import type {
   EngineHost,
   EngineServices,
@@ -39,9 +41,11 @@ import { type EdgeCount, edgeCountsOf, nodeErrorsOf, RateMeter, statsOf } from "
 import type { TaskBatch } from "./runtime/task.ts";
 import { TaskMaster, type TaskMasterOptions } from "./runtime/task-master.ts";
 import {
-  failedSourceOf,
   failureOf,
   noDataReasonOf,
+  queryProblemsOf,
+  sourceErrorOf,
+  sourcesOf,
   warningsOf,
   workOf,
 } from "./runtime/task-status.ts";
@@ -272,7 +276,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   }
 
   failure(task: string): string {
-    return this.nodeFailure(task) || this.#skips.failure(task);
+    return this.nodeFailure(task) || this.sourceError(task)?.message || this.#skips.failure(task);
   }
 
   /** The current failure of one of the task's nodes, prefixed with the node's name, or "". */
@@ -286,8 +290,22 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   }
 
   failedSource(task: string): string | undefined {
+    return this.sourceError(task)?.source.id;
+  }
+
+  /** Set while the task's last query has failed on its source, or its result was partial. */
+  sourceError(task: string): SourceError | undefined {
     const running = this.#master.get(task);
-    return running === undefined ? undefined : failedSourceOf(running);
+    return running && sourceErrorOf(running);
+  }
+
+  queryProblems(): Iterable<QueryProblem> {
+    return queryProblemsOf(this.#master.tasks());
+  }
+
+  sources(task: string): readonly string[] {
+    const running = this.#master.get(task);
+    return running === undefined ? [] : sourcesOf(running);
   }
 
   dot(task: string, view: "attributes" | "labels"): string | undefined {

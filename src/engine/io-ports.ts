@@ -68,16 +68,48 @@ export interface PromSpec {
   readonly schedule?: { readonly every: DurationNs };
 }
 
-/** An error of a PromQL query. `source` is the name of the `[[prometheus]]` entry. */
-export class SourceError extends Error implements Retryable {
-  readonly source: string;
-  readonly retryable: boolean;
+/** What decides where a PromQL query goes. */
+export type PromTarget = Pick<PromSpec, "cluster" | "text">;
 
-  constructor(source: string, cause: unknown) {
+/** A configured database. */
+export interface SourceName {
+  readonly section: "influxdb" | "prometheus" | "sql";
+  /** Unique among all sections. Its health alert has the ID `input:ID`. */
+  readonly id: string;
+  /** For people, such as "SQL database app". */
+  readonly title: string;
+}
+
+/** A query has failed on its source, or has got only a part of its result. */
+export class SourceError extends Error implements Retryable {
+  readonly source: SourceName;
+  readonly retryable: boolean;
+  readonly isPartial: boolean;
+
+  constructor({ id, section, title }: SourceName, cause: unknown, isPartial = false) {
     super(errorMessage(cause), { cause });
-    this.source = source;
+    this.source = { id, section, title };
     this.retryable = (cause as Partial<Retryable> | undefined)?.retryable === true;
+    this.isPartial = isPartial;
   }
+}
+
+/** What the open queries of all languages have. */
+export interface SourceQuery {
+  /** Where the next query goes. Absent if no database is queried. */
+  source?(): SourceName | undefined;
+}
+
+/** The end of the last period that a rule has read. */
+export interface PeriodMark extends Time {
+  /** When the task was stopped, other than by a shutdown. */
+  readonly stoppedMs?: number;
+}
+
+/** The latest mark that any member has set for each query node of a cluster task. */
+export interface PeriodMarks {
+  get(task: string, node: string): PeriodMark | undefined;
+  set(task: string, node: string, mark: PeriodMark): void;
 }
 
 export interface PromRange {
@@ -122,7 +154,7 @@ export interface PointCursor {
 /** Receives each series in turn. The query waits for the returned promise. */
 export type TakeSeries = (series: ResultSeries) => Promise<void>;
 
-export interface OpenQuery {
+export interface OpenQuery extends SourceQuery {
   /** Database and retention policy of every source. */
   readonly sources: readonly Dbrp[];
   /** The statement that `run` sends. Absent if no database is queried. */
@@ -141,12 +173,14 @@ export interface QueryRange {
   readonly groupOffset: DurationNs | undefined;
 }
 
-export interface OpenFluxQuery {
+export interface OpenFluxQuery extends SourceQuery {
   /** Runs the query with the given time as Flux's `now`. */
   run(now: Time, take: TakeSeries, signal: AbortSignal): Promise<void>;
 }
 
-export interface OpenPromQuery {
+export interface OpenPromQuery extends SourceQuery {
+  /** True for a log store. A line counts only in its own interval, so no tick may be left out. */
+  readonly readsPeriods?: boolean;
   /**
    * If it rejects, the series delivered so far are still complete. Returns `undefined` if no query
    * was sent.
@@ -164,13 +198,13 @@ export interface SqlColumns {
 
 export interface SqlSpec extends SqlColumns {
   readonly text: string;
-  /** The name of an `[[sql]]` entry, or "" for the only one. */
+  /** The name of an `[[sql]]` entry, or "" for the one that was added first. */
   readonly database: string;
   /** Restricts the query to the databases that are granted to this team. */
   readonly team?: string | undefined;
 }
 
-export interface OpenSqlQuery {
+export interface OpenSqlQuery extends SourceQuery {
   /** If the query fails or is cut off, it rejects without having delivered any series. */
   run(
     range: Pick<QueryRange, "start" | "stop">,
@@ -196,12 +230,12 @@ export interface BatchSource {
   /** Throws `Error` when there is no such database. */
   sql(spec: SqlSpec): OpenSqlQuery;
   /** The identity of the named Prometheus. Rejects if it is unknown and the server is down. */
-  external?(cluster: string, signal: AbortSignal): Promise<PromIdentity>;
+  external?(target: PromTarget, signal: AbortSignal): Promise<PromIdentity>;
   /** Updates `knownIdentity`. It waits only briefly and never rejects, so that rules fire anyway. */
-  refreshIdentity?(cluster: string): Promise<void>;
-  knownIdentity?(cluster: string): PromIdentity | undefined;
+  refreshIdentity?(target: PromTarget): Promise<void>;
+  knownIdentity?(target: PromTarget): PromIdentity | undefined;
   /** Returns a function that writes a rule's active alerts back as the series `ALERTS`. */
-  alertSeries?(cluster: string): WriteAlerts;
+  alertSeries?(target: PromTarget): WriteAlerts;
 }
 
 /** `$externalLabels` and `$externalURL` of rule templates. */

@@ -260,3 +260,22 @@ export const SECOND_CLOCK_PATIENCE_MS = 600_000;
 
 /** A point that is this far ahead of the server's clock is reported by self-monitoring. */
 export const FUTURE_POINT_MS = 300_000;
+
+/** A rule that reads periods catches up on at most this many of them, and this much time in ms. */
+export const CATCH_UP_PERIODS_MAX = 1_000;
+export const CATCH_UP_MS_MAX = 24 * 3_600_000;
+
+/** A period is skipped once it has failed this many times in a row while a later one was readable. */
+export const PERIOD_FAILURES_MAX = 3;
+
+/** A period whose result is partial is queried again for this long after its tick, in ms. */
+export const PARTIAL_RETRY_MS = 60_000;
+
+/** A task that was disabled for longer than this does not catch up on that time, in ms. */
+export const RESUME_STOPPED_MS = 60_000;
+
+/** A rule waits this long for a clock that was set back, in ms. Otherwise it reads periods again. */
+export const CURSOR_AHEAD_MS_MAX = 60_000;
+
+/** How long a rule reports the periods that it has skipped, in ms. */
+export const SKIPPED_PERIODS_SHOWN_MS = 3_600_000;

@@ -23,6 +23,7 @@ import type { Expression } from "#tick/syntax/ast.ts";
 import type { AlertStatus } from "./alert-node/alert-status.ts";
 import type { Inhibitors } from "./alert-node/inhibitors.ts";
 import type { OutgoingBatch } from "./batches/batch-gate.ts";
+import type { QueryReport } from "./batches/query-report.ts";
 import type { PointFilter } from "./filters/point-filters.ts";
 import type { GroupCounts } from "./groups/group-counts.ts";
 import type { GroupState } from "./groups/group-state.ts";
@@ -107,6 +108,10 @@ export interface NodeContext {
   replicates(alerts: ReplicatedAlerts): void;
   /** Registers an alert node for the status of its rule. */
   reportsStatus(status: AlertStatus): void;
+  /** Registers a query node. */
+  reportsQuery(report: QueryReport): void;
+  /** The reports of the query nodes that feed this node. Call it after the task has started. */
+  queriesAbove(): readonly QueryReport[];
   /** Reports that a query was skipped or has failed, so that other members may know more. */
   missedInput(): void;
   /** True while other members may run the same task. */

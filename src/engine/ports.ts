@@ -15,7 +15,7 @@ import type { Result } from "#model/result.ts";
 import type { Series } from "#model/series.ts";
 import type { KnownMeasurement } from "#model/series-table.ts";
 import type { PropertyCall, TaskType, TickValue } from "#tick/environment.ts";
-import type { IoPorts } from "./io-ports.ts";
+import type { IoPorts, PeriodMarks } from "./io-ports.ts";
 import type { Proposal } from "./replication/ports.ts";
 import type { ForkTarget } from "./runtime/fork.ts";
 import type { TaskSnapshot } from "./snapshots/snapshot.ts";
@@ -180,7 +180,9 @@ export interface EngineHost {
   failure(task: string): string;
   /** The running tasks that have a `failure`. */
   failingTasks(): Iterable<string>;
-  /** The `[[prometheus]]` entry on which the task's last query has failed, if it has. */
+  /** Describes the sources that a running task queries. */
+  sources(task: string): readonly string[];
+  /** The ID of the source on which the task's last query has failed or was partial, if any. */
   failedSource(task: string): string | undefined;
   /**
    * Explains why a running task has received no points. Returns "" if it has, or if the reason is
@@ -327,6 +329,10 @@ export interface EngineServices extends IoPorts {
   readonly hasTaskTopics?: boolean;
   /** `[task] compare-hosts`. */
   readonly comparesHosts?: boolean;
+  /** `[alert] source-alerts`. */
+  readonly holdsDeadman?: boolean;
+  /** If absent, a task knows only the periods that it has read here. */
+  readonly periods?: PeriodMarks;
   /** If absent, tasks always start without state. */
   readonly snapshots?: SnapshotStore;
   /**

@@ -8,6 +8,8 @@ import { type HealthIssue, issueId } from "./health-issue.ts";
 export interface Subjects {
   works(): Iterable<TaskWork>;
   ingress(): readonly IngressCount[];
+  /** The IDs of the sources whose rules have yet to send their first query. */
+  unqueriedSources?(): readonly string[];
   handlers(): readonly Pick<HandlerReport, "failed" | "id" | "retried" | "sent" | "topic">[];
 }
 
@@ -24,6 +26,8 @@ export function idleSubjects(
     idle.add(`task:${id}`);
     for (const name of dbrps.map(formatDbrp)) if (!written.has(name)) idle.add(`input:${name}`);
   }
+  if (kinds.has("input"))
+    for (const id of subjects.unqueriedSources?.() ?? []) idle.add(`input:${id}`);
   for (const { failed, id, retried, sent, topic } of kinds.has("handler")
     ? subjects.handlers()
     : [])

@@ -1,13 +1,19 @@
 /** The clients of the `[[influxdb]]` elements. An API override applies to their next use. */
 
 import type { InfluxClient } from "#clients/influx/client.ts";
-import { influxClientOf } from "#clients/influx/section-client.ts";
+import { InfluxError } from "#clients/influx/influx-http.ts";
+import { influxClientOf, toMs } from "#clients/influx/section-client.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { defaultInfluxdb, type InfluxdbConfig } from "#config/sections/influxdb.ts";
 import { UnknownInfluxdb } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
+import type { Source } from "./source-runner.ts";
+
+export interface InfluxSource extends Source {
+  client(): InfluxClient;
+}
 
 export interface SourceOptions {
   /** Returns the current configuration. A changed section is a new object. */
@@ -39,6 +45,26 @@ export class InfluxClients {
     return client;
   }
 
+  /** Throws if there is no such InfluxDB. */
+  source(wanted: string): InfluxSource {
+    const { name, timeout, urls } = this.#element(wanted);
+    return {
+      client: () => this.get(name),
+      section: "influxdb",
+      id: `influxdb:${name}`,
+      title: `InfluxDB ${name}`,
+      connections: this.#options.config().task["batch-query-concurrency"],
+      // The client tries each URL in turn.
+      timeoutMs: toMs(timeout) * urls.length,
+      probe: (signal) => probe(this.get(name), signal),
+    };
+  }
+
+  sources(): readonly InfluxSource[] {
+    const { influxdb } = this.#options.config();
+    return influxdb.flatMap(({ enabled, name }) => (enabled ? this.source(name) : []));
+  }
+
   #element(name: string): InfluxdbConfig {
     const elements = this.#options.config().influxdb;
     if (name === "") {
@@ -54,5 +80,14 @@ export class InfluxClients {
   #make(element: InfluxdbConfig): InfluxClient {
     const { clock, config } = this.#options;
     return influxClientOf(element, clock, config().http["shared-secret"]);
+  }
+}
+
+/** Unlike a ping, a statement needs the credentials. A server that only forbids it is up. */
+async function probe(client: InfluxClient, signal: AbortSignal): Promise<void> {
+  try {
+    await client.query("SHOW DATABASES", signal);
+  } catch (error) {
+    if (!(error instanceof InfluxError) || error.retryable || error.status === 401) throw error;
   }
 }

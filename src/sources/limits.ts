@@ -10,3 +10,15 @@ export const PROM_CHECK_MS = 1_000;
  * be saved in a row.
  */
 export const PROM_CHECK_PAUSE_MS = 30_000;
+
+/** A query that holds a connection for this long counts as slow, in ms. */
+export const SLOW_QUERY_MS = 3_000;
+
+/** A source keeps a connection for quick rules for this long after the last quick query, in ms. */
+export const QUICK_RULES_REMEMBERED_MS = 3_600_000;
+
+/** For a source without a timeout: when a query leads to a probe, and the probe's timeout, in ms. */
+export const PROBE_TIMEOUT_MS = 30_000;
+
+/** Minimum time between probes of a source that rejects queries, in ms. */
+export const PROBE_PAUSE_MS = 5_000;

@@ -1,12 +1,6 @@
-/**
- * Runs the queries of queryProm nodes against the `[[prometheus]]` entries.
- *
- * Each entry has its own concurrency limit (`[task] batch-query-concurrency`), so one that hangs
- * does not block the others.
- */
+/** Runs the queries of queryProm nodes against the `[[prometheus]]` entries. */
 
 import { AlertSeries } from "#clients/prometheus/alert-series.ts";
-import { Availability } from "#clients/prometheus/availability.ts";
 import {
   findQueryError,
   listPrometheusNames,
@@ -21,61 +15,69 @@ import { tlsOf } from "#clients/tls-of.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { isFromFile } from "#config/secret-files.ts";
-import { findPrometheus, type PrometheusConfig } from "#config/sections/prometheus.ts";
-import {
-  type OpenPromQuery,
-  type PromIdentity,
-  type PromRange,
-  type PromSpec,
-  type QueryStatus,
-  SourceError,
-  type TakeSeries,
-  type WriteAlerts,
+import type { PrometheusConfig } from "#config/sections/prometheus.ts";
+import type {
+  OpenPromQuery,
+  PromIdentity,
+  PromRange,
+  PromSpec,
+  PromTarget,
+  QueryStatus,
+  TakeSeries,
+  WriteAlerts,
 } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { isLogStore } from "#lib/formats/log-queries.ts";
-import type { Log } from "#lib/log.ts";
-import { Semaphore } from "#lib/semaphore.ts";
+import { isLogStore, languagesOf } from "#lib/formats/log-queries.ts";
 import { addDuration, type Time } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "./limits.ts";
+import { PrometheusChoice } from "./prometheus-choice.ts";
 import { PrometheusConfigs } from "./prometheus-configs.ts";
+import type { SourceAgesDeps } from "./source-ages.ts";
+import { type Source, SourceRunner } from "./source-runner.ts";
 
-export interface PrometheusOptions {
+export interface PrometheusOptions extends SourceAgesDeps {
   /** Returns the current configuration. */
   config(): DaemonConfig;
   readonly clock: Clock;
-  readonly log?: Log;
   /** True while an older member would resolve the alerts of rules without their external labels. */
   withholdsLabels?(): boolean;
 }
 
-/** A `[[prometheus]]` entry that does not respond to queries. */
-export interface DownSource {
-  readonly name: string;
-  readonly problem: string;
+interface PrometheusSource extends Source {
+  readonly element: PrometheusConfig;
 }
+
+const TITLES: Readonly<Record<string, string>> = {
+  prometheus: "Prometheus",
+  loki: "Loki",
+  victorialogs: "VictoriaLogs",
+};
+
+/** Selects the default among the entries that have metrics. */
+const ANY_PROMQL = "up";
 
 /** Requests that outlive a task end only by their timeout. */
 const NEVER_ABORTED = new AbortController().signal;
 
 export class PrometheusQueries {
-  /** Changes whenever a query stops failing. */
-  version = 0;
+  readonly choice: PrometheusChoice;
   /** When a query last succeeded, in monotonic ms. */
   lastResultMs: number | undefined;
-  readonly #availability = new Map<string, Availability>();
   readonly #configs: PrometheusConfigs;
   readonly #metrics = new Map<string, { untilMs: number; names: Promise<readonly string[]> }>();
   /** The last remote write error of each entry, so that it is logged once. */
   readonly #writeErrors = new Map<string, string>();
   readonly #options: PrometheusOptions;
-  readonly #slots = new Map<string, Semaphore>();
+  readonly #runner: SourceRunner;
   /** After a database fails to respond to a query check, it is skipped until this time. */
   readonly #silentUntilMs = new Map<string, number>();
 
-  constructor(options: PrometheusOptions) {
+  constructor(options: PrometheusOptions, runner = new SourceRunner(options)) {
+    this.#runner = runner;
+    this.choice = new PrometheusChoice(options);
+    runner.addSection(() => this.choice.entries().map((element) => this.#sourceOf(element)));
     this.#options = options;
     const context = { clock: options.clock, signal: NEVER_ABORTED };
     this.#configs = new PrometheusConfigs({
@@ -86,69 +88,89 @@ export class PrometheusQueries {
 
   /** Throws `Error` when no such element is enabled. */
   open(spec: PromSpec): OpenPromQuery {
-    const { cluster } = spec;
-    prometheusOf(this.#options.config(), cluster);
-    // A task that starts again forgets its failure.
-    this.version++;
-    let hasFailed = false;
+    const { clock } = this.#options;
+    const find = (): PrometheusConfig => this.choice.get(spec.cluster, spec.text);
+    const client = this.#runner.open(this.#finder(spec));
     return {
-      run: async (range, take, signal) => {
-        const element = prometheusOf(this.#options.config(), cluster);
-        const { clock } = this.#options;
-        const query = (): Promise<QueryStatus> =>
-          runQuery(element, { spec, range }, take, { clock, signal });
-        try {
-          const status = await this.#slotsOf(element).run(query, signal);
-          if (hasFailed) this.version++;
-          hasFailed = false;
-          return this.#succeeded(element, status);
-        } catch (error) {
-          hasFailed = true;
-          throw this.#failed(element, error, signal);
-        }
+      source: client.source,
+      readsPeriods: isLogStore(find().type),
+      run: async (range, take, stop) => {
+        const status = await client.run(
+          ({ element }) =>
+            (taken, signal) =>
+              runQuery(element, { spec, range }, taken, { clock, signal }),
+          take,
+          stop,
+        );
+        this.lastResultMs = clock.monoMs();
+        return status;
       },
     };
   }
 
+  /** The choice depends on the query's text, so it is made again only when the entries change. */
+  #finder({ cluster, text }: PromSpec): () => PrometheusSource {
+    let known: { readonly entries: unknown; readonly element: PrometheusConfig } | undefined;
+    return () => {
+      const entries = this.choice.entries();
+      if (known?.entries !== entries) known = { entries, element: this.choice.get(cluster, text) };
+      return this.#sourceOf(known.element);
+    };
+  }
+
+  #sourceOf(element: PrometheusConfig): PrometheusSource {
+    const { clock, config } = this.#options;
+    return {
+      element,
+      section: "prometheus",
+      id: element.name,
+      title: `${TITLES[element.type]} source ${element.name}`,
+      connections: config().task["batch-query-concurrency"],
+      timeoutMs: milliseconds(element.timeout),
+      warmUpMs: milliseconds(element["warm-up"]),
+      probe: async (signal) => void (await probe(element, clock, signal)),
+    };
+  }
+
   /** See `BatchSource`. */
-  async identity(cluster: string, signal: AbortSignal): Promise<PromIdentity> {
-    const element = prometheusOf(this.#options.config(), cluster);
+  async identity({ cluster, text }: PromTarget, signal: AbortSignal): Promise<PromIdentity> {
+    const element = this.choice.get(cluster, text);
     if (hasOwnLabels(element)) return identityOf(element, {});
     try {
       return identityOf(element, (await this.#configs.load(element)).labels);
     } catch (error) {
-      throw this.#failed(element, error, signal);
+      throw signal.aborted ? error : this.#runner.recordFailure(this.#sourceOf(element), error);
     }
   }
 
   /** See `BatchSource`. */
-  async refreshIdentity(cluster: string): Promise<void> {
-    const element = findPrometheus(this.#options.config(), cluster);
+  async refreshIdentity({ cluster, text }: PromTarget): Promise<void> {
+    const element = this.choice.find(cluster, text);
     if (element !== undefined && !hasOwnLabels(element)) await this.#configs.tryLoad(element);
   }
 
   /** See `BatchSource`. */
-  knownIdentity(cluster: string): PromIdentity | undefined {
-    const element = findPrometheus(this.#options.config(), cluster);
+  knownIdentity({ cluster, text }: PromTarget): PromIdentity | undefined {
+    const element = this.choice.find(cluster, text);
     const identity = element && identityOf(element, this.#configs.known(element).labels);
     return identity && this.#options.withholdsLabels?.() ? { ...identity, labels: {} } : identity;
   }
 
   /** See `QueryChecks`. */
   async relabelsAlerts(cluster: string): Promise<boolean> {
-    const { clock, config } = this.#options;
-    const element = prometheusOf(config(), cluster);
+    const { clock } = this.#options;
+    const element = this.choice.get(cluster, ANY_PROMQL);
     if (hasOwnLabels(element) || clock.monoMs() < (this.#silentUntilMs.get(element.name) ?? 0))
       return false;
     return (await this.#configs.tryLoad(element)).relabelsAlerts;
   }
 
   /** See `BatchSource`. While a write is in flight, later evaluations of the rule are skipped. */
-  alertSeries(cluster: string): WriteAlerts {
+  alertSeries({ cluster, text }: PromTarget): WriteAlerts {
     let series: AlertSeries | undefined;
     let isWriting = false;
     return (ms, active) => {
-      const element = findPrometheus(this.#options.config(), cluster);
+      const element = this.choice.find(cluster, text);
       if (element === undefined || element["remote-write-url"] === "" || isWriting) return;
       series ??= new AlertSeries();
       const bodies = series.encode(ms, active());
@@ -162,47 +184,7 @@ export class PrometheusQueries {
 
   /** True if the series `ALERTS` is written to the entry. */
   writesAlerts(cluster: string): boolean {
-    return prometheusOf(this.#options.config(), cluster)["remote-write-url"] !== "";
-  }
-
-  /** Returns the enabled entries that are down, and probes them again. */
-  checkSources(): readonly DownSource[] {
-    return this.#options.config().prometheus.flatMap(({ name, enabled }) => {
-      const availability = enabled ? this.#availability.get(name) : undefined;
-      availability?.tick();
-      return availability?.problem ? [{ name, problem: availability.problem }] : [];
-    });
-  }
-
-  /** See `Availability`. */
-  isSuspect(name: string): boolean {
-    return this.#availability.get(name)?.isSuspect === true;
-  }
-
-  #succeeded(element: PrometheusConfig, status: QueryStatus): QueryStatus {
-    const availability = this.#availabilityOf(element.name);
-    availability.recordSuccess();
-    this.lastResultMs = this.#options.clock.monoMs();
-    const isWarmingUp = availability.upMs < milliseconds(element["warm-up"]);
-    return isWarmingUp ? { ...status, isWarmingUp } : status;
-  }
-
-  #failed({ name }: PrometheusConfig, error: unknown, signal: AbortSignal): unknown {
-    if (signal.aborted) return error;
-    this.#availabilityOf(name).recordFailure();
-    return new SourceError(name, error);
-  }
-
-  #availabilityOf(name: string): Availability {
-    const { clock, config } = this.#options;
-    let availability = this.#availability.get(name);
-    if (availability === undefined) {
-      availability = new Availability(clock, async () => {
-        await probe(prometheusOf(config(), name), clock, NEVER_ABORTED);
-      });
-      this.#availability.set(name, availability);
-    }
-    return availability;
+    return this.choice.get(cluster, ANY_PROMQL)["remote-write-url"] !== "";
   }
 
   /** Never rejects. A failed write is not retried, because the next evaluation replaces it. */
@@ -231,8 +213,8 @@ export class PrometheusQueries {
    * out.
    */
   async validate({ text, cluster }: PromSpec): Promise<string | undefined> {
-    const { clock, config } = this.#options;
-    const element = prometheusOf(config(), cluster);
+    const { clock } = this.#options;
+    const element = this.choice.get(cluster, text);
     if (clock.monoMs() < (this.#silentUntilMs.get(element.name) ?? 0)) return undefined;
     const { signal } = new AbortController();
     try {
@@ -258,8 +240,8 @@ export class PrometheusQueries {
 
   /** See `QueryChecks`. The list is cached, because tasks are often defined in bulk. */
   async knownMetrics(cluster: string): Promise<readonly string[]> {
-    const { clock, config } = this.#options;
-    const element = prometheusOf(config(), cluster);
+    const { clock } = this.#options;
+    const element = this.choice.get(cluster, ANY_PROMQL);
     if (isLogStore(element.type) || clock.monoMs() < (this.#silentUntilMs.get(element.name) ?? 0))
       return [];
     const known = this.#metrics.get(element.name);
@@ -276,10 +258,20 @@ export class PrometheusQueries {
     return names;
   }
 
+  /** See `QueryChecks`. */
+  ambiguousChoice({ cluster, text }: PromTarget): string | undefined {
+    if (cluster !== "" || !text.includes("{") || languagesOf(text).join() !== "prometheus,loki")
+      return undefined;
+    const loki = this.choice.find("loki", text);
+    const chosen = this.choice.find("", text);
+    const hasBoth = loki !== undefined && this.databases.some((name) => name !== loki.name);
+    return hasBoth && chosen !== undefined ? this.#sourceOf(chosen).title : undefined;
+  }
+
   /** The names of the enabled entries that have metrics, the default first. */
   get databases(): readonly string[] {
     const { prometheus } = this.#options.config();
-    const first = findPrometheus({ prometheus }, "")?.name;
+    const first = this.choice.find("", ANY_PROMQL)?.name;
     const names = prometheus.flatMap(({ enabled, name, type }) =>
       enabled && !isLogStore(type) ? name : [],
     );
@@ -288,17 +280,8 @@ export class PrometheusQueries {
 
   /** Lists a database's metric names, or the label names of `metric`. */
   async names(database: string, metric: string | undefined, signal: AbortSignal) {
-    const access = await accessOf(prometheusOf(this.#options.config(), database));
+    const access = await accessOf(this.choice.get(database, ANY_PROMQL));
     return listPrometheusNames(access, metric, { clock: this.#options.clock, signal });
-  }
-
-  #slotsOf({ name }: PrometheusConfig): Semaphore {
-    let slots = this.#slots.get(name);
-    if (slots === undefined) {
-      slots = new Semaphore(this.#options.config().task["batch-query-concurrency"]);
-      this.#slots.set(name, slots);
-    }
-    return slots;
   }
 }
 
@@ -315,14 +298,6 @@ function identityOf(element: PrometheusConfig, ofServer: PromIdentity["labels"])
     isUrlSecret: isFromFile(address),
     labels: hasOwnLabels(element) ? element["external-labels"] : ofServer,
   };
-}
-
-/** Like `findPrometheus`, but throws if there is no such entry. */
-function prometheusOf(config: DaemonConfig, name: string): PrometheusConfig {
-  const element = findPrometheus(config, name);
-  if (element !== undefined) return element;
-  const which = name === "" ? "" : ` ${JSON.stringify(name)}`;
-  throw new Error(`no [[prometheus]]${which} is configured and enabled`);
 }
 
 /** Rejects when a TLS file cannot be read. */

@@ -1,10 +1,6 @@
-/**
- * Opens the queries of tasks, in every language. Each InfluxDB has its own concurrency limit
- * (`[task] batch-query-concurrency`), so one that hangs does not block queries to others.
- */
+/** Opens the queries of tasks, in every language. */
 
 import { BatchQuery } from "#clients/influx/batch-query.ts";
-import type { InfluxClient } from "#clients/influx/client.ts";
 import { FluxCsvReader } from "#clients/influx/flux-csv.ts";
 import { streamSeries } from "#clients/influx/stream-series.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
@@ -17,32 +13,42 @@ import type {
   OpenSqlQuery,
   PromIdentity,
   PromSpec,
+  PromTarget,
   QuerySpec,
   RawQueries,
   SqlSpec,
   TakeSeries,
   WriteAlerts,
 } from "#engine/io-ports.ts";
-import { Semaphore } from "#lib/semaphore.ts";
-import { formatTime } from "#lib/time.ts";
+import { formatTime, type Time } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import type { InfluxClients, SourceOptions } from "./influx-clients.ts";
+import type { Dbrp } from "#model/dbrp.ts";
+import type { InfluxClients, InfluxSource, SourceOptions } from "./influx-clients.ts";
 import type { PrometheusQueries } from "./prometheus-queries.ts";
+import type { Ask, RunnerClient, SourceRunner } from "./source-runner.ts";
 import type { SqlQueries } from "./sql-queries.ts";
+
+interface Languages {
+  readonly runner: SourceRunner;
+  readonly prometheus: PrometheusQueries;
+  readonly sql: SqlQueries;
+}
 
 export class Queries implements BatchSource, RawQueries {
   readonly spreadsRuleGroups = true;
   readonly #clients: InfluxClients;
   readonly #options: SourceOptions;
-  readonly #slots = new WeakMap<InfluxClient, Semaphore>();
+  readonly #runner: SourceRunner;
   readonly #prometheus: PrometheusQueries;
   readonly #sql: SqlQueries;
 
   constructor(
     options: SourceOptions,
     clients: InfluxClients,
-    { prometheus, sql }: { readonly prometheus: PrometheusQueries; readonly sql: SqlQueries },
+    { prometheus, runner, sql }: Languages,
   ) {
+    runner.addSection(() => clients.sources());
+    this.#runner = runner;
     this.#clients = clients;
     this.#prometheus = prometheus;
     this.#sql = sql;
@@ -55,46 +61,39 @@ export class Queries implements BatchSource, RawQueries {
 
   query({ text, dimensions, fill, cluster }: QuerySpec): OpenQuery {
     const query = new BatchQuery(text, { dimensions, fill });
-    this.#clients.get(cluster);
+    const influxdb = this.#open(cluster);
     const [first] = query.sources;
     const source = first === undefined ? {} : { source: first };
     return {
+      source: influxdb.source,
       sources: query.sources,
       text: ({ start, stop, groupOffset }) => query.text(start, stop, groupOffset),
-      run: ({ start, stop, groupOffset }, take, signal) => {
-        const queryText = query.text(start, stop, groupOffset);
-        const slice = new TimeSlice(this.#options.clock);
-        return this.#withSlot(cluster, signal, (client) =>
-          streamSeries(client, queryText, take, { slice, signal, ...source }),
-        );
+      run: async ({ start, stop, groupOffset }, take, signal) => {
+        const ask = this.#select(query.text(start, stop, groupOffset), source);
+        await influxdb.run(ask, take, signal);
       },
     };
   }
 
-  run(
+  async run(
     { text, cluster, ...source }: Parameters<RawQueries["run"]>[0],
     take: TakeSeries,
     signal: AbortSignal,
   ): Promise<void> {
-    const slice = new TimeSlice(this.#options.clock);
-    return this.#withSlot(cluster, signal, (client) =>
-      streamSeries(client, text, take, { slice, signal, ...source }),
-    );
+    await this.#open(cluster).run(this.#select(text, source), take, signal);
   }
 
-  /** Rejects with `Error` when there is no such InfluxDB. */
-  async #withSlot(
-    cluster: string,
-    signal: AbortSignal,
-    work: (client: InfluxClient) => Promise<void>,
-  ): Promise<void> {
-    const client = this.#clients.get(cluster);
-    let slots = this.#slots.get(client);
-    if (slots === undefined) {
-      slots = new Semaphore(this.#options.config().task["batch-query-concurrency"]);
-      this.#slots.set(client, slots);
-    }
-    await slots.run(() => work(client), signal);
+  /** Throws `Error` when there is no such InfluxDB. */
+  #open(cluster: string): RunnerClient<InfluxSource> {
+    this.#clients.get(cluster);
+    return this.#runner.open(() => this.#clients.source(cluster));
+  }
+
+  #select(text: string, source: { readonly source?: Dbrp }): (from: InfluxSource) => Ask {
+    return (from) => (take, signal) => {
+      const slice = new TimeSlice(this.#options.clock);
+      return streamSeries(from.client(), text, take, { slice, signal, ...source });
+    };
   }
 
   sql(spec: SqlSpec): OpenSqlQuery {
@@ -105,41 +104,43 @@ export class Queries implements BatchSource, RawQueries {
     return this.#prometheus.open(spec);
   }
 
-  external(cluster: string, signal: AbortSignal): Promise<PromIdentity> {
-    return this.#prometheus.identity(cluster, signal);
+  external(target: PromTarget, signal: AbortSignal): Promise<PromIdentity> {
+    return this.#prometheus.identity(target, signal);
   }
 
-  refreshIdentity(cluster: string): Promise<void> {
-    return this.#prometheus.refreshIdentity(cluster);
+  refreshIdentity(target: PromTarget): Promise<void> {
+    return this.#prometheus.refreshIdentity(target);
   }
 
-  knownIdentity(cluster: string): PromIdentity | undefined {
-    return this.#prometheus.knownIdentity(cluster);
+  knownIdentity(target: PromTarget): PromIdentity | undefined {
+    return this.#prometheus.knownIdentity(target);
   }
 
-  alertSeries(cluster: string): WriteAlerts {
-    return this.#prometheus.alertSeries(cluster);
+  alertSeries(target: PromTarget): WriteAlerts {
+    return this.#prometheus.alertSeries(target);
   }
 
   flux({ text, cluster, org, orgId, usedNames }: FluxSpec): OpenFluxQuery {
-    this.#clients.get(cluster);
+    const influxdb = this.#open(cluster);
+    const askAt =
+      (time: Time, from: InfluxSource): Ask =>
+      async (take, signal) => {
+        const reader = new FluxCsvReader(time, usedNames);
+        const slice = new TimeSlice(this.#options.clock);
+        await from.client().fluxStream(
+          { script: text, org, orgId, now: formatTime(time.ms, time.ns) },
+          async (piece) => {
+            for (const series of reader.push(piece)) await take(series);
+            await slice.yieldIfDue();
+          },
+          signal,
+        );
+        for (const series of reader.end()) await take(series);
+      };
     return {
-      run: (time, take, signal) => {
-        const now = formatTime(time.ms, time.ns);
-        return this.#withSlot(cluster, signal, async (client) => {
-          const reader = new FluxCsvReader(time, usedNames);
-          const slice = new TimeSlice(this.#options.clock);
-          await client.fluxStream(
-            { script: text, org, orgId, now },
-            async (piece) => {
-              for (const series of reader.push(piece)) await take(series);
-              await slice.yieldIfDue();
-            },
-            signal,
-          );
-          for (const series of reader.end()) await take(series);
-        });
-      },
+      source: influxdb.source,
+      run: async (time, take, signal) =>
+        void (await influxdb.run((from) => askAt(time, from), take, signal)),
     };
   }
 }

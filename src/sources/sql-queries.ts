@@ -1,5 +1,6 @@
 /** Runs the queries of `querySQL` nodes against the `[[sql]]` entries. The drivers load on first use. */
 
+import { withTimeout } from "#clients/http.ts";
 import type { SqlClient } from "#clients/sql/sql-client.ts";
 import { tlsOf } from "#clients/tls-of.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
@@ -10,8 +11,14 @@ import type { Clock } from "#lib/clock.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { TeamGrants } from "#tick/environment.ts";
+import { SourceAges, type SourceAgesDeps } from "./source-ages.ts";
+import { type Ask, type Source, SourceRunner } from "./source-runner.ts";
 
-interface SqlQueriesDeps {
+interface SqlSource extends Source {
+  readonly entry: SqlConfig;
+}
+
+interface SqlQueriesDeps extends SourceAgesDeps {
   /** Returns the current configuration. */
   config(): DaemonConfig;
   readonly clock: Clock;
@@ -19,30 +26,67 @@ interface SqlQueriesDeps {
 
 export class SqlQueries implements TeamGrants {
   readonly #deps: SqlQueriesDeps;
+  readonly #runner: SourceRunner;
+  readonly #ages: SourceAges;
   readonly #clients = new Map<
     string,
     { readonly entry: SqlConfig; readonly client: Promise<SqlClient> }
   >();
 
-  constructor(deps: SqlQueriesDeps) {
+  constructor(deps: SqlQueriesDeps, runner = new SourceRunner(deps)) {
     this.#deps = deps;
+    this.#runner = runner;
+    this.#ages = new SourceAges("sql", deps);
+    this.followConfig();
+    runner.addSection(() =>
+      deps.config().sql.flatMap((entry) => (entry.enabled ? this.#sourceOf(entry) : [])),
+    );
+  }
+
+  /** Records the order in which databases are added, and granted to teams. */
+  followConfig(): void {
+    const keysOf = (entries: readonly SqlConfig[]): readonly string[] =>
+      entries.flatMap((entry) => [undefined, ...entry.teams].map((team) => ageKey(entry, team)));
+    const { sql } = this.#deps.config();
+    this.#ages.update(keysOf(sql.filter(({ enabled }) => enabled)), keysOf(sql));
   }
 
   /** Throws `Error` if there is no such database, or if it is not granted to the team. */
   open(spec: SqlSpec): OpenSqlQuery {
     const { database, team, text } = spec;
-    entryOf(this.#deps.config(), database, team);
+    const sql = this.#runner.open(() => this.#sourceOf(this.#entryOf(database, team)));
     return {
-      run: async ({ start, stop }, take, signal) => {
-        const client = await this.#clientOf(entryOf(this.#deps.config(), database, team));
-        await client.query({ text, start, stop }, spec, take, signal);
+      source: sql.source,
+      run: async ({ start, stop }, take, stopped) => {
+        const ask =
+          ({ entry }: SqlSource): Ask =>
+          async (taken, signal) =>
+            (await this.#clientOf(entry)).query({ text, start, stop }, spec, taken, signal);
+        await sql.run(ask, take, stopped);
       },
     };
   }
 
+  #sourceOf(entry: SqlConfig): SqlSource {
+    return {
+      entry,
+      section: "sql",
+      id: `sql:${entry.name}`,
+      title: `SQL database ${entry.name}`,
+      connections: entry.connections,
+      timeoutMs: milliseconds(entry.timeout),
+      isTimeoutFinal: true,
+      probe: (signal) => probe(entry, this.#deps.clock, signal),
+    };
+  }
+
+  #entryOf(name: string, team: string | undefined): SqlConfig {
+    return entryOf(this.#deps.config(), name, team, this.#ages);
+  }
+
   sqlError(database: string, team: string): string | undefined {
     try {
-      entryOf(this.#deps.config(), database, team);
+      this.#entryOf(database, team);
       return undefined;
     } catch (error) {
       return errorMessage(error);
@@ -68,29 +112,42 @@ export function sqlChecks(
   clock: Clock,
   signal: AbortSignal,
 ): readonly (readonly [name: string, check: () => Promise<void>])[] {
-  const check = async (entry: SqlConfig): Promise<void> => {
-    const client = await openClient(entry, clock);
-    const request = { text: "SELECT 1 AS one", start: clock.now(), stop: clock.now() };
-    try {
-      await client.query(
-        request,
-        { measurement: "", tags: [], time: "" },
-        () => Promise.resolve(),
-        signal,
-      );
-    } finally {
-      void client.close().catch(() => {});
-    }
-  };
-  return sql.filter(({ enabled }) => enabled).map((entry) => [entry.name, () => check(entry)]);
+  return sql
+    .filter(({ enabled }) => enabled)
+    .map((entry) => [entry.name, () => probe(entry, clock, signal)]);
 }
 
-/** A team sees only the databases that are granted to it. "" selects the only one. */
-function entryOf({ sql }: DaemonConfig, name: string, team: string | undefined): SqlConfig {
+async function probe(entry: SqlConfig, clock: Clock, signal: AbortSignal): Promise<void> {
+  const client = await openClient(entry, clock);
+  const request = { text: "SELECT 1 AS one", start: clock.now(), stop: clock.now() };
+  const columns = { measurement: "", tags: [], time: "" };
+  try {
+    await withTimeout(clock, milliseconds(entry.timeout), signal, (limited) =>
+      client.query(request, columns, () => Promise.resolve(), limited),
+    );
+  } finally {
+    void client.close().catch(() => {});
+  }
+}
+
+function ageKey({ name }: SqlConfig, team: string | undefined): string {
+  return JSON.stringify([name, team ?? ""]);
+}
+
+/** A team sees only the databases that are granted to it. "" selects the one that was added first. */
+function entryOf(
+  { sql }: DaemonConfig,
+  name: string,
+  team: string | undefined,
+  ages: SourceAges,
+): SqlConfig {
   const usable = sql.filter(
     ({ enabled, teams }) => enabled && (team === undefined || teams.includes(team)),
   );
-  const [found, other] = usable.filter((entry) => name === "" || entry.name === name);
+  const [found, other] =
+    name === ""
+      ? ages.oldest(usable, (entry) => ageKey(entry, team))
+      : usable.filter((entry) => entry.name === name);
   if (found !== undefined && other === undefined) return found;
   const names = usable.map((entry) => entry.name);
   if (found !== undefined)

@@ -4,6 +4,7 @@ import type { EngineHost } from "#engine/ports.ts";
 import type { ClusterTasks } from "./cluster/cluster-tasks.ts";
 import type { Language, TaskServices } from "./ports.ts";
 import type { TaskService } from "./task-service.ts";
+import type { StoredTask } from "./task-store.ts";
 import type { TemplateService } from "./template-service.ts";
 
 export interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefault"> {
@@ -15,6 +16,8 @@ export interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefa
     "members" | "showOf" | "endpointOf" | "runsEverywhere" | "isDivided" | "ruleStatus"
   >;
   readonly language: Language;
+  /** Advisories about the choice of a task's sources. */
+  sourceAdvice?(task: StoredTask): readonly string[];
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;
   /** `[task] compare-hosts`. */

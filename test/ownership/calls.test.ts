@@ -65,6 +65,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "36 check-tasks",
     "37 fetch-task-state",
     "38 report-overruled",
+    "39 share-periods",
   ]);
 });
 

@@ -9,6 +9,7 @@ import { checkSource } from "#daemon/adapters/check-source.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { PrometheusQueries } from "#sources/prometheus-queries.ts";
+import { SourceRunner } from "#sources/source-runner.ts";
 import { until } from "#test/support/until.ts";
 
 const mock = new PrometheusMock();
@@ -114,7 +115,9 @@ test.each([
 
 test("a server is down only if a trivial query fails too, and warms up when it returns", async () => {
   const server = new PrometheusMock();
-  const queries = queriesOf(`[[prometheus]]\n  url = "${server.url}"\n`);
+  const config = configOf(`[[prometheus]]\n  url = "${server.url}"\n`);
+  const runner = new SourceRunner({ config: () => config, clock: systemClock });
+  const queries = new PrometheusQueries({ config: () => config, clock: systemClock }, runner);
   const query = queries.open({
     text: "heavy",
     cluster: "",
@@ -127,17 +130,17 @@ test("a server is down only if a trivial query fails too, and warms up when it r
   const failing = async (isFailing: (text: string | null) => boolean): Promise<void> => {
     server.answer = ({ params }) =>
       isFailing(params.get("query")) ? new Response("", { status: 503 }) : undefined;
-    await expect(query.run(now, take, never)).rejects.toMatchObject({ source: "default" });
+    await expect(query.run(now, take, never)).rejects.toMatchObject({ source: { id: "default" } });
   };
   await failing((text) => text === "heavy");
-  await until("the probe has succeeded", () => !queries.isSuspect("default"));
+  await until("the probe has succeeded", () => !runner.isSuspect("default"));
   server.answer = undefined;
   expect((await query.run(now, take, never)).isWarmingUp).toBeUndefined();
   const { params } = server.questions.at(-1) ?? {};
   expect([params?.getAll("a"), params?.getAll("query")]).toEqual([["1", "2"], ["heavy"]]);
 
   await failing(() => true);
-  await until("the server is down", () => queries.checkSources().length === 1);
+  await until("the server is down", () => runner.checkSources().length === 1);
   server.answer = undefined;
   expect((await query.run(now, take, never)).isWarmingUp).toBe(true);
   await server.close();

@@ -55,6 +55,7 @@ export interface TestEngineOptions {
   readonly takesBatches?: boolean;
   readonly isReplay?: boolean;
   readonly comparesHosts?: boolean;
+  readonly holdsDeadman?: boolean;
   readonly partitioned?: readonly Dbrp[];
   taskFailed?(task: string, error: string): void;
 }
@@ -77,6 +78,7 @@ export class TestEngine {
       log: logTo((entry) => this.log.push(entry)),
       alerts: this.alerts,
       server: { hostname: "localhost", clusterId: "cluster", serverId: "server" },
+      holdsDeadman: options.holdsDeadman === true,
       ...this.outside,
       comparesHosts: options.comparesHosts === true,
       zoneOffsetMs: (ms) => options.zoneOffsetMs?.(ms) ?? 0,

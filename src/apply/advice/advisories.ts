@@ -55,6 +55,15 @@ const checkAgainstData: Advisor = async ({ tasks }, { clock, engine, language })
   return found;
 };
 
+const checkSources: Advisor = async ({ tasks }, { clock, sourceAdvice }) => {
+  const found: string[] = [];
+  await new TimeSlice(clock).each(
+    tasks,
+    (task) => void found.push(...(sourceAdvice?.(task) ?? [])),
+  );
+  return found;
+};
+
 const ADVISORS: readonly Advisor[] = [
   checkAgainstData,
   senderAdvisories,
@@ -62,6 +71,7 @@ const ADVISORS: readonly Advisor[] = [
   healthRouteAdvisories,
   silenceAdvisories,
   silentHostAdvisories,
+  checkSources,
 ];
 
 export async function advisoriesOf(

@@ -67,6 +67,7 @@ async function showTask(args: Parsed<typeof ARGS>, context: CommandContext) {
     ...(noDataReason === "" ? [] : [`No data: ${noDataReason}`]),
     ...(notes["catching-up"] ?? []).map((reason) => `Catching up: ${reason}`),
     ...(notes.warnings ?? []).map((warning) => `Warning: ${warning}`),
+    ...(notes.sources ?? []).map((source) => `Source: ${source}`),
     ...ruleStatusLines(rule, context.environment.timeZone),
     `Created: ${formatServerTime(task.created)}`,
     `Modified: ${formatServerTime(task.modified)}`,

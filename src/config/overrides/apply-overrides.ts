@@ -38,6 +38,12 @@ export function applyOverrides(
   const elements = elementsOf(value).map(
     (element): Draft => (isTable(element) ? { ...structuredClone(element) } : {}),
   );
+  const builtIn = section.list?.builtIn?.(elements);
+  if (builtIn !== undefined) {
+    const name = elementName(section, builtIn);
+    if (overrides.some(({ create, element }) => !create && element === name))
+      elements.push({ ...structuredClone(builtIn) });
+  }
   const changed = new Set<Draft>();
   for (const override of overrides.filter(({ create }) => create)) {
     const element = addedElement(section, override, elements);

@@ -52,6 +52,9 @@ export const alert = defineSection({
     "trouble-after": duration(MINUTE, {
       doc: "How long a problem with a handler, task, input or member must last before it raises a health alert.",
     }),
+    "source-alerts": flag(false, {
+      doc: "A database that is down or returns partial results raises one critical health alert for all its rules, and a `deadman` keeps its level while its query fails.",
+    }),
     "notify-all-health-alerts": flag(false, {
       doc: "Also send the health alerts about unusable data and incomplete notifications. Otherwise they are only listed.",
     }),

@@ -2,7 +2,7 @@
 
 import { MINUTE, SECOND } from "#lib/duration.ts";
 import { isLogStore, LOG_STORES } from "#lib/formats/log-queries.ts";
-import { duration, flag, text, textMap, type ValuesOf } from "../field.ts";
+import { duration, flag, text, textMap, type ValuesOf, valuesOf } from "../field.ts";
 import { defineListSection, inSection, type Problem } from "../section.ts";
 import { inEach, invalidUrl, isWebAddress, keyPairProblem, tlsClientFields } from "./shared.ts";
 
@@ -52,7 +52,11 @@ export type PrometheusConfig = ValuesOf<typeof fields>;
 export const prometheus = defineListSection({
   name: "prometheus",
   doc: "Prometheus-compatible servers for the queryProm node, including VictoriaMetrics, Mimir and Thanos, and the log stores Loki and VictoriaLogs.",
-  list: { key: "name", lone: true },
+  list: {
+    key: "name",
+    lone: true,
+    builtIn: (elements): object | undefined => builtInPrometheus(elements as PrometheusConfig[]),
+  },
   overridable: true,
   fields,
   conditional: (element) => ({ timeout: element.timeout || TIMEOUT }),
@@ -93,19 +97,12 @@ function* each(element: PrometheusConfig): Generator<Problem, void> {
       yield { text: `${of}: ${JSON.stringify(name)} is not a valid header`, key: "headers" };
 }
 
-/**
- * Returns the enabled element with this name. The name of a log store's type also selects the default
- * of that type, and "" the default Prometheus.
- */
-export function findPrometheus(
-  { prometheus }: { readonly prometheus: readonly PrometheusConfig[] },
-  name: string,
+const BUILT_IN = Object.freeze(valuesOf(fields, "initial") as PrometheusConfig);
+
+/** The entry of a configuration without any. It remains in use if only log stores are configured. */
+export function builtInPrometheus(
+  elements: readonly PrometheusConfig[],
 ): PrometheusConfig | undefined {
-  const enabled = prometheus.filter((element) => element.enabled);
-  const named = enabled.find((element) => element.name === name);
-  if (named !== undefined || (name !== "" && !isLogStore(name))) return named;
-  const typed = enabled.filter(({ type }) => type === (name || "prometheus"));
-  // Loki also responds through an entry without a type, if its URL ends with /loki.
-  const usable = typed.length > 0 || name === "victorialogs" ? typed : enabled;
-  return usable.find((element) => element.default) ?? (usable.length === 1 ? usable[0] : undefined);
+  const isKept = elements.every(({ name, type }) => isLogStore(type) && name !== BUILT_IN.name);
+  return isKept && elements.length > 0 ? BUILT_IN : undefined;
 }

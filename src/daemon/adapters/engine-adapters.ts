@@ -18,6 +18,8 @@ import type {
 import { InfluxClients, type SourceOptions } from "#sources/influx-clients.ts";
 import { type PrometheusOptions, PrometheusQueries } from "#sources/prometheus-queries.ts";
 import { Queries } from "#sources/queries.ts";
+import type { SourceAgesDeps } from "#sources/source-ages.ts";
+import { SourceRunner } from "#sources/source-runner.ts";
 import { SqlQueries } from "#sources/sql-queries.ts";
 import type { SharedDuties } from "../start/task-placement.ts";
 import { isBlocked } from "./cidrs.ts";
@@ -28,6 +30,7 @@ import { sideloadDocument } from "./sideload-document.ts";
 
 export interface EngineAdaptersOptions
   extends SourceOptions,
+    Pick<SourceAgesDeps, "store">,
     Pick<PrometheusOptions, "withholdsLabels"> {
   readonly udfs: UdfSource;
   /** Addresses that posts must not reach. If `undefined`, all are allowed. */
@@ -37,6 +40,7 @@ export interface EngineAdaptersOptions
 
 export class EngineAdapters implements IoPorts {
   readonly queries: BatchSource & RawQueries;
+  readonly runner: SourceRunner;
   readonly prometheus: PrometheusQueries;
   readonly sql: SqlQueries;
   readonly points: PointWriter;
@@ -52,8 +56,9 @@ export class EngineAdapters implements IoPorts {
     this.scalers = new Scalers(options);
     const guard =
       blocked === undefined ? {} : { isBlocked: (address: string) => isBlocked(blocked, address) };
-    this.prometheus = new PrometheusQueries(options);
-    this.sql = new SqlQueries(options);
+    this.runner = new SourceRunner(options);
+    this.prometheus = new PrometheusQueries(options, this.runner);
+    this.sql = new SqlQueries(options, this.runner);
     this.queries = new Queries(options, clients, this);
     this.points = new InfluxWriters(options, clients);
     const posts = new HttpPosts({ clock, guard, endpoints: () => options.config().httppost });
@@ -63,5 +68,11 @@ export class EngineAdapters implements IoPorts {
       clock,
       get: (source) => sideloadDocument(source, { endpoint, clock, guard }),
     });
+  }
+
+  /** Call it after each change, so that the order in which sources are added is known. */
+  followConfig(): void {
+    this.prometheus.choice.entries();
+    this.sql.followConfig();
   }
 }

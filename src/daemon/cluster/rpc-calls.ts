@@ -41,6 +41,7 @@ import { pushSilences } from "#silences/calls/push-silences.ts";
 import { syncSilences } from "#silences/calls/sync-silences.ts";
 import { askTasks } from "#tasks/cluster/calls/ask-tasks.ts";
 import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
+import { sharePeriods } from "#tasks/cluster/calls/share-periods.ts";
 import { syncTasks } from "#tasks/cluster/calls/sync-tasks.ts";
 
 export const CALLS: readonly Call[] = [
@@ -82,4 +83,5 @@ export const CALLS: readonly Call[] = [
   checkTasks, // 36
   fetchTaskState, // 37
   reportOverruled, // 38
+  sharePeriods, // 39
 ];

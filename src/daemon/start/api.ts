@@ -21,6 +21,7 @@ import type { Statistic } from "#lib/statistic.ts";
 import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
+import { sourceAdvisories } from "#rules/lint/query-hints.ts";
 import { taskHints } from "#rules/lint/task-hints.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { SuggestionCache } from "#rules/suggestions/suggestion-cache.ts";
@@ -135,6 +136,8 @@ function apiServices(parts: ApiDeps): HttpServices {
     rejectedAlerts: parts.rejectedAlerts,
     handlers: tasks.handlers,
     delivery: alerts.reports,
+    sourceAdvice: (task) =>
+      sourceAdvisories(engine.options.environment, task, engine.outside.prometheus),
     advice: (task) => taskHints(task, config, engine.options.environment, engine.outside),
     ...parts.history,
     ...parts.silencing,

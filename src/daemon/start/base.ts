@@ -39,6 +39,7 @@ import { heldAlerts } from "#posted-alerts/held-alerts.ts";
 import { alertSenders } from "#posted-alerts/senders.ts";
 import { RECORDING_KINDS } from "#replay/recordings/recording-store.ts";
 import { silences } from "#silences/table.ts";
+import { sourceAges } from "#sources/source-ages.ts";
 import { HOW_TO_RESTORE } from "#storage/damage.ts";
 import { KEPT_SUFFIX } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
@@ -98,7 +99,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...REPLICATION_KINDS,
   suspensionTable,
   healthIssueKind,
-
+  sourceAges,
   alertSenders,
   heldAlerts,
   heldEvents,

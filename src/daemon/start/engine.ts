@@ -76,7 +76,7 @@ export function openEngine(
   {
     alerting: { alerts },
     member,
-    placement: { duties },
+    placement: { duties, periods },
   }: { readonly alerting: Alerting; readonly member: Member; readonly placement: Placement },
   {
     functions: { udfs, nodes, infos },
@@ -96,11 +96,13 @@ export function openEngine(
     random,
     log: log.with({ service: "influxdb" }),
     config: () => overrides.current(),
+    store,
     udfs,
     blocked: blockedAddresses,
     duties,
     withholdsLabels: () => unsupported(member, ["external labels"]) !== undefined,
   });
+  overrides.onCurrent(() => outside.followConfig());
   const taskLog = log.with({ service: "kapacitor", task_master: "main" });
   const services = {
     clock,
@@ -110,6 +112,7 @@ export function openEngine(
     server,
     hasTaskTopics: config.alert["task-topics"],
     comparesHosts: config.task["compare-hosts"],
+    holdsDeadman: config.alert["source-alerts"],
     ...outside,
     ...io,
     zoneOffsetMs,
@@ -125,6 +128,7 @@ export function openEngine(
     {
       ...services,
       snapshots,
+      periods,
       taskFailed: (task, error) => {
         for (const listener of onFailure) listener(task, error);
       },

@@ -18,13 +18,13 @@ import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues, peerIssues } from "#health/checks/members.ts";
 import type { NoDataCheckDeps } from "#health/checks/no-data.ts";
 import { noDataIssues } from "#health/checks/no-data.ts";
-import { PrometheusCheck } from "#health/checks/prometheus.ts";
 import { omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { RotaCheckDeps } from "#health/checks/rotas.ts";
 import { RotaCheck } from "#health/checks/rotas.ts";
 import { silentMemberIssues } from "#health/checks/silent-member.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
+import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
 import { ISSUES_MAX } from "#health/health-issue.ts";
 import { Heartbeat } from "#health/heartbeat.ts";
@@ -65,7 +65,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   const tasks = taskCheck(parts);
   const inputs = inputCheck(parts);
   const noData = noDataCheck(parts, tasks);
-  const prometheus = prometheusCheck(parts);
+  const sources = sourceCheck(parts);
   const machine = new MachineCheck(
     dirname(config.storage.boltdb),
     {
@@ -101,7 +101,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       },
       redetectsIn(lastingMs, receiverCheck(parts)),
       redetectsIn(DAY_MS, () => omissionIssues(alerting.alerts.reports, "recipient")),
-      (nowMs) => prometheus.check(nowMs),
+      (nowMs) => sources.check(nowMs),
       redetectsIn(lastingMs, () =>
         memberIssues(members, milliseconds(alert["clock-difference-max"])),
       ),
@@ -126,6 +126,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       redetectsIn(HOUR_MS, (nowMs) => futurePointIssues(parts.engine.engine.futurePoint(), nowMs)),
       () => idleGroupIssues(parts.engine.engine.keptIdleGroups(), localMember(cluster)),
       rejectedWriteCheck(parts),
+      () => sources.optInIssues,
       () => chatButtonIssues(parts.clicks.problems(), localMember(cluster).name),
       failingSeriesCheck(parts, tasks),
     ],
@@ -133,7 +134,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   });
   parts.health.reporter.start(watch);
   closers.push(() => parts.health.reporter.close());
-  openHeartbeat(parts, { inputs, prometheus }, lateMs, closers);
+  openHeartbeat(parts, { inputs, sources }, lateMs, closers);
 }
 
 function restartSettings({
@@ -145,6 +146,10 @@ function restartSettings({
   const subjects = {
     works: () => engine.engine.works(),
     ingress: () => engine.engine.ingress(),
+    unqueriedSources: () =>
+      [...engine.engine.queryProblems()].flatMap(({ source }) =>
+        source === undefined || engine.outside.runner.hasQueried(source.id) ? [] : source.id,
+      ),
     handlers: () => alerting.alerts.reports.handlerReports(),
   };
   return {
@@ -220,13 +225,15 @@ function rejectedWriteCheck({ inputs, rejectedWrites, udp }: MonitoredComponents
   };
 }
 
-function prometheusCheck({ base, engine, tasks }: MonitoredComponents): PrometheusCheck {
+function sourceCheck({ base, engine, tasks }: MonitoredComponents): SourceCheck {
   const sources = {
     entries: () => base.overrides.current().prometheus.filter(({ enabled }) => enabled),
-    down: () => engine.outside.prometheus.checkSources(),
+    down: () => engine.outside.runner.checkSources(),
+    problems: () => engine.engine.queryProblems(),
     silentSenders: () => tasks.receivedAlerts.silentSenders(),
   };
-  return new PrometheusCheck(sources, milliseconds(base.config.alert["trouble-after"]));
+  const { "source-alerts": hasSourceAlerts, "trouble-after": lasting } = base.config.alert;
+  return new SourceCheck(sources, { hasSourceAlerts, lastingMs: milliseconds(lasting) });
 }
 
 function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
@@ -235,9 +242,9 @@ function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
     {
       works: () => host.works(),
       failure(task) {
-        // A Prometheus that is down has one alert of its own, instead of one per rule.
+        // A source that is down has one alert of its own, instead of one per rule.
         const source = host.failedSource(task);
-        const isExplained = source !== undefined && engine.outside.prometheus.isSuspect(source);
+        const isExplained = source !== undefined && engine.outside.runner.isSuspect(source);
         return isExplained ? "" : host.nodeFailure(task);
       },
       ingress: () => host.ingress(),
@@ -287,7 +294,7 @@ function receiverCheck({ base, alerting, cluster }: MonitoredComponents) {
 
 function openHeartbeat(
   { base, alerting, engine, tasks, load, silencing }: MonitoredComponents,
-  { inputs, prometheus }: { readonly inputs: InputCheck; readonly prometheus: PrometheusCheck },
+  { inputs, sources }: { readonly inputs: InputCheck; readonly sources: SourceCheck },
   lateMs: number,
   closers: Closers,
 ): void {
@@ -320,7 +327,7 @@ function openHeartbeat(
             matchersOf: (id) => silencing.silences.get(id)?.matchers ?? [],
           })
         : 0,
-    sourcesDown: () => prometheus.downCount,
+    sourcesDown: () => sources.downCount,
     lateAlerts: () =>
       [...alerting.alerts.reports.handlerIssues(lateMs)].filter(({ waitedMs }) => waitedMs > lateMs)
         .length,

@@ -3,7 +3,8 @@
 import { LastRunTimes } from "#cluster/replication/last-run-times.ts";
 import type { Suspension } from "#ownership/suspension.ts";
 import { RETURN_DELAYS } from "#tasks/cluster/limits.ts";
-import { firstIdOf } from "#tasks/cluster/shared-tasks.ts";
+import { SharedPeriods } from "#tasks/cluster/shared-periods.ts";
+import { firstIdOf, taskKey } from "#tasks/cluster/shared-tasks.ts";
 import { TaskReplication } from "#tasks/cluster/task-replication.ts";
 import { TaskRunners } from "#tasks/cluster/task-runners.ts";
 import type { Member } from "../member.ts";
@@ -13,6 +14,7 @@ export interface Placement {
   readonly table: TaskReplication;
   readonly runners: TaskRunners;
   readonly duties: SharedDuties;
+  readonly periods: SharedPeriods;
 }
 
 /**
@@ -51,9 +53,13 @@ export function openPlacement(
   registry.handoffs.push(async (why) => (why === "removed" ? runners.leave() : undefined));
   registry.count("cluster_tasks", () => ({ ...table.counters(), ...runners.counters() }));
   const dutyTimes = registry.add(new LastRunTimes(member));
+  const isShared = (task: string): boolean => Boolean(table.get(taskKey(task)));
+  const periods = registry.add(new SharedPeriods({ ...member, isShared }));
+  registry.handoffs.push(async () => void periods.flush());
   return {
     table,
     runners,
+    periods,
     duties: {
       share: (topic) => ownership.shareDuty(topic),
       end: (topic) => ownership.closeInline(topic),

@@ -10,6 +10,7 @@ import { onDeparture } from "#cluster/departures.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { HandlerDefinitions } from "#delivery/ports.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
+import type { SourceError } from "#engine/io-ports.ts";
 import { sideloadSources } from "#engine/nodes/sideload.ts";
 import { sharedDefinitions } from "#health/doctor/local-inventory.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -225,9 +226,9 @@ export function openTasks(
   alerts.setConfirmation({
     isUnconfirmed: (topic, state) =>
       state.task
-        ? engine.failedSource(state.task) !== undefined
+        ? isPrometheusDown(engine.sourceError(state.task))
         : receivedAlerts.isUnconfirmed({ topic, state }),
-    version: () => receivedAlerts.version + outside.prometheus.version,
+    version: () => receivedAlerts.version + outside.runner.version,
   });
   const orphans = new OrphanedAlerts({
     tasks,
@@ -307,4 +308,9 @@ export function openTasks(
     checkIns,
     handlers,
   };
+}
+
+/** The alerts of the other sources keep inhibiting during an outage. */
+function isPrometheusDown(error: SourceError | undefined): boolean {
+  return error?.source.section === "prometheus" && !error.isPartial;
 }

@@ -18,7 +18,7 @@ import { makeSeries, type Series } from "#model/series.ts";
 import { internShape } from "#model/shape.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { argument, Calls } from "../calls.ts";
-import type { WriteAlerts } from "../io-ports.ts";
+import type { PromTarget, WriteAlerts } from "../io-ports.ts";
 import type { NodeContext } from "../node.ts";
 import type { ActiveAlert } from "../prometheus/rule-report.ts";
 import type { AlertEvents, Occurrence } from "./alert-events.ts";
@@ -49,7 +49,7 @@ interface SourceQuery {
   readonly omitsHealthy: boolean;
   readonly byName: boolean;
   /** The `[[prometheus]]` entry that gets the series `ALERTS`. `undefined` without `alertname`. */
-  readonly writesTo: string | undefined;
+  readonly writesTo: PromTarget | undefined;
   /** All identifiers in a PromQL query. They include its metric names. */
   readonly names: readonly string[] | undefined;
 }
@@ -302,8 +302,9 @@ function sourceQueryOf(definition: NodeDefinition): SourceQuery | undefined {
   const omitsHealthy = FILTERING_QUERIES.has(type.method);
   if (type.method !== "queryProm")
     return { omitsHealthy, byName, writesTo: undefined, names: undefined };
-  const words = argument(args, 0, "string").value.match(/[a-zA-Z_:][\w:]*/g) ?? [];
+  const text = argument(args, 0, "string").value;
+  const words = text.match(/[a-zA-Z_:][\w:]*/g) ?? [];
   const isRule = properties.pairs("label").some(([name]) => name === "alertname");
-  const writesTo = isRule ? (properties.string("cluster") ?? "") : undefined;
+  const writesTo = isRule ? { cluster: properties.string("cluster") ?? "", text } : undefined;
   return { omitsHealthy, byName, writesTo, names: [...new Set([NAMELESS, ...words])] };
 }

@@ -2,27 +2,39 @@
  * Runs the queries of one source node on its schedule, one at a time, and feeds the results into
  * the task.
  *
- * One tick can wait for a running query. Further ticks are skipped and counted, so a node never
- * sends concurrent queries to a slow database. A failed query is logged and counted. If the
- * database did not respond, the query is retried until the next tick, so a daily check survives a
- * database restart. Each series becomes a batch as soon as it is complete, so the whole result is
- * never buffered, and series received before a failure still count.
+ * A rule that reads periods runs every tick (`every-period.ts`). For other rules, one tick can wait
+ * for a running query, and further ticks are skipped and counted. If the database did not respond,
+ * their query is retried until the next tick, so a daily check survives a database restart. Each
+ * of their series becomes a batch as soon as it is complete, so the whole result is never buffered,
+ * and series received before a failure still count.
  */
 
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { hash52 } from "#lib/hash.ts";
+import type { DurationNs } from "#lib/int64.ts";
 import type { LogFields } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
 import { setsMissingData } from "../alert-node/alert-options.ts";
 import { groupSeries } from "../groups/series-edit.ts";
-import type { QueryStatus, ResultSeries, Retryable, TakeSeries } from "../io-ports.ts";
-import { QUERY_RETRY_FIRST_MS, QUERY_RETRY_MAX_MS } from "../limits.ts";
+import {
+  type QueryStatus,
+  type ResultSeries,
+  type Retryable,
+  SourceError,
+  type SourceName,
+  type SourceQuery,
+  type TakeSeries,
+} from "../io-ports.ts";
+import { QUERY_RETRY_FIRST_MS, QUERY_RETRY_MAX_MS, SKIPPED_PERIODS_SHOWN_MS } from "../limits.ts";
 import type { Counter, NodeContext } from "../node.ts";
 import type { Evaluation } from "../prometheus/rule-report.ts";
 import { ForwardingNode, type NodeInput } from "../receiver.ts";
+import type { OutgoingBatch } from "./batch-gate.ts";
 import { BatchGroups } from "./batch-groups.ts";
-import { makeSchedule, type Schedule, type ScheduleSpec } from "./batch-schedule.ts";
+import { makeSchedule, type Schedule, type ScheduleSpec, sharedPhaseOf } from "./batch-schedule.ts";
+import { EveryPeriod, type PeriodReader } from "./every-period.ts";
+import { PeriodCursor } from "./period-cursor.ts";
+import type { QueryReport } from "./query-report.ts";
 
 /** One execution of a query. */
 export interface BatchQuery {
@@ -39,11 +51,24 @@ export interface BatchPlan {
   readonly schedule: ScheduleSpec;
   /** Groups batches also by their name. */
   readonly byName: boolean;
+  readonly open: SourceQuery;
+  /** Set if each query reads only its own period, which ends `offset` before its tick. */
+  readonly periods?: { readonly offset: DurationNs } | undefined;
   /** The query for a tick. */
   queryAt(tick: Time): BatchQuery;
 }
 
-export class BatchRunner extends ForwardingNode {
+/** The rest of a period's result. */
+interface Delivery {
+  next(): OutgoingBatch | undefined;
+  end(): void;
+}
+
+const PARTIAL = "the answer is partial: no alert ends because of what it lacks";
+
+export class BatchRunner extends ForwardingNode implements PeriodReader, QueryReport {
+  error: SourceError | undefined;
+  readonly ticks = { answered: 0, missed: 0 };
   readonly #context: NodeContext;
   readonly #plan: BatchPlan;
   readonly #schedule: Schedule;
@@ -53,6 +78,13 @@ export class BatchRunner extends ForwardingNode {
   readonly #points: Counter;
   readonly #skipped: Counter;
   readonly #endsResults: boolean;
+  readonly #cursor: PeriodCursor | undefined;
+  readonly #periods: EveryPeriod | undefined;
+  #delivery: Delivery | undefined;
+  #lastSkip: { readonly message: string; readonly atMs: number } | undefined;
+  #runningSinceMs: number | undefined;
+  /** False once a result is complete, until a query fails or its result may lack series. */
+  #isIncomplete = true;
   #busy = false;
   #last: Evaluation | undefined;
   /** The warnings of the last result, kept so that repeated warnings are logged once. */
@@ -75,11 +107,27 @@ export class BatchRunner extends ForwardingNode {
     this.#batches = context.counter("batches_queried");
     this.#points = context.counter("points_queried");
     this.#skipped = context.counter("ticks_skipped");
+    this.#cursor = plan.periods && new PeriodCursor(plan.schedule, plan.periods.offset, context);
+    this.#periods = this.#cursor && new EveryPeriod(this.#cursor, this, context);
+    context.reportsQuery(this);
     context.onStart(() => this.#start());
     context.onStop(() => this.#stop.abort(new Error("the task was stopped")));
   }
 
+  get isStopped(): boolean {
+    return this.#stop.signal.aborted;
+  }
+
+  /** A period that has begun is finished, so that the task's successor neither loses nor repeats it. */
   override finish(): void {
+    for (let batch = this.#nextBatch(); batch; batch = this.#nextBatch()) {
+      const group = batch.group();
+      const points = batch.points(group);
+      this.beginBatch(group, batch.begin);
+      for (let point = points.next(); point; point = points.next()) this.batchPoint(group, point);
+      this.endBatch(group);
+    }
+    this.#endDelivery();
     this.#stop.abort(new Error("the task was stopped"));
     this.out.finish();
   }
@@ -89,8 +137,11 @@ export class BatchRunner extends ForwardingNode {
     const { clock, random, queries } = this.#context.services;
     const after = (ms: number, run: () => void): Cancel => this.#context.after(ms, run);
     const delayMs = queries.jitterMs > 0 ? random.float() * queries.jitterMs : 0;
-    const sharedPhase = (): number | undefined =>
-      this.#context.isReplicated() ? hash52(this.#context.task.id) : undefined;
+    if (this.#periods !== undefined) {
+      void this.#periods.run(delayMs);
+      return;
+    }
+    const sharedPhase = (): number | undefined => sharedPhaseOf(this.#context);
     this.#schedule.start({ clock, after, sharedPhase }, (tick) => {
       if (delayMs === 0) this.#due(tick);
       else after(delayMs, () => this.#due(tick));
@@ -103,6 +154,7 @@ export class BatchRunner extends ForwardingNode {
     else if (this.#pending === undefined) this.#pending = tick;
     else {
       this.#skipped.value++;
+      this.ticks.missed++;
       this.#context.missedInput();
     }
     this.#wake?.();
@@ -111,7 +163,9 @@ export class BatchRunner extends ForwardingNode {
   async #work(first: Time): Promise<void> {
     this.#busy = true;
     for (let tick: Time | undefined = first; tick !== undefined; tick = this.#takePending()) {
+      const { answered } = this.ticks;
       await this.#queryWithRetries(tick);
+      if (this.ticks.answered === answered) this.ticks.missed++;
     }
     this.#busy = false;
   }
@@ -143,30 +197,103 @@ export class BatchRunner extends ForwardingNode {
 
   /** Runs the query. Returns true if it failed and can be retried. */
   async #query(tick: Time, isFirst: boolean): Promise<boolean> {
+    const { value: before } = this.#batches;
+    const error = await this.#evaluate(tick, isFirst, async (ask, signal) => {
+      await ask.run((series) => this.#send(this.#batchOf(series, ask, tick)), signal);
+      this.#finishQuery(ask);
+    });
+    // Do not retry after a partial result, because its batches would be processed twice.
+    return isRetryable(error) && this.#batches.value === before;
+  }
+
+  /** See `PeriodReader`. */
+  async read(
+    tick: Time,
+    { countsError, takesPartial }: Parameters<PeriodReader["read"]>[1],
+    delivered: (isWhole: boolean) => void,
+  ): Promise<boolean> {
+    let isDelivered = false;
+    await this.#evaluate(tick, countsError, async (ask, signal) => {
+      const result: ResultSeries[] = [];
+      await ask.run(async (series) => void result.push(series), signal);
+      const end = ask.end?.();
+      if (end?.isWhole === false && !takesPartial) return this.#recordStatus(end);
+      result.reverse();
+      this.#delivery = {
+        next: () => {
+          const series = result.pop();
+          return series && this.#batchOf(series, ask, tick);
+        },
+        end: () => {
+          this.#finishQuery(ask);
+          delivered(end?.isWhole !== false);
+          isDelivered = true;
+        },
+      };
+      for (let batch = this.#nextBatch(); batch; batch = this.#nextBatch()) await this.#send(batch);
+      // A batch of another query may be in progress.
+      await new Promise<void>((ended) => this.#context.resume(() => ended(this.#endDelivery())));
+    });
+    return isDelivered;
+  }
+
+  #nextBatch(): OutgoingBatch | undefined {
+    return this.isStopped ? undefined : this.#delivery?.next();
+  }
+
+  #endDelivery(): void {
+    const delivery = this.#delivery;
+    this.#delivery = undefined;
+    delivery?.end();
+  }
+
+  /** See `PeriodReader`. */
+  async canRead(tick: Time): Promise<boolean> {
+    const ask = this.#plan.queryAt(tick);
+    return ask
+      .run(() => Promise.resolve(), this.#stop.signal)
+      .then(
+        () => ask.end?.()?.isWhole !== false,
+        () => false,
+      );
+  }
+
+  /** See `PeriodReader`. */
+  reportSkipped(count: number, message: string): void {
+    this.#skipped.value += count;
+    this.ticks.missed += count;
+    this.#context.error("skipped periods", message);
+    this.#lastSkip = { message, atMs: this.#context.services.clock.monoMs() };
+  }
+
+  /** Runs one query, and records its outcome. Returns its error. */
+  async #evaluate(
+    tick: Time,
+    countsError: boolean,
+    work: (ask: BatchQuery, signal: AbortSignal) => Promise<void>,
+  ): Promise<unknown> {
     const { signal } = this.#stop;
     const { clock } = this.#context.services;
     const sinceMs = clock.monoMs();
-    const { value: before } = this.#batches;
-    let failure = "";
-    let canRetry = false;
+    this.#runningSinceMs = sinceMs;
+    let [failure, cause]: [string, unknown] = ["", undefined];
     try {
       const ask = this.#plan.queryAt(tick);
       this.#context.log("debug", "starting next batch query", ask.describe());
-      await ask.run((series) => this.#take(series, ask.tmax(series), tick.ms), signal);
-      const end = ask.end?.() ?? this.#defaultEnd(ask);
-      if (end !== undefined) this.#finishQuery(end);
+      await work(ask, signal);
       this.#context.setFailure(undefined);
     } catch (error) {
-      if (signal.aborted) return false;
-      failure = errorMessage(error);
+      if (signal.aborted) return undefined;
+      [failure, cause] = [errorMessage(error), error];
+      this.#isIncomplete = true;
+      this.error = error instanceof SourceError ? error : undefined;
       this.#context.missedInput();
-      // Do not retry after a partial result, because its batches would be processed twice.
-      canRetry = isRetryable(error) && this.#batches.value === before;
-      if (isFirst) this.#context.error("error executing query", failure);
-      this.#context.setFailure(new Error(`error executing query: ${failure}`, { cause: error }));
+      if (countsError) this.#context.error("error executing query", failure);
+      this.#context.setFailure(new Error(`error executing query: ${failure}`, { cause }));
     }
+    this.#runningSinceMs = undefined;
     this.#last = { time: tick, seconds: (clock.monoMs() - sinceMs) / 1000, error: failure };
-    return canRetry;
+    return cause;
   }
 
   /** Only a script with `.missingData()` gets the signal, which also flushes a `groupBy`. */
@@ -180,31 +307,70 @@ export class BatchRunner extends ForwardingNode {
     return this.#last;
   }
 
-  #finishQuery({ isWhole, isWarmingUp, remarks, ms, ns }: QueryStatus & Time): void {
+  #finishQuery(ask: BatchQuery): void {
+    const end = ask.end?.() ?? this.#defaultEnd(ask);
+    this.#recordStatus(end ?? { isWhole: true, remarks: [] });
+    if (end?.isWhole !== false) this.ticks.answered++;
+    if (end?.isWhole && !end.isWarmingUp)
+      this.#context.resume(() => this.endResult(end.ms, end.ns));
+  }
+
+  #recordStatus({ isWhole, isWarmingUp = false, remarks }: QueryStatus): void {
     const joined = remarks.join("; ");
-    if (!isWhole) {
-      this.#context.error("the answer is partial: no alert ends because of what it lacks", joined);
-    } else if (joined !== "" && joined !== this.#remarks) {
+    if (!isWhole) this.#context.error(PARTIAL, joined);
+    else if (joined !== "" && joined !== this.#remarks)
       this.#context.log("info", "the query returned warnings", { remarks: joined });
-    }
     this.#remarks = joined;
-    if (isWhole && isWarmingUp !== true) this.#context.resume(() => this.endResult(ms, ns));
+    this.#isIncomplete = !isWhole || isWarmingUp;
+    const source = isWhole ? undefined : this.source();
+    this.error = source && new SourceError(source, PARTIAL, true);
   }
 
   endResult(ms: number, ns: number): void {
     this.out.endResult?.(ms, ns);
   }
 
-  async #take(series: ResultSeries, tmax: Time, askedMs: number): Promise<void> {
-    if (this.#stop.signal.aborted) return;
-    const { name, tags, size } = series;
-    this.#batches.value++;
-    this.#points.value += size;
-    await this.#context.sendBatch({
-      begin: { name, tmaxMs: tmax.ms, tmaxNs: tmax.ns, sizeHint: size, askedMs },
+  #batchOf(series: ResultSeries, ask: BatchQuery, tick: Time): OutgoingBatch {
+    const [{ name, tags, size }, tmax] = [series, ask.tmax(series)];
+    return {
+      begin: { name, tmaxMs: tmax.ms, tmaxNs: tmax.ns, sizeHint: size, askedMs: tick.ms },
       group: () => this.#groups.find(name, tags, this.#plan.byName),
       points: (group) => series.points(groupSeries(group, name)),
-    });
+    };
+  }
+
+  async #send(batch: OutgoingBatch): Promise<void> {
+    if (this.isStopped) return;
+    this.#batches.value++;
+    this.#points.value += batch.begin.sizeHint;
+    await this.#context.sendBatch(batch);
+  }
+
+  // The following members implement `QueryReport`.
+
+  source(): SourceName | undefined {
+    return this.#plan.open.source?.();
+  }
+
+  get skipped(): string {
+    const { message = "", atMs = 0 } = this.#lastSkip ?? {};
+    return this.#context.services.clock.monoMs() - atMs < SKIPPED_PERIODS_SHOWN_MS ? message : "";
+  }
+
+  /** A query is late once it has run for longer than the previous one. */
+  get isBlind(): boolean {
+    if (this.#isIncomplete || this.#periods?.isBehind) return true;
+    if (this.#runningSinceMs === undefined) return false;
+    const runsMs = this.#context.services.clock.monoMs() - this.#runningSinceMs;
+    return runsMs > 1000 * (this.#last?.seconds ?? 0);
+  }
+
+  get isDelivering(): boolean {
+    return this.#delivery !== undefined;
+  }
+
+  recordStop(): void {
+    this.#cursor?.recordStop();
   }
 }
 

@@ -9,6 +9,7 @@
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
+import { hash52 } from "#lib/hash.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import {
   addDuration,
@@ -20,6 +21,7 @@ import {
 } from "#lib/time.ts";
 import { timerMs } from "../calls.ts";
 import { SCHEDULE_WAIT_MS_MAX } from "../limits.ts";
+import type { NodeContext } from "../node.ts";
 import { cronTimes, type NextDue } from "./cron-times.ts";
 
 export interface ScheduleSpec {
@@ -58,6 +60,27 @@ export function makeSchedule({ every, cron, align, shiftMs = 0 }: ScheduleSpec):
   if (every === 0) throw new Error("must define one of 'every' or 'cron'");
   if (every < 0) throw new Error("'every' must be greater than zero");
   return align ? dueSchedule(alignedTimes(every, shiftMs)) : intervalSchedule(every);
+}
+
+/** The `sharedPhase` of a node's task. */
+export function sharedPhaseOf(
+  node: Pick<NodeContext, "isReplicated" | "task">,
+): number | undefined {
+  return node.isReplicated() ? hash52(node.task.id) : undefined;
+}
+
+/** Returns the first tick after a time. */
+export type TickTimes = (after: Time, sharedPhase: number | undefined) => Time | undefined;
+
+/** The ticks of a valid schedule. An interval counts from the previous tick, so it never drifts. */
+export function tickTimes(spec: ScheduleSpec): TickTimes {
+  if (spec.cron !== "") return nextOf(spec);
+  const every = spec.every < EVERY_MS_MIN * 1e6 ? EVERY_MS_MIN * 1e6 : spec.every;
+  if (spec.align) return alignedTimes(every, spec.shiftMs ?? 0);
+  return (after, phase) =>
+    phase === undefined
+      ? addDuration(after.ms, after.ns, every)
+      : shiftedTimes(Math.floor(timerMs(every)), phase)(after);
 }
 
 function intervalSchedule(every: DurationNs): Schedule {

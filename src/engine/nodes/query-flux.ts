@@ -89,6 +89,7 @@ function planOf(
   return {
     schedule,
     byName: false,
+    open,
     queryAt(tick) {
       const now = addDuration(tick.ms, tick.ns, minusOffset);
       return {

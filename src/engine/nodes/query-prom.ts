@@ -218,6 +218,8 @@ function planOf(
   return {
     schedule,
     byName,
+    open,
+    periods: open.readsPeriods ? { offset: options.offset } : undefined,
     queryAt(tick) {
       const time = addDuration(tick.ms, tick.ns, minusOffset);
       let end: QueryStatus | undefined;
@@ -226,11 +228,10 @@ function planOf(
         run: async (take, signal) => {
           const range = steps === undefined ? { time } : { time, steps };
           if (texts?.needsIdentity === true && queries.external !== undefined) {
-            texts.setIdentity(await queries.external(options.cluster, signal));
+            texts.setIdentity(await queries.external(options, signal));
           }
           const taken = afterIdentity(byName ? take : distinct(take), options, queries);
-          const ask =
-            texts?.hasQueries === true ? withTemplateQueries(texts, options, queries) : open;
+          const ask = texts?.hasQueries ? withTemplateQueries(open, texts, options, queries) : open;
           end = await ask.run(range, taken, signal);
         },
         tmax: () => time,
@@ -241,15 +242,11 @@ function planOf(
 }
 
 /** The alerts of a rule need the external labels. Most results are empty, and need no request. */
-function afterIdentity(
-  take: TakeSeries,
-  { cluster, group }: Options,
-  queries: BatchSource,
-): TakeSeries {
-  if (group === undefined) return take;
+function afterIdentity(take: TakeSeries, options: Options, queries: BatchSource): TakeSeries {
+  if (options.group === undefined) return take;
   let refreshed: Promise<void> | undefined;
   return async (series) => {
-    refreshed ??= queries.refreshIdentity?.(cluster);
+    refreshed ??= queries.refreshIdentity?.(options);
     await refreshed;
     await take(series);
   };
@@ -260,6 +257,7 @@ function afterIdentity(
  * because it holds a concurrency slot that they may need.
  */
 function withTemplateQueries(
+  main: OpenPromQuery,
   texts: LabelTemplates,
   spec: PromSpec,
   queries: BatchSource,
@@ -270,11 +268,11 @@ function withTemplateQueries(
       const keep = async (series: ResultSeries): Promise<void> => {
         all.push(series);
       };
-      const end = await queries.prom(spec).run(range, keep, signal);
+      const end = await main.run(range, keep, signal);
       texts.forget();
       const ask = async (text: string): Promise<readonly PromSample[]> => {
         const samples: PromSample[] = [];
-        const open = queries.prom({ ...spec, text });
+        const open = queries.prom({ ...spec, text, cluster: main.source?.()?.id ?? spec.cluster });
         await open.run({ time: range.time }, async (one) => void samples.push(lastOf(one)), signal);
         return samples;
       };

@@ -88,6 +88,8 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
   return {
     schedule: options.schedule,
     byName: false,
+    open,
+    periods: /\$(?:start|stop)\b/.test(options.text) ? { offset: options.offset } : undefined,
     queryAt(tick) {
       const stop = addDuration(tick.ms, tick.ns, neg(options.offset));
       const start = addDuration(stop.ms, stop.ns, neg(options.period));

@@ -131,6 +131,7 @@ function planOf(options: Options, open: OpenQuery): BatchPlan {
   return {
     schedule: options.schedule,
     byName: options.byName,
+    open,
     queryAt(tick) {
       const stop = addDuration(tick.ms, tick.ns, minusOffset);
       const start = addDuration(stop.ms, stop.ns, minusPeriod);

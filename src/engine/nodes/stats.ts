@@ -14,6 +14,7 @@ import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import { internShape } from "#model/shape.ts";
 import type { TickValue } from "#tick/environment.ts";
+import { AnsweredCounts } from "../batches/answered-counts.ts";
 import { argument, Calls, timerMs } from "../calls.ts";
 import type { Count, GroupCounts } from "../groups/group-counts.ts";
 import type { GroupState } from "../groups/group-state.ts";
@@ -80,6 +81,7 @@ class Stats {
   readonly #watched: GroupCounts;
   readonly #series: GroupState<Series>;
   readonly #ungrouped: Group;
+  readonly #answered: AnsweredCounts | undefined;
   /**
    * The total count at the last tick. If `undefined`, the total is emitted only while no group is
    * known.
@@ -99,6 +101,8 @@ class Stats {
     this.#lastTotal = options.ungroupedThreshold === undefined ? undefined : 0;
     this.#watched = context.watched();
     this.#series = context.groupMemo();
+    const isQueried = options.ungroupedThreshold !== undefined && context.task.type === "batch";
+    if (isQueried && context.services.holdsDeadman) this.#answered = new AnsweredCounts(context);
     this.#ungrouped = context.groupTable().find(NAME, NO_DIMENSIONS, []);
   }
 
@@ -194,7 +198,9 @@ class Stats {
   #emitCounts(now: Time): void {
     const { align, interval } = this.#options;
     const time = align ? roundTime(now.ms, now.ns, interval) : now;
-    const counts = [...this.#watched.counts()];
+    const seen = [...this.#watched.counts()];
+    const counts = this.#answered === undefined ? seen : this.#answered.correct(seen);
+    if (counts === undefined) return;
     for (const { group, points } of counts) this.#send(group, points, time);
     if (counts.length === 0) {
       this.#send(this.#ungrouped, 0, time);

@@ -38,7 +38,7 @@ export class RuleAlerts {
       labels.get("alertname"),
     ];
     this.#namesakes = register(this, JSON.stringify(name), context);
-    this.#identity = () => queries.knownIdentity?.(cluster);
+    this.#identity = () => queries.knownIdentity?.({ cluster, text: expr });
   }
 
   /** Returns `undefined` unless the alert node belongs to a rule. See `ruleGroupOf`. */

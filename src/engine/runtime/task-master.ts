@@ -106,6 +106,7 @@ export class TaskMaster {
   readonly #loopbackTasks = new Set<string>();
   /** Number of points that wait for the new versions of draining tasks. */
   #buffered = 0;
+  #isClosing = false;
 
   constructor(services: EngineServices, options: TaskMasterOptions, events: TaskMasterEvents) {
     this.#events = events;
@@ -225,6 +226,7 @@ export class TaskMaster {
     }
     this.fork.remove(task);
     this.observer?.stopping(task);
+    if (!this.#isClosing) for (const { query } of task.pipeline.nodes) query?.recordStop();
     const ending = task.stop(this.#keeper.canSave);
     this.#drop(task);
     this.#keeper.forget(id);
@@ -334,6 +336,7 @@ export class TaskMaster {
    * drained.
    */
   async suspendAll(): Promise<void> {
+    this.#isClosing = true;
     while (this.isLoading) this.loadSome();
     this.#keeper.close();
     const ending: Promise<unknown>[] = [];

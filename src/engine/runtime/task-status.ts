@@ -1,14 +1,16 @@
 /** Tells whether a running task works. `EngineHost` describes each result. */
 
-import { SourceError } from "../io-ports.ts";
+import type { QueryProblem } from "../batches/query-report.ts";
+import type { SourceError } from "../io-ports.ts";
 import type { IngressCount, TaskWork } from "../ports.ts";
 import { arrivalsOf, diagnoseNoData } from "./no-data-diagnosis.ts";
 import type { Task } from "./task.ts";
 
 export function warningsOf({ pipeline }: Task): readonly string[] {
-  return pipeline.nodes.flatMap(({ name, warning }) =>
-    warning === undefined ? [] : `${name}: ${warning}`,
-  );
+  return pipeline.nodes.flatMap(({ name, query, warning }) => [
+    ...(warning === undefined ? [] : [`${name}: ${warning}`]),
+    ...(query?.skipped ? [`${name}: skipped ${query.skipped}`] : []),
+  ]);
 }
 
 export function noDataReasonOf(task: Task, ingress: () => readonly IngressCount[]): string {
@@ -32,9 +34,22 @@ export function failureOf({ pipeline }: Task): string {
   return "";
 }
 
-export function failedSourceOf({ pipeline }: Task): string | undefined {
-  for (const { currentFailure } of pipeline.nodes) {
-    if (currentFailure?.cause instanceof SourceError) return currentFailure.cause.source;
+export function sourceErrorOf({ pipeline }: Task): SourceError | undefined {
+  const errors = pipeline.nodes.flatMap(({ query }) => query?.error ?? []);
+  return errors.find(({ isPartial }) => !isPartial) ?? errors[0];
+}
+
+export function sourcesOf({ pipeline }: Task): readonly string[] {
+  return [...new Set(pipeline.nodes.flatMap(({ query }) => query?.source()?.title ?? []))];
+}
+
+export function* queryProblemsOf(tasks: Iterable<Task>): Generator<QueryProblem> {
+  for (const { definition, id, pipeline } of tasks) {
+    if (definition.type !== "batch") continue;
+    for (const { query } of pipeline.nodes) {
+      if (query === undefined || !(query.isBlind || query.skipped)) continue;
+      const { error, skipped } = query;
+      yield { task: id, source: error?.source ?? query.source(), error, skipped };
+    }
   }
-  return undefined;
 }

@@ -301,7 +301,9 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
    */
   get canSuspend(): boolean {
     const { nodes, isBusy } = this.pipeline;
-    return !isBusy && nodes.every(({ spec }) => spec.mustDrain !== true);
+    return (
+      !isBusy && nodes.every(({ query, spec }) => spec.mustDrain !== true && !query?.isDelivering)
+    );
   }
 
   /** Stops without draining; for tasks whose state was saved. */

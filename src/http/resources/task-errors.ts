@@ -21,6 +21,7 @@ export const taskErrors = [
     const runs = members.flatMap((member) => member.runs ?? []);
     const all = runs.flatMap(({ nodes }) => nodes);
     const warnings = [...new Set(runs.flatMap((run) => run.warnings ?? []))];
+    const sources = [...new Set(runs.flatMap((run) => run.sources ?? []))];
     const catchingUp = runs.flatMap((run) => run.catchingUp ?? []);
     const empty = engine.noDataReason(id);
     return {
@@ -28,6 +29,7 @@ export const taskErrors = [
       nodes: joined(all),
       empty: empty || undefined,
       warnings: warnings.length > 0 ? warnings : undefined,
+      sources: sources.length > 0 ? sources : undefined,
       "catching-up": catchingUp.length > 0 ? catchingUp : undefined,
     };
   }),

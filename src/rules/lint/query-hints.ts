@@ -19,6 +19,8 @@ export interface QueryChecks {
   writesAlerts(cluster: string): boolean;
   /** True if Prometheus has `alert_relabel_configs`, and its entry does not set `external-labels`. */
   relabelsAlerts(cluster: string): Promise<boolean>;
+  /** Describes the source of a query that both a configured Prometheus and a Loki could run. */
+  ambiguousChoice(query: PromSpec): string | undefined;
   /** Returns none if the database does not list them promptly. */
   knownMetrics(cluster: string): Promise<readonly string[]>;
 }
@@ -87,6 +89,24 @@ export async function queryHints(
   });
   // The task's own error reports a database that is not configured.
   return (await Promise.all(hints).catch(() => [])).flat();
+}
+
+/** Tells where the queries go that are valid in two languages. */
+export function sourceAdvisories(
+  environment: TickEnvironment,
+  task: Script & Pick<StoredTask, "id">,
+  database: Pick<QueryChecks, "ambiguousChoice">,
+): readonly string[] {
+  // Evaluating thousands of scripts takes time, and such a query has a range.
+  if (!task.script.includes("[") && Object.keys(task.vars).length === 0) return [];
+  return promQueriesOf(environment, task).flatMap((query) => {
+    const source = database.ambiguousChoice(query);
+    if (source === undefined) return [];
+    const advice = query.isRule
+      ? "add type: loki to its group for Loki, or a metric name to its selector for Prometheus"
+      : "name its source with .cluster()";
+    return `task ${task.id}, line ${query.line}: the query is valid in both PromQL and LogQL, and goes to the ${source}; to choose, ${advice}`;
+  });
 }
 
 /** Offline, an error is only a warning, because the database may speak another dialect. */

@@ -29,7 +29,7 @@ export interface ClusterTasksDeps {
   readonly shared: SharedTasks;
   readonly tasks: TaskService;
   readonly templates: TemplateService;
-  readonly engine: Pick<EngineHost, "endpoint" | "nodeErrors" | "warnings" | "rules">;
+  readonly engine: Pick<EngineHost, "endpoint" | "nodeErrors" | "sources" | "warnings" | "rules">;
   /** True if the task's input is partitioned among members. */
   readonly isDivided: (task: Pick<StoredTask, "dbrps">) => boolean;
   readonly clock: Clock;

@@ -32,3 +32,9 @@ export const FRESH_STATES_MS = 2_000;
 
 /** Maximum number of task IDs in one query to another member. */
 export const TASKS_PER_QUERY = 1_000;
+
+/** How long the marks of query rules are collected before they are sent, in ms. */
+export const PERIOD_MARKS_DELAY_MS = 20;
+
+/** Maximum marks in one `share-periods` call. Further marks take further calls. */
+export const PERIOD_MARKS_PER_CALL = 1_000;

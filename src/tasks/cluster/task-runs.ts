@@ -21,6 +21,7 @@ const TaskRun = Type.Object({
   errors: Count,
   nodes: listOf(Type.Object({ node: Text, errors: Count, message: Text })),
   warnings: Type.Optional(listOf(Text)),
+  sources: Type.Optional(listOf(Text)),
   /** Why the task is catching up with other members. */
   catchingUp: Type.Optional(Text),
 });
@@ -40,7 +41,7 @@ const OWN_MAX = 1_000;
 
 export interface TaskRunsDeps {
   readonly tasks: TaskService;
-  readonly engine: Pick<EngineHost, "nodeErrors" | "warnings">;
+  readonly engine: Pick<EngineHost, "nodeErrors" | "sources" | "warnings">;
   readonly catchUp: { reasonOf(task: string): string };
   readonly runners: Pick<TaskRunners, "present" | "askAll">;
 }
@@ -61,6 +62,7 @@ export class TaskRuns {
       if (task === undefined) return [];
       const { cluster, status, error } = task;
       const warnings = this.#deps.engine.warnings(id);
+      const sources = this.#deps.engine.sources(id);
       const catchingUp = this.#deps.catchUp.reasonOf(id);
       return {
         id,
@@ -71,6 +73,7 @@ export class TaskRuns {
         ...countsOf(tasks.stats(id)),
         nodes: this.#deps.engine.nodeErrors(id) ?? [],
         ...(warnings.length > 0 && { warnings }),
+        ...(sources.length > 0 && { sources }),
         ...(catchingUp !== "" && { catchingUp }),
       };
     });

@@ -133,6 +133,10 @@ export class FakeEngine implements EngineHost {
 
   readonly rules = { query: () => [], lastingFaults: () => [] };
 
+  sources(): readonly string[] {
+    return [];
+  }
+
   warnings() {
     return [];
   }

@@ -19,6 +19,7 @@ import type { Expression } from "#tick/syntax/ast.ts";
 import type { AlertStatus } from "../../alert-node/alert-status.ts";
 import type { Inhibitors } from "../../alert-node/inhibitors.ts";
 import type { BatchGate, OutgoingBatch } from "../../batches/batch-gate.ts";
+import type { QueryReport } from "../../batches/query-report.ts";
 import type { Edge } from "../../edge.ts";
 import type { PointFilter } from "../../filters/point-filters.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
@@ -101,6 +102,8 @@ export class RunningNode implements NodeContext {
   /** Set for an alert node. */
   alerts: ReplicatedAlerts | undefined = undefined;
   status: AlertStatus | undefined = undefined;
+  /** Set for a query node. */
+  query: QueryReport | undefined = undefined;
   lastInputs: Map<GroupId, Point> | undefined = undefined;
   readonly #host: NodeDeps;
   #timer: NodeTimer | undefined = undefined;
@@ -273,6 +276,20 @@ export class RunningNode implements NodeContext {
 
   reportsStatus(status: AlertStatus): void {
     this.status = status;
+  }
+
+  reportsQuery(report: QueryReport): void {
+    this.query = report;
+  }
+
+  queriesAbove(): readonly QueryReport[] {
+    const above = new Set(this.parents);
+    // Parents come before their children.
+    return this.#host.nodes.toReversed().flatMap((node) => {
+      if (!above.has(node.name)) return [];
+      for (const parent of node.parents) above.add(parent);
+      return node.query ?? [];
+    });
   }
 
   isReplicated(): boolean {

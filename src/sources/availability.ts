@@ -1,15 +1,20 @@
 /**
- * Tracks whether one Prometheus is up. A failed query proves nothing, because the query itself may
+ * Tracks whether one source is up. A failed query proves nothing, because the query itself may
  * be wrong or too heavy, so a trivial query decides.
  */
 
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { PROBE_PAUSE_MS } from "./limits.ts";
 
 export class Availability {
   readonly #clock: Clock;
   readonly #probe: () => Promise<void>;
   #isProbing = false;
+  #probedAtMs = Number.NEGATIVE_INFINITY;
+  /** True if a query has failed since the last probe began. */
+  #isDoubted = false;
+  #isUnanswered = false;
   /** When the server came back from its last outage, in monotonic ms. */
   #backAtMs = Number.NEGATIVE_INFINITY;
   /** Why the server is down. Empty while it is up. */
@@ -21,9 +26,9 @@ export class Availability {
     this.#probe = probe;
   }
 
-  /** True if the server is down, or a probe is about to tell. */
+  /** True if the server is down, or has not responded and a probe is about to tell. */
   get isSuspect(): boolean {
-    return this.#isProbing || this.problem !== "";
+    return (this.#isProbing && this.#isUnanswered) || this.problem !== "";
   }
 
   /** The time since the last outage ended, in ms. */
@@ -36,18 +41,24 @@ export class Availability {
     this.problem = "";
   }
 
-  recordFailure(): void {
-    if (this.problem === "") void this.#runProbe();
+  /** A faulty rule fails on every tick, so errors that the source has sent are probed sparingly. */
+  recordFailure(isUnanswered: boolean): void {
+    this.#isDoubted = true;
+    this.#isUnanswered = isUnanswered;
+    const isDue = isUnanswered || this.#clock.monoMs() - this.#probedAtMs >= PROBE_PAUSE_MS;
+    if (this.problem === "" && isDue) void this.#runProbe();
   }
 
   /** Call regularly, so that an outage also ends if no rule queries the server any more. */
   tick(): void {
-    if (this.problem !== "") void this.#runProbe();
+    if (this.problem !== "" || this.#isDoubted) void this.#runProbe();
   }
 
   async #runProbe(): Promise<void> {
     if (this.#isProbing) return;
     this.#isProbing = true;
+    this.#isDoubted = false;
+    this.#probedAtMs = this.#clock.monoMs();
     try {
       await this.#probe();
       this.recordSuccess();

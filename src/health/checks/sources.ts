@@ -1,0 +1,92 @@
+/** The health check for the sources of query rules, and for Prometheus servers that post alerts. */
+
+import { CRITICAL, WARNING } from "#alert/level.ts";
+import type { QueryProblem } from "#engine/batches/query-report.ts";
+import type { SourceName } from "#engine/io-ports.ts";
+import { Debouncer } from "../debounce.ts";
+import { few } from "../doctor/few.ts";
+import type { HealthIssue } from "../health-issue.ts";
+
+export interface SourceCheckDeps {
+  /** The `[[prometheus]]` entries. */
+  entries(): readonly { readonly name: string; readonly url: string }[];
+  /** The sources that do not respond to queries. */
+  down(): readonly { readonly source: SourceName; readonly problem: string }[];
+  problems(): Iterable<QueryProblem>;
+  /** The number of held alerts of each sender that posts nothing, by the sender's origin. */
+  silentSenders(): ReadonlyMap<string, number>;
+}
+
+export interface SourceCheckSettings {
+  readonly lastingMs: number;
+  /** `[alert] source-alerts`. */
+  readonly hasSourceAlerts: boolean;
+}
+
+export class SourceCheck {
+  readonly #deps: SourceCheckDeps;
+  readonly #settings: SourceCheckSettings;
+  readonly #debouncer = new Debouncer();
+  /** The number of sources whose issue had lasted for `lastingMs` at the last check. */
+  downCount = 0;
+  /** The issues of the last check that releases before 1.5 did not have, and so must not page. */
+  optInIssues: readonly HealthIssue[] = [];
+
+  constructor(deps: SourceCheckDeps, settings: SourceCheckSettings) {
+    this.#deps = deps;
+    this.#settings = settings;
+  }
+
+  /** Returns one issue per source, however many rules depend on it. */
+  check(nowMs: number): readonly HealthIssue[] {
+    const { hasSourceAlerts, lastingMs } = this.#settings;
+    const problems = [...this.#deps.problems()];
+    const rules = Map.groupBy(problems, ({ source }) => source?.id);
+    const issues = new Map(this.#senderIssues().map((issue) => [issue.name, issue]));
+    for (const { source, problem } of this.#deps.down()) {
+      const message = `cannot be queried, so its rules${namesOf(rules.get(source.id))} are not evaluated: ${problem}`;
+      issues.set(source.id, this.#issueOf(source, message));
+    }
+    this.downCount = this.#debouncer.of(issues.keys(), lastingMs, nowMs).size;
+    const added = [
+      ...[...rules].flatMap(([id = "", some]) => (issues.has(id) ? [] : this.#partialIssue(some))),
+      ...problems.flatMap(skipIssue),
+    ];
+    this.optInIssues = hasSourceAlerts ? [] : added;
+    return [...issues.values(), ...(hasSourceAlerts ? added : [])];
+  }
+
+  #senderIssues(): readonly HealthIssue[] {
+    return [...this.#deps.silentSenders()].map(([origin, count]) => {
+      const entry = this.#deps.entries().find(({ url }) => URL.parse(url)?.origin === origin);
+      const held = count === 1 ? "1 alert is" : `${count} alerts are`;
+      const name = entry?.name ?? URL.parse(origin)?.host ?? origin;
+      const message = `The Prometheus source ${name} has stopped sending alerts, and ${held} held without confirmation`;
+      return { kind: "input", name, level: WARNING, message };
+    });
+  }
+
+  #partialIssue(problems: readonly QueryProblem[]): readonly HealthIssue[] {
+    const partial = problems.filter(({ error }) => error?.isPartial);
+    const error = partial[0]?.error;
+    if (error === undefined) return [];
+    const message = `returns partial results, so the alerts of its rules${namesOf(partial)} cannot resolve`;
+    return [this.#issueOf(error.source, message)];
+  }
+
+  #issueOf({ id, title }: SourceName, problem: string): HealthIssue {
+    const level = this.#settings.hasSourceAlerts ? CRITICAL : WARNING;
+    return { kind: "input", name: id, level, message: `The ${title} ${problem}` };
+  }
+}
+
+function namesOf(problems: readonly QueryProblem[] = []): string {
+  const tasks = [...new Set(problems.map(({ task }) => task))].sort();
+  return tasks.length === 0 ? "" : ` (${few(tasks)})`;
+}
+
+function skipIssue({ task, skipped }: QueryProblem): readonly HealthIssue[] {
+  if (skipped === "") return [];
+  const message = `The task ${task} has skipped ${skipped}`;
+  return [{ kind: "task", name: `${task}:periods`, level: WARNING, message }];
+}

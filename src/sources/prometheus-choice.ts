@@ -1,0 +1,73 @@
+/** Chooses the `[[prometheus]]` entry of a query by its name, or else by the query's language. */
+
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import { builtInPrometheus, type PrometheusConfig } from "#config/sections/prometheus.ts";
+import { isLogStore, languagesOf } from "#lib/formats/log-queries.ts";
+import { SourceAges, type SourceAgesDeps } from "./source-ages.ts";
+
+type Entries = readonly PrometheusConfig[];
+
+/** Loki also responds through an entry without a type, if its URL ends with /loki. */
+const UNTYPED_LOKI = "untyped loki";
+
+export class PrometheusChoice {
+  readonly #deps: { config(): DaemonConfig };
+  readonly #ages: SourceAges;
+  #configured: Entries | undefined;
+  #entries: Entries = [];
+  /** The default entry of each type. */
+  #defaults = new Map<string, PrometheusConfig>();
+
+  constructor(deps: SourceAgesDeps & { config(): DaemonConfig }) {
+    this.#deps = deps;
+    this.#ages = new SourceAges("prometheus", deps);
+    this.entries();
+  }
+
+  /** The enabled entries. Log stores do not replace the built-in Prometheus on localhost. */
+  entries(): Entries {
+    const { prometheus } = this.#deps.config();
+    if (prometheus === this.#configured) return this.#entries;
+    this.#configured = prometheus;
+    const enabled = prometheus.filter((entry) => entry.enabled);
+    const builtIn = builtInPrometheus(prometheus);
+    this.#entries = builtIn === undefined ? enabled : [...enabled, builtIn];
+    this.#defaults = defaultsOf(this.#entries);
+    const dormant = ["prometheus", ...prometheus.map(({ type }) => type)];
+    this.#ages.update([...defaultsOf(enabled).keys()], dormant);
+    return this.#entries;
+  }
+
+  /**
+   * The name of a log store's type selects the default of that type. With "", the query decides. If
+   * it is valid in several languages, it goes to the type of source that was configured first.
+   */
+  find(name: string, query: string): PrometheusConfig | undefined {
+    const named = this.entries().find((entry) => entry.name === name);
+    if (named !== undefined || (name !== "" && !isLogStore(name))) return named;
+    const types = (name === "" ? languagesOf(query) : [name])
+      .flatMap((type) => (type === "loki" ? [type, UNTYPED_LOKI] : type))
+      .filter((type) => this.#defaults.has(type));
+    return this.#defaults.get(this.#ages.oldest(types, (type) => type)[0] ?? "");
+  }
+
+  /** Like `find`, but throws if there is no such entry. */
+  get(name: string, query: string): PrometheusConfig {
+    const entry = this.find(name, query);
+    if (entry !== undefined) return entry;
+    const [type = ""] = name === "" ? languagesOf(query) : [name];
+    const quoted = name === "" ? "" : ` ${JSON.stringify(name)}`;
+    const which = isLogStore(type) ? ` with type = "${type}"` : quoted;
+    throw new Error(`no [[prometheus]]${which} is configured and enabled`);
+  }
+}
+
+function defaultsOf(entries: Entries): Map<string, PrometheusConfig> {
+  const defaults = new Map<string, PrometheusConfig>();
+  for (const entry of entries) {
+    const isUntypedLoki = entry.type === "prometheus" && /\/loki\/*$/.test(entry.url);
+    for (const type of isUntypedLoki ? [entry.type, UNTYPED_LOKI] : [entry.type])
+      if (entry.default || !defaults.has(type)) defaults.set(type, entry);
+  }
+  return defaults;
+}

@@ -1,0 +1,270 @@
+/**
+ * Runs the queries of all languages. It shares a source's connections between its rules, enforces
+ * the timeout, and tells an outage from a faulty query. `engine/batches/` decides when a rule runs.
+ */
+
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import {
+  type QueryStatus,
+  type Retryable,
+  SourceError,
+  type SourceName,
+  type TakeSeries,
+} from "#engine/io-ports.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
+import { Availability } from "./availability.ts";
+import { ConnectionSlots } from "./connection-slots.ts";
+import { PROBE_TIMEOUT_MS } from "./limits.ts";
+
+/** A configured database. */
+export interface Source extends SourceName {
+  readonly connections: number;
+  /** Includes the wait for a connection, but not the processing of series. 0 means no limit. */
+  readonly timeoutMs: number;
+  /** A query that has used up its time is not `Retryable`, because it may be too heavy. */
+  readonly isTimeoutFinal?: boolean;
+  /** How long after an outage its results may lack series. */
+  readonly warmUpMs?: number;
+  /** Runs a trivial query, and rejects if it fails. */
+  probe(signal: AbortSignal): Promise<void>;
+}
+
+/**
+ * Sends a query and passes on its rows. Only a source that has partial results returns a status. An
+ * error is `Retryable` if the source did not respond.
+ */
+export type Ask = (take: TakeSeries, signal: AbortSignal) => Promise<QueryStatus> | Promise<void>;
+
+/** The queries of one rule. */
+export interface RunnerClient<S extends Source> {
+  /** `undefined` while the configuration has no source for the rule. */
+  source(): SourceName | undefined;
+  /** Rejects with `SourceError`, unless `signal` aborts or there is no source. */
+  run(ask: (source: S) => Ask, take: TakeSeries, signal: AbortSignal): Promise<QueryStatus>;
+}
+
+export interface DownSource {
+  readonly source: SourceName;
+  readonly problem: string;
+}
+
+export interface SourceRunnerDeps {
+  config(): DaemonConfig;
+  readonly clock: Clock;
+}
+
+interface SourceState {
+  readonly slots: ConnectionSlots;
+  readonly availability: Availability;
+}
+
+/** What the runner has learned about a rule from its last query. */
+interface RuleState {
+  isSlow: boolean;
+  hasFailed: boolean;
+}
+
+const WHOLE: QueryStatus = { isWhole: true, remarks: [] };
+
+export class SourceRunner {
+  /** Changes whenever a query stops failing. */
+  version = 0;
+  readonly #deps: SourceRunnerDeps;
+  readonly #states = new Map<string, SourceState>();
+  /** Each returns the sources of one section. */
+  readonly #sections: (() => readonly Source[])[] = [];
+
+  constructor(deps: SourceRunnerDeps) {
+    this.#deps = deps;
+  }
+
+  /** Registers the enabled sources of a section of the configuration. */
+  addSection(sources: () => readonly Source[]): void {
+    this.#sections.push(sources);
+  }
+
+  /** `find` returns the rule's source in the current configuration. Throws if `find` does. */
+  open<S extends Source>(find: () => S): RunnerClient<S> {
+    find();
+    // A task that starts again forgets its failure.
+    this.version++;
+    const rule: RuleState = { isSlow: false, hasFailed: false };
+    return {
+      source() {
+        try {
+          return find();
+        } catch {
+          return undefined;
+        }
+      },
+      run: async (ask, take, signal) => {
+        const source = find();
+        try {
+          const status = await this.#query(source, rule, ask(source), take, signal);
+          if (rule.hasFailed) this.version++;
+          rule.hasFailed = false;
+          return this.#recordSuccess(source, status);
+        } catch (error) {
+          rule.hasFailed = true;
+          throw signal.aborted ? error : this.recordFailure(source, error);
+        }
+      },
+    };
+  }
+
+  /** Checks whether the source is down. Returns the error to report for the rule. */
+  recordFailure(source: Source, cause: unknown): SourceError {
+    const error = new SourceError(source, cause);
+    const isUnanswered = error.retryable || cause instanceof TimeoutError;
+    if (this.#isWatched(source)) this.#stateOf(source).availability.recordFailure(isUnanswered);
+    return error;
+  }
+
+  /** Returns the sources that are down, and probes them again. */
+  checkSources(): readonly DownSource[] {
+    return this.#sources().flatMap((source) => {
+      const availability = this.#states.get(source.id)?.availability;
+      availability?.tick();
+      return availability?.problem ? [{ source, problem: availability.problem }] : [];
+    });
+  }
+
+  hasQueried(id: string): boolean {
+    return this.#states.has(id);
+  }
+
+  /** See `Availability`. */
+  isSuspect(id: string): boolean {
+    return this.#states.get(id)?.availability.isSuspect === true;
+  }
+
+  /** Without `source-alerts`, each rule of the other sections reports its own failure. */
+  #isWatched({ section }: Source): boolean {
+    return section === "prometheus" || this.#deps.config().alert["source-alerts"];
+  }
+
+  async #query(
+    source: Source,
+    rule: RuleState,
+    ask: Ask,
+    take: TakeSeries,
+    stop: AbortSignal,
+  ): Promise<QueryStatus> {
+    const { slots, availability } = this.#stateOf(source);
+    let attempt = new AbortController();
+    let [hasSeries, isWaiting] = [false, false];
+    let timeout: Error | undefined;
+    const deadline = new Deadline(this.#deps.clock, source.timeoutMs || PROBE_TIMEOUT_MS, () => {
+      if (source.timeoutMs > 0) {
+        timeout = new TimeoutError(source.timeoutMs, isWaiting || source.isTimeoutFinal !== true);
+        attempt.abort(timeout);
+      } else if (this.#isWatched(source)) availability.recordFailure(true);
+    });
+    const takeUntimed: TakeSeries = async (series) => {
+      hasSeries = true;
+      deadline.pause();
+      await take(series);
+      deadline.resume();
+    };
+    const abort = (): void => attempt.abort(stop.reason);
+    const interrupt = (): boolean => {
+      if (!hasSeries) attempt.abort(new Error("another rule needs the connection"));
+      return !hasSeries;
+    };
+    stop.throwIfAborted();
+    stop.addEventListener("abort", abort);
+    try {
+      for (; ; attempt = new AbortController()) {
+        const [request, { signal }] = [{ isSlow: rule.isSlow, interrupt }, attempt];
+        try {
+          const turn = slots.acquire(request, signal);
+          isWaiting = turn !== undefined;
+          if (isWaiting) await turn;
+          isWaiting = false;
+          return (await ask(takeUntimed, signal)) ?? WHOLE;
+        } catch (error) {
+          if (timeout !== undefined || stop.aborted || hasSeries || !signal.aborted)
+            throw timeout ?? error;
+        } finally {
+          rule.isSlow = (slots.release(request) ?? rule.isSlow) || (rule.isSlow && signal.aborted);
+        }
+      }
+    } finally {
+      stop.removeEventListener("abort", abort);
+      deadline.cancel();
+    }
+  }
+
+  #recordSuccess(source: Source, status: QueryStatus): QueryStatus {
+    const { availability } = this.#stateOf(source);
+    availability.recordSuccess();
+    return availability.upMs < (source.warmUpMs ?? 0) ? { ...status, isWarmingUp: true } : status;
+  }
+
+  #stateOf({ id, connections }: Source): SourceState {
+    const { clock } = this.#deps;
+    let state = this.#states.get(id);
+    if (state === undefined) {
+      const availability = new Availability(clock, () => this.#probe(id));
+      state = { slots: new ConnectionSlots(clock), availability };
+      this.#states.set(id, state);
+    }
+    state.slots.size = connections;
+    return state;
+  }
+
+  /** A probe takes no slot, because a source whose slots are all busy is not down. */
+  async #probe(id: string): Promise<void> {
+    const source = this.#sources().find((one) => one.id === id);
+    const limitMs = source?.timeoutMs || PROBE_TIMEOUT_MS;
+    const late = new AbortController();
+    const cancel = this.#deps.clock.after(limitMs, () =>
+      late.abort(new TimeoutError(limitMs, true)),
+    );
+    await source?.probe(late.signal).finally(cancel);
+  }
+
+  #sources(): readonly Source[] {
+    return this.#sections.flatMap((sources) => sources());
+  }
+}
+
+class TimeoutError extends Error implements Retryable {
+  readonly retryable: boolean;
+
+  constructor(limitMs: number, retryable: boolean) {
+    super(`the query took longer than its timeout of ${limitMs / 1000} s`);
+    this.retryable = retryable;
+  }
+}
+
+/** A timer that can be paused. A result has many series, so pausing does not touch the timer. */
+class Deadline {
+  cancel: Cancel;
+  readonly #clock: Clock;
+  readonly #expire: () => void;
+  #dueMs: number;
+  #pausedAtMs: number | undefined;
+
+  constructor(clock: Clock, limitMs: number, expire: () => void) {
+    this.#clock = clock;
+    this.#expire = expire;
+    this.#dueMs = clock.monoMs() + limitMs;
+    this.cancel = clock.after(limitMs, () => this.#check());
+  }
+
+  pause(): void {
+    this.#pausedAtMs = this.#clock.monoMs();
+  }
+
+  resume(): void {
+    this.#dueMs += this.#clock.monoMs() - (this.#pausedAtMs ?? this.#clock.monoMs());
+    this.#pausedAtMs = undefined;
+  }
+
+  #check(): void {
+    const leftMs = this.#dueMs - (this.#pausedAtMs ?? this.#clock.monoMs());
+    if (leftMs < 1) this.#expire();
+    else this.cancel = this.#clock.after(leftMs, () => this.#check());
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Tells all members up to when each cluster task has read its periods, so that a member that takes
+ * the task over, or returns to it, continues there. Marks are kept only in memory, because each
+ * task also saves its own.
+ */
+
+import type { MemberId, Rpc } from "#cluster/ports.ts";
+import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
+import type { PeriodMark, PeriodMarks } from "#engine/io-ports.ts";
+import { RESUME_STOPPED_MS } from "#engine/limits.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
+import { sharePeriods } from "./calls/share-periods.ts";
+import { PERIOD_MARKS_DELAY_MS, PERIOD_MARKS_PER_CALL, TASK_READ_TIMEOUT_MS } from "./limits.ts";
+
+export interface SharedPeriodsDeps {
+  readonly clock: Clock;
+  readonly rpc: Rpc;
+  isShared(task: string): boolean;
+}
+
+type Marks = Map<string, PeriodMark>;
+
+export class SharedPeriods implements PeriodMarks {
+  readonly #deps: SharedPeriodsDeps;
+  /** By task and node. */
+  readonly #marks: Marks = new Map();
+  readonly #connected = new Set<MemberId>();
+  #unsent: Marks = new Map();
+  #cancelSend: Cancel = () => {};
+  #sweptMs = 0;
+
+  constructor(deps: SharedPeriodsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
+  open(): void {
+    const { rpc } = this.#deps;
+    serve(rpc, sharePeriods, (_from, marks) => {
+      for (const [key, mark] of marks) this.#record(key, mark);
+      return null;
+    });
+    rpc.onConnectionChange((member, state) => {
+      if (state === "up") {
+        this.#connected.add(member);
+        void this.#send(member, this.#marks);
+      } else this.#connected.delete(member);
+    });
+  }
+
+  get(task: string, node: string): PeriodMark | undefined {
+    return this.#deps.isShared(task) ? this.#marks.get(`${task}/${node}`) : undefined;
+  }
+
+  set(task: string, node: string, mark: PeriodMark): void {
+    const key = `${task}/${node}`;
+    // A task that was deleted is no longer shared when it stops.
+    if (!this.#marks.has(key) && !this.#deps.isShared(task)) return;
+    this.#record(key, mark);
+    if (this.#connected.size === 0) return;
+    if (this.#unsent.size === 0)
+      this.#cancelSend = this.#deps.clock.after(PERIOD_MARKS_DELAY_MS, () => void this.flush());
+    this.#unsent.set(key, mark);
+  }
+
+  /** Never rejects. */
+  async flush(): Promise<void> {
+    const marks = this.#unsent;
+    this.#unsent = new Map();
+    this.#cancelSend();
+    await Promise.all([...this.#connected].map((member) => this.#send(member, marks)));
+  }
+
+  #record(key: string, mark: PeriodMark): void {
+    const nowMs = this.#deps.clock.now().ms;
+    const known = this.#marks.get(key);
+    // A mark in the future is from a wrong clock, and would hide all later ones.
+    if (known === undefined || known.ms <= mark.ms || known.ms > nowMs + RESUME_STOPPED_MS)
+      this.#marks.set(key, mark);
+    if (Math.abs(nowMs - this.#sweptMs) < RESUME_STOPPED_MS) return;
+    this.#sweptMs = nowMs;
+    for (const [each, { stoppedMs = nowMs }] of this.#marks)
+      if (nowMs - stoppedMs > RESUME_STOPPED_MS) this.#marks.delete(each);
+  }
+
+  /** A failure is ignored. The next mark replaces a lost one, and older releases lack the call. */
+  async #send(member: MemberId, marks: Marks): Promise<void> {
+    const all = [...marks];
+    try {
+      for (let at = 0; at < all.length; at += PERIOD_MARKS_PER_CALL) {
+        const payload = all.slice(at, at + PERIOD_MARKS_PER_CALL);
+        const options = { payload, timeoutMs: TASK_READ_TIMEOUT_MS };
+        await callPeer(this.#deps.rpc, sharePeriods, member, options);
+      }
+    } catch {
+      // See above.
+    }
+  }
+}
