@@ -30,6 +30,7 @@ const SLOW: readonly string[] = [
   "test/delivery/retry/deferred-events.test.ts",
   "test/handlers/mqtt.test.ts",
   "test/handlers/real-services.test.ts",
+  "test/health/inputs/healthy-week.test.ts",
   "test/sim/bugs/detection.test.ts",
   "test/sim/edits/partitions.test.ts",
   "test/sim/edits/three-members.test.ts",

@@ -10,6 +10,14 @@ export const STATE_LABELS: Readonly<Record<SeriesStatus["state"], string>> = {
   failing: "failing",
 };
 
+export const RULE_STATE_LABELS: Readonly<Record<NonNullable<RuleStatus["state"]>, string>> = {
+  working: "working",
+  "never-had-data": "never had data",
+  "lost-data": "lost its data",
+  failing: "failing",
+  disabled: "disabled",
+};
+
 /** The states that have series, with texts such as `3 pending`. */
 export function seriesCounts({ series }: RuleStatus): readonly [SeriesStatus["state"], string][] {
   return (Object.keys(STATE_LABELS) as SeriesStatus["state"][])

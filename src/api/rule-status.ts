@@ -25,6 +25,9 @@ export type SeriesStatus = Static<typeof SeriesStatus>;
 
 export const RuleStatus = named("RuleStatus", {
   task: string(),
+  state: optional(oneOf(["working", "never-had-data", "lost-data", "failing", "disabled"])),
+  reason: optional(string("Explains the state. An empty SQL or log result has `no rows`.")),
+  "last-input": optional(time()),
   series: object({
     ok: integer(),
     pending: integer(),
@@ -44,7 +47,7 @@ export const endpoints = {
     id: "listRuleStatus",
     access: "read",
     summary:
-      "Counts the series of running tasks by state, on whichever member runs them. Tasks without an alert node are left out.",
+      "Gives the state of each rule, when it last had usable input, and its series by state, on whichever member runs it. `state` is absent while it is unknown. Tasks without an alert node are left out.",
     query: query({
       task: list(string(), "Task IDs, at most 200."),
       examples: integer("Examples for each state other than OK. Default: 5. Maximum: 100."),

@@ -100,6 +100,8 @@ export function loadConfig(options: LoadOptions, impliedText = ""): LoadedConfig
   const selected = sectionsText(impliedSettings(Object(draft.get(""))["defaults"]));
   if (selected !== impliedText) return loadConfig(options, selected);
   applyFlags(draft, options.flags ?? {});
+  if (isSet("alert", "silent-after"))
+    Object.assign(Object(draft.get("alert")), { "silent-after-min": 0 });
   const moved = resolveDataPaths(draft, { isSet, exists: options.exists ?? (() => false) });
   const isOn = ({ section, index }: DisabledElementError): boolean =>
     !isDisabled(draftElements(draft, section)[index]);

@@ -47,6 +47,8 @@ const SINCE_1_5: Sections = {
   report-unreached = true
   # A database that is down raises one critical health alert, and the deadman alerts of its rules keep their levels.
   source-alerts = true
+  # A rule whose data has stopped or was renamed sends a health alert.
+  report-lost-input = true
 `,
   task: `  # With .missingData('fire', DURATION), a host that stops while others report raises the alert.
   compare-hosts = true

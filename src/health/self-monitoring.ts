@@ -30,6 +30,8 @@ export interface SelfMonitoringSettings {
   readonly notifiesAll: boolean;
   /** `[alert] report-unreached`. */
   readonly reportsUnreached: boolean;
+  /** `[alert] report-lost-input`. */
+  readonly reportsLostInput?: boolean;
 }
 
 /** The part of the alert core that is watched and used. */
@@ -55,6 +57,8 @@ export interface SelfMonitoringDeps {
   readonly optIn: readonly HealthCheck[];
   /** Like `optIn`, for `reportsUnreached`. */
   readonly unreached: readonly HealthCheck[];
+  /** Like `optIn`, for `reportsLostInput`. */
+  readonly lostInput?: readonly HealthCheck[];
   readonly restarts: Omit<InheritedIssuesDeps, "isResolved">;
   /** False while a member runs a release that would send an alert that is only listed. */
   canListOnly(): boolean;
@@ -79,13 +83,14 @@ export class SelfMonitoring implements HealthSource {
   }
 
   check(): readonly HealthIssue[] {
-    const { clock, settings, lasting, immediate, optIn, unreached } = this.#deps;
+    const { clock, settings, lasting, immediate, optIn, unreached, lostInput = [] } = this.#deps;
     const nowMs = clock.monoMs();
     const some = [
       ...this.#handlers(),
       ...lasting.flatMap((source) => [...source(nowMs)]),
       ...this.#listedUnless(settings.notifiesAll, optIn, nowMs),
       ...this.#listedUnless(settings.reportsUnreached, unreached, nowMs),
+      ...this.#listedUnless(settings.reportsLostInput === true, lostInput, nowMs),
     ];
     const ids = some.map(issueId);
     const long = this.#debouncer.of(ids, settings.lastingMs, nowMs, (id) =>

@@ -9,6 +9,8 @@ export interface RuleFeature {
   readonly ruleSettings: RuleSettings;
   /** Lint warnings for a task on this member. */
   readonly advice: (task: StoredTask) => Promise<readonly string[]>;
+  /** Advisories about the PromQL of these tasks, such as selectors that match no series. */
+  readonly queryAdvice: (tasks: readonly StoredTask[]) => Promise<readonly string[]>;
   readonly suggestions: SuggestionCache;
 }
 

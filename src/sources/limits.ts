@@ -22,3 +22,12 @@ export const PROBE_TIMEOUT_MS = 30_000;
 
 /** Minimum time between probes of a source that rejects queries, in ms. */
 export const PROBE_PAUSE_MS = 5_000;
+
+/** The number of selectors that one probe query counts. */
+export const SELECTORS_PER_PROBE = 50;
+
+/** The number of probe queries that a Prometheus gets in one round, which is usually 30 seconds. */
+export const PROBE_QUERIES_MAX = 10;
+
+/** How long `apply` waits for one set of probes, in ms. */
+export const PROBE_NOW_MS = 3_000;

@@ -161,7 +161,7 @@ export interface LocalTasks {
 }
 
 export type TaskQuery =
-  | { readonly what: "runs"; readonly tasks: readonly string[] }
+  | { readonly what: "runs" | "inputs"; readonly tasks: readonly string[] }
   | { readonly what: "status"; readonly query: StatusQuery }
   | { readonly what: "show"; readonly task: string; readonly view: "attributes" | "labels" }
   | { readonly what: "endpoint"; readonly task: string; readonly endpoint: string };

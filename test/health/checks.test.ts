@@ -40,36 +40,35 @@ test("alerts of a task are counted for an hour, a level that stays and recoverie
   expect(rates.above(0)).toEqual([]);
 });
 
-test("a database that stops getting points is reported, except the daemon's own", () => {
+test("the points of the daemon's own database do not count as incoming data", () => {
   const counts: IngressCount[] = [];
   const points = (db: string, n: number) => ({ db, rp: "r", measurement: "m", points: n });
-  const inputs = new InputCheck(
-    { broken: () => [], ingress: () => counts, ownDatabase: "_kapacitor" },
-    10 * MINUTE,
-  );
-  const at = (minute: number) => [...inputs.check(minute * MINUTE)].map(({ message }) => message);
-  expect([at(0), inputs.lastPointMs]).toEqual([[], undefined]);
+  const inputs = new InputCheck({
+    broken: () => [],
+    ingress: () => counts,
+    ownDatabase: "_kapacitor",
+  });
+  const at = (minute: number) => {
+    inputs.check(minute * MINUTE);
+    return inputs.lastPointMs;
+  };
+  expect(at(0)).toBeUndefined();
   counts.push(points("telegraf", 1), points("_kapacitor", 1));
-  expect([at(1), inputs.lastPointMs]).toEqual([[], MINUTE]);
+  expect(at(1)).toBe(MINUTE);
   counts[1] = points("_kapacitor", 9);
-  expect(at(11)).toEqual(['No points received for "telegraf"."r" in the last 10 min']);
+  expect(at(11)).toBe(MINUTE);
   counts[0] = points("telegraf", 2);
-  expect([at(12), inputs.lastPointMs]).toEqual([[], 12 * MINUTE]);
+  expect(at(12)).toBe(12 * MINUTE);
 });
 
 class Tasks {
   readonly works = new Map<string, TaskWork>();
   readonly current = new Map<string, string>();
-  readonly troubles = new TaskCheck(
-    {
-      works: () => this.works.values(),
-      failure: (task) => this.current.get(task) ?? "",
-      ingress: () => [{ db: "d", rp: "two_weeks", measurement: "cpu", points: 5 }],
-      failing: () => [{ id: "dead", error: "no such field" }],
-    },
-    10 * MINUTE,
-    5 * MINUTE,
-  );
+  readonly troubles = new TaskCheck({
+    works: () => this.works.values(),
+    failure: (task) => this.current.get(task) ?? "",
+    failing: () => [{ id: "dead", error: "no such field" }],
+  });
 
   set(id: string, received: number, errors: number, runsMs = MINUTE): void {
     const dbrps = [{ db: "d", rp: "autogen" }];
@@ -93,18 +92,15 @@ class Tasks {
   }
 }
 
-test("a task that fails on every point or reads the wrong database is reported", () => {
+test("a task that fails on every point is reported", () => {
   const tasks = new Tasks();
   tasks.set("some", 10, 0);
   tasks.set("all", 10, 0);
-  tasks.set("empty", 0, 0, MINUTE);
   expect(tasks.at(1)).toEqual([]);
   tasks.set("some", 20, 9);
   tasks.set("all", 20, 10);
-  tasks.set("empty", 0, 0, 20 * MINUTE);
   expect(tasks.at(2)).toEqual([
     "The task all fails on every point: the last 10 points caused 10 errors",
-    'The task empty receives no data: points of "cpu" come to "d"."two_weeks", and the task reads "d"."autogen"',
   ]);
 });
 
@@ -136,14 +132,4 @@ test("a queue that drops events is reported until an hour after its last drop", 
   expect(at(30)).toEqual(["a:events", "a:history"]);
   expect(at(89)).toHaveLength(2);
   expect(at(90)).toEqual([]);
-});
-
-test("a stream task is starved after silent-after without a point, and a batch task never is", () => {
-  const tasks = new Tasks();
-  tasks.set("new", 0, 0, MINUTE);
-  tasks.set("fed", 1, 0, 6 * MINUTE);
-  tasks.set("starved", 0, 0, 6 * MINUTE);
-  tasks.works.set("batch", { ...tasks.works.get("starved"), id: "batch", measurements: new Set() });
-  tasks.at(1);
-  expect(tasks.troubles.starved.map(({ id }) => id)).toEqual(["starved"]);
 });

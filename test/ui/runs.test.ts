@@ -84,6 +84,9 @@ test("a task that fails on one member is not shown as running", () => {
   const alone = (points: number) => summarizeRuns("cpu", [member("a", [run("cpu", { points })])]);
   expect(clusterStateOf(task, alone(1)).statusText).toBe("running");
   expect(clusterStateOf(task, alone(0)).statusText).toBe("no data yet");
+  const stated = (points: number, state) =>
+    clusterStateOf(task, alone(points), { state }).statusText;
+  expect([stated(0, "working"), stated(1, "lost-data")]).toEqual(["working", "lost its data"]);
   expect(
     clusterStateOf({ ...task, executing: false }, summarizeRuns("cpu", [member("a", [])])).icon,
   ).toBe("failure");

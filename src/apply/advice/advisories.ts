@@ -9,6 +9,7 @@ import type { AlertFeature } from "#incidents/feature.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { RuleFeature } from "#rules/feature.ts";
 import { dataAdvisories } from "#rules/lint/data-advisories.ts";
 import { SeenData } from "#rules/lint/seen-data.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
@@ -25,6 +26,7 @@ import { senderAdvisories } from "./sender-advisories.ts";
 export type AdvisorServices = Runtime &
   AlertFeature &
   Pick<DefinitionServices, "routes"> &
+  Pick<RuleFeature, "queryAdvice"> &
   TaskFeature;
 
 /** What one request saves or plans. Tasks have the script of their template. */
@@ -55,6 +57,8 @@ const checkAgainstData: Advisor = async ({ tasks }, { clock, engine, language })
   return found;
 };
 
+const checkQueries: Advisor = ({ tasks }, { queryAdvice }) => queryAdvice(tasks);
+
 const checkSources: Advisor = async ({ tasks }, { clock, sourceAdvice }) => {
   const found: string[] = [];
   await new TimeSlice(clock).each(
@@ -72,6 +76,7 @@ const ADVISORS: readonly Advisor[] = [
   silenceAdvisories,
   silentHostAdvisories,
   checkSources,
+  checkQueries,
 ];
 
 export async function advisoriesOf(

@@ -2,6 +2,7 @@
 
 import { isOfRoute, receiverName } from "#alert/receiver-name.ts";
 import type { HandlerHealth, ListedHandler } from "#api/handlers.ts";
+import type { RuleStatus } from "#api/rule-status.ts";
 import type { ListedTask } from "#api/tasks.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
@@ -28,6 +29,7 @@ import {
   report,
   right,
 } from "../output/output.ts";
+import { ruleTableLines } from "../output/rule-status.ts";
 import { formatSize } from "../output/size.ts";
 import { tableLines } from "../output/table.ts";
 import { fetchTaskHealth, type TaskHealth, taskHealthOf } from "../output/task-status.ts";
@@ -51,6 +53,12 @@ tasks and templates without script and graph, topic handlers with their "topic"`
       "tasks",
       { ...patternsOf("tasks"), ...TEAM_FILTER },
       listTasks,
+    ),
+    rules: listVerb(
+      "Tasks with an alert: working, never had data, lost its data, failing or disabled.",
+      "rules",
+      { ...patternsOf("tasks"), ...TEAM_FILTER },
+      listRules,
     ),
     templates: listVerb(
       "Templates with their vars.",
@@ -235,6 +243,26 @@ async function healthOfRow(row: ListedTask, { api, output }: CommandContext): Pr
   if (output === "json") return { text: "", isFailing: false };
   if (!isDead) return fetchTaskHealth({ ...row, error: "" }, api);
   return taskHealthOf((await api.find("GET /tasks/:id", { params: { id: row.id } })) ?? row);
+}
+
+const RULES_PER_REQUEST = 100;
+
+async function listRules(patterns: readonly string[], context: CommandContext, team?: string) {
+  const { api, environment } = context;
+  const tasks = await concatMatches(patterns, (pattern) =>
+    api.list("tasks", { ...LIST_DEFAULTS.tasks, fields: ["status"], pattern }),
+  );
+  const ids = tasks.filter((row) => team === undefined || row.team === team).map(({ id }) => id);
+  const rows: RuleStatus[] = [];
+  for (let at = 0; at < ids.length; at += RULES_PER_REQUEST) {
+    const query = { task: ids.slice(at, at + RULES_PER_REQUEST), examples: 0 };
+    rows.push(...(await api.call("GET /rule-status", { query })).rules);
+  }
+  rows.sort((a, b) => compareBytes(a.task, b.task));
+  const blind = rows.flatMap(({ state }, i): [number, Colour][] =>
+    state === "lost-data" || state === "failing" ? [[i + 1, "red"]] : [],
+  );
+  return { rows, lines: ruleTableLines(rows, environment.timeZone), colours: new Map(blind) };
 }
 
 async function listTemplates(patterns: readonly string[], context: CommandContext, team?: string) {

@@ -9,7 +9,7 @@ import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { formatDbrps, formatMembers, formatServerTime, left, report } from "../output/output.ts";
-import { ruleStatusLines } from "../output/rule-status.ts";
+import { ruleStateLines, ruleStatusLines } from "../output/rule-status.ts";
 import { tableLines } from "../output/table.ts";
 import { fetchTaskHealth, fetchTaskNotes } from "../output/task-status.ts";
 import { formatVar, sortedVars } from "../output/var-value.ts";
@@ -68,6 +68,7 @@ async function showTask(args: Parsed<typeof ARGS>, context: CommandContext) {
     ...(notes["catching-up"] ?? []).map((reason) => `Catching up: ${reason}`),
     ...(notes.warnings ?? []).map((warning) => `Warning: ${warning}`),
     ...(notes.sources ?? []).map((source) => `Source: ${source}`),
+    ...ruleStateLines(rule, context.environment.timeZone),
     ...ruleStatusLines(rule, context.environment.timeZone),
     `Created: ${formatServerTime(task.created)}`,
     `Modified: ${formatServerTime(task.modified)}`,

@@ -1,9 +1,34 @@
 /** Prints the status of a rule's series, and pending alerts. */
 
 import type { PendingAlert, RuleStatus } from "#api/rule-status.ts";
-import { formatValues, STATE_LABELS, seriesCounts } from "#api/rule-status-text.ts";
+import {
+  formatValues,
+  RULE_STATE_LABELS,
+  STATE_LABELS,
+  seriesCounts,
+} from "#api/rule-status-text.ts";
 import { formatLocalTime } from "./output.ts";
 import { tableLines } from "./table.ts";
+
+/** Empty if the state is unknown, as on an older server. */
+export function ruleStateLines(rule: RuleStatus | undefined, timeZone?: string): string[] {
+  if (rule?.state === undefined) return [];
+  const { state, reason, "last-input": last } = rule;
+  return [
+    `State: ${RULE_STATE_LABELS[state]}${reason ? ` (${reason})` : ""}`,
+    ...(last === undefined ? [] : [`Last input: ${formatLocalTime(last, timeZone)}`]),
+  ];
+}
+
+export function ruleTableLines(rules: readonly RuleStatus[], timeZone?: string): readonly string[] {
+  const rows = rules.map(({ task, state, reason = "", "last-input": last }) => [
+    task,
+    state === undefined ? "unknown" : RULE_STATE_LABELS[state],
+    last === undefined ? "" : formatLocalTime(last, timeZone),
+    reason,
+  ]);
+  return tableLines(["ID", "State", "Last input", "Reason"], rows);
+}
 
 /** Empty for a task that has evaluated no series. */
 export function ruleStatusLines(rule: RuleStatus | undefined, timeZone?: string): string[] {

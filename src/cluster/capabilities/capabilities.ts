@@ -98,6 +98,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   ["route-key route.teams", "secrets from the environment"],
   "silent recoveries",
   "route-key route.daily_summary",
+  "node alert.optionalInput",
 ];
 
 /**

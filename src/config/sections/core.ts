@@ -62,7 +62,13 @@ export const alert = defineSection({
       doc: "Send a daily summary of critical alerts that reach nobody, and a health alert about rejected posts of alerts. Otherwise both are only listed. Also fail the heartbeat while a health alert cannot reach anybody.",
     }),
     "silent-after": duration(24 * HOUR, {
-      doc: "Raise a health alert when a database or a stream task has received no points for this long. 0 disables the check.",
+      doc: "Raise a health alert when a task, or a database that it reads, has had no data for this long. 0 disables the check.",
+    }),
+    "silent-after-min": duration(15 * MINUTE, {
+      doc: "A rule has lost its data after three of its usual pauses, but no sooner than this. If `silent-after` is set, this key counts as 0, and that time applies instead.",
+    }),
+    "report-lost-input": flag(false, {
+      doc: "Send a health alert when a rule loses its data. Otherwise it is only listed.",
     }),
     "disk-free-min": text("256m", {
       numbers: true,

@@ -138,6 +138,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     delivery: alerts.reports,
     sourceAdvice: (task) =>
       sourceAdvisories(engine.options.environment, task, engine.outside.prometheus),
+    queryAdvice: tasks.queryAdvice,
     advice: (task) => taskHints(task, config, engine.options.environment, engine.outside),
     ...parts.history,
     ...parts.silencing,

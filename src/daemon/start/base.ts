@@ -26,6 +26,7 @@ import {
   watchRestoredSettings,
 } from "#health/doctor/restored-settings.ts";
 import { healthIssueKind } from "#health/inherited-issues.ts";
+import { ruleHistories } from "#health/inputs/input-history.ts";
 import { spooledWrites } from "#ingest/subscriptions/write-spool.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
@@ -106,6 +107,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   spooledWrites,
   backupTimes,
   backupSettings,
+  ruleHistories,
   ...DEFINITION_KINDS,
 ] as readonly AnyTableCodec[];
 

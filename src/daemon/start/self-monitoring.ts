@@ -16,8 +16,6 @@ import { InputCheck } from "#health/checks/inputs.ts";
 import { LimitCheck } from "#health/checks/limits.ts";
 import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues, peerIssues } from "#health/checks/members.ts";
-import type { NoDataCheckDeps } from "#health/checks/no-data.ts";
-import { noDataIssues } from "#health/checks/no-data.ts";
 import { omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { RotaCheckDeps } from "#health/checks/rotas.ts";
@@ -29,6 +27,7 @@ import { TaskCheck } from "#health/checks/tasks.ts";
 import { ISSUES_MAX } from "#health/health-issue.ts";
 import { Heartbeat } from "#health/heartbeat.ts";
 import { idleSubjects } from "#health/idle-subjects.ts";
+import type { InputWatch } from "#health/inputs/input-watch.ts";
 import { redetectsIn, SelfMonitoring, type SelfMonitoringDeps } from "#health/self-monitoring.ts";
 import { countUnreachable } from "#health/unreachable-alerts.ts";
 import type { PointInputs } from "#ingest/inputs/point-inputs.ts";
@@ -64,7 +63,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   const { alert } = config;
   const tasks = taskCheck(parts);
   const inputs = inputCheck(parts);
-  const noData = noDataCheck(parts, tasks);
+  const ruleInputs = startInputWatch(parts, tasks);
   const sources = sourceCheck(parts);
   const machine = new MachineCheck(
     dirname(config.storage.boltdb),
@@ -87,6 +86,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       lastingMs,
       notifiesAll: alert["notify-all-health-alerts"],
       reportsUnreached: alert["report-unreached"],
+      reportsLostInput: alert["report-lost-input"],
     },
     restarts: restartSettings(parts),
     canListOnly: () => unsupported(cluster, ["listed health alerts"]) === undefined,
@@ -95,7 +95,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       // Not opt-in, because it stands in for alerts that a release without the limit would send.
       redetectsIn(HOUR_MS, () => skippedWorkIssues(parts.engine.engine.skippedWork())),
       (nowMs) => {
-        const symptoms = [...inputs.check(nowMs), ...noData(nowMs)];
+        const symptoms = [...inputs.check(nowMs), ...ruleInputs().silent];
         const cause = silentMemberIssues(parts.tasks.catchUp.silentInputs(), localMember(cluster));
         return cause.length > 0 ? cause : symptoms;
       },
@@ -131,6 +131,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       failingSeriesCheck(parts, tasks),
     ],
     unreached: [(nowMs) => parts.rejectedAlerts.check(nowMs), summaryCheck(parts)],
+    lostInput: [() => ruleInputs().lost],
   });
   parts.health.reporter.start(watch);
   closers.push(() => parts.health.reporter.close());
@@ -215,7 +216,7 @@ function inputCheck({ base, engine, subscribing, inputs }: MonitoredComponents):
       ...(inputs.behind?.() ?? []).map((name) => ({ name, problem: "is lagging" })),
     ],
   };
-  return new InputCheck(sources, milliseconds(config.alert["silent-after"]));
+  return new InputCheck(sources);
 }
 
 function rejectedWriteCheck({ inputs, rejectedWrites, udp }: MonitoredComponents) {
@@ -247,10 +248,8 @@ function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
         const isExplained = source !== undefined && engine.outside.runner.isSuspect(source);
         return isExplained ? "" : host.nodeFailure(task);
       },
-      ingress: () => host.ingress(),
       failing: () => tasks.tasks.failing(ISSUES_MAX),
     },
-    10 * milliseconds(base.config.alert["trouble-after"]),
     milliseconds(base.config.alert["silent-after"]),
   );
 }
@@ -260,27 +259,27 @@ function backgroundIntervalMs({ config }: Base): number {
   return milliseconds(config.alert["trouble-after"]) / 2;
 }
 
-function noDataCheck(
-  { base, cluster, engine, subscribing, tasks }: MonitoredComponents,
+function startInputWatch(
+  { cluster, subscribing, tasks }: MonitoredComponents,
   check: TaskCheck,
-) {
-  const sources: NoDataCheckDeps = {
-    starved: () => (cluster.suspension.isSuspended ? [] : check.starved),
-    ingress: () => engine.engine.ingress(),
+): () => InputWatch["issues"] {
+  tasks.inputWatch.start({
+    problemOf: (task) => check.pointErrorsOf(task),
     subscription: (dbrp) => subscribing.subscriptions.explainSilence(dbrp),
     async fedTasks(ids) {
       const all = (await tasks.clusterTasks.runsEverywhere(ids)).flatMap(({ runs }) => runs ?? []);
       return new Set(all.filter(({ points }) => points > 0).map(({ id }) => id));
     },
-  };
-  return inBackground(backgroundIntervalMs(base), () => noDataIssues(sources));
+  });
+  return () =>
+    cluster.suspension.isSuspended ? { silent: [], lost: [] } : tasks.inputWatch.issues;
 }
 
 function failingSeriesCheck({ base, engine }: MonitoredComponents, tasks: TaskCheck) {
   return inBackground(backgroundIntervalMs(base), () =>
     failingSeriesIssues(
       engine.engine.rules.lastingFaults(),
-      (task) => tasks.hasProblem(task),
+      (task) => tasks.problemOf(task) !== "",
       new TimeSlice(base.run.clock),
     ),
   );

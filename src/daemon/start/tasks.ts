@@ -41,10 +41,11 @@ import type { Base } from "./base.ts";
 import { openCatchUp } from "./catch-up.ts";
 import type { Delivery } from "./delivery.ts";
 import type { Engine } from "./engine.ts";
+import { openRuleInputs, type RuleInputs } from "./rule-inputs.ts";
 import type { Silencing } from "./silences.ts";
 import type { Placement } from "./task-placement.ts";
 
-export interface Tasks {
+export interface Tasks extends RuleInputs {
   readonly services: TaskServices;
   readonly tasks: TaskService;
   readonly templates: TemplateService;
@@ -80,11 +81,12 @@ interface TasksDeps {
 
 /** Does not start tasks. They start once the topic states have been fetched from other members. */
 export function openTasks(
-  { run, store, config }: Base,
+  base: Base,
   features: TasksDeps,
   ports: Pick<MemberPorts, "canConnect">,
   closers: Closers,
 ): Tasks {
+  const { run, store, config } = base;
   const { member, delivery, placement, oncall, routes } = features;
   const { membership, registry } = member;
   const { alerts } = features.alerting;
@@ -154,7 +156,9 @@ export function openTasks(
     },
     closers,
   );
+  const ruleInputs = openRuleInputs(base, { engine: features.engine, tasks, shared }, closers);
   const clusterTasks = new ClusterTasks({
+    inputs: ruleInputs.inputWatch,
     catchUp,
     ...services,
     shared,
@@ -291,6 +295,7 @@ export function openTasks(
   });
   closers.push(() => transactions.close());
   return {
+    ...ruleInputs,
     definitions,
     transactions,
     services,

@@ -28,6 +28,8 @@ export interface AlertOptions {
   readonly missingData: MissingData | undefined;
   /** How long a series of a stream may stop before it is missing. `undefined` means forever. */
   readonly missingAfter: DurationNs | undefined;
+  /** True if the input may stop without a health alert. */
+  readonly optionalInput: boolean;
   readonly topic: string;
   readonly category: string;
   readonly inhibits: readonly InhibitRule[];
@@ -90,6 +92,7 @@ export const ALERT_PROPERTIES: readonly PropertySpec[] = [
     ),
     optional: 1,
   },
+  flag("optionalInput", "Raises no health alert when the data of this alert stops or never comes."),
   value("topic", "string", "Topic that events are published to."),
   value("category", "string", "Category of this alert, which other alerts can inhibit."),
   {
@@ -169,6 +172,7 @@ export function readAlertOptions(definition: NodeDefinition): AlertOptions {
     startWhen: calls.lambda("startWhen"),
     missingData: readMissingData(calls),
     missingAfter: readMissingAfter(calls),
+    optionalInput: calls.flag("optionalInput"),
     topic: text("topic"),
     category: text("category"),
     inhibits: calls.all("inhibit").map((args) => {

@@ -49,6 +49,19 @@ export class AlertStatus {
     return this.#deps.options.missingData !== undefined;
   }
 
+  get firesOnMissingData(): boolean {
+    return this.#deps.options.missingData === "fire";
+  }
+
+  get hasOptionalInput(): boolean {
+    return this.#deps.options.optionalInput;
+  }
+
+  /** False if the end of the node's input is a recovery, or is expected. */
+  get needsInput(): boolean {
+    return !this.hasOptionalInput && this.#deps.options.missingData !== "resolve";
+  }
+
   /** True if the node's query returns only the series that have a problem. */
   get isSilenceHealthy(): boolean {
     return this.#deps.absent?.meansHealthy === true;

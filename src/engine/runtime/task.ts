@@ -26,6 +26,7 @@ import type { PeerState } from "../replication/ports.ts";
 import type { SeenPoints } from "../replication/seen-points.ts";
 import { SharedValues } from "../shared-values.ts";
 import { type Snapshots, TaskState } from "../snapshots/task-state.ts";
+import { type RuleInput, ruleInputsOf } from "../status/rule-inputs.ts";
 import { type ForkTarget, hasOneRoute } from "./fork.ts";
 import type { Pipeline, PipelineDeps, PipelineOwner } from "./pipeline/pipeline.ts";
 import type { RunningNode } from "./pipeline/running-node.ts";
@@ -74,6 +75,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   readonly state: TaskState;
   /** The measurements in the task's `from` nodes. "" stands for all measurements. */
   readonly measurements: ReadonlySet<string>;
+  readonly inputs: readonly RuleInput[];
   readonly startedMs: number;
   readonly keepsRuns: boolean;
   readonly needsLineOrder: boolean;
@@ -121,6 +123,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     this.pipeline = this.state.pipeline;
     this.#entry = this.pipeline.source;
     this.measurements = measurementsOf(script.nodes);
+    this.inputs = ruleInputsOf(this.pipeline.nodes);
     this.keepsRuns = this.#entry.takesRuns === true && hasOneRoute(this);
     this.memory = memoryOf(script.nodes);
     this.#needs = sourceNeeds(

@@ -5,6 +5,8 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Count, listOf, mapOf, oneOf, Text } from "#lib/decoder.ts";
+import type { TaskWork } from "../ports.ts";
+import type { RuleInput } from "./rule-inputs.ts";
 
 /** In the order in which examples are listed. */
 export const SERIES_STATES = ["failing", "no-data", "pending", "firing", "ok"] as const;
@@ -29,6 +31,24 @@ export const SeriesStatus = Type.Object({
 });
 export type SeriesStatus = Static<typeof SeriesStatus>;
 
+/** When members disagree, the earlier state wins. Data that reaches any member counts. */
+export const RULE_STATES = [
+  "working",
+  "failing",
+  "lost-data",
+  "never-had-data",
+  "disabled",
+] as const;
+
+export const InputStatus = Type.Object({
+  /** Absent while it is unknown. */
+  state: Type.Optional(oneOf(RULE_STATES)),
+  reason: Text,
+  /** When the rule last had usable input. */
+  lastMs: Type.Optional(Type.Number()),
+});
+export type InputStatus = Static<typeof InputStatus>;
+
 export const RuleStatus = Type.Object({
   task: Text,
   counts: Type.Object({
@@ -39,6 +59,8 @@ export const RuleStatus = Type.Object({
     failing: Count,
   }),
   examples: listOf(SeriesStatus),
+  /** Added by `health/inputs/`. Releases before 1.5.0 omit it. */
+  input: Type.Optional(InputStatus),
 });
 export type RuleStatus = Static<typeof RuleStatus>;
 
@@ -49,6 +71,8 @@ export const StatusQuery = Type.Object({
   examples: Count,
   /** Restricts pending alerts to this event ID. */
   id: Type.Optional(Text),
+  /** Selects the rules that have never had data on the member, instead of `tasks`. */
+  neverHadData: Type.Optional(Type.Boolean()),
 });
 export type StatusQuery = Static<typeof StatusQuery>;
 
@@ -61,6 +85,39 @@ export interface LastingFault {
   readonly count: number;
   /** The group ID of one of the series. */
   readonly example: string;
+}
+
+/** How many of the current series of an alert node have the fields that it reads. */
+export interface SeriesUse {
+  readonly usable: number;
+  readonly unusable: number;
+  /** Why one of the series is unusable, and whether that is an error instead of missing data. */
+  readonly reason: string;
+  readonly isFailing: boolean;
+}
+
+/** The counters of a running task's inputs at one moment. */
+export interface InputSample extends Omit<TaskWork, "errors"> {
+  readonly stateId: string;
+  readonly startedMs: number;
+  /** True if the task has an alert node, and if all of those have `.optionalInput()`. */
+  readonly isRule: boolean;
+  readonly isOptional: boolean;
+  /** The current failure of a node, such as a query, or "". */
+  readonly failure: string;
+  readonly hasLastingFault: boolean;
+  /** The number of series that are OK, and that are pending or firing. */
+  readonly ok: number;
+  readonly active: number;
+  readonly inputs: readonly RuleInput[];
+  /** Both are in the order of `inputs`. Only a condition has a use. */
+  readonly counts: readonly number[];
+  readonly uses: readonly (SeriesUse | undefined)[];
+}
+
+export interface InputSamples {
+  running(): readonly string[];
+  sample(task: string): InputSample | undefined;
 }
 
 export interface RuleStatuses {

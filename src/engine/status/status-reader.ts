@@ -7,13 +7,19 @@ import type { Clock } from "#lib/clock.ts";
 import type { Group, GroupId } from "#model/group.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { RunningNode } from "../runtime/pipeline/running-node.ts";
+import type { Task } from "../runtime/task.ts";
+import { failureOf } from "../runtime/task-status.ts";
+import { countAt } from "./rule-inputs.ts";
 import {
+  type InputSample,
+  type InputSamples,
   type LastingFault,
   type RuleStatus,
   type RuleStatuses,
   SERIES_STATES,
   type SeriesState,
   type SeriesStatus,
+  type SeriesUse,
   type StatusQuery,
 } from "./rule-status.ts";
 import { type SeriesFault, STOPPED } from "./series-faults.ts";
@@ -23,11 +29,11 @@ import { type AgedTask, SilentGroups } from "./silent-groups.ts";
 const FAULT_STALE_MS = 15 * 60_000;
 
 export interface StatusTasks {
-  get(task: string): AgedTask | undefined;
-  tasks(): Iterable<AgedTask>;
+  get(task: string): Task | undefined;
+  tasks(): Iterable<Task>;
 }
 
-export class StatusReader implements RuleStatuses {
+export class StatusReader implements RuleStatuses, InputSamples {
   readonly #tasks: StatusTasks;
   readonly #clock: Clock;
   readonly #silent = new WeakMap<AgedTask, SilentGroups>();
@@ -51,6 +57,63 @@ export class StatusReader implements RuleStatuses {
       const hasFaults = task.pipeline.nodes.some(({ knownFaults }) => knownFaults !== undefined);
       yield hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : [];
     }
+  }
+
+  running(): readonly string[] {
+    return Array.from(this.#tasks.tasks(), ({ id }) => id);
+  }
+
+  sample(id: string): InputSample | undefined {
+    const task = this.#tasks.get(id);
+    if (task === undefined) return undefined;
+    const { dbrps, measurements, received, startedMs, inputs, definition } = task;
+    const { nodes } = task.pipeline;
+    const alerts = nodes.flatMap(({ status }) => status ?? []);
+    const hasFaults = nodes.some(({ knownFaults }) => knownFaults !== undefined);
+    let [size, active] = [0, 0];
+    for (const status of alerts) {
+      size += status.size;
+      for (const _ of status.active()) active++;
+    }
+    return {
+      id,
+      dbrps,
+      measurements,
+      received,
+      startedMs,
+      runsMs: this.#clock.monoMs() - startedMs,
+      stateId: definition.stateId ?? "",
+      isRule: alerts.length > 0,
+      isOptional: alerts.length > 0 && alerts.every((status) => status.hasOptionalInput),
+      failure: failureOf(task),
+      hasLastingFault: hasFaults && lastingFaultsOf(task, this.#clock.now().ms).length > 0,
+      ok: size - active,
+      active,
+      inputs,
+      counts: inputs.map((input) => countAt(input, nodes)),
+      uses: inputs.map(({ kind, node }) =>
+        kind === "condition" ? this.#useOf(task, nodes[node] as RunningNode) : undefined,
+      ),
+    };
+  }
+
+  /** Where some series are unusable, those that have stopped do not count as usable. */
+  #useOf(task: Task, alert: RunningNode): SeriesUse {
+    const { status } = alert;
+    const faults = [...faultsUpTo(alert, task.pipeline.nodes)].map(([, fault]) => fault);
+    const silent = faults.length === 0 ? [] : this.#silentOf(task).find(this.#clock.monoMs());
+    const staleMs = this.#clock.now().ms - FAULT_STALE_MS - task.graceMs;
+    const current = faults.filter(({ lastMs }) => lastMs >= staleMs);
+    const others = new Set([
+      ...faults.map(({ group }) => group),
+      ...silent.map(([group]) => group),
+    ]);
+    return {
+      usable: (status?.size ?? 0) - [...others].filter((group) => status?.has(group)).length,
+      unusable: new Set(current.map(({ group }) => group.id)).size,
+      reason: current[0]?.reason ?? "",
+      isFailing: current[0]?.state === "failing",
+    };
   }
 
   #silentOf(task: AgedTask): SilentGroups {
@@ -145,7 +208,8 @@ function lastingFaultsOf({ pipeline, graceMs }: AgedTask, nowMs: number): readon
     if (status === undefined) continue;
     const faults = [...faultsUpTo(alert, pipeline.nodes)];
     const affected = new Set(faults.map(([, { group }]) => group).filter((one) => status.has(one)));
-    const isBlind = affected.size === status.size && status.active().next().done === true;
+    const firesItself = status.firesOnMissingData && status.active().next().done !== true;
+    const isBlind = affected.size === status.size && !firesItself;
     for (const [{ definition }, fault] of faults) {
       const { state, reason, sinceMs, lastMs, group } = fault;
       if (lastMs === sinceMs || nowMs - lastMs > FAULT_STALE_MS + graceMs) continue;

@@ -1,12 +1,11 @@
 /**
- * The health check for tasks that are not running, fail on every point, or read the wrong database.
+ * The health check for tasks that are not running, or fail on every point.
  *
  * Each check visits a few thousand tasks at most, so 100,000 tasks do not block the event loop.
  */
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
-import type { IngressCount, TaskWork } from "#engine/ports.ts";
-import { type Arrivals, arrivalsOf, diagnoseWrongDbrp } from "#engine/runtime/no-data-diagnosis.ts";
+import type { TaskWork } from "#engine/ports.ts";
 import type { HealthIssue } from "../health-issue.ts";
 
 const VISITS_MAX = 2_000;
@@ -16,7 +15,6 @@ const VISIT_MS = 60_000;
 export interface TaskCheckDeps {
   works(): Iterable<TaskWork>;
   failure(task: string): string;
-  ingress(): readonly IngressCount[];
   /** A sample of the enabled tasks that are not running, with their errors. */
   failing(): Iterable<{ readonly id: string; readonly error: string }>;
 }
@@ -26,28 +24,23 @@ interface Visit {
   readonly received: number;
   readonly errors: number;
   readonly problem: string;
+  /** True if the problem is the current failure of a node. */
+  readonly isFailure: boolean;
 }
 
 export class TaskCheck {
-  /** The stream tasks that have received nothing since they started, at least `silentMs` ago. */
-  starved: readonly TaskWork[] = [];
-  #nextStarved: TaskWork[] = [];
-  readonly #silentMs: number;
   readonly #deps: TaskCheckDeps;
-  /** How long a task may run without any point before that is reported, in ms. */
-  readonly #emptyMs: number;
+  readonly #visitMs: number;
   #visits = new Map<string, Visit>();
   /** The visits of the current round. */
   #next = new Map<string, Visit>();
   #round: Iterator<TaskWork> | undefined;
   #roundMs = Number.NEGATIVE_INFINITY;
-  #arrivals: Arrivals = new Map();
 
-  /** With a `silentMs` of 0, no task counts as starved. */
-  constructor(deps: TaskCheckDeps, emptyMs: number, silentMs: number) {
-    this.#silentMs = silentMs || Number.POSITIVE_INFINITY;
+  /** A `silentMs` other than 0 shortens the time between visits. */
+  constructor(deps: TaskCheckDeps, silentMs = 0) {
     this.#deps = deps;
-    this.#emptyMs = emptyMs;
+    this.#visitMs = Math.min(VISIT_MS, silentMs || VISIT_MS);
   }
 
   check(nowMs: number): readonly HealthIssue[] {
@@ -60,25 +53,28 @@ export class TaskCheck {
     return issues;
   }
 
-  hasProblem(task: string): boolean {
-    return (this.#visits.get(task)?.problem ?? "") !== "";
+  /** What the last visit has found, or "". */
+  problemOf(task: string): string {
+    return this.#visits.get(task)?.problem ?? "";
+  }
+
+  /** Says that the task failed on every point between the last two visits, or returns "". */
+  pointErrorsOf(task: string): string {
+    return this.#visits.get(task)?.isFailure === false ? this.problemOf(task) : "";
   }
 
   /** Continues the current round, or starts a new one when it is due. */
   #visit(nowMs: number): void {
     if (this.#round === undefined) {
-      if (nowMs - this.#roundMs < Math.min(VISIT_MS, this.#silentMs)) return;
+      if (nowMs - this.#roundMs < this.#visitMs) return;
       this.#roundMs = nowMs;
       this.#round = this.#deps.works()[Symbol.iterator]();
-      this.#arrivals = arrivalsOf(this.#deps.ingress());
     }
     for (let i = 0; i < VISITS_MAX; i++) {
       const { done, value } = this.#round.next();
       if (done === true) {
         this.#visits = this.#next;
         this.#next = new Map();
-        this.starved = this.#nextStarved;
-        this.#nextStarved = [];
         this.#round = undefined;
         return;
       }
@@ -90,19 +86,8 @@ export class TaskCheck {
     const { id, received, errors } = work;
     const before = this.#visits.get(id);
     const failure = this.#deps.failure(id);
-    const problem =
-      failure === ""
-        ? failsOnAll(work, before) || this.#noDataProblem(work)
-        : `is failing: ${failure}`;
-    // A batch task reads no measurement, and an empty query result is normal.
-    const isStarved = work.measurements.size > 0 && received === 0 && work.runsMs >= this.#silentMs;
-    if (isStarved && problem === "") this.#nextStarved.push(work);
-    return { atMs, received, errors, problem };
-  }
-
-  #noDataProblem(work: TaskWork): string {
-    const reason = work.runsMs < this.#emptyMs ? "" : diagnoseWrongDbrp(work, this.#arrivals);
-    return reason === "" ? "" : `receives no data: ${reason}`;
+    const problem = failure === "" ? failsOnAll(work, before) : `is failing: ${failure}`;
+    return { atMs, received, errors, problem, isFailure: failure !== "" };
   }
 }
 

@@ -6,12 +6,14 @@ import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import { few } from "./few.ts";
 import { healthFindings } from "./health-findings.ts";
 import type { ClusterDoctor, Problem } from "./report.ts";
+import { type RuleStatusSource, unfedRuleFindings } from "./unfed-rules.ts";
 
 export interface AlertFindingsDeps {
   readonly openAlerts: Pick<OpenAlerts, "all">;
   readonly orphans: Pick<OrphanedAlerts, "learn" | "why">;
   /** See `healthAlertLosses`. */
   healthLosses?(): readonly string[];
+  readonly clusterTasks?: RuleStatusSource;
 }
 
 /** Wraps a doctor so that its report includes these findings. */
@@ -20,7 +22,7 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
     async examine() {
       const [report, open] = await Promise.all([doctor.examine(), deps.openAlerts.all()]);
       const { notes: listed, problems } = healthFindings(open);
-      const notes = [...listed, ...(deps.healthLosses?.() ?? []).map(lossFinding)];
+      const notes = [...listed, ...(deps.healthLosses?.() ?? []).map(lossFinding), ...(await unfedRuleFindings(deps.clusterTasks))];
       const orphans = await orphanFindings(open, deps.orphans);
       return {
         ...report,

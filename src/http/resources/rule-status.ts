@@ -1,6 +1,7 @@
 /** `/rule-status` and `/alerts/pending`: what rules make of their series. Extensions. */
 
 import { matchingPending, pendingAlerts, seriesJson } from "#incidents/list/pending-alerts.ts";
+import { formatTime } from "#lib/time.ts";
 import { badRequest } from "../errors.ts";
 import { STATUS_EXAMPLES_MAX, TASK_RUNS_MAX } from "../limits.ts";
 import { routesUsing } from "../route.ts";
@@ -23,6 +24,9 @@ export const ruleStatus = [
     return {
       rules: rules.map((rule) => ({
         task: rule.task,
+        state: rule.input?.state,
+        reason: rule.input?.reason || undefined,
+        "last-input": rule.input?.lastMs ? formatTime(rule.input.lastMs, 0) : undefined,
         series: rule.counts,
         examples: rule.examples.map((one) => ({
           state: one.state,

@@ -5,6 +5,8 @@
 
 import { argument, Calls } from "#engine/calls.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
+import { msOf } from "#engine/runtime/task-memory.ts";
+import { hasOptionalInput } from "#engine/status/rule-inputs.ts";
 import { isLogStore, logStoreOf } from "#lib/formats/log-queries.ts";
 import { metricNamesIn, promqlSyntaxError, unknownMetricHint } from "#lib/formats/promql.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
@@ -34,6 +36,10 @@ type Script = Pick<StoredTask, "script" | "vars">;
 export interface ScriptQuery extends PromSpec {
   readonly line: number;
   readonly isRule: boolean;
+  readonly offsetMs: number;
+  readonly labels: readonly (readonly [name: string, text: string])[];
+  /** True if the rule says that its input may be absent. */
+  readonly isOptional: boolean;
 }
 
 /** Returns none for an invalid script, which has an error of its own. */
@@ -51,6 +57,10 @@ export function promQueriesOf(
         cluster: new Calls(calls).string("cluster") ?? "",
         line: position?.line ?? 1,
         isRule: calls.some(({ name }) => name === "group"),
+        params: new Calls(calls).pairs("param"),
+        offsetMs: msOf(calls, "offset"),
+        labels: new Calls(calls).pairs("label"),
+        isOptional: hasOptionalInput(new Calls(calls)) || script.includes(".optionalInput()"),
       }));
   } catch {
     return [];

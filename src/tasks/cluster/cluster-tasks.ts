@@ -9,7 +9,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import type { EngineHost } from "#engine/ports.ts";
-import type { RuleStatus, StatusQuery } from "#engine/status/rule-status.ts";
+import type { RuleStatus, RuleStatuses, StatusQuery } from "#engine/status/rule-status.ts";
 import type { Clock } from "#lib/clock.ts";
 import { jsonReader, mapOf, nullable, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -28,6 +28,8 @@ import { type MemberRuns, TaskRuns } from "./task-runs.ts";
 export interface ClusterTasksDeps {
   readonly shared: SharedTasks;
   readonly tasks: TaskService;
+  /** Knows when rules last had input. Without it, their status has only their series. */
+  readonly inputs?: Pick<RuleStatuses, "query"> & { historiesOf(ids: readonly string[]): string };
   readonly templates: TemplateService;
   readonly engine: Pick<EngineHost, "endpoint" | "nodeErrors" | "sources" | "warnings" | "rules">;
   /** True if the task's input is partitioned among members. */
@@ -146,14 +148,19 @@ export class ClusterTasks implements LocalTasks {
   }
 
   statusOf(query: StatusQuery): string {
-    return encodeJson(this.#deps.engine.rules.query(query));
+    const { engine, inputs = engine.rules } = this.#deps;
+    return encodeJson(inputs.query(query));
+  }
+
+  inputsOf(tasks: readonly string[]): string | undefined {
+    return this.#deps.inputs?.historiesOf(tasks);
   }
 
   /** Returns the status of rules, from whichever members run them. */
   ruleStatus(query: StatusQuery): Promise<readonly RuleStatus[]> {
-    const { engine, shared } = this.#deps;
+    const { engine, shared, tasks, inputs: rules = engine.rules } = this.#deps;
     const isDivided = (task: string): boolean => this.isDivided(task);
-    return ruleStatusEverywhere(query, { rules: engine.rules, runners: shared.runners, isDivided });
+    return ruleStatusEverywhere(query, { rules, tasks, runners: shared.runners, isDivided });
   }
 
   runsOf(tasks: readonly string[]): string {
@@ -200,7 +207,7 @@ export class ClusterTasks implements LocalTasks {
 
   /** Tries the members that run the task, or are assigned to it, until one responds. */
   async #query(
-    query: Exclude<TaskQuery, { what: "runs" | "status" }>,
+    query: Exclude<TaskQuery, { what: "runs" | "status" | "inputs" }>,
   ): Promise<string | undefined> {
     const { runners } = this.#deps.shared;
     let failure: Error | undefined;

@@ -66,6 +66,7 @@ export interface LocalTasks {
   /** Returns the run state of the given tasks, or of all local tasks if the list is empty. */
   runsOf(tasks: readonly string[]): string | undefined;
   statusOf(query: StatusQuery): string | undefined;
+  inputsOf(tasks: readonly string[]): string | undefined;
 }
 
 export interface TaskRunnersDeps {
@@ -105,6 +106,7 @@ const NO_TASKS: LocalTasks = {
   endpoint: () => undefined,
   runsOf: () => undefined,
   statusOf: () => undefined,
+  inputsOf: () => undefined,
 };
 
 /** `tasks` are the only tasks that the change affects. Without it, the change affects all. */
@@ -435,6 +437,8 @@ export class TaskRunners {
         return { kind: "text", text: undefined };
       case "status":
         return { kind: "text", text: local.statusOf(request.query) };
+      case "inputs":
+        return { kind: "text", text: local.inputsOf(request.tasks) };
       case "runs":
         return { kind: "text", text: local.runsOf(request.tasks) };
     }

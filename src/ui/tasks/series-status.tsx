@@ -25,10 +25,28 @@ export function SeriesCounts({ rule }: { rule: RuleStatus }) {
   );
 }
 
-export function SeriesSection({ id }: { id: string }) {
+/** Explains a rule's state, and says when a rule without data last had some. */
+export function RuleReason({ rule }: { rule: RuleStatus | undefined }) {
+  if (rule?.reason === undefined) return null;
+  return (
+    <small class={rule.state === "lost-data" || rule.state === "failing" ? "failure" : undefined}>
+      <Name>{rule.reason}</Name>
+      {rule.state === "lost-data" && (
+        <>
+          ; last input <Age since={rule["last-input"]} /> ago
+        </>
+      )}
+    </small>
+  );
+}
+
+export function useRuleStatus(id: string): RuleStatus | undefined {
   const load = (signal: AbortSignal) =>
     call("GET /rule-status", { query: { task: [id], examples: EXAMPLES }, signal });
-  const [rule] = usePolled(`rule status ${id}`, load, EVERY_MS).data?.rules ?? [];
+  return usePolled(`rule status ${id}`, load, EVERY_MS).data?.rules[0];
+}
+
+export function SeriesSection({ rule }: { rule: RuleStatus | undefined }) {
   if (rule === undefined || seriesCounts(rule).length === 0) return null;
   const { ok: _, ...others } = rule.series;
   const hidden = Object.values(others).reduce((sum, count) => sum + count) - rule.examples.length;

@@ -6,7 +6,7 @@ import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import type { ClusterSummary } from "./runs.ts";
-import { SeriesCounts } from "./series-status.tsx";
+import { RuleReason, SeriesCounts } from "./series-status.tsx";
 import { clusterStateOf, type Task } from "./task.ts";
 
 interface TaskLineProps {
@@ -16,7 +16,7 @@ interface TaskLineProps {
 }
 
 export function TaskLine({ task, all, rule }: TaskLineProps) {
-  const { icon, statusText } = clusterStateOf(task, all);
+  const { icon, statusText } = clusterStateOf(task, all, rule);
   const sources = (task.dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ");
   const errorText = task.error || all.failed[0]?.error || "";
   return (
@@ -37,6 +37,7 @@ export function TaskLine({ task, all, rule }: TaskLineProps) {
         ) : (
           <small class="failure">{escapeHidden(errorText)}</small>
         )}
+        {errorText === "" && <RuleReason rule={rule} />}
         <Where all={all} />
       </div>
       <span class="counts">

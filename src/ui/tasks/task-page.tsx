@@ -2,6 +2,7 @@
 
 import { useEffect } from "preact/hooks";
 import type { MemberTasks } from "#api/cluster.ts";
+import type { RuleStatus } from "#api/rule-status.ts";
 import type { Task } from "#api/tasks.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { type ApiError, call } from "../api/api.ts";
@@ -19,7 +20,7 @@ import { setStatusForTeam } from "../teams/apply.ts";
 import { PipelineGraph } from "./pipeline-graph.tsx";
 import { endpointsOf, Results } from "./results.tsx";
 import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
-import { SeriesSection } from "./series-status.tsx";
+import { RuleReason, SeriesSection, useRuleStatus } from "./series-status.tsx";
 import { clusterStateOf } from "./task.ts";
 import { Where } from "./task-line.tsx";
 
@@ -45,6 +46,7 @@ export function TaskPage({ route }: { route: Route }) {
     (signal) => load(id, signal),
     EVERY_MS,
   );
+  const rule = useRuleStatus(id);
   useEffect(() => {
     setTitle(escapeHidden(id));
   }, [id]);
@@ -54,7 +56,8 @@ export function TaskPage({ route }: { route: Route }) {
   return (
     <section class="now">
       <BackLink page="tasks">Tasks</BackLink>
-      <Head {...{ task, all, refresh }} />
+      <Head {...{ task, all, rule, refresh }} />
+      {task.error === "" && <RuleReason rule={rule} />}
       {[task.error, ...all.failed.map(({ member, error }) => `${member}: ${error}`)]
         .filter(
           (text, i, texts) => text !== "" && !texts.slice(0, i).some((one) => text.endsWith(one)),
@@ -65,7 +68,7 @@ export function TaskPage({ route }: { route: Route }) {
       {all.errors > 0 && <LastErrors id={task.id} count={all.errors} />}
       {task.status === "enabled" && <Notes id={task.id} isEmpty={all.points === 0} />}
       {members.length > 1 && <OnMembers id={id} members={members} />}
-      {task.status === "enabled" && <SeriesSection id={task.id} />}
+      {task.status === "enabled" && <SeriesSection rule={rule} />}
       <div class="task">
         {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keys */}
         <section class="script" tabIndex={0} aria-label="Script">
@@ -101,12 +104,13 @@ function Missing({ loadError }: { loadError: ApiError | undefined }) {
 interface HeadProps {
   readonly task: Task;
   readonly all: ClusterSummary;
+  readonly rule: RuleStatus | undefined;
   readonly refresh: () => void;
 }
 
-function Head({ task, all, refresh }: HeadProps) {
+function Head({ task, all, rule, refresh }: HeadProps) {
   const { errorText, runAction } = useActionRunner(refresh);
-  const { icon, statusText } = clusterStateOf(task, all);
+  const { icon, statusText } = clusterStateOf(task, all, rule);
   const isEnabled = task.status === "enabled";
   const canEditAll = useCanEdit();
   const toggle = (): void => {

@@ -1,6 +1,8 @@
 /** The UI's model of a task, with its status and counters. */
 
 import type { RequestQuery, ResponseBody } from "#api/endpoints.ts";
+import type { RuleStatus } from "#api/rule-status.ts";
+import { RULE_STATE_LABELS } from "#api/rule-status-text.ts";
 import type { Task as ApiTask } from "#api/tasks.ts";
 import { call } from "../api/api.ts";
 import type { StatusIconName } from "../components/level-icon.tsx";
@@ -31,6 +33,14 @@ export interface State {
 
 const NOT_RUNNING: State = { icon: "failure", statusText: "not running" };
 
+const RULE_ICONS: Readonly<Record<NonNullable<RuleStatus["state"]>, StatusIconName>> = {
+  working: "success",
+  "never-had-data": "waiting",
+  "lost-data": "failure",
+  failing: "failure",
+  disabled: "muted",
+};
+
 export function stateOf({ status, executing, error }: Task): State {
   if (error !== "") return { icon: "failure", statusText: "failed" };
   if (status === "disabled") return { icon: "muted", statusText: "disabled" };
@@ -41,9 +51,15 @@ export function stateOf({ status, executing, error }: Task): State {
 export function clusterStateOf(
   task: Task,
   { on, failed, isKnown, points, unresponsive: silent }: ClusterSummary,
+  rule?: RuleStatus,
 ): State {
   const state = stateOf({ ...task, executing: task.executing || on.length > 0 });
   if (state === NOT_RUNNING && !isKnown) return { icon: "waiting", statusText: "loading" };
+  if (state.icon === "success" && failed.length === 0 && rule !== undefined) {
+    if (rule.state !== undefined)
+      return { icon: RULE_ICONS[rule.state], statusText: RULE_STATE_LABELS[rule.state] };
+    if (rule.reason !== undefined) return { icon: "waiting", statusText: "checking" };
+  }
   // A task without input would otherwise look healthy.
   const isEmpty = on.length > 0 && points === 0 && silent.length === 0;
   if (state.icon === "success" && failed.length === 0 && isEmpty)

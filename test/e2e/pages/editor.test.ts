@@ -116,7 +116,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Create task" }).click();
     await page.getByRole("heading", { name: "cpu_busy" }).waitFor();
-    await page.getByText("no data yet", { exact: true }).waitFor();
+    await page.getByText("never had data", { exact: true }).waitFor();
 
     const url = `http://127.0.0.1:${receiver.port}/`;
     await api("POST", "/alerts/topics/cpu/handlers", { id: "ops", kind: "post", options: { url } });

@@ -27,12 +27,15 @@ export interface RuleSiteOptions {
   /** The URL of a Prometheus. */
   readonly url: string;
   readonly rules: string;
+  /** More sections of the configuration. */
+  readonly sections?: string;
   /** Collects cleanup functions. */
   readonly undo: (() => unknown)[];
 }
 
 /** The load directory has the rules, and a handler that writes all that they raise into a file. */
-export async function ruleSite({ url, rules, undo }: RuleSiteOptions): Promise<RuleSite> {
+export async function ruleSite(options: RuleSiteOptions): Promise<RuleSite> {
+  const { url, rules, undo } = options;
   const directory = mkdtempSync(join(tmpdir(), "rule-files-"));
   undo.push(() => rmSync(directory, { recursive: true, force: true }));
   const log = join(directory, "events.log");
@@ -50,7 +53,7 @@ export async function ruleSite({ url, rules, undo }: RuleSiteOptions): Promise<R
   };
   write(files);
   const load = `[load]\n  enabled = true\n  dir = "${join(directory, "load")}"\n`;
-  const sections = `[[prometheus]]\n  url = "${url}"\n${load}`;
+  const sections = `[[prometheus]]\n  url = "${url}"\n${load}${options.sections ?? ""}`;
   const daemon = await startLone({ directory, sections });
   undo.push(() => daemon.close());
   const events = (): readonly SentEvent[] => {

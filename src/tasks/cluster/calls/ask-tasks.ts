@@ -52,6 +52,8 @@ const TaskRequest = tagged("what", {
   runs: Type.Object({ what: Type.Literal("runs"), tasks: TaskIds }),
   /** Asks for the state of the series of rules. Releases before 1.4.0 reject this. */
   status: Type.Object({ what: Type.Literal("status"), query: StatusQuery }),
+  /** Asks when the inputs of these tasks last had data. Releases before 1.5.0 reject this. */
+  inputs: Type.Object({ what: Type.Literal("inputs"), tasks: TaskIds }),
 });
 export type TaskRequest = Static<typeof TaskRequest>;
 export type TaskQuery = Exclude<TaskRequest, { what: "report" }>;

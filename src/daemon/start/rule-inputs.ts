@@ -1,0 +1,63 @@
+/** Opens the watch over the inputs of rules. Self-monitoring starts it. */
+
+import { milliseconds } from "#config/cluster-settings.ts";
+import { findPrometheus } from "#config/sections/prometheus.ts";
+import type { PromSpec } from "#engine/io-ports.ts";
+import { InputWatch } from "#health/inputs/input-watch.ts";
+import type { Closers } from "#lib/closers.ts";
+import { isLogStore } from "#lib/formats/log-queries.ts";
+import type { RuleFeature } from "#rules/feature.ts";
+import { promqlAdvisories } from "#rules/promql/advisories.ts";
+import { loadSelectorNeeds } from "#rules/promql/selectors.ts";
+import { SelectorProbes } from "#sources/selector-probes.ts";
+import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
+import type { TaskService } from "#tasks/task-service.ts";
+import type { Base } from "./base.ts";
+import type { Engine } from "./engine.ts";
+
+export interface RuleInputs extends Pick<RuleFeature, "queryAdvice"> {
+  readonly inputWatch: InputWatch;
+}
+
+interface RuleInputsDeps {
+  readonly engine: Engine;
+  readonly tasks: TaskService;
+  readonly shared: SharedTasks;
+}
+
+export function openRuleInputs(
+  { run: { clock }, store, config, overrides }: Base,
+  { engine: { engine, services, options }, tasks, shared }: RuleInputsDeps,
+  closers: Closers,
+): RuleInputs {
+  const { alert } = config;
+  const probes = new SelectorProbes(services.queries, clock);
+  const isLogQuery = ({ cluster }: PromSpec): boolean =>
+    isLogStore(findPrometheus(overrides.current(), cluster)?.type ?? "");
+  const inputWatch = new InputWatch({
+    clock,
+    store,
+    probes,
+    log: services.log,
+    rules: engine.rules,
+    settings: {
+      silentMs: milliseconds(alert["silent-after"]),
+      minMs: milliseconds(alert["silent-after-min"]),
+      reportsLoss: alert["report-lost-input"],
+      reportsFaults: alert["notify-all-health-alerts"],
+      misdirectedMs: 10 * milliseconds(alert["trouble-after"]),
+      ownDatabase: config.stats.database,
+    },
+    loadNeeds: () => loadSelectorNeeds(isLogQuery),
+    ingress: () => engine.ingress(),
+    task: (id) => tasks.get(id),
+    askMembers: async (ids) =>
+      (await shared.runners.askAll({ what: "inputs", tasks: ids })).values(),
+  });
+  closers.push(() => probes.close());
+  closers.push(() => inputWatch.close());
+  return {
+    inputWatch,
+    queryAdvice: (saved) => promqlAdvisories(saved, { ...options, clock, probes, isLogQuery }),
+  };
+}

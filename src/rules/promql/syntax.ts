@@ -1,0 +1,172 @@
+/** Parses PromQL into the few forms that the checks of rules distinguish. */
+
+import { parsePrometheusDuration } from "#lib/duration.ts";
+
+export interface Matcher {
+  readonly label: string;
+  readonly operator: string;
+  /** The matcher as it was written, without spaces between its parts. */
+  readonly text: string;
+}
+
+export interface Selector {
+  readonly kind: "selector";
+  /** Empty if the name is among the matchers. */
+  readonly metric: string;
+  readonly matchers: readonly Matcher[];
+  /** As written, such as `5m`. Empty if there is none. */
+  readonly range: string;
+  readonly offset: string;
+}
+
+export interface LabelList {
+  /** True for `by` and `on`, and false for `without` and `ignoring`. */
+  readonly keeps: boolean;
+  readonly labels: readonly string[];
+}
+
+export interface Binary {
+  readonly kind: "binary";
+  /** In lower case. */
+  readonly operator: string;
+  readonly left: PromExpression;
+  readonly right: PromExpression;
+  readonly matching: LabelList;
+  /** True with `group_left` or `group_right`. */
+  readonly isGrouped: boolean;
+}
+
+export interface Call {
+  readonly kind: "call" | "aggregate";
+  readonly name: string;
+  readonly args: readonly PromExpression[];
+  readonly grouping: LabelList;
+}
+
+export type PromExpression = Selector | Binary | Call | { readonly kind: "literal" };
+
+/** Returns `undefined` for a query that is not valid PromQL, such as MetricsQL or LogQL. */
+export type PromParser = (query: string) => PromExpression | undefined;
+
+interface Node {
+  readonly name: string;
+  readonly from: number;
+  readonly to: number;
+  readonly firstChild: Node | null;
+  readonly nextSibling: Node | null;
+}
+
+/** The grammar is large, so it is loaded only where there are rules in PromQL. */
+export async function loadPromParser(): Promise<PromParser> {
+  const { parser } = await import("@prometheus-io/lezer-promql");
+  return (query) => {
+    const tree = parser.parse(query);
+    for (const cursor = tree.cursor(); cursor.next(); ) if (cursor.type.isError) return undefined;
+    try {
+      return read(tree.topNode, query);
+    } catch {
+      // The query is nested too deeply for the stack.
+      return undefined;
+    }
+  };
+}
+
+export function formatSelector({ metric, matchers, range, offset }: Selector): string {
+  const labels =
+    matchers.length === 0
+      ? ""
+      : `{${matchers
+          .map(({ text }) => text)
+          .sort()
+          .join(",")}}`;
+  return `${metric}${labels}${range && `[${range}]`}${offset && ` offset ${offset}`}`;
+}
+
+/** Returns `undefined` without a range, or if the range is an expression. */
+export function rangeMsOf({ range }: Selector): number | undefined {
+  const duration = parsePrometheusDuration(range);
+  return duration === undefined || range === "" ? undefined : Number(duration) / 1e6;
+}
+
+/** Yields an expression and everything in it. */
+export function* partsOf(expression: PromExpression): Generator<PromExpression> {
+  yield expression;
+  if (expression.kind === "binary") {
+    yield* partsOf(expression.left);
+    yield* partsOf(expression.right);
+  } else if ("args" in expression) for (const arg of expression.args) yield* partsOf(arg);
+}
+
+function read(node: Node, query: string): PromExpression {
+  const parts = childrenOf(node);
+  const [first = node, second = node] = parts;
+  const last = parts.at(-1) ?? node;
+  const text = (one: Node): string => query.slice(one.from, one.to);
+  const part = (name: string): Node | undefined => parts.find((one) => one.name === name);
+  switch (node.name) {
+    case "VectorSelector": {
+      const metric = first.name === "Identifier" ? text(first) : "";
+      const matchers = childrenOf(part("LabelMatchers")).map((one) => matcherOf(one, query));
+      return { kind: "selector", metric, matchers, range: "", offset: "" };
+    }
+    case "MatrixSelector":
+    case "OffsetExpr": {
+      const inner = read(first, query);
+      const key = node.name === "OffsetExpr" ? "offset" : "range";
+      const written = query.slice(first.to, node.to).replace(/^\s*(?:offset|\[)|\]$/gi, "");
+      return inner.kind === "selector" ? { ...inner, [key]: written.trim() } : inner;
+    }
+    case "BinaryExpr": {
+      const modifier = childrenOf(part("MatchingModifierClause"));
+      return {
+        kind: "binary",
+        operator: text(second).toLowerCase(),
+        left: read(first, query),
+        right: read(last, query),
+        matching: labelListOf(modifier, query) ?? { keeps: false, labels: [] },
+        isGrouped: modifier.length > 2,
+      };
+    }
+    case "FunctionCall":
+    case "AggregateExpr":
+      return {
+        kind: node.name === "FunctionCall" ? "call" : "aggregate",
+        name: text(first).toLowerCase(),
+        args: childrenOf(part("FunctionCallBody")).map((arg) => read(arg, query)),
+        grouping: labelListOf(childrenOf(part("AggregateModifier")), query) ?? NO_LABELS,
+      };
+    case "UnaryExpr":
+      return read(last, query);
+    default:
+      // Parentheses, subqueries and modifiers select what their first part selects.
+      return parts.length === 0 ? { kind: "literal" } : read(first, query);
+  }
+}
+
+const NO_LABELS: LabelList = { keeps: true, labels: [] };
+
+function childrenOf(node: Node | undefined): readonly Node[] {
+  const children: Node[] = [];
+  for (let child = node?.firstChild; child; child = child.nextSibling)
+    if (child.name !== "LineComment") children.push(child);
+  return children;
+}
+
+function matcherOf(node: Node, query: string): Matcher {
+  const parts = childrenOf(node).map(({ from, to }) => query.slice(from, to));
+  const [label = "", operator] = parts;
+  const text = parts.join("");
+  return operator === undefined
+    ? { label: "__name__", operator: "=", text }
+    : { label: unquoted(label), operator, text };
+}
+
+function labelListOf([word, list]: readonly Node[], query: string): LabelList | undefined {
+  if (word === undefined) return undefined;
+  const labels = childrenOf(list).map(({ from, to }) => unquoted(query.slice(from, to)));
+  return { keeps: word.name === "By" || word.name === "On", labels };
+}
+
+function unquoted(name: string): string {
+  return name.replace(/^["'`]|["'`]$/g, "");
+}

@@ -1,0 +1,215 @@
+import { describe, expect, test } from "bun:test";
+import { HOUR, MINUTE, promRule, queryRule, Site, streamRule } from "./site.ts";
+
+const OTHER = "other v=1";
+const CPU = { lines: ["cpu,host=a,dc=x v=1", OTHER] };
+const NO_CPU = { lines: [OTHER] };
+const hosts = (fields: string, ...names: string[]) =>
+  names.map((one) => `cpu,host=${one} ${fields}`);
+const INFLUXQL = 'SELECT max("v") AS value FROM "db"."rp"."cpu"';
+const FLUX = 'from(bucket: "b") |> range(start: -1m)';
+const KEEP = ".missingData('keep')";
+
+describe.each([
+  ["measurement", streamRule("cpu"), CPU, NO_CPU, 'no points of "cpu" arrive'],
+  [
+    "tag value",
+    streamRule("cpu", "", `.where(lambda: "dc" == 'x')`),
+    CPU,
+    { lines: ["cpu,host=a,dc=y v=1"] },
+    'no points of "cpu" pass from()',
+  ],
+  [
+    "tag value behind where()",
+    streamRule("cpu").replace("|alert", `|where(lambda: "dc" == 'x')|alert`),
+    CPU,
+    { lines: ["cpu,host=a,dc=y v=1"] },
+    "no data reaches alert3",
+  ],
+  [
+    "field, except on one host, while another fires",
+    streamRule("cpu", KEEP),
+    { lines: [...hosts("v=1", "a", "b"), ...hosts("v=99", "c")] },
+    { lines: [...hosts("v=1", "a"), ...hosts("w=1", "b", "c")] },
+    'no data for "v" in 2 of 3 series',
+  ],
+  [
+    "field of an aggregate",
+    streamRule("cpu", KEEP).replace(
+      "|alert",
+      "|window().period(1m).every(1m)|max('v').as('v')|alert",
+    ),
+    CPU,
+    { lines: hosts("w=1", "a") },
+    'no data for "v"',
+  ],
+  [
+    "InfluxQL result",
+    queryRule("query", INFLUXQL),
+    { series: { [INFLUXQL]: 2 } },
+    {},
+    "query1 returns no data",
+  ],
+  ["Flux result", queryRule("queryFlux", FLUX), { series: { [FLUX]: 2 } }, {}, "returns no data"],
+  [
+    "metric, while one series fires",
+    promRule('load{job="a"} > 9'),
+    { series: { 'load{job="a"}': 3, 'load{job="a"} > 9': 1 } },
+    {},
+    'no series matches load{job="a"}',
+  ],
+])("a rule that loses its %s", (_, script, before, after, reason) => {
+  test("is reported after a quarter of an hour, also across restarts, until data returns", async () => {
+    const site = new Site({ r: script });
+    await site.run(20 * MINUTE, before);
+    expect(site.status("r")).toMatchObject({ state: "working", reason: "" });
+    site.restart(2 * HOUR);
+    await site.run(14 * MINUTE, after);
+    expect(site.reported.size).toBe(0);
+    await site.run(5 * MINUTE, after);
+    const { issues } = site;
+    expect(Object.values(issues)).toEqual([expect.stringMatching(/^The rule r has had no usable/)]);
+    expect(Object.values(issues)[0]).toContain(reason);
+    expect(site.status("r")).toMatchObject({ state: "lost-data", lastMs: expect.any(Number) });
+    site.restart();
+    await site.run(MINUTE, after);
+    expect(Object.keys(site.issues)).toEqual(Object.keys(issues));
+    await site.run(5 * MINUTE, before);
+    expect([site.issues, site.status("r").state]).toEqual([{}, "working"]);
+  });
+});
+
+test("an edit keeps the time of the last input, and an edit with a typo loses the data", async () => {
+  const site = new Site({ edited: streamRule("cpu"), typo: streamRule("other") });
+  await site.run(12 * MINUTE, CPU);
+  const { lastMs } = site.status("edited");
+  await site.edit("typo", streamRule("otter"));
+  await site.run(10 * MINUTE, NO_CPU);
+  await site.edit("edited", streamRule("cpu", ".stateChangesOnly()"));
+  await site.run(6 * MINUTE, NO_CPU);
+  expect(site.status("edited")).toMatchObject({ state: "lost-data", lastMs });
+  expect(site.status("typo").state).toBe("lost-data");
+});
+
+test("rules that lose their data together share an alert, and a later loss gets its own", async () => {
+  const site = new Site({ a: promRule("x > 1"), b: promRule("y > 1"), c: promRule("z > 1") });
+  await site.run(20 * MINUTE, { series: { x: 1, y: 1, z: 1 } });
+  await site.run(20 * MINUTE, { series: { z: 1 } });
+  expect(site.issues).toEqual({ "input:lost:x": expect.stringContaining("rules a, b have") });
+  await site.run(20 * MINUTE, { series: { x: 1 } });
+  expect(site.issues).toEqual({
+    "input:lost:x": expect.stringContaining("rule b has"),
+    "input:lost:z": expect.stringContaining("rule c has"),
+  });
+});
+
+test("the rules of a silent database share its alert, and none follows when it returns", async () => {
+  const site = new Site({ a: streamRule("cpu"), b: streamRule("other") });
+  await site.run(12 * MINUTE, CPU);
+  await site.run(16 * MINUTE, {});
+  await site.run(2 * MINUTE, NO_CPU);
+  await site.run(10 * MINUTE, CPU);
+  expect(site.issues).toEqual({});
+  expect([...site.reported]).toEqual([
+    ['input:"db"."rp"', expect.stringMatching(/^No points received .* Rules without data: a, b$/)],
+  ]);
+});
+
+test("input that is optional, that a deadman watches, or that only some series have is not lost", async () => {
+  const site = new Site({
+    optional: streamRule("cpu", ".optionalInput()"),
+    resolving: streamRule("cpu", ".missingData('resolve')"),
+    deadman: "stream|from().measurement('cpu')|deadman(0.0, 1m)",
+    annotated: promRule("x > 1", ".annotation('kapacitor_input', 'optional')"),
+    sparse: streamRule("gpu", KEEP),
+  });
+  const gpus = ["gpu,host=a v=1", "gpu,host=b w=1", "gpu,host=c w=1"];
+  await site.run(20 * MINUTE, { lines: [...CPU.lines, ...gpus], series: { x: 1 } });
+  await site.run(25 * MINUTE, { lines: gpus });
+  expect(site.reported.size).toBe(0);
+});
+
+test("a failing source is no lost input, and does not end the alert of one", async () => {
+  const site = new Site({ prom: promRule("x > 1"), influx: queryRule("query", INFLUXQL) });
+  await site.run(20 * MINUTE, { series: { x: 1, [INFLUXQL]: 1 } });
+  await site.run(30 * MINUTE, { isDown: true });
+  expect([site.reported.size, site.status("prom").state]).toEqual([0, "failing"]);
+  await site.run(20 * MINUTE, {});
+  await site.run(5 * MINUTE, { isDown: true });
+  expect(Object.keys(site.issues)).toEqual(["input:lost:x", "input:lost:task:influx"]);
+});
+
+test("a selector that never matched, and empty results, show in the status and raise nothing", async () => {
+  const site = new Site(
+    {
+      raid: promRule("raid > 1"),
+      sql: queryRule("querySQL", "SELECT 1"),
+      logs: promRule('rate({app="a"}[5m]) > 1', ".cluster('loki')"),
+    },
+    { silentMs: 2 * MINUTE, minMs: 0 },
+  );
+  await site.run(5 * MINUTE, { series: { "SELECT 1": 1 } });
+  await site.run(10 * MINUTE, {});
+  expect(site.reported.size).toBe(0);
+  expect(["raid", "sql", "logs"].map((id) => site.status(id))).toMatchObject([
+    { state: "never-had-data", reason: "no series matches raid" },
+    { state: "working", reason: "no rows" },
+    { state: "working", reason: "no rows" },
+  ]);
+  const unfed = site.members[0].watch.query({ neverHadData: true, examples: 0 });
+  expect(unfed.map(({ task }) => task)).toEqual(["raid"]);
+});
+
+test("data on any member counts, and all members report its loss under one ID", async () => {
+  const site = new Site({ r: streamRule("cpu") }, {}, 3);
+  const [first, second] = site.members;
+  await site.run(12 * MINUTE, CPU, [first]);
+  await site.run(30 * MINUTE, CPU, [second]);
+  expect([site.reported.size, site.status("r", first).state]).toEqual([0, "working"]);
+  site.members.splice(1, 1);
+  await site.run(17 * MINUTE, NO_CPU);
+  const ids = site.members.map(({ watch }) => watch.issues.lost.map(({ name }) => name));
+  expect(ids).toEqual([["lost:db:cpu"], ["lost:db:cpu"]]);
+});
+
+describe("without report-lost-input", () => {
+  const RELEASED = { reportsLoss: false, silentMs: 30 * MINUTE };
+  const sent = (site: Site) => site.members[0].watch.issues.silent.map(({ message }) => message);
+
+  test("a database is reported after silent-after, unless no task reads it", async () => {
+    const site = new Site({ r: streamRule("cpu") }, RELEASED);
+    await site.members[0].t.write("m v=1", { db: "unused" });
+    await site.run(12 * MINUTE, CPU);
+    await site.run(29 * MINUTE, {});
+    expect(sent(site)).toEqual([]);
+    await site.run(MINUTE, {});
+    expect(sent(site)).toEqual(['No points received for "db"."rp" in the last 30 min']);
+  });
+
+  test("tasks whose measurement never arrives are reported with the cause", async () => {
+    const scripts = { a: streamRule("cpuu"), b: streamRule("cpuu"), c: streamRule("mem") };
+    const site = new Site({ ...scripts, d: streamRule("mem", ".optionalInput()") }, RELEASED);
+    await site.members[0].t.write("mem v=1", { db: "wrong" });
+    await site.run(31 * MINUTE, {});
+    expect(site.issues).toMatchObject({
+      'input:"db"."rp"': expect.stringContaining("nothing writes to it"),
+      "task:c": expect.stringContaining('points of "mem" come to "wrong"."rp"'),
+    });
+    site.restart();
+    await site.run(MINUTE, CPU);
+    expect(sent(site)).toEqual([
+      'The tasks a, b receive no data: no points of "cpuu" have come; did you mean "cpu"?',
+      'The task c receives no data: no points of "mem" have come',
+    ]);
+  });
+
+  test("while another member gets the data, only a member with its own subscription reports", async () => {
+    const site = new Site({ r: streamRule("cpu") }, RELEASED, 2);
+    site.subscription = { cause: "unreachable", isOwn: false };
+    await site.run(31 * MINUTE, CPU, [site.members[1]]);
+    expect(site.reported.size).toBe(0);
+    site.subscription.isOwn = true;
+    await site.run(MINUTE, CPU, [site.members[1]]);
+    expect(sent(site)).toEqual([expect.stringMatching(/reads: unreachable$/)]);
+  });
+});

@@ -1,0 +1,160 @@
+/** Members with an engine and an input watch on virtual time, and the sources that they query. */
+
+import { InputWatch } from "#health/inputs/input-watch.ts";
+import { logTo } from "#lib/log.ts";
+import { loadSelectorNeeds } from "#rules/promql/selectors.ts";
+import { SelectorProbes } from "#sources/selector-probes.ts";
+import { TestEngine, taskOf } from "#test/support/engine.ts";
+import { seriesOf } from "#test/support/fake-ports.ts";
+import { MemoryStore } from "#test/support/memory-store.ts";
+
+export const MINUTE = 60_000;
+export const HOUR = 60 * MINUTE;
+/** A Monday at noon. */
+const START_MS = Date.UTC(2026, 0, 5, 12);
+const SETTINGS = {
+  silentMs: 24 * HOUR,
+  minMs: 15 * MINUTE,
+  reportsLoss: true,
+  reportsFaults: false,
+  misdirectedMs: 10 * MINUTE,
+  ownDatabase: "_kapacitor",
+};
+const needsOf = await loadSelectorNeeds(({ cluster }) => cluster === "loki");
+
+/** What the sources have at one moment. */
+export interface Data {
+  /** Line protocol, without timestamps. */
+  readonly lines?: readonly string[];
+  /** The number of series that each selector, PromQL rule, or query of another language finds. */
+  readonly series?: Readonly<Record<string, number>>;
+  readonly isDown?: boolean;
+}
+
+export class Site {
+  readonly members: Member[];
+  readonly scripts = new Map<string, string>();
+  readonly settings;
+  /** Every message that any member has reported so far, by alert ID. */
+  readonly reported = new Map<string, string>();
+  subscription;
+  data: Data = {};
+  nowMs = START_MS;
+
+  constructor(scripts: Readonly<Record<string, string>>, settings = {}, size = 1) {
+    this.settings = { ...SETTINGS, ...settings };
+    for (const [id, script] of Object.entries(scripts)) this.scripts.set(id, script);
+    this.members = Array.from({ length: size }, () => new Member(this));
+  }
+
+  /** Only the members in `fed` get the points. */
+  async run(ms: number, data: Data | ((now: Date) => Data), fed = this.members): Promise<void> {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.nowMs += MINUTE / 2) {
+      this.data = typeof data === "function" ? data(new Date(this.nowMs)) : data;
+      for (const member of this.members) {
+        const { lines = [] } = this.data;
+        if (lines.length > 0 && fed.includes(member)) await member.t.write(lines.join("\n"));
+        member.t.clock.advance(MINUTE / 2);
+      }
+      await new Promise(setImmediate);
+      for (const [id, message] of Object.entries(this.issues)) this.reported.set(id, message);
+    }
+  }
+
+  get issues(): Record<string, string> {
+    const all = this.members.flatMap(({ watch: { issues } }) => [...issues.silent, ...issues.lost]);
+    return Object.fromEntries(all.map(({ kind, name, message }) => [`${kind}:${name}`, message]));
+  }
+
+  status(task: string, member = this.members[0]) {
+    return member.watch.query({ tasks: [task], examples: 0 })[0]?.input;
+  }
+
+  async edit(id: string, script: string): Promise<void> {
+    this.scripts.set(id, script);
+    for (const member of this.members)
+      await member.t.engine.replace(id, () => member.startTask(id));
+  }
+
+  /** Kills all members, and starts them again after `downMs`. */
+  restart(downMs = 0): void {
+    this.nowMs += downMs;
+    this.members.forEach(({ store }, i) => {
+      this.members[i] = new Member(this, store);
+    });
+  }
+}
+
+class Member {
+  readonly t: TestEngine;
+  readonly watch: InputWatch;
+  readonly store: MemoryStore;
+  readonly #site: Site;
+
+  constructor(site: Site, store = new MemoryStore()) {
+    this.#site = site;
+    this.store = store;
+    this.t = new TestEngine({ start: { ms: site.nowMs, ns: 0 } });
+    const { clock, engine, outside } = this.t;
+    const open = ({ text }) => ({
+      sources: [],
+      run: (_range, take) => answer(text, site.data, clock.now().ms, take),
+    });
+    Object.assign(outside.queries, { query: open, flux: open, prom: open, sql: open });
+    for (const id of site.scripts.keys()) this.startTask(id);
+    const others = () => (site.members ?? []).filter((member) => member !== this);
+    this.watch = new InputWatch({
+      clock,
+      store,
+      log: logTo((entry) => site.reported.set("log", String(entry.fields["err"]))),
+      settings: site.settings,
+      rules: engine.rules,
+      probes: new SelectorProbes(outside.queries, clock),
+      loadNeeds: async () => needsOf,
+      ingress: () => engine.ingress(),
+      task: (id) => (site.scripts.has(id) ? {} : undefined),
+      askMembers: async (ids) => others().map(({ watch }) => watch.historiesOf(ids)),
+    });
+    const isFed = (id: string) => others().some(({ t }) => t.engine.rules.sample(id)?.received);
+    this.watch.start({
+      problemOf: () => "",
+      subscription: () => site.subscription,
+      fedTasks: async (ids) => new Set(ids.filter(isFed)),
+    });
+  }
+
+  startTask(id: string) {
+    const script = this.#site.scripts.get(id);
+    const type = script.startsWith("batch") ? "batch" : "stream";
+    const outcome = this.t.engine.start(taskOf(id, script, {}, type));
+    if (outcome.kind === "refused") throw new Error(outcome.error);
+    return outcome;
+  }
+}
+
+async function answer(text: string, { series = {}, isDown }: Data, ms: number, take) {
+  if (isDown) throw new Error("connection refused");
+  const one = (tags, value: number) =>
+    take(
+      seriesOf({
+        name: "m",
+        tags,
+        columns: ["time", "value"],
+        values: [[new Date(ms).toISOString(), value]],
+      }),
+    );
+  const probes = [...text.matchAll(/count\((.*?)\), "(\w+)", "(\d+)"/g)];
+  for (const [, selector, label, index] of probes)
+    if (series[selector]) await one({ [label]: index }, series[selector]);
+  for (let i = 0; i < (series[text] ?? 0); i++) await one({ host: `h${i}` }, 92);
+  return { isWhole: true, remarks: [] };
+}
+
+export const streamRule = (measurement: string, alert = "", from = ""): string =>
+  `stream|from().measurement('${measurement}')${from}.groupBy('host')|alert().crit(lambda: "v" > 90)${alert}`;
+
+export const promRule = (query: string, more = ""): string =>
+  `batch|queryProm('${query}').every(1m)${more}|alert().crit(lambda: TRUE)`;
+
+export const queryRule = (node: string, query: string, threshold = 95): string =>
+  `batch|${node}('${query}').every(1m)|alert().crit(lambda: "value" > ${threshold})`;
