@@ -29,6 +29,7 @@ import {
 } from "./read-file.ts";
 import { impliedSettings, sectionsText } from "./recommended.ts";
 import { isDisabled, type Section, sectionProblems } from "./section.ts";
+import { resolveSilentAfter } from "./sections/core.ts";
 import { resolveDataPaths, rootPaths } from "./sections/data-paths.ts";
 import { globals } from "./sections/globals.ts";
 import { applyInstance } from "./sections/instance.ts";
@@ -100,8 +101,7 @@ export function loadConfig(options: LoadOptions, impliedText = ""): LoadedConfig
   const selected = sectionsText(impliedSettings(Object(draft.get(""))["defaults"]));
   if (selected !== impliedText) return loadConfig(options, selected);
   applyFlags(draft, options.flags ?? {});
-  if (isSet("alert", "silent-after"))
-    Object.assign(Object(draft.get("alert")), { "silent-after-min": 0 });
+  resolveSilentAfter(Object(draft.get("alert")), (key) => isSet("alert", key));
   const moved = resolveDataPaths(draft, { isSet, exists: options.exists ?? (() => false) });
   const isOn = ({ section, index }: DisabledElementError): boolean =>
     !isDisabled(draftElements(draft, section)[index]);

@@ -29,5 +29,6 @@ export const SELECTORS_PER_PROBE = 50;
 /** The number of probe queries that a Prometheus gets in one round, which is usually 30 seconds. */
 export const PROBE_QUERIES_MAX = 10;
 
-/** How long `apply` waits for one set of probes, in ms. */
-export const PROBE_NOW_MS = 3_000;
+/** How long `apply` waits for one probe query, and for all of one kind, in ms. */
+export const PROBE_NOW_MS = 2_000;
+export const PROBES_NOW_MS = 10_000;

@@ -7,7 +7,13 @@ import type { BatchSource, PromSpec, ResultSeries } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { makeSeries } from "#model/series.ts";
-import { PROBE_NOW_MS, PROBE_QUERIES_MAX, SELECTORS_PER_PROBE } from "./limits.ts";
+import {
+  PROBE_NOW_MS,
+  PROBE_QUERIES_MAX,
+  PROBES_NOW_MS,
+  PROM_CHECK_PAUSE_MS,
+  SELECTORS_PER_PROBE,
+} from "./limits.ts";
 
 /** Where a rule's query goes, and how far into the past it looks. */
 export interface ProbeSource extends Omit<PromSpec, "text"> {
@@ -42,6 +48,8 @@ export class SelectorProbes {
   readonly #stop = new AbortController();
   /** The sources with queries in flight. One that hangs does not delay the others. */
   readonly #busy = new Set<string>();
+  /** After a timeout, `countNow` skips a source, because many rules may be saved in a row. */
+  readonly #slowUntilMs = new Map<string, number>();
 
   constructor(queries: Pick<BatchSource, "prom">, clock: Clock) {
     this.#queries = queries;
@@ -86,10 +94,19 @@ export class SelectorProbes {
   ): Promise<ReadonlyMap<string, number>> {
     const startMs = this.#clock.monoMs();
     const probes = [...new Set(expressions)].map((one) => this.#probeOf(source, one));
-    const late = new AbortController();
-    const cancel = this.#clock.after(PROBE_NOW_MS, () => late.abort(new Error("timed out")));
-    for (const batch of batchesOf(probes)) if (!(await this.#send(batch, late.signal))) break;
-    cancel();
+    for (const batch of batchesOf(probes)) {
+      const nowMs = this.#clock.monoMs();
+      const isSlow = nowMs < (this.#slowUntilMs.get(source.cluster) ?? -Infinity);
+      if (isSlow || nowMs - startMs > PROBES_NOW_MS) break;
+      const late = new AbortController();
+      const cancel = this.#clock.after(PROBE_NOW_MS, () => {
+        this.#slowUntilMs.set(source.cluster, this.#clock.monoMs() + PROM_CHECK_PAUSE_MS);
+        late.abort(new Error("timed out"));
+      });
+      const hasWorked = await this.#send(batch, late.signal);
+      cancel();
+      if (!hasWorked) break;
+    }
     return new Map(
       probes.flatMap(({ selector, result }) =>
         result !== undefined && result.atMs >= startMs ? [[selector, result.count]] : [],

@@ -588,3 +588,11 @@ test("an enabled Kafka receiver with Kerberos is reported", () => {
     expect.stringContaining("(Kerberos) is not supported"),
   ]);
 });
+
+test.each([
+  ["", 900e9],
+  ['silent-after = "24h"', 0],
+  ['silent-after = "1h"\nsilent-after-min = "5m"', 0],
+])("with %p in [alert], the shortest wait that follows a rule's rhythm is %d ns", (text, ns) => {
+  expect(load(`[alert]\n${text}`).alert["silent-after-min"]).toBe(ns);
+});

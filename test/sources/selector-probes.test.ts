@@ -49,3 +49,17 @@ test("a selector that the server rejects does not keep the others unknown", asyn
 test("a partial result does not prove that a selector is empty", async () => {
   expect(await prober(false).round(["a"])).toEqual([undefined]);
 });
+
+test("a server that hangs delays only the first of several rules that are saved in a row", async () => {
+  const clock = new VirtualClock();
+  let asked = 0;
+  const run = (_range, _take, signal) => {
+    asked++;
+    return new Promise((_, reject) => signal.addEventListener("abort", reject));
+  };
+  const probes = new SelectorProbes({ prom: () => ({ run }) }, clock);
+  const first = probes.countNow(SOURCE, ["a"]);
+  clock.advance(2_000);
+  expect([await first, await probes.countNow(SOURCE, ["b"])]).toEqual([new Map(), new Map()]);
+  expect(asked).toBe(1);
+});

@@ -8,6 +8,20 @@ import { defineSection, inSection } from "../section.ts";
 import { advertiseProblem, byteSize, isWebAddress } from "./shared.ts";
 import { isCipherSuite, isTlsVersion } from "./tls-names.ts";
 
+const SILENT_AFTER = 24 * HOUR;
+
+/**
+ * An explicit `silent-after` replaces the wait that follows a rule's rhythm. A printed configuration
+ * has both keys, so the default beside an explicit `silent-after-min` does not.
+ */
+export function resolveSilentAfter(
+  alert: Record<string, unknown>,
+  isSet: (key: string) => boolean,
+): void {
+  const isPrinted = alert["silent-after"] === SILENT_AFTER && isSet("silent-after-min");
+  if (isSet("silent-after") && !isPrinted) alert["silent-after-min"] = 0;
+}
+
 export const alert = defineSection({
   name: "alert",
   doc: "Alert delivery, alert history and self-monitoring.",
@@ -61,7 +75,7 @@ export const alert = defineSection({
     "report-unreached": flag(false, {
       doc: "Send a daily summary of critical alerts that reach nobody, and a health alert about rejected posts of alerts. Otherwise both are only listed. Also fail the heartbeat while a health alert cannot reach anybody.",
     }),
-    "silent-after": duration(24 * HOUR, {
+    "silent-after": duration(SILENT_AFTER, {
       doc: "Raise a health alert when a task, or a database that it reads, has had no data for this long. 0 disables the check.",
     }),
     "silent-after-min": duration(15 * MINUTE, {

@@ -100,7 +100,10 @@ export class StatusReader implements RuleStatuses, InputSamples {
   /** Where some series are unusable, those that have stopped do not count as usable. */
   #useOf(task: Task, alert: RunningNode): SeriesUse {
     const { status } = alert;
-    const faults = [...faultsUpTo(alert, task.pipeline.nodes)].map(([, fault]) => fault);
+    const { nodes } = task.pipeline;
+    if (nodes.every(({ knownFaults }) => knownFaults === undefined))
+      return { usable: status?.size ?? 0, unusable: 0, reason: "", isFailing: false };
+    const faults = [...faultsUpTo(alert, nodes)].map(([, fault]) => fault);
     const silent = faults.length === 0 ? [] : this.#silentOf(task).find(this.#clock.monoMs());
     const staleMs = this.#clock.now().ms - FAULT_STALE_MS - task.graceMs;
     const current = faults.filter(({ lastMs }) => lastMs >= staleMs);

@@ -157,9 +157,11 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
     const slice = new TimeSlice(clock);
     const tasks: WatchedRule[] = [];
     for (const id of rules.running()) {
-      if (this.#needsOf === undefined && rules.sample(id)?.inputs.some(({ prom }) => prom))
+      let sample = rules.sample(id);
+      if (this.#needsOf === undefined && sample?.inputs.some(({ prom }) => prom)) {
         await this.#loadNeeds();
-      const sample = rules.sample(id);
+        sample = rules.sample(id);
+      }
       const rule = sample && sample.inputs.length > 0 ? this.#observe(sample) : undefined;
       if (rule !== undefined) tasks.push(rule);
       if (slice.isDue) await slice.yieldIfDue();
