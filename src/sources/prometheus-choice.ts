@@ -51,6 +51,12 @@ export class PrometheusChoice {
     return this.#defaults.get(this.#ages.oldest(types, (type) => type)[0] ?? "");
   }
 
+  /** True if the query goes to a log store. */
+  isForLogs(name: string, query: string): boolean {
+    const entry = this.find(name, query);
+    return entry !== undefined && (isLogStore(entry.type) || isUntypedLoki(entry));
+  }
+
   /** Like `find`, but throws if there is no such entry. */
   get(name: string, query: string): PrometheusConfig {
     const entry = this.find(name, query);
@@ -62,11 +68,14 @@ export class PrometheusChoice {
   }
 }
 
+function isUntypedLoki({ type, url }: PrometheusConfig): boolean {
+  return type === "prometheus" && /\/loki\/*$/.test(url);
+}
+
 function defaultsOf(entries: Entries): Map<string, PrometheusConfig> {
   const defaults = new Map<string, PrometheusConfig>();
   for (const entry of entries) {
-    const isUntypedLoki = entry.type === "prometheus" && /\/loki\/*$/.test(entry.url);
-    for (const type of isUntypedLoki ? [entry.type, UNTYPED_LOKI] : [entry.type])
+    for (const type of isUntypedLoki(entry) ? [entry.type, UNTYPED_LOKI] : [entry.type])
       if (entry.default || !defaults.has(type)) defaults.set(type, entry);
   }
   return defaults;

@@ -158,6 +158,7 @@ export interface LocalTasks {
   runsOf(tasks: readonly string[]): string;
   /** Returns the status of this member's rules. */
   statusOf(query: StatusQuery): string;
+  inputsOf(tasks: readonly string[]): string | undefined;
 }
 
 export type TaskQuery =

@@ -1,11 +1,9 @@
 /** Opens the watch over the inputs of rules. Self-monitoring starts it. */
 
 import { milliseconds } from "#config/cluster-settings.ts";
-import { findPrometheus } from "#config/sections/prometheus.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
 import { InputWatch } from "#health/inputs/input-watch.ts";
 import type { Closers } from "#lib/closers.ts";
-import { isLogStore } from "#lib/formats/log-queries.ts";
 import type { RuleFeature } from "#rules/feature.ts";
 import { promqlAdvisories } from "#rules/promql/advisories.ts";
 import { loadSelectorNeeds } from "#rules/promql/selectors.ts";
@@ -26,14 +24,14 @@ interface RuleInputsDeps {
 }
 
 export function openRuleInputs(
-  { run: { clock }, store, config, overrides }: Base,
-  { engine: { engine, services, options }, tasks, shared }: RuleInputsDeps,
+  { run: { clock }, store, config }: Base,
+  { engine: { engine, services, options, outside }, tasks, shared }: RuleInputsDeps,
   closers: Closers,
 ): RuleInputs {
   const { alert } = config;
   const probes = new SelectorProbes(services.queries, clock);
-  const isLogQuery = ({ cluster }: PromSpec): boolean =>
-    isLogStore(findPrometheus(overrides.current(), cluster)?.type ?? "");
+  const isLogQuery = ({ cluster, text }: PromSpec): boolean =>
+    outside.prometheus.choice.isForLogs(cluster, text);
   const inputWatch = new InputWatch({
     clock,
     store,

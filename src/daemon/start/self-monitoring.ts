@@ -131,7 +131,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       failingSeriesCheck(parts, tasks),
     ],
     unreached: [(nowMs) => parts.rejectedAlerts.check(nowMs), summaryCheck(parts)],
-    lostInput: [() => ruleInputs().lost],
+    lostInput: [redetectsIn(2 * MINUTE_MS, () => ruleInputs().lost)],
   });
   parts.health.reporter.start(watch);
   closers.push(() => parts.health.reporter.close());

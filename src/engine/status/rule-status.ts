@@ -97,7 +97,7 @@ export interface SeriesUse {
 }
 
 /** The counters of a running task's inputs at one moment. */
-export interface InputSample extends Omit<TaskWork, "errors"> {
+export interface InputSample extends Omit<TaskWork, "errors" | "hasQueried"> {
   readonly stateId: string;
   readonly startedMs: number;
   /** True if the task has an alert node, and if all of those have `.optionalInput()`. */

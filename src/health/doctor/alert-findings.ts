@@ -22,7 +22,11 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
     async examine() {
       const [report, open] = await Promise.all([doctor.examine(), deps.openAlerts.all()]);
       const { notes: listed, problems } = healthFindings(open);
-      const notes = [...listed, ...(deps.healthLosses?.() ?? []).map(lossFinding), ...(await unfedRuleFindings(deps.clusterTasks))];
+      const notes = [
+        ...listed,
+        ...(deps.healthLosses?.() ?? []).map(lossFinding),
+        ...(await unfedRuleFindings(deps.clusterTasks)),
+      ];
       const orphans = await orphanFindings(open, deps.orphans);
       return {
         ...report,
