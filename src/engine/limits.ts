@@ -279,3 +279,6 @@ export const CURSOR_AHEAD_MS_MAX = 60_000;
 
 /** How long a rule reports the periods that it has skipped, in ms. */
 export const SKIPPED_PERIODS_SHOWN_MS = 3_600_000;
+
+/** A rule that reads periods reports a lag of more than this, in ms. */
+export const PERIOD_LAG_SHOWN_MS = 300_000;

@@ -1,7 +1,11 @@
 /** Chooses the `[[prometheus]]` entry of a query by its name, or else by the query's language. */
 
 import type { DaemonConfig } from "#config/daemon-config.ts";
-import { builtInPrometheus, type PrometheusConfig } from "#config/sections/prometheus.ts";
+import {
+  builtInPrometheus,
+  isUnconfigured,
+  type PrometheusConfig,
+} from "#config/sections/prometheus.ts";
 import { isLogStore, languagesOf } from "#lib/formats/log-queries.ts";
 import { SourceAges, type SourceAgesDeps } from "./source-ages.ts";
 
@@ -15,6 +19,8 @@ export class PrometheusChoice {
   readonly #ages: SourceAges;
   #configured: Entries | undefined;
   #entries: Entries = [];
+  /** The types that are configured or in use. */
+  #added: readonly string[] = [];
   /** The default entry of each type. */
   #defaults = new Map<string, PrometheusConfig>();
 
@@ -33,9 +39,20 @@ export class PrometheusChoice {
     const builtIn = builtInPrometheus(prometheus);
     this.#entries = builtIn === undefined ? enabled : [...enabled, builtIn];
     this.#defaults = defaultsOf(this.#entries);
-    const dormant = ["prometheus", ...prometheus.map(({ type }) => type)];
-    this.#ages.update([...defaultsOf(enabled).keys()], dormant);
+    this.#added = isUnconfigured(prometheus) ? [] : [...defaultsOf(enabled).keys()];
+    this.#recordAges(this.#added);
     return this.#entries;
+  }
+
+  /** The built-in Prometheus counts as added when a rule first uses it, because it may not exist. */
+  recordUse({ type }: PrometheusConfig): void {
+    if (this.#added.includes(type)) return;
+    this.#added = [...this.#added, type];
+    this.#recordAges(this.#added);
+  }
+
+  #recordAges(types: readonly string[]): void {
+    this.#ages.update(types, ["prometheus", ...(this.#configured ?? []).map(({ type }) => type)]);
   }
 
   /**

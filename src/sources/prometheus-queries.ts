@@ -89,11 +89,13 @@ export class PrometheusQueries {
   /** Throws `Error` when no such element is enabled. */
   open(spec: PromSpec): OpenPromQuery {
     const { clock } = this.#options;
-    const find = (): PrometheusConfig => this.choice.get(spec.cluster, spec.text);
-    const client = this.#runner.open(this.#finder(spec));
+    const find = this.#finder(spec);
+    const client = this.#runner.open(find);
+    const first = find().element;
+    this.choice.recordUse(first);
     return {
       source: client.source,
-      readsPeriods: isLogStore(find().type),
+      readsPeriods: isLogStore(first.type),
       run: async (range, take, stop) => {
         const status = await client.run(
           ({ element }) =>
@@ -264,7 +266,8 @@ export class PrometheusQueries {
       return undefined;
     const loki = this.choice.find("loki", text);
     const chosen = this.choice.find("", text);
-    const hasBoth = loki !== undefined && this.databases.some((name) => name !== loki.name);
+    const hasBoth =
+      loki !== undefined && (chosen !== loki || this.databases.some((name) => name !== loki.name));
     return hasBoth && chosen !== undefined ? this.#sourceOf(chosen).title : undefined;
   }
 

@@ -43,7 +43,7 @@ test.each([
 });
 
 test.each([
-  ["the built-in Prometheus", ["", LOKI], ["default", "default", "logs"]],
+  ["no source", ["", LOKI], ["default", "logs", "logs"]],
   ["a Prometheus", [METRICS, LOKI + METRICS], ["metrics", "metrics", "logs"]],
   ["a Loki", [LOKI, METRICS + LOKI], ["metrics", "logs", "logs"]],
   ["both", [LOKI + METRICS], ["metrics", "metrics", "logs"]],
@@ -55,6 +55,15 @@ test.each([
 ])("queries stay with their source on a server that began with %s", (_, texts, expected) => {
   const adapters = after(...texts);
   expect([PROMQL, BOTH, LOGQL].map((text) => sourceOf(adapters, text))).toEqual(expected);
+});
+
+test("a query stays with the built-in Prometheus once a rule has used it", () => {
+  let config = configOf();
+  const adapters = new EngineAdapters({ clock, log, config: () => config });
+  const query = adapters.queries.prom({ text: BOTH, cluster: "" });
+  config = configOf(LOKI);
+  expect(query.source().id).toBe("default");
+  expect(adapters.prometheus.ambiguousChoice({ text: BOTH, cluster: "" })).toContain("default");
 });
 
 test("a log query goes to no source of another language, unless it names one", () => {

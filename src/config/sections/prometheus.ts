@@ -106,3 +106,7 @@ export function builtInPrometheus(
   const isKept = elements.every(({ name, type }) => isLogStore(type) && name !== BUILT_IN.name);
   return isKept && elements.length > 0 ? BUILT_IN : undefined;
 }
+
+export function isUnconfigured(elements: readonly PrometheusConfig[]): boolean {
+  return Bun.deepEquals(elements, [BUILT_IN]);
+}

@@ -14,6 +14,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { LogFields } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import { setsMissingData } from "../alert-node/alert-options.ts";
 import { groupSeries } from "../groups/series-edit.ts";
 import {
@@ -25,7 +26,12 @@ import {
   type SourceQuery,
   type TakeSeries,
 } from "../io-ports.ts";
-import { QUERY_RETRY_FIRST_MS, QUERY_RETRY_MAX_MS, SKIPPED_PERIODS_SHOWN_MS } from "../limits.ts";
+import {
+  PERIOD_LAG_SHOWN_MS,
+  QUERY_RETRY_FIRST_MS,
+  QUERY_RETRY_MAX_MS,
+  SKIPPED_PERIODS_SHOWN_MS,
+} from "../limits.ts";
 import type { Counter, NodeContext } from "../node.ts";
 import type { Evaluation } from "../prometheus/rule-report.ts";
 import { ForwardingNode, type NodeInput } from "../receiver.ts";
@@ -262,7 +268,7 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
   reportSkipped(count: number, message: string): void {
     this.#skipped.value += count;
     this.ticks.missed += count;
-    this.#context.error("skipped periods", message);
+    this.#context.error("periods were not evaluated", `the query ${message}`);
     this.#lastSkip = { message, atMs: this.#context.services.clock.monoMs() };
   }
 
@@ -352,7 +358,9 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
     return this.#plan.open.source?.();
   }
 
-  get skipped(): string {
+  get periodProblem(): string {
+    const lagMs = this.#isIncomplete ? 0 : (this.#periods?.lagMs ?? 0);
+    if (lagMs > PERIOD_LAG_SHOWN_MS) return `is ${Math.floor(lagMs / MINUTE_MS)} minutes behind`;
     const { message = "", atMs = 0 } = this.#lastSkip ?? {};
     return this.#context.services.clock.monoMs() - atMs < SKIPPED_PERIODS_SHOWN_MS ? message : "";
   }

@@ -35,6 +35,8 @@ export interface PeriodReader {
 export class EveryPeriod {
   /** True while an earlier tick keeps a due tick waiting. */
   isBehind = false;
+  /** The age of the tick that is being read while the rule is behind, in ms. */
+  lagMs = 0;
   readonly #cursor: PeriodCursor;
   readonly #reader: PeriodReader;
   readonly #context: NodeContext;
@@ -58,7 +60,7 @@ export class EveryPeriod {
       const tick = this.#cursor.next();
       if (tick === undefined) return;
       const waitMs = tick.ms + delayMs - now.ms;
-      this.isBehind &&= waitMs <= 0;
+      if (waitMs > 0) [this.isBehind, this.lagMs] = [false, 0];
       if (waitMs > 0) await this.#pause(Math.min(waitMs, SCHEDULE_WAIT_MS_MAX));
       else await this.#readPeriod(tick);
     }
@@ -76,6 +78,7 @@ export class EveryPeriod {
       const nowMs = clock.now().ms;
       const following = this.#cursor.next(tick);
       this.isBehind = following !== undefined && following.ms <= nowMs;
+      this.lagMs = this.isBehind ? nowMs - tick.ms : 0;
       // As for other rules, there is one error per tick.
       const countsError = nowMs >= countAtMs;
       if (countsError) countAtMs = this.#cursor.next(clock.now())?.ms ?? Infinity;
@@ -112,10 +115,14 @@ export class EveryPeriod {
     const { from } = this.#skipped?.to.ms === skipped.from.ms ? this.#skipped : skipped;
     this.#skipped = { ...skipped, from };
     const [start, end] = [from, skipped.to].map(({ ms, ns }) => formatTime(ms, ns));
-    this.#reader.reportSkipped(skipped.count, `the rows from ${start} to ${end}: ${why}`);
+    this.#reader.reportSkipped(
+      skipped.count,
+      `has skipped the rows from ${start} to ${end}: ${why}`,
+    );
   }
 
   #pause(ms: number): Promise<void> {
+    if (!this.#reader.isStopped) this.#cursor.renewMark();
     return new Promise((resolve) => void this.#context.after(ms, resolve));
   }
 }

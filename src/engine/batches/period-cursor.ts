@@ -74,6 +74,13 @@ export class PeriodCursor {
     this.#share();
   }
 
+  /** A member that the task has moved away from marks it as stopped, although it still runs here. */
+  renewMark(): void {
+    const { services, task, definition } = this.#context;
+    const mark = services.periods?.get(task.id, definition.name);
+    if (mark === undefined || mark.stoppedMs !== undefined) this.#share();
+  }
+
   /** The tick after `tick`, by default the oldest that is owed. It may be in the future. */
   next(tick = this.#last): Time | undefined {
     return this.#times(tick, sharedPhaseOf(this.#context));

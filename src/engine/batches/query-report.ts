@@ -7,8 +7,8 @@ export interface QueryReport {
   source(): SourceName | undefined;
   /** Set while the last query has failed on its source, or its result was partial. */
   readonly error: SourceError | undefined;
-  /** Describes the periods that were skipped in the last hour, or is "". */
-  readonly skipped: string;
+  /** Says that the rule is far behind, or which periods it has skipped in the last hour, or is "". */
+  readonly periodProblem: string;
   /** True while results are missing or late, so that the absence of a series proves nothing. */
   readonly isBlind: boolean;
   /** The ticks that had a complete result, and those that will never have one. */
@@ -20,7 +20,7 @@ export interface QueryReport {
 }
 
 /** A running rule whose queries do not all work. */
-export interface QueryProblem extends Pick<QueryReport, "error" | "skipped"> {
+export interface QueryProblem extends Pick<QueryReport, "error" | "periodProblem"> {
   readonly task: string;
   readonly source: SourceName | undefined;
 }

@@ -9,7 +9,7 @@ import type { Task } from "./task.ts";
 export function warningsOf({ pipeline }: Task): readonly string[] {
   return pipeline.nodes.flatMap(({ name, query, warning }) => [
     ...(warning === undefined ? [] : [`${name}: ${warning}`]),
-    ...(query?.skipped ? [`${name}: skipped ${query.skipped}`] : []),
+    ...(query?.periodProblem ? [`${name}: ${query.periodProblem}`] : []),
   ]);
 }
 
@@ -47,9 +47,9 @@ export function* queryProblemsOf(tasks: Iterable<Task>): Generator<QueryProblem>
   for (const { definition, id, pipeline } of tasks) {
     if (definition.type !== "batch") continue;
     for (const { query } of pipeline.nodes) {
-      if (query === undefined || !(query.isBlind || query.skipped)) continue;
-      const { error, skipped } = query;
-      yield { task: id, source: error?.source ?? query.source(), error, skipped };
+      if (query === undefined || !(query.isBlind || query.periodProblem)) continue;
+      const { error, periodProblem } = query;
+      yield { task: id, source: error?.source ?? query.source(), error, periodProblem };
     }
   }
 }

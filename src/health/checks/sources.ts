@@ -48,10 +48,9 @@ export class SourceCheck {
       issues.set(source.id, this.#issueOf(source, message));
     }
     this.downCount = this.#debouncer.of(issues.keys(), lastingMs, nowMs).size;
-    const added = [
-      ...[...rules].flatMap(([id = "", some]) => (issues.has(id) ? [] : this.#partialIssue(some))),
-      ...problems.flatMap(skipIssue),
-    ];
+    const added = [...rules].flatMap(([id = "", some]) =>
+      issues.has(id) ? [] : [...this.#partialIssue(some), ...periodIssue(some)],
+    );
     this.optInIssues = hasSourceAlerts ? [] : added;
     return [...issues.values(), ...(hasSourceAlerts ? added : [])];
   }
@@ -85,8 +84,11 @@ function namesOf(problems: readonly QueryProblem[] = []): string {
   return tasks.length === 0 ? "" : ` (${few(tasks)})`;
 }
 
-function skipIssue({ task, skipped }: QueryProblem): readonly HealthIssue[] {
-  if (skipped === "") return [];
-  const message = `The task ${task} has skipped ${skipped}`;
-  return [{ kind: "task", name: `${task}:periods`, level: WARNING, message }];
+function periodIssue(problems: readonly QueryProblem[]): readonly HealthIssue[] {
+  const affected = problems.filter(({ periodProblem }) => periodProblem !== "");
+  const [first] = affected;
+  if (first?.source === undefined) return [];
+  const { periodProblem, source, task } = first;
+  const message = `Rules${namesOf(affected)} of the ${source.title} do not read all periods in time. The task ${task} ${periodProblem}`;
+  return [{ kind: "input", name: `${source.id}:periods`, level: WARNING, message }];
 }

@@ -5,6 +5,7 @@
  */
 
 import type { MemberId, Rpc } from "#cluster/ports.ts";
+import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import type { PeriodMark, PeriodMarks } from "#engine/io-ports.ts";
 import { RESUME_STOPPED_MS } from "#engine/limits.ts";
@@ -83,7 +84,7 @@ export class SharedPeriods implements PeriodMarks {
       if (nowMs - stoppedMs > RESUME_STOPPED_MS) this.#marks.delete(each);
   }
 
-  /** A failure is ignored. The next mark replaces a lost one, and older releases lack the call. */
+  /** The next mark replaces a lost one. A member on an older release gets none until it reconnects. */
   async #send(member: MemberId, marks: Marks): Promise<void> {
     const all = [...marks];
     try {
@@ -92,8 +93,8 @@ export class SharedPeriods implements PeriodMarks {
         const options = { payload, timeoutMs: TASK_READ_TIMEOUT_MS };
         await callPeer(this.#deps.rpc, sharePeriods, member, options);
       }
-    } catch {
-      // See above.
+    } catch (error) {
+      if (isUnknownCall(error)) this.#connected.delete(member);
     }
   }
 }

@@ -65,8 +65,15 @@ describe("a rule that reads periods", () => {
     expect([new Set(read).size, read.at(-1)]).toEqual([CATCH_UP_PERIODS_MAX, 1_200]);
     expect(t.engine.stats("t").nodeStats["querySQL1"]).toMatchObject({ ticks_skipped: 200 });
     expect(t.engine.warnings("t")).toEqual([
-      "querySQL1: skipped the rows from 1970-01-01T00:00:00Z to 1970-01-01T00:03:20Z: they are too old to catch up on",
+      "querySQL1: has skipped the rows from 1970-01-01T00:00:00Z to 1970-01-01T00:03:20Z: they are too old to catch up on",
     ]);
+  });
+
+  test("reports that it is behind if its query is slower than its interval", async () => {
+    const { t, advance, start } = open(() => new Promise((end) => t.clock.after(20_000, end)));
+    start(sql(".every(10s)"));
+    await advance(800, 10);
+    expect(t.engine.warnings("t")).toEqual(["querySQL1: is 6 minutes behind"]);
   });
 
   test("skips and reports a period that fails while later ones do not", async () => {

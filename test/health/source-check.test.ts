@@ -1,0 +1,40 @@
+/** Which health alerts the problems of a source raise, with and without `source-alerts`. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, WARNING } from "#alert/level.ts";
+import { SourceError } from "#engine/io-ports.ts";
+import { SourceCheck } from "#health/checks/sources.ts";
+
+const source = { section: "prometheus", id: "logs", title: "Loki source logs" };
+const partial = new SourceError(source, "partial", true);
+
+function issuesOf(hasSourceAlerts: boolean, isDown: boolean) {
+  const problems = ["b", "a"].map((task) => ({
+    task,
+    source,
+    error: partial,
+    periodProblem: "is 6 minutes behind",
+  }));
+  const deps = {
+    entries: () => [],
+    silentSenders: () => new Map(),
+    down: () => (isDown ? [{ source, problem: "refused" }] : []),
+    problems: () => problems,
+  };
+  const check = new SourceCheck(deps, { hasSourceAlerts, lastingMs: 0 });
+  const sent = check.check(0);
+  for (const { message } of [...sent, ...check.optInIssues]) expect(message).toContain("(a, b)");
+  const short = (issues) => issues.map(({ level, name }) => [name, level]);
+  return { sent: short(sent), optIn: short(check.optInIssues) };
+}
+
+test("an outage is one alert, which is critical only with source-alerts", () => {
+  expect(issuesOf(true, true)).toEqual({ sent: [["logs", CRITICAL]], optIn: [] });
+  expect(issuesOf(false, true)).toEqual({ sent: [["logs", WARNING]], optIn: [] });
+});
+
+test("partial results and late periods have one alert each, which an upgrade does not send", () => {
+  const periods = ["logs:periods", WARNING];
+  expect(issuesOf(true, false)).toEqual({ sent: [["logs", CRITICAL], periods], optIn: [] });
+  expect(issuesOf(false, false)).toEqual({ sent: [], optIn: [["logs", WARNING], periods] });
+});
