@@ -20,6 +20,9 @@ export function missingProgram(program: string, needsRoot = false): string | und
 /** Holds the packages that are unpacked rather than installed. */
 export const UNPACKED = join(import.meta.dir, "../../.cache/programs");
 
+/** Holds MySQL's own programs. On the PATH, their names belong to MariaDB. */
+export const MYSQL_BIN = join(UNPACKED, "mysql/bin");
+
 /** Finds a program. Debian installs some servers in directories that are only on root's PATH. */
 export function programPath(program: string): string | null {
   return Bun.which(program, {

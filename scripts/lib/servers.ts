@@ -4,7 +4,7 @@
  */
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { programPath, UNPACKED } from "../lab/real-server.ts";
+import { MYSQL_BIN, programPath, UNPACKED } from "../lab/real-server.ts";
 
 type Packages = Readonly<Record<string, string>>;
 type Entry = readonly [program: string, name: string];
@@ -45,14 +45,20 @@ const SLOW: Packages = {
   vmalert: "victoria-metrics",
 };
 
-/** The slow tier's programs that Debian lacks, with their conda-forge packages. */
-const CONDA: Packages = {
-  etcd: "etcd",
-  helm: "kubernetes-helm",
-  "kube-apiserver": "kubernetes-server",
-  mailpit: "mailpit",
-  ntfy: "ntfy",
-  "oauth2-proxy": "oauth2-proxy",
+/**
+ * The slow tier's programs that Debian lacks, with their conda-forge packages, by environment. MySQL
+ * has its own, because its dependencies would shadow other programs, and MariaDB uses its names.
+ */
+const CONDA: Readonly<Record<string, Packages>> = {
+  conda: {
+    etcd: "etcd",
+    helm: "kubernetes-helm",
+    "kube-apiserver": "kubernetes-server",
+    mailpit: "mailpit",
+    ntfy: "ntfy",
+    "oauth2-proxy": "oauth2-proxy",
+  },
+  mysql: { [`${MYSQL_BIN}/mysqld`]: "mysql-server", [`${MYSQL_BIN}/mysql`]: "mysql-client" },
 };
 
 const TIERS = { default: DEFAULT, bench: BENCH, slow: SLOW };
@@ -76,25 +82,25 @@ export function installServers({
   const missing = [...new Set(missingPackages(TIERS[tier]).map(([, name]) => name))];
   return [
     ...(missing.length > 0 ? [`To run all tests: apt-get install ${missing.join(" ")}`] : []),
-    ...(tier === "slow" ? installFromConda(mayInstall) : []),
+    ...(tier === "slow" ? Object.entries(CONDA) : []).flatMap(([environment, packages]) => installFromConda(environment, packages, mayInstall)),
   ];
 }
 
 /** Returns advice if programs are still missing. */
-function installFromConda(mayInstall: boolean): readonly string[] {
-  if (missingPackages(CONDA).length === 0) return [];
+function installFromConda(environment: string, packages: Packages, mayInstall: boolean): readonly string[] {
+  if (missingPackages(packages).length === 0) return [];
   const command = [
     "micromamba",
     "create",
     "-qy",
     "-p",
-    `${UNPACKED}/conda`,
+    `${UNPACKED}/${environment}`,
     "-c",
     "conda-forge",
-    ...Object.values(CONDA),
+    ...Object.values(packages),
   ];
   if (mayInstall && Bun.which("micromamba") !== null) Bun.spawnSync(command, { stderr: "inherit" });
-  return missingPackages(CONDA).length === 0 ? [] : [`To run all tests: ${command.join(" ")}`];
+  return missingPackages(packages).length === 0 ? [] : [`To run all tests: ${command.join(" ")}`];
 }
 
 function missingPackages(packages: Packages): readonly Entry[] {
